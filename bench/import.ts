@@ -18,6 +18,7 @@ interface ImportFlags {
   readonly rows: string;
   readonly nodes: string;
   readonly partitions: string;
+  readonly against?: string;
 }
 
 export function addImportOptions(command: Command): Command {
@@ -25,7 +26,8 @@ export function addImportOptions(command: Command): Command {
     .description('ledger import with single rows, transactions of three rows, and journal entries')
     .option('--rows <n>', 'rows of each file; the long journal has ten times as many', '100000')
     .option('--nodes <n>', 'size of the cluster', '1')
-    .option('--partitions <n>', 'partitions of the ledger', '1');
+    .option('--partitions <n>', 'partitions of the ledger', '1')
+    .option('--against <checkout>', 'compare the long journal with the command of another built checkout');
 }
 
 function transfersOf(order: number, transaction: string): string[] {
@@ -40,6 +42,7 @@ function entriesOf(order: number): string[] {
 
 export async function measureImport(flags: ImportFlags, signal: AbortSignal): Promise<string> {
   const orders = Math.ceil(parseInteger('--rows', flags.rows, 3, 500_000) / 3);
+  if (flags.against !== undefined) return compareJournals(10 * orders, flags.against, flags, signal);
   const files: [string, string, number, (order: number) => string[]][] = [
     ['single rows', TRANSFER_HEADER, orders, (order) => transfersOf(order, '')],
     ['transactions of three', TRANSFER_HEADER, orders, (order) => transfersOf(order, `order-${order}`)],
@@ -52,7 +55,7 @@ export async function measureImport(flags: ImportFlags, signal: AbortSignal): Pr
     for (const [name, header, count, rowsOf] of files) {
       const path = join(folder, 'rows.csv');
       writeFileSync(path, [header, ...Array.from({ length: count }, (_, i) => rowsOf(i).join('\n'))].join('\n'));
-      const { seconds, peak } = await importIntoNewCluster(path, flags, signal);
+      const { seconds, peak } = await importIntoNewCluster(LEDGER, path, flags, signal);
       lines.push(`| ${name} | ${3 * count} | ${seconds.toFixed(1)} | ${peak} |`);
     }
   } finally {
@@ -61,20 +64,68 @@ export async function measureImport(flags: ImportFlags, signal: AbortSignal): Pr
   return lines.join('\n');
 }
 
+/**
+ * Both commands import into nodes of this checkout. In the second case, the ledger already has other transactions with
+ * the same accounts and days, all of which the search for an overlap must read.
+ */
+async function compareJournals(
+  orders: number,
+  other: string,
+  flags: ImportFlags,
+  signal: AbortSignal,
+): Promise<string> {
+  const lines = [
+    '| ledger | entries | seconds | seconds of the other | ratio | peak memory, MiB | that of the other |',
+    '| --- | --- | --- | --- | --- | --- | --- |',
+  ];
+  const folder = mkdtempSync(join(tmpdir(), 'ledger-bench-import-'));
+  const [path, earlier] = [join(folder, 'rows.csv'), join(folder, 'earlier.csv')];
+  try {
+    const journal = (count: number): string =>
+      [ENTRY_HEADER, ...Array.from({ length: count }, (_, i) => entriesOf(i).join('\n'))].join('\n');
+    writeFileSync(path, journal(orders));
+    const tenth = journal(Math.ceil(orders / 10));
+    writeFileSync(
+      earlier,
+      tenth.replaceAll('order-', 'old-').replaceAll('12.50', '13.50').replaceAll('11.25', '12.25'),
+    );
+    for (const [name, before] of [['empty'], ['has a tenth as many', earlier]]) {
+      const theirs = await importIntoNewCluster(join(other, 'dist', 'cli', 'ledger.js'), path, flags, signal, before);
+      const ours = await importIntoNewCluster(LEDGER, path, flags, signal, before);
+      const times = [ours.seconds.toFixed(1), theirs.seconds.toFixed(1), (ours.seconds / theirs.seconds).toFixed(2)];
+      lines.push(`| ${[name, 3 * orders, ...times, ours.peak, theirs.peak].join(' | ')} |`);
+    }
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+  return lines.join('\n');
+}
+
+/** @param earlier a file that is imported first, into a cluster that then keeps a history */
 async function importIntoNewCluster(
+  program: string,
   path: string,
   { nodes, partitions }: ImportFlags,
   signal: AbortSignal,
+  earlier?: string,
 ): Promise<{ seconds: number; peak: number }> {
   const flags = ['--partitions', partitions];
-  const cluster = await ClusterProcess.start({ nodes: parseInteger('--nodes', nodes, 1, 9), flags });
-  const args = [LEDGER, 'import', path, '--ledger', 'SHOP', '--addr', cluster.addresses.join(), '--timeout', '2m'];
+  const database = earlier === undefined ? 'off' : 'embedded';
+  const cluster = await ClusterProcess.start({ nodes: parseInteger('--nodes', nodes, 1, 9), flags, database });
+  const options = ['--ledger', 'SHOP', '--addr', cluster.addresses.join(), '--timeout', '2m'];
   try {
-    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
-    await client
-      .createLedgers([{ code: 'SHOP', scale: 2, autoOpen: true, defaultMinBalance: null }])
-      .finally(() => client.close());
-    return await measureCommand(args, signal);
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 600_000 });
+    try {
+      await client.createLedgers([{ code: 'SHOP', scale: 2, autoOpen: true, defaultMinBalance: null }]);
+      if (earlier !== undefined) {
+        await measureCommand([LEDGER, 'import', earlier, ...options], signal);
+        // A read of the history waits until the projection has caught up.
+        await client.listTransfers({ pageSize: 1 });
+      }
+    } finally {
+      await client.close();
+    }
+    return await measureCommand([program, 'import', path, ...options], signal);
   } finally {
     await cluster.close();
   }

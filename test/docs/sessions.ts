@@ -115,10 +115,6 @@ const BANK_FILES = [
   step('importing-bank-files.md#Importing bank files', /bank:checking +1000\.00 +400\.00 +850\.00 +850\.00/, {
     before: 'ledger-node --bootstrap',
   }),
-  step('importing-bank-files.md#Currencies and journals', /posted +0\.00/, {
-    before: `${file('books.journal', '2026-05-02 Rent\n  expenses:rent  400.00 EUR\n  assets:cash')}hledger -f books.journal print -O csv > journal.csv`,
-    after: 'ledger balance journal',
-  }),
   step('importing-bank-files.md#CAMT.053, MT940 and OFX', /25\.00.*40\.00/s, {
     stopsNodes: true,
     before: `ledger-node --bootstrap --node-name second\nledger create-ledger EUR --auto-open --min-balance none

@@ -84,6 +84,11 @@ export class FileCheck {
     this.isRefusedRowsFile = reader.isRefusedRowsFile;
   }
 
+  /** The names of all accounts, or undefined if there are too many. */
+  get allAccounts(): string[] | undefined {
+    return this.accounts.size < MAX_ACCOUNTS ? [...this.accounts.keys()] : undefined;
+  }
+
   firstTransferOf(account: string): NamedTransfer | undefined {
     return this.accounts.get(account)?.transfer;
   }

@@ -29,8 +29,11 @@ export interface ScanContext {
 export async function scanFile(first: FilePasses, context: ScanContext): Promise<ScannedFile> {
   const { profile, isResumed = false } = context;
   const { table } = first.reader;
-  if (profile['minor-units'] !== undefined)
-    throw new UsageError('import: --minor-units is for journal entries, which have one account in each row');
+  const journalFlag = (['minor-units', 'copies', 'clearing-account'] as const).find(
+    (flag) => profile[flag] !== undefined,
+  );
+  if (journalFlag !== undefined)
+    throw new UsageError(`import: --${journalFlag} is for journal entries, which have one account in each row`);
   if (!table?.statement) rejectStatementOptions(context);
   const errors = new ValidationErrors();
   const check = new FileCheck(

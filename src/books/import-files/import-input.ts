@@ -20,7 +20,7 @@ import { type TableOptions } from './formats/table-options';
 import { detectEncoding, headOf, openAsUtf8 } from './formats/text-encoding';
 import { messageOf } from '../../platform/error-text';
 import { Calendar } from '../../text/calendar';
-import { entryProfileOf, isJournalWithNames } from './entries/entry-columns';
+import { kindOfTable } from './entries/journal-header';
 
 export interface ImportInput {
   readonly stream: Readable;
@@ -40,8 +40,8 @@ export interface ImportFile {
   readonly isRefusedJson?: boolean;
   /** Set only for journal entries. It includes the options that their header implies. */
   readonly entryProfile?: ImportProfile | undefined;
-  /** Whether the table is read as accounts, although it also has the columns of journal entries. */
-  readonly resemblesJournal?: boolean;
+  /** Set if the table is read as accounts, although it also has columns of a journal. */
+  readonly warning?: string | undefined;
   /** Set only for the ledger's own exports. */
   readonly omissions?: ExportOmissions;
   /** Set only for CAMT.053, MT940 and OFX. */
@@ -90,15 +90,14 @@ export async function detectFileFormat(
     return { format, records: jsonFormOf(head), table: undefined, zone, isRefusedJson, open };
   }
   if (form.format === undefined) rejectUnsupportedFormats(text);
-  const entryProfile = entryProfileOf(text, profile);
+  const { entryProfile, unusedColumns = [], warning } = kindOfTable(text, profile);
   // The refused rows of a bank file must be importable with the same options as the original file.
   const isRefusedBankRows =
     /^\ufeff?line,result,message,/.test(text) && text.split('\n', 1)[0]?.includes(BANK_TABLE_HEADER);
   const table = isRefusedBankRows
     ? tableOptions(text, profileForBankFile(BANK_TABLE_PROFILE, overrides.baseProfile, overrides.flags), true)
-    : tableOptions(text, entryProfile ?? profile, false);
-  const resemblesJournal = !entryProfile && isJournalWithNames(text, profile);
-  return { format, records: isSheet ? 'sheet' : 'lines', table, entryProfile, resemblesJournal, open };
+    : tableOptions(text, entryProfile ?? withFlags(profile, { unused: [...unusedColumns] }), false);
+  return { format, records: isSheet ? 'sheet' : 'lines', table, entryProfile, warning, open };
 }
 
 /** Detects the encoding. `head` is the start of the file, and `text` is the same with the line endings of `open`. */

@@ -10,6 +10,7 @@ import { type InputRecord, type RecordForm } from './input-records';
 import { type Calendar } from '../../text/calendar';
 import { definedFields } from '../../platform/values';
 import { type ImportKind, JSON_COLUMNS, readValues } from './row-columns';
+import { type RowFate, RowFates } from './row-fates';
 import { ledgerOf } from './row-ledger';
 import { RowError } from './row-values';
 import { type EarlierMatcher, type StatementObserver, StatementReader } from './statement/statement-reader';
@@ -88,6 +89,9 @@ export class RowReader {
 
   /** Number of rows that the mapping excluded or that move no money. */
   skipped = 0;
+  /** The number of records so far, and the fates of those that are not rows. */
+  recordCount = 0;
+  readonly fates = new RowFates();
   /** Number of transfers without an effective time, and how many of them have an imported time. */
   undatedRows = 0;
   undatedHistory = 0;
@@ -100,8 +104,16 @@ export class RowReader {
    * Throws a UsageError if the header is invalid.
    */
   read(record: InputRecord): ImportRow | undefined {
+    this.recordCount++;
+    const row = this.rowOrFateOf(record);
+    if (typeof row !== 'string') return row;
+    this.fates.add(row);
+    return undefined;
+  }
+
+  private rowOrFateOf(record: InputRecord): ImportRow | RowFate | undefined {
     const { bytes, line } = record;
-    if (bytes.length === 0) return undefined;
+    if (bytes.length === 0) return 'empty';
     if (!isUtf8(bytes)) return { record, line, parseError: 'the row is not UTF-8', transaction: undefined };
     const decoded = bytes.toString('utf8');
     const text = line === 1 && decoded.startsWith(BYTE_ORDER_MARK) ? decoded.slice(1) : decoded;
@@ -130,26 +142,27 @@ export class RowReader {
     return this.rowOf(record, line, entries, extractVerbatimIds(entries));
   }
 
-  private readCsv(record: InputRecord, text: string): ImportRow | undefined {
+  private readCsv(record: InputRecord, text: string): ImportRow | RowFate | undefined {
     const { layout, hasQuotes = true } = this.options.table ?? {};
     const { separator = ',', headerLine = 1, names } = layout ?? {};
     const fields = hasQuotes ? csvFields(text, separator) : text.split(separator);
     if (!this.header && record.line < headerLine) {
       if (typeof fields !== 'string') this.titles.push({ cells: fields, line: record.line });
-      return undefined;
+      return 'text';
     }
     if (!this.header && names === undefined) {
       if (typeof fields === 'string') throw new UsageError(`import: the header has ${fields}`);
       this.readHeader(fields, text);
-      return undefined;
+      return 'header';
     }
     const header = this.header ?? this.readHeader(names ?? [], (names ?? []).join(separator));
     if (typeof fields === 'string') throw new RowError(`the row has ${fields}`);
-    if (isBlank(fields)) return undefined;
+    if (isBlank(fields)) return 'empty';
     const row = this.statement ? this.statement.read(record, fields) : this.tableRow(header, record, fields);
-    if (row && this.statement) this.countUndated((field) => header.has(field));
+    const isRow = typeof row === 'object';
+    if (isRow && this.statement) this.countUndated((field) => header.has(field));
     // The balance rows of a bank file don't count as skipped, because the user does not think of them as rows.
-    if (!row && (header.cellOf('row_type', fields) ?? 'payment') === 'payment') this.skipped++;
+    if (!isRow && (header.cellOf('row_type', fields) ?? 'payment') === 'payment') this.skipped++;
     return row;
   }
 
@@ -167,13 +180,13 @@ export class RowReader {
     return (this.header = header);
   }
 
-  private tableRow(header: HeaderMapping, record: InputRecord, cells: readonly string[]): ImportRow | undefined {
-    if (!header.accepts(cells)) return undefined;
+  private tableRow(header: HeaderMapping, record: InputRecord, cells: readonly string[]): ImportRow | RowFate {
+    if (!header.accepts(cells)) return 'filtered';
     if (this.hasRows && hasTotalLabel(cells) && this.options.table?.dataLines?.has(record.line) !== true) {
       const entries = header.entriesOf(cells);
       if (!['from', 'to'].every((field) => header.cellOf(field, cells)?.trim())) {
         this.observers.total?.({ line: record.line, entries });
-        return undefined;
+        return 'total';
       }
     }
     this.hasRows = true;

@@ -1,39 +1,50 @@
 /** The columns of tables with one account in each row: journal entries, and expected balances. */
-import { csvFields } from '../formats/csv-fields';
-import { MAX_TITLE_ROWS, SEPARATORS } from '../formats/table-layout';
-import { columnName, type MappingRules, splitCurrency } from '../profiles/column-mapping';
-import { type ImportProfile, mappingOf, namedColumns, withFlags } from '../profiles/import-profile';
+import { splitCurrency } from '../profiles/column-mapping';
+import { type ImportProfile } from '../profiles/import-profile';
 import { JSON_COLUMNS } from '../row-columns';
 import { type Columns, readText } from '../row-values';
 
 /** Returns the usual titles of an optional column, best first. Object mappers write `created_at` as `createdAt`. */
-const titles = (list: string): string[] => [...new Set(`${list} ${list.replaceAll('_', '')}`.split(/\s+/)), ''];
+const titles = (list: string): string[] => [...new Set(`${list} ${list.replaceAll('_', '')}`.split(/\s+/))];
+
+/** Returns the ways to write "Journal No." for each of several nouns. */
+const numbered = (nouns: string): string =>
+  nouns.replace(/\S+/g, (noun) => ['id', 'number', 'no', 'no.', 'num', '#'].map((end) => `${noun}_${end}`).join(' '));
+
+/**
+ * Joins lists of titles, and marks the column as optional. A file's ids and accounts depend on which title comes first,
+ * so further titles belong in a further list.
+ */
+const optional = (...lists: string[]): string[] => [...new Set(lists.flatMap(titles)), ''];
 
 const AMOUNT_TITLES = {
-  account: titles('account account_name account_code account_number account_id'),
-  amount: titles('amount cents amount_cents amount_minor'),
-  debit: titles('debit debits dr debit_amount debit_cents'),
-  credit: titles('credit credits cr credit_amount credit_cents'),
-  direction: titles('direction side dr/cr dr_cr d/c debit/credit'),
-  currency: titles('currency commodity'),
+  account: optional(
+    'account account_name account_code account_number account_id',
+    `full_account_name account_full_name gl_account distribution_account ${numbered('account')}`,
+  ),
+  amount: optional('amount cents amount_cents amount_minor'),
+  debit: optional('debit debits dr debit_amount debit_cents'),
+  credit: optional('credit credits cr credit_amount credit_cents'),
+  direction: optional('direction side dr/cr dr_cr d/c debit/credit'),
+  currency: optional('currency commodity'),
 };
 
-const ENTRY_TITLES = {
+export const ENTRY_TITLES = {
   ...AMOUNT_TITLES,
-  transaction: titles(
+  transaction: optional(
     'transaction transaction_id txn txn_id tx_id txnidx journal_entry journal_entry_id journal_number journal_no trans_#',
+    numbered('transaction trans txn journal_entry je journal voucher'),
   ),
-  effective_time: titles(
+  effective_time: optional(
     'effective_time effective_date date posting_date transaction_date journal_date posted_at created_at inserted_at',
   ),
-  metadata_text: titles('metadata_text description memo narration'),
+  metadata_text: optional('metadata_text description memo narration', 'memo/description transaction_description'),
 };
 
-const ENTRY_ID_TITLES = ['id', 'entry_id', 'entryid'];
-/** The columns of `hledger print` and `hledger register` that do not affect a balance. */
-const HLEDGER_EXTRAS = ['date2', 'status', 'code', 'comment', 'posting_status', 'posting_comment', 'total'];
-/** A table with one of these fields has transfers or accounts, or is a statement. */
-const OTHER_KINDS_FIELDS = ['from', 'to', 'name', 'own_account', 'pending_id', 'reverses'];
+export const ENTRY_ID_TITLES = ['id', 'entry_id', 'entryid'];
+export const STATUS_TITLES = titles('status state transaction_status journal_status');
+/** Such a column usually has words like "Invoice", but in some databases it tells debits from credits. */
+export const TYPE_TITLES = titles('type entry_type transaction_type line_type');
 
 /** The fields that an entry passes on to its transfers. */
 const CARRIED_FIELDS = /^(?:effective_time|imported_time|metadata_text|labels|force|code|user_data)$/;
@@ -48,65 +59,45 @@ export const ENTRY_COLUMNS: Columns = new Map([
 ]);
 
 export const BALANCES_PROFILE: ImportProfile = {
-  map: { ...AMOUNT_TITLES, amount: [...titles('balance posted sum balance_cents'), ...AMOUNT_TITLES.amount] },
+  map: { ...AMOUNT_TITLES, amount: [...optional('balance posted sum balance_cents'), ...AMOUNT_TITLES.amount] },
 };
 
-/**
- * Returns the options for reading a table as journal entries, or undefined if the table has something else.
- * @param head the start of the file
- */
-export function entryProfileOf(head: string, given: ImportProfile): ImportProfile | undefined {
-  const mapping = mappingOf(given);
-  const isMapped = (field: string): boolean => hasRuleFor(field, mapping);
-  if (given.kind === undefined ? OTHER_KINDS_FIELDS.some(isMapped) : given.kind !== 'entries') return undefined;
-  const isChosen = given.kind === 'entries' || isMapped('account');
-  const header = journalHeaders(given.columns ?? head, mapping).find(
-    (names) => isChosen || !OTHER_KINDS_FIELDS.some((field) => names.includes(field)),
-  );
-  if (!header && !isChosen) return undefined;
-  const isHledger = header?.includes('txnidx') === true;
-  const named = namedColumns(mapping);
-  // A query that joins two tables can have two columns `id`, and either may be the entry's.
-  const isUnique = (name: string): boolean => header?.filter((title) => title === name).length === 1;
-  const idTitle = ENTRY_ID_TITLES.find((name) => isUnique(name) && !mapping.unused.includes(name));
-  const map = { ...ENTRY_TITLES, entry_id: [idTitle ?? '', ''] };
-  const unused = [...ENTRY_ID_TITLES, ...(isHledger ? HLEDGER_EXTRAS : [])].filter(
-    (name) => !named.has(name) && (name !== idTitle || isMapped('entry_id')),
-  );
-  const signedAmounts = { ...map, debit: '', credit: '' };
-  const base: ImportProfile =
-    isHledger && !isMapped('debit')
-      ? { map: signedAmounts, credits: 'minus', unused: [...unused, 'debit', 'credit'] }
-      : { map, unused };
-  return withFlags(base, given);
-}
+/** What the columns that no field reads can mean. A balanced journal has the same effect without them. */
+const MEANINGS: Readonly<Record<string, readonly string[]>> = {
+  'another name of the account': ENTRY_TITLES.account,
+  'another id': [...ENTRY_TITLES.transaction, ...ENTRY_ID_TITLES, ...titles('journal_line_id source_id')],
+  'another date': [
+    ...ENTRY_TITLES.effective_time,
+    ...titles(`date2 posted_date created created_date created_date_utc updated_at last_modified due_date
+      reconcile_date transaction_date_added transaction_date_last_modified`),
+  ],
+  'another form of the amount': [
+    ...(['amount', 'debit', 'credit', 'direction', 'currency'] as const).flatMap((field) => ENTRY_TITLES[field]),
+    ...titles(`amount_(one_column) amount_with_sym amount_num. value_with_sym value_num. rate/price commodity/currency
+      debit_(source) credit_(source) gross gross_amount net net_amount amount_before_sales_tax`),
+  ],
+  'a running balance': titles('balance running_balance total'),
+  'a status': [...STATUS_TITLES, ...titles('posting_status reconcile void_reason adj clr cleared')],
+  'a tax that has its own entry': titles(
+    'tax vat gst tax_amount tax_rate tax_rate_name tax_name tax_type tax_code sales_tax_amount sales_tax_name',
+  ),
+  'a description': [
+    ...ENTRY_TITLES.metadata_text,
+    ...TYPE_TITLES,
+    ...titles(`name contact customer vendor supplier payee employee num number no. code reference ref action comment
+      posting_comment notes notes_/_memo line_description transaction_line_description source source_type class location
+      department product/service split related_account other_accounts_for_this_transaction account_type account_group
+      invoice_number bill_number posted_by created_by last_modified_by line_number line_no
+      tracking_name1 tracking_option1 tracking_name2 tracking_option2`),
+  ],
+};
 
-/**
- * Whether a table would be a journal without its column `name`, in which accounting programs list the customer or
- * supplier. That column has always meant a table of accounts.
- */
-export function isJournalWithNames(head: string, given: ImportProfile): boolean {
-  const mapping = mappingOf(given);
-  if (given.kind !== undefined || OTHER_KINDS_FIELDS.some((field) => hasRuleFor(field, mapping))) return false;
-  return journalHeaders(given.columns ?? head, mapping).some((names) => names.includes('name'));
-}
+const MEANING_BY_TITLE: ReadonlyMap<string, string> = new Map(
+  Object.entries(MEANINGS).flatMap(([meaning, names]) => names.map((name) => [name, meaning] as const)),
+);
 
-function hasRuleFor(field: string, { map, set }: MappingRules): boolean {
-  return map.has(field) || set.has(field);
-}
-
-function journalHeaders(head: string, mapping: MappingRules): string[][] {
-  return possibleHeaders(head).filter((names) => {
-    const has = (field: keyof typeof ENTRY_TITLES): boolean =>
-      hasRuleFor(field, mapping) || names.some((name) => ENTRY_TITLES[field].includes(name));
-    return has('account') && has('transaction') && (has('amount') || has('debit'));
-  });
-}
-
-function possibleHeaders(head: string): string[][] {
-  const lines = head.replace(/^\ufeff/, '').split(/\r?\n/, MAX_TITLE_ROWS);
-  return lines
-    .flatMap((line) => SEPARATORS.map((separator) => csvFields(line, separator)))
-    .filter((cells) => typeof cells !== 'string')
-    .map((cells) => cells.map(columnName).flatMap((name) => (splitCurrency(name)?.name ?? name) || []));
+/** @param name a title normalized by `columnName`. Xero marks the required columns of its templates with a star. */
+export function meaningOfColumn(name: string): string | undefined {
+  if (name === '') return undefined;
+  return MEANING_BY_TITLE.get(name.replace(/^\*/, '')) ?? MEANING_BY_TITLE.get(splitCurrency(name)?.name ?? name);
 }

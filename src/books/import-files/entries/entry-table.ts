@@ -4,20 +4,26 @@ import { type Decimal } from 'decimal.js';
 import { UsageError } from '../../../errors/command-errors';
 import { normaliseName } from '../../../ledger/commands/identifiers';
 import { type FilePasses } from '../file-passes';
+import { currencyCode, isCurrencyOf } from '../formats/amount-format';
 import { csvFields } from '../formats/csv-fields';
+import { looksLikeDate } from '../formats/date-format';
 import { requireKnownFields } from '../formats/file-header';
+import { SEPARATORS } from '../formats/table-layout';
 import { type TableOptions } from '../formats/table-options';
 import { hasTotalLabel } from '../formats/table-totals';
 import { type InputRecord } from '../input-records';
-import { columnName, HeaderMapping, isBlank } from '../profiles/column-mapping';
+import { type ColumnUse, columnName, describeUnused, HeaderMapping, isBlank } from '../profiles/column-mapping';
 import { type ImportProfile } from '../profiles/import-profile';
 import { CELL_ERROR_PATTERN } from '../row-columns';
+import { type RowFate } from '../row-fates';
 import { ledgerOf } from '../row-ledger';
 import { type Columns, RowError } from '../row-values';
 import { parseExact, ZERO } from '../statement/exact';
 import { type FieldTexts } from '../statement/statement-fields';
+import { labelOf, mayHaveLabel } from '../statement/summary-labels';
 import { type Direction, DIRECTION_WORDS, Vocabulary } from '../statement/words';
 import { type ValidationErrors } from '../validation-errors';
+import { meaningOfColumn } from './entry-columns';
 
 /** The line below the header and the last line of what `psql` prints. */
 const PSQL_DECORATION_PATTERN = /^(?:-+(?:\+-+)+|\(\d+ \p{L}+\))$/u;
@@ -25,8 +31,8 @@ const PSQL_DECORATION_PATTERN = /^(?:-+(?:\+-+)+|\(\d+ \p{L}+\))$/u;
 /** NULL in the text format of Postgres' COPY and in MySQL's exports. It must not become an account, an id or a label. */
 const COPY_NULL = '\\N';
 
-/** In hledger, a tag `date:` or a date in brackets gives a posting its own date. */
-const POSTING_DATE_PATTERN = /(?:^|[\s,])date: *\d|\[\d+[-/.]\d[\d/.=-]*\]/;
+/** QuickBooks writes each amount as a formula that consists of a number. */
+const NUMBER_FORMULA_PATTERN = /^=(?:([-+]?[\d.]+)|"([^"]*)")$/;
 
 export interface AccountAmount {
   readonly account: string;
@@ -35,12 +41,16 @@ export interface AccountAmount {
   readonly amount: Decimal;
 }
 
+/** Is told of each row that has no entry or balance. */
+export type SkipObserver = (fate: RowFate, line: number) => void;
+
 export class EntryTable {
   header: HeaderMapping | undefined;
+  /** The titles of the columns, normalized by `columnName`. */
+  names: readonly string[] = [];
+  /** The number of rows that the last pass has read, including titles, the header and empty rows. */
+  rowCount = 0;
   readonly options: TableOptions;
-  /** The first line on which `hledger print` has left a posting's own date in its comment. */
-  postingDateLine: number | undefined;
-  private commentColumn = -1;
   private moneyFields: readonly string[] = [];
   private readonly directions: Vocabulary<Direction>;
 
@@ -48,7 +58,7 @@ export class EntryTable {
   constructor(
     private readonly passes: FilePasses,
     private readonly columns: Columns,
-    private readonly profile: ImportProfile,
+    readonly profile: ImportProfile,
     private readonly scales: ReadonlyMap<string, number>,
   ) {
     this.options = passes.reader.table!;
@@ -60,21 +70,95 @@ export class EntryTable {
     return this.moneyFields.length === 1 && this.header?.has('direction') === false;
   }
 
-  /** Reads the file once. A RowError, including one that `visit` throws, is added to `errors`. */
-  async read(errors: ValidationErrors, visit: (texts: FieldTexts, line: number) => void): Promise<void> {
+  /** Reads a table whose rows do not depend on one another. A RowError, also one of `visit`, is added to `errors`. */
+  read(errors: ValidationErrors, visit: (texts: FieldTexts, line: number) => void, skip?: SkipObserver): Promise<void> {
+    const visitRow = (cells: readonly string[], { line }: InputRecord): void => {
+      if (!this.header!.accepts(cells)) return skip?.('filtered', line);
+      const texts = this.textsOf(cells);
+      // hledger's total of balances can have several currencies, or a sign after the currency.
+      if (this.isTotal(cells, texts) || texts.get('account') === 'total') return skip?.('total', line);
+      if (this.isFooter(cells, texts)) return skip?.('text', line);
+      this.check(cells, texts);
+      visit(texts, line);
+    };
+    return this.scan(errors, visitRow, skip);
+  }
+
+  /** Passes the cells of each row below the header to `visit`, until `isFinished` is true. */
+  async scan(
+    errors: ValidationErrors,
+    visit: (cells: readonly string[], record: InputRecord) => void,
+    skip?: SkipObserver,
+    isFinished?: () => boolean,
+  ): Promise<void> {
     const { headerLine, names } = this.options.layout;
     this.header = names && this.headerOf(names);
+    this.rowCount = 0;
     for await (const records of this.passes.records()) {
       for (const record of records) {
+        this.rowCount++;
         try {
-          const texts = record.line < headerLine ? undefined : this.textsOf(record);
-          if (texts) visit(texts, record.line);
+          const cells = record.line < headerLine ? titleFateOf(record) : this.cellsOf(record);
+          if (typeof cells === 'string') skip?.(cells, record.line);
+          else visit(cells, record);
         } catch (error) {
           if (!(error instanceof RowError)) throw error;
           errors.add(record.line, error.message);
         }
       }
+      if (isFinished?.()) return;
     }
+  }
+
+  /** An amount or a direction beside debits and credits is not read, even if its title has matched. */
+  columnUses(): ColumnUse[] {
+    const idleFields = this.moneyFields.length > 1 ? ['amount', 'direction'] : [];
+    return (this.header?.columnUses() ?? []).map(({ column, usedAs }) => ({
+      column,
+      usedAs: usedAs.filter((field) => !idleFields.includes(field)),
+    }));
+  }
+
+  /** Returns the fields that are not empty. */
+  textsOf(cells: readonly string[]): Map<string, string> {
+    const texts = new Map<string, string>();
+    for (const [field, cell] of this.header!.entriesOf(cells)) {
+      const text = cell.trim();
+      if (text !== '') texts.set(field, this.moneyFields.includes(field) ? withoutFormula(text) : text);
+    }
+    return texts;
+  }
+
+  /** Throws RowError if the row does not fit the header, or a field has the error of a formula. */
+  check(cells: readonly string[], texts: FieldTexts): void {
+    for (const [field, text] of texts)
+      if (CELL_ERROR_PATTERN.test(text)) throw new RowError(`${field} is ${text}, a spreadsheet error`);
+    this.header!.checkShape(cells);
+  }
+
+  hasMoney(texts: FieldTexts): boolean {
+    return this.moneyFields.some((field) => texts.has(field));
+  }
+
+  isTotal(cells: readonly string[], texts: FieldTexts): boolean {
+    const account = texts.get('account');
+    if (account !== undefined && texts.has('transaction')) return false;
+    const first = cells.find((cell) => cell.trim() !== '')!.trim();
+    // "Total" in the description of an entry is the name of a company.
+    if (account !== undefined && first === texts.get('metadata_text') && first !== account) return false;
+    if (!mayHaveLabel(first)) return false;
+    if (hasTotalLabel(cells.map(withoutFormula))) return true;
+    // A label that goes on, as in "Total for 25", could also begin the name of an account or a description.
+    return account === undefined && this.hasMoney(texts) && labelOf(first)?.kind === 'total' && !hasDate(texts);
+  }
+
+  /** Returns the only cell of a row that has nothing but a heading or a remark. */
+  noteOf(cells: readonly string[], texts: FieldTexts): string | undefined {
+    if (this.hasMoney(texts)) return undefined;
+    const [text = '', second] = cells.filter((cell) => cell.trim() !== '');
+    // A row with the wrong separator, or in one pair of quotes, also has only one cell.
+    const isWholeRow = SEPARATORS.some((separator) => text.split(separator).length >= Math.max(3, this.names.length));
+    return second !== undefined || isWholeRow ? undefined : text.trim();
   }
 
   /** Shows a row to the detection of the decimal mark. */
@@ -82,28 +166,56 @@ export class EntryTable {
     for (const field of this.moneyFields) this.options.amounts.learn(texts.get(field) ?? '', line);
   }
 
-  /** Throws RowError. The account may be empty only if the amount is zero. */
-  amountOf(texts: FieldTexts): AccountAmount {
-    const currency = texts.get('currency') ?? this.header?.currency;
-    const values: Record<string, unknown> = { ledger: texts.get('ledger'), currency };
+  /** Reads the text of an amount, with its sign. Throws RowError. */
+  numberOf(text: string | undefined): Decimal {
+    return isEmptyAmount(text) ? ZERO : this.figureOf(withoutFormula(text!.trim())).value;
+  }
+
+  /** Returns the credits minus the debits of a row as they are written, and the currency beside them. Throws RowError. */
+  moneyOf(texts: FieldTexts): { readonly amount: Decimal; readonly currency: string | undefined } {
     let amount = ZERO;
+    let currency: string | undefined;
     for (const field of this.moneyFields) {
       const text = texts.get(field);
       if (text === undefined && field === 'amount') throw new RowError('the amount is missing');
-      // Accounting formats show zero as a dash.
-      if (text === undefined || text === '-') continue;
-      const read = this.options.amounts.readSigned(text);
-      const value = parseExact(read.text);
-      if (!value) throw new RowError(`${JSON.stringify(text)} is not an amount`);
-      values['amountCurrency'] ??= read.currency;
-      amount = this.isDebit(field, texts, value) ? amount.minus(value) : amount.plus(value);
+      if (isEmptyAmount(text)) continue;
+      const figure = this.figureOf(text!);
+      currency ??= figure.currency;
+      const value = this.isDebit(field, texts, figure.value) ? figure.value.negated() : figure.value;
+      amount = amount === ZERO && !value.isZero() ? value : amount.plus(value);
     }
-    const ledger = ledgerOf(values, this.profile.ledger);
+    return { amount, currency };
+  }
+
+  /** Throws RowError. The account may be empty only if the amount is zero. */
+  amountOf(texts: FieldTexts): AccountAmount {
+    const { amount, currency: amountCurrency } = this.moneyOf(texts);
+    const ledger = ledgerOf(
+      { ledger: texts.get('ledger'), currency: this.currencyOf(texts), amountCurrency },
+      this.profile.ledger,
+    );
     const name = texts.get('account') ?? '';
     const account = normaliseName(name) ?? '';
     if (amount.isZero()) return { account, ledger, amount };
     if (account === '') throw new RowError(name ? `${name} is not a valid account name` : 'the account is missing');
     return { account, ledger, amount: this.inWholeUnits(amount, ledger) };
+  }
+
+  private figureOf(text: string): { readonly value: Decimal; readonly currency: string | undefined } {
+    const read = this.options.amounts.readSigned(text);
+    const value = parseExact(read.text);
+    if (!value) throw new RowError(`${JSON.stringify(text)} is not an amount`);
+    return { value, currency: read.currency };
+  }
+
+  private currencyOf(texts: FieldTexts): string | undefined {
+    const inTitle = this.header?.currency;
+    // GnuCash puts the kind of the commodity first.
+    const inCell = texts.get('currency')?.replace(/^CURRENCY::/, '');
+    if (inCell === undefined || inTitle === undefined || isCurrencyOf(currencyCode(inCell), inTitle))
+      return inCell ?? inTitle;
+    const advice = `add --set currency= if all amounts are in ${inTitle}`;
+    throw new RowError(`the currency is ${inCell}, but the title of the amount says ${inTitle}; ${advice}`);
   }
 
   private isDebit(field: string, texts: FieldTexts, value: Decimal): boolean {
@@ -129,42 +241,44 @@ export class EntryTable {
     throw new RowError(`${amount.toFixed()} has more decimal places than the ledger ${ledger}, which has ${scale}`);
   }
 
-  private textsOf({ bytes, line }: InputRecord): FieldTexts | undefined {
-    const { header } = this;
+  /** QuickBooks ends a report with the time at which it was made, in the column of the accounts. */
+  private isFooter(cells: readonly string[], texts: FieldTexts): boolean {
+    const note = this.noteOf(cells, texts);
+    return note !== undefined && (!texts.has('account') || /\b(?:accrual|cash) basis\b/i.test(note));
+  }
+
+  private cellsOf({ bytes }: InputRecord): readonly string[] | RowFate {
     const { hasQuotes, layout } = this.options;
     if (!isUtf8(bytes)) throw new RowError('the row is not UTF-8');
     const text = bytes.toString('utf8').replace(/^\ufeff/, '');
     const fields = hasQuotes ? csvFields(text, layout.separator) : text.split(layout.separator);
     if (typeof fields === 'string') throw new RowError(`the row has ${fields}`);
-    const cells = fields.map((cell) => (cell === COPY_NULL ? '' : cell));
-    if (isBlank(cells) || PSQL_DECORATION_PATTERN.test(text)) return undefined;
-    this.header ??= this.headerOf(cells);
-    if (!header?.accepts(cells)) return undefined;
-    const texts = new Map<string, string>();
-    for (const [field, cell] of header.entriesOf(cells)) {
-      if (CELL_ERROR_PATTERN.test(cell)) throw new RowError(`${field} is ${cell}, a spreadsheet error`);
-      if (cell.trim() !== '') texts.set(field, cell.trim());
-    }
-    if (!(texts.has('account') && texts.has('transaction')) && hasTotalLabel(cells)) return undefined;
-    // hledger's total of balances can have several currencies, or a sign after the currency.
-    if (!this.columns.has('transaction') && texts.get('account') === 'total') return undefined;
-    header.checkShape(cells);
-    if (POSTING_DATE_PATTERN.test(cells[this.commentColumn] ?? '')) this.postingDateLine ??= line;
-    return texts;
+    const cells = text.includes(COPY_NULL) ? fields.map((cell) => (cell === COPY_NULL ? '' : cell)) : fields;
+    if (isBlank(cells)) return 'empty';
+    if (PSQL_DECORATION_PATTERN.test(text)) return 'text';
+    if (this.header) return cells;
+    this.header = this.headerOf(cells);
+    return 'header';
   }
 
-  private headerOf(titles: readonly string[]): HeaderMapping {
+  private headerOf(given: readonly string[]): HeaderMapping {
     const { mapping } = this.options;
+    // The trial balance of QuickBooks has no title above its accounts.
+    const lacksAccountTitle =
+      !this.columns.has('transaction') &&
+      given[0]?.trim() === '' &&
+      mapping.optional.has('account') &&
+      !given.some((title) => mapping.map.get('account')?.includes(columnName(title)));
+    const titles = lacksAccountTitle ? ['Account', ...given.slice(1)] : given;
     requireKnownFields('these rows', this.columns, mapping);
     // In other systems, `code` is an account's or a document's number. Debits and credits give way to a mapped amount.
     const isImplicit = (name: string): boolean => !/^(?:code|debit|credit)$/.test(name) || mapping.map.has(name);
-    const header = new HeaderMapping(titles, new Map([...this.columns].filter(([name]) => isImplicit(name))), mapping);
-    this.commentColumn = titles.map(columnName).indexOf('posting_comment');
-    this.moneyFields = header.has('debit') || header.has('credit') ? ['debit', 'credit'] : ['amount'];
-    for (const field of ['transaction', 'account', ...this.moneyFields]) {
-      if (this.columns.has(field) && !header.has(field))
-        throw new UsageError(`import: no column has the ${field}; add --map ${field}=COLUMN`);
-    }
+    const implicitColumns = new Map([...this.columns].filter(([name]) => isImplicit(name)));
+    const isKnown = (name: string): boolean => meaningOfColumn(name) !== undefined;
+    // A missing column comes first, because an unknown column is often the one that is meant.
+    this.requireColumns(new HeaderMapping(titles, implicitColumns, { ...mapping, ignoresColumns: true }));
+    const header = new HeaderMapping(titles, implicitColumns, mapping, isKnown);
+    this.names = titles.map(columnName);
     const inCents = header
       .columnUses()
       .find(
@@ -174,4 +288,32 @@ export class EntryTable {
     const advice = 'add --minor-units 2 if 150 means 1.50, or --minor-units 0 if it means 150';
     throw new UsageError(`import: column ${inCents.column} seems to have minor units; ${advice}`);
   }
+
+  private requireColumns(header: HeaderMapping): void {
+    this.moneyFields = header.has('debit') || header.has('credit') ? ['debit', 'credit'] : ['amount'];
+    const isJournal = this.columns.has('transaction');
+    const grouping = isJournal && !header.has('effective_time') ? ['transaction'] : [];
+    const field = [...grouping, 'account', ...this.moneyFields].find((each) => !header.has(each));
+    if (field === undefined) return;
+    const alternative = isJournal && field === 'account' ? ', or --own-account NAME for a bank statement' : '';
+    const advice = `add --map ${field}=COLUMN${alternative}; ${describeUnused(header.columnUses())}`;
+    throw new UsageError(`import: no column has the ${field}; ${advice}`);
+  }
+}
+
+function titleFateOf({ bytes }: InputRecord): RowFate {
+  return /^[\s,;|"]*$/.test(bytes.toString('utf8')) ? 'empty' : 'text';
+}
+
+/** Accounting formats show zero as a dash. */
+function isEmptyAmount(text: string | undefined): boolean {
+  return text === undefined || text === '' || text === '-';
+}
+
+function withoutFormula(text: string): string {
+  return text.startsWith('=') ? text.replace(NUMBER_FORMULA_PATTERN, '$1$2') : text;
+}
+
+function hasDate(texts: FieldTexts): boolean {
+  return looksLikeDate(texts.get('effective_time') ?? '');
 }

@@ -1,118 +1,183 @@
 /** Converts a table of journal entries to a temporary file of transfers, which is then imported like any other. */
-import { appendFileSync, createReadStream, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { UsageError } from '../../../errors/command-errors';
 import { formatId, normaliseId } from '../../../ledger/commands/identifiers';
 import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
 import { type FilePasses } from '../file-passes';
 import { hashedId } from '../ids/derived-ids';
 import { SeenTexts } from '../ids/seen-texts';
-import { type ImportFile } from '../import-input';
 import { type NamedTransfer } from '../import-row';
 import { type ColumnUse } from '../profiles/column-mapping';
 import { type ImportProfile } from '../profiles/import-profile';
 import { readValues } from '../row-columns';
+import { type RowFate, RowFates } from '../row-fates';
 import { RowError } from '../row-values';
-import { encodeNumberedRecord } from '../sources/numbered-records';
-import { type FieldTexts } from '../statement/statement-fields';
+import { ZERO } from '../statement/exact';
 import { ValidationErrors } from '../validation-errors';
+import { ColumnGuesses } from './column-guesses';
 import { type PlacedEntry, withoutCopies } from './copied-entries';
-import { AMOUNT_COLUMNS, ENTRY_COLUMNS } from './entry-columns';
-import { type EntryPair, pairEntries } from './entry-pairs';
-import { EntryTable } from './entry-table';
+import { AMOUNT_COLUMNS, ENTRY_COLUMNS, meaningOfColumn } from './entry-columns';
+import { type DatedEntry, type DatedPair, EntryDays, type MovedEntries } from './entry-days';
+import { EntryStatus } from './entry-status';
+import { type AccountAmount, EntryTable } from './entry-table';
+import { type JournalRow, JournalRows } from './journal-rows';
+import { JournalTotals } from './journal-totals';
+import { PairedTransactions } from './paired-transactions';
 
 /** How many entries may wait in memory for the rest of their transactions. */
 const MAX_WAITING_ENTRIES = 200_000;
 /** The ledger itself refuses a second currency in any further account. */
 const MAX_CHECKED_ACCOUNTS = 200_000;
-const RECORDS_PER_WRITE = 1000;
-/** A system that reads the clock for each entry can pass midnight meanwhile. A longer gap means another booking day. */
-const MAX_MINUTES_ACROSS_MIDNIGHT = 5;
 
-interface Entry extends PlacedEntry {
+const HLEDGER_COST_ADVICE =
+  'export the journal with hledger print --infer-equity to keep each commodity, or with --cost to book its cost';
+const VIRTUAL_ADVICE =
+  "add --skip 'account=(*)' to leave out the virtual postings, or export with hledger print --real";
+const UNSIGNED_ADVICE = 'if a column tells debits from credits, add --map direction=COLUMN';
+
+interface Entry extends PlacedEntry, DatedEntry {
   readonly details: Partial<NamedTransfer>;
+  readonly otherIds: readonly string[] | undefined;
+  readonly isVirtual: boolean;
+  /** Set if the row moves no money. */
+  readonly fate: RowFate | undefined;
+}
+
+export interface PairingOptions {
+  readonly profile: ImportProfile;
+  /** The decimal places of the ledgers that the caller may read. */
+  readonly scales: ReadonlyMap<string, number>;
+  /** Directory for temporary files. */
+  readonly folder: string;
+  /** The value of `--yes`. */
+  readonly yes: boolean;
 }
 
 export interface PairedEntries {
-  readonly file: ImportFile;
-  readonly zeroEntries: number;
+  readonly transactions: PairedTransactions;
+  /** The fates of the rows that are part of no transfer. */
+  readonly fates: RowFates;
+  readonly rowCount: number;
   readonly columns: readonly ColumnUse[];
   readonly hasSignedAmounts: boolean;
-  readonly postingDateLine: number | undefined;
-  readonly acrossMidnight: AcrossMidnight | undefined;
+  readonly acrossMidnight: MovedEntries | undefined;
+  readonly warnings: readonly string[];
 }
 
-/** The transactions whose later entries count on the day before their own. */
-export interface AcrossMidnight {
-  readonly first: string;
-  readonly count: number;
+/** Throws Refused if a row cannot be read, a transaction does not balance, or the file contradicts a guess. */
+export async function pairJournal(passes: FilePasses, options: PairingOptions): Promise<PairedEntries> {
+  const table = new EntryTable(passes, ENTRY_COLUMNS, options.profile, options.scales);
+  const rows = new JournalRows(table, passes.reader.namespace);
+  await rows.survey();
+  return new EntryTransfers(passes, table, rows, options).write();
 }
 
-export class EntryTransfers {
-  private readonly table: EntryTable;
+class EntryTransfers {
   private readonly errors = new ValidationErrors('Correct these rows, or leave their transactions out with --skip');
   /** The number of rows of each transaction, which need not follow one another. */
   private readonly sizes = new SeenTexts('transactions');
   private readonly waiting = new Map<string, Entry[]>();
   private readonly ledgers = new Map<string, string>();
+  private readonly fates = new RowFates();
+  private readonly status: EntryStatus;
+  private readonly guesses: ColumnGuesses;
+  private readonly days: EntryDays;
+  private readonly output: PairedTransactions;
+  private readonly isHledger: boolean;
+  private readonly commentColumn: number;
+  private totals: JournalTotals | undefined;
   private waitingCount = 0;
-  private zeroEntries = 0;
-  private records: Buffer[] = [];
-  private lastTransaction: string | undefined;
-  private run = 0;
-  private acrossMidnight: AcrossMidnight | undefined;
+  private transferredRows = 0;
 
-  /** @param path where the transfers are written */
   constructor(
     private readonly passes: FilePasses,
-    profile: ImportProfile,
-    scales: ReadonlyMap<string, number>,
-    private readonly path: string,
+    private readonly table: EntryTable,
+    private readonly rows: JournalRows,
+    { profile, folder, yes }: PairingOptions,
   ) {
-    this.table = new EntryTable(passes, ENTRY_COLUMNS, profile, scales);
+    this.status = new EntryStatus(table);
+    this.guesses = new ColumnGuesses(table);
+    this.days = new EntryDays(passes.calendar, {
+      clearingAccount: profile['clearing-account'],
+      ignoresPostingDates: yes,
+    });
+    this.output = new PairedTransactions(join(folder, 'transfers'), table.options.dates.zone);
+    this.isHledger = table.names.includes('txnidx');
+    this.commentColumn = table.names.indexOf('posting_comment');
+    if (profile.status && !this.status.hasStatusColumn)
+      throw new UsageError('import --status: the journal has no column Status; use --skip COLUMN=TEXT for another one');
   }
 
-  /** Throws Refused if a row cannot be read or a transaction does not balance. */
   async write(): Promise<PairedEntries> {
-    const { table, errors, path } = this;
+    const { table, errors, fates, output } = this;
+    await this.countRows();
+    await this.rows.read(errors, {
+      row: (row) => this.add(row),
+      total: (texts, line) => this.totals?.check(texts, line),
+      skip: (fate) => fates.add(fate),
+    });
+    this.guesses.checkSigns(errors);
+    errors.throwIfAny();
+    if (this.waiting.size > 0) throw new UsageError('import: the file changed while it was read; run the import again');
+    if (fates.sum + this.transferredRows !== table.rowCount)
+      throw new Error(`The import has accounted for ${fates.sum + this.transferredRows} of ${table.rowCount} rows.`);
+    output.flush();
+    return {
+      transactions: output,
+      fates,
+      rowCount: table.rowCount,
+      columns: this.columnUses(),
+      hasSignedAmounts: table.hasSignedAmounts,
+      acrossMidnight: this.days.acrossMidnight,
+      warnings: this.warnings(),
+    };
+  }
+
+  /** The first pass, which also detects the formats of amounts and dates. */
+  private async countRows(): Promise<void> {
+    const { table, errors } = this;
     const { amounts, dates } = table.options;
-    await table.read(errors, (texts, line) => {
-      table.learn(texts, line);
-      for (const field of ['effective_time', 'imported_time']) dates.learn(texts.get(field) ?? '', line);
-      this.sizes.count(this.transactionOf(texts));
+    const seen = new Set<RowFate>();
+    await this.rows.read(errors, {
+      row: ({ texts, line, transaction }) => {
+        table.learn(texts, line);
+        for (const field of ['effective_time', 'imported_time']) dates.learn(texts.get(field) ?? '', line);
+        this.sizes.count(transaction);
+      },
+      skip: (fate) => seen.add(fate),
     });
     errors.throwIfAny();
     amounts.decide();
     dates.decide();
-    await table.read(errors, (texts, line) => this.add(texts, line));
-    errors.throwIfAny();
-    if (this.waiting.size > 0) throw new UsageError('import: the file changed while it was read; run the import again');
-    this.flush();
-    const open: ImportFile['open'] = () => ({ stream: createReadStream(path), bytes: statSync(path).size });
-    return {
-      file: { format: 'ndjson', records: 'numbered', table: undefined, zone: dates.zone, hasExactIds: true, open },
-      zeroEntries: this.zeroEntries,
-      columns: table.header?.columnUses() ?? [],
-      hasSignedAmounts: table.hasSignedAmounts,
-      postingDateLine: table.postingDateLine,
-      acrossMidnight: this.acrossMidnight,
-    };
+    if (seen.has('total') && !seen.has('filtered') && table.profile['ignore-balances'] !== true)
+      this.totals = new JournalTotals(table);
   }
 
-  /** A printed journal has the number and the date only in the first row of each transaction. */
-  private transactionOf(texts: FieldTexts): string {
-    const continues = !texts.has('effective_time') && this.table.header?.has('effective_time');
-    const transaction = texts.get('transaction') ?? (continues ? this.lastTransaction : undefined);
-    if (transaction === undefined) throw new RowError('the transaction is missing');
-    if (/^\d[.,]\d+E\+\d+$/.test(transaction))
-      throw new RowError(`a spreadsheet has shortened the id ${transaction}: format the column as text`);
-    if (transaction !== this.lastTransaction) this.run++;
-    return (this.lastTransaction = transaction);
+  private warnings(): string[] {
+    const line = this.totals?.firstMismatch;
+    const total = `the total in line ${line} is not the sum of the rows above it, so the file may have lost transactions`;
+    return [
+      ...(line === undefined ? [] : [total]),
+      ...(this.status.warning === undefined ? [] : [this.status.warning]),
+    ];
   }
 
-  private add(texts: FieldTexts, line: number): void {
-    const transaction = this.transactionOf(texts);
+  private columnUses(): ColumnUse[] {
+    const { names, options } = this.table;
+    return this.table.columnUses().map((use, i) => {
+      if (this.status.columns.includes(i)) return { ...use, usedAs: [...use.usedAs, 'status'] };
+      if (use.usedAs.length > 0) return use;
+      const name = names[i]!;
+      const otherwise = options.mapping.unused.includes(name) ? 'named by --unused' : name ? 'unknown' : 'no title';
+      return { ...use, reason: meaningOfColumn(name) ?? otherwise };
+    });
+  }
+
+  private add(row: JournalRow): void {
+    const { transaction, line } = row;
     const entries = this.waiting.get(transaction) ?? [];
-    entries.push(this.entryOf(texts, line));
+    entries.push(this.entryOf(row));
+    this.totals?.add(row);
     if (++this.waitingCount > MAX_WAITING_ENTRIES) {
       this.errors.throwIfAny();
       const problem = `more than ${MAX_WAITING_ENTRIES} entries wait for the rest of their transactions`;
@@ -125,73 +190,92 @@ export class EntryTransfers {
       this.writeTransaction(transaction, entries);
     } catch (error) {
       if (!(error instanceof RowError)) throw error;
-      this.errors.add(entries[0]!.line, `transaction ${transaction} ${error.message}`);
+      const advice = error.message.startsWith('does not balance') ? this.balanceAdvice(entries) : '';
+      this.errors.add(entries[0]!.line, `transaction ${transaction} ${error.message}${advice}`);
     }
   }
 
-  private entryOf(texts: FieldTexts, line: number): Entry {
-    const { account: name, ledger, amount } = this.table.amountOf(texts);
-    // hledger marks a balanced virtual posting with brackets, which are no part of the account's name.
-    const account = name.replace(/^\[([^[\]]+)\]$/, '$1');
-    if (amount.isZero()) this.zeroEntries++;
-    else if (ledger !== undefined) {
-      const other = this.ledgers.get(account) ?? ledger;
-      if (other !== ledger) {
-        const advice =
-          "an account has one currency, so add the currency's column, as in --set 'account={account}:{currency}'";
-        throw new RowError(`${account} has entries in ${other} and ${ledger}; ${advice}`);
-      }
-      if (this.ledgers.size < MAX_CHECKED_ACCOUNTS) this.ledgers.set(account, ledger);
-    }
-    const carried = [...texts].filter(([field]) => !AMOUNT_COLUMNS.has(field) && field !== 'entry_id');
-    const details = readValues(ENTRY_COLUMNS, carried, line, this.table.options);
-    return { account, ledger, amount, line, id: texts.get('entry_id'), run: this.run, details };
+  private entryOf(row: JournalRow): Entry {
+    const { texts, line, run, checksum, cells } = row;
+    const omission = !row.isEntry ? 'text' : this.status.isVoided(row) ? 'status' : undefined;
+    const read = omission ? { account: '', ledger: undefined, amount: ZERO } : this.checkedAmountOf(row);
+    const { ledger, amount } = read;
+    // hledger marks a virtual posting with brackets or parentheses, which are no part of the account's name.
+    const isVirtual = this.isHledger && /^\(.+\)$/.test(read.account);
+    const account = isVirtual ? read.account.slice(1, -1) : read.account.replace(/^\[([^[\]]+)\]$/, '$1');
+    if (!amount.isZero()) this.requireOneLedger(account, ledger);
+    const carried: [string, string][] = [];
+    for (const pair of texts) if (!AMOUNT_COLUMNS.has(pair[0]) && pair[0] !== 'entry_id') carried.push(pair);
+    const details: Partial<NamedTransfer> = readValues(ENTRY_COLUMNS, carried, line, this.table.options);
+    const time = details.effectiveTime;
+    const ownTime = this.commentColumn < 0 ? undefined : this.days.postingTimeOf(cells[this.commentColumn], time);
+    const [id, otherIds] = [texts.get('entry_id'), this.guesses.otherIdsOf(row)];
+    const fate = omission ?? (amount.isZero() ? 'zero' : undefined);
+    return { account, ledger, amount, line, id, run, checksum, time, ownTime, details, otherIds, isVirtual, fate };
   }
 
-  private writeTransaction(name: string, entries: readonly Entry[]): void {
-    if (entries.length > MAX_BATCH_ITEMS) throw new RowError(`has more than ${MAX_BATCH_ITEMS} entries`);
+  private checkedAmountOf(row: JournalRow): AccountAmount {
+    const read = this.table.amountOf(row.texts);
+    if (!read.amount.isZero()) this.status.check(row);
+    this.guesses.checkEntry(row, read);
+    return read;
+  }
+
+  private requireOneLedger(account: string, ledger: string | undefined): void {
+    if (ledger === undefined) return;
+    const other = this.ledgers.get(account);
+    if (other === undefined && this.ledgers.size < MAX_CHECKED_ACCOUNTS) this.ledgers.set(account, ledger);
+    if (other === undefined || other === ledger) return;
+    const titles = this.table.header!.columnUses().map(({ column }) => column);
+    const [name, currency] = ['account', 'currency'].map((field) => this.table.header!.cellOf(field, titles) ?? field);
+    const option =
+      account === this.table.profile['clearing-account']
+        ? `--clearing-account '${account}:{currency}'`
+        : `--set 'account={${name}}:{${currency}}'`;
+    const advice = `an account has one currency, so add the currency to its name, as in ${option}`;
+    throw new RowError(`${account} has entries in ${other} and ${ledger}; ${advice}`);
+  }
+
+  private balanceAdvice(entries: readonly Entry[]): string {
+    const moving = entries.filter(({ fate }) => fate === undefined);
+    if (moving.some(({ isVirtual }) => isVirtual)) return `; ${VIRTUAL_ADVICE}`;
+    if (new Set(moving.map(({ ledger }) => ledger)).size > 1) return this.isHledger ? `: ${HLEDGER_COST_ADVICE}` : '';
+    const hasOneSign = moving.length > 1 && new Set(moving.map(({ amount }) => amount.isNegative())).size === 1;
+    return hasOneSign && this.table.hasSignedAmounts ? `; ${UNSIGNED_ADVICE}` : '';
+  }
+
+  private writeTransaction(name: string, rows: readonly Entry[]): void {
+    if (rows.length > MAX_BATCH_ITEMS) throw new RowError(`has more than ${MAX_BATCH_ITEMS} entries`);
+    const { fates, output } = this;
     const { namespace } = this.passes.reader;
     // The spellings of a UUID are one transaction for the ledger, so they must give the same transfers.
     const id = normaliseId(name);
     const canonicalName = id ? formatId(id) : name;
     const fullName = namespace === undefined ? canonicalName : `${namespace}:${canonicalName}`;
     const transaction = normaliseId(fullName) ? fullName : hashedId(fullName);
-    const time = this.timeOf(name, entries);
-    const pairs = pairEntries(withoutCopies(entries).filter(({ amount }) => !amount.isZero()));
-    for (const [i, pair] of pairs.entries()) {
-      // Transfers and transactions have separate ids, and an application sends a simple payment as a transfer. Its
-      // retry after the move would pay again unless the import uses the id as both.
-      const transferId = pairs.length === 1 ? transaction : hashedId(`entries\n${fullName}\n${i}`);
-      const json = transferJson(transferId, transaction, time, pair);
-      this.records.push(encodeNumberedRecord(entries[0]!.line, Buffer.from(json)));
+    const moving = rows.filter(({ fate }) => fate === undefined);
+    const entries = withoutCopies(moving, this.table.profile.copies);
+    this.guesses.checkTransaction(entries);
+    const pairs = this.days.pair(name, rows, entries);
+    for (const { fate } of rows) if (fate) fates.add(fate);
+    if (entries.length < moving.length) fates.add('copy', moving.length - entries.length);
+    const { line } = rows[0]!;
+    if (pairs.length === 0) {
+      fates.add('cancelled', entries.length);
+      return output.addEmpty(line, transaction);
     }
-    if (this.records.length >= RECORDS_PER_WRITE) this.flush();
-  }
-
-  private timeOf(name: string, entries: readonly Entry[]): number | undefined {
-    const times = entries.flatMap(({ details }) => details.effectiveTime ?? []);
-    if (times.every((time) => time === times[0])) return times[0];
-    const days = new Set(times.map((time) => this.passes.calendar.dateAt(time)));
-    const earliest = Math.min(...times);
-    if (days.size === 1) return earliest;
-    if (Math.max(...times) - earliest > MAX_MINUTES_ACROSS_MIDNIGHT * 60_000_000) {
-      const advice = 'give its entries one time, or split it with a clearing account';
-      throw new RowError(
-        `has entries on ${[...days].slice(0, 2).join(' and ')}, but can count on only one day; ${advice}`,
-      );
-    }
-    const { first = name, count = 0 } = this.acrossMidnight ?? {};
-    this.acrossMidnight = { first, count: count + 1 };
-    return earliest;
-  }
-
-  private flush(): void {
-    appendFileSync(this.path, Buffer.concat(this.records));
-    this.records = [];
+    if (this.table.profile['clearing-account'] !== undefined)
+      for (const { payee } of pairs) this.requireOneLedger(payee.account, payee.ledger);
+    this.transferredRows += entries.length;
+    // Transfers and transactions have separate ids, and an application sends a simple payment as a transfer. Its retry
+    // after the move would pay again unless the import uses the id as both.
+    const idOf = (i: number): string => (pairs.length === 1 ? transaction : hashedId(`entries\n${fullName}\n${i}`));
+    const transfers = pairs.map((pair, i) => transferJson(idOf(i), transaction, pair));
+    output.add(line, entries.length, transfers);
   }
 }
 
-function transferJson(id: string, transaction: string, time: number | undefined, pair: EntryPair<Entry>): string {
+function transferJson(id: string, transaction: string, pair: DatedPair<Entry>): string {
   const debit = pair.payer.details;
   const credit = pair.payee.details;
   const metadata = credit.metadata ?? debit.metadata;
@@ -202,7 +286,7 @@ function transferJson(id: string, transaction: string, time: number | undefined,
     to: pair.payee.account,
     amount: pair.amount.toFixed(),
     ledger: pair.payer.ledger,
-    effective_time: time,
+    effective_time: pair.time,
     imported_time: credit.importedTime ?? debit.importedTime,
     metadata_text: metadata && Buffer.from(metadata).toString(),
     labels: (debit.labels ?? credit.labels) && { ...debit.labels, ...credit.labels },

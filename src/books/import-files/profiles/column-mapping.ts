@@ -71,6 +71,8 @@ export function withOccurrence(message: string, occurrence = 1): string {
 export interface ColumnUse {
   readonly column: string;
   readonly usedAs: readonly string[];
+  /** Why a column of a journal is not used. */
+  readonly reason?: string;
 }
 
 /** Completes a message about a file with the columns that may be what is missing. */
@@ -109,11 +111,15 @@ export class HeaderMapping {
   /** The currency named in the header of the amount column, if any. */
   currency: string | undefined;
 
-  /** @param implicitColumns fields that are mapped automatically to a column of the same name */
+  /**
+   * @param implicitColumns fields that are mapped automatically to a column of the same name
+   * @param isKnown whether a column that no field reads may be left out without `--ignore-columns`
+   */
   constructor(
     private readonly given: readonly string[],
     private readonly implicitColumns: Columns,
     private readonly rules: MappingRules,
+    private readonly isKnown: (name: string) => boolean = () => false,
   ) {
     this.names = given.map(columnName);
     let firstColumn = 0;
@@ -352,7 +358,7 @@ export class HeaderMapping {
           throw new UsageError('import: a column name appears in the header twice');
         }
         this.sources.push({ field: name, column });
-      } else if (!used.has(column) && !ignoresColumns) {
+      } else if (!used.has(column) && !ignoresColumns && !this.isKnown(name)) {
         const columnNames = [...this.implicitColumns.keys()].join(', ');
         const problem = `import: ${JSON.stringify(this.given[column])} in the header is not a known column`;
         throw new UsageError(

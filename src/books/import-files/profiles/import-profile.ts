@@ -9,6 +9,8 @@ import { SIGNS } from '../statement/column-sign';
 import { DIRECTIONS, STATUS_CHOICES } from '../statement/words';
 
 export const ROW_ORDERS = ['oldest-first', 'newest-first'] as const;
+export const COPIES_CHOICES = ['skip', 'take'] as const;
+export type CopiesChoice = (typeof COPIES_CHOICES)[number];
 
 /** A number of decimal places, or that of each row's ledger. */
 export const MINOR_UNITS_PATTERN = /^(?:\d|1[0-8]|ledger)$/;
@@ -27,6 +29,8 @@ export const PROFILE_SCHEMA = z.strictObject({
   encoding: z.string().optional(),
   decimal: z.enum(['point', 'comma'] satisfies DecimalMark[]).optional(),
   'minor-units': z.string().regex(MINOR_UNITS_PATTERN).optional(),
+  copies: z.enum(COPIES_CHOICES).optional(),
+  'clearing-account': z.string().min(1).optional(),
   dates: z.enum(DATE_ORDERS).optional(),
   'time-zone': z.string().optional(),
   quotes: z.enum(['csv', 'none']).optional(),

@@ -8,6 +8,7 @@ import { type InputRecord } from '../input-records';
 import { readValues } from '../row-columns';
 import { ledgerOf } from '../row-ledger';
 import { entryReferenceOf } from '../sources/bank/bank-table';
+import { type RowFate } from '../row-fates';
 import { RowError } from '../row-values';
 import { type StatementRules, type TableOptions } from '../formats/table-options';
 import { type RowAmounts } from './row-amounts';
@@ -107,10 +108,10 @@ export class StatementReader {
   }
 
   /**
-   * Parses a statement row. Returns undefined if the row is not a payment, is excluded, or moves no money. Throws
-   * RowError.
+   * Parses a statement row. Returns its fate instead if it is not a payment, is excluded, or moves no money, and
+   * undefined in a pass that only looks at the rows. Throws RowError.
    */
-  read(record: InputRecord, cells: readonly string[]): ImportRow | undefined {
+  read(record: InputRecord, cells: readonly string[]): ImportRow | RowFate | undefined {
     const { header } = this;
     const { table } = this.options;
     const entries = header.entriesOf(cells).filter(([, text]) => text.trim() !== '');
@@ -120,13 +121,15 @@ export class StatementReader {
     const isIncluded = header.accepts(cells);
     if (kind !== undefined) {
       if (isIncluded || texts.has('row_type')) this.summary(kind, row, record.line);
-      return undefined;
+      return 'total';
     }
     if (isIncluded) header.checkShape(cells);
     if (table.isLearning) return isIncluded ? this.learn(row, record.line) : undefined;
     const entry = isIncluded ? this.entryOf(row, record.line) : this.filteredEntry(row, record.line);
     if (this.options.observer?.isObserveOnly) return undefined;
-    if (!entry || entry.omission || (entry.gross.isZero() && entry.fee.isZero())) return undefined;
+    if (!entry || !isIncluded) return 'filtered';
+    if (entry.omission) return 'status';
+    if (entry.gross.isZero() && entry.fee.isZero()) return 'zero';
     const uninterpretedEntries = entries.filter(([field]) => !INTERPRETED_FIELDS.has(field));
     return this.rowOf(record, cells, entry, readValues(MAPPED_COLUMNS, uninterpretedEntries, record.line, table));
   }

@@ -15,6 +15,9 @@ import { UsageError } from '../terminal';
 import { withForcedRows } from './forced-rows';
 import { undatedWarning } from './row-dates';
 
+/** The options that were applied when the entries of a journal were paired. */
+const JOURNAL_OPTIONS = ['credits', 'direction', 'status', 'unused', 'minor-units', 'copies', 'clearing-account'];
+
 export interface CheckContext {
   readonly session: Session;
   readonly options: ImportOptions;
@@ -28,16 +31,17 @@ export interface CheckContext {
 /** Scans the file, and adds the checks that need the cluster. Throws a UsageError if the file's format is ambiguous. */
 export async function checkFile(initialPasses: FilePasses, context: CheckContext): Promise<CheckedFile> {
   const { session, options, profile, folder, isJournal = false } = context;
-  const { credits: _credits, direction: _direction, unused: _unused, 'minor-units': _units, ...ofTransfers } = profile;
+  const hasJournalOptions = isJournal || initialPasses.file.isRefusedJson === true;
+  const ofTransfers = Object.fromEntries(Object.entries(profile).filter(([key]) => !JOURNAL_OPTIONS.includes(key)));
   const scannedFile = await scanFile(initialPasses, {
-    profile: isJournal || initialPasses.file.isRefusedJson ? ofTransfers : profile,
+    profile: hasJournalOptions ? ofTransfers : profile,
     folder,
     isResumed: options.resume,
     statementFlags: {
       'opening-balance': options.openingBalance,
       'check-balance': options.checkBalance || undefined,
       'money-in': options.moneyIn,
-      overlap: options.overlap,
+      overlap: hasJournalOptions ? undefined : options.overlap,
       'split-days': options.splitDays,
     },
     haveThreeDecimals: (owners) => session.connected((client) => haveThreeDecimals(client, owners)),
@@ -56,6 +60,7 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
     isHistory: false,
     passes,
     skipped,
+    accounts: check.allAccounts,
     throwIfInvalid: () => errors.throwIfAny(),
     prepare: async (client, isResumed) => {
       if (!isResumed && !options.rowByRow) await checkAccounts(client, check, errors);

@@ -9,6 +9,8 @@ export interface CheckedFile {
   readonly passes: FilePasses;
   /** Number of rows that produce no transfer. */
   readonly skipped: number;
+  /** The accounts of its transfers, if they are known. */
+  readonly accounts?: readonly string[] | undefined;
   /** Whether the file is a statement or an export, whose rows each account must list in their order. */
   readonly isHistory: boolean;
   /** Something that the user should confirm before the first row is sent. */

@@ -5,11 +5,16 @@ import { withForcedRows } from './forced-rows';
 import { chunksOf } from './input-chunks';
 import { isDryRunUnavailable } from './known-ids';
 import { RowDryRunner } from './row-dry-runner';
-import { type RowResult } from './row-sender';
+import { type RowResult, type RowSink } from './row-sender';
 
 /** Results that use up an id, although the transfer succeeded in the source. */
 export const LIMIT_RESULT =
   /^(?:insufficient_funds|exceeds_max_balance|spending_limit_exceeded)$|_account_(?:frozen|closed)$/;
+
+interface CheckOptions {
+  readonly force?: boolean;
+  readonly wrap?: (sink: RowSink) => RowSink;
+}
 
 /** Passes the result of each row to `check`. Returns a note if the dry run is not available. */
 export async function checkWithDryRun(
@@ -17,10 +22,10 @@ export async function checkWithDryRun(
   passes: FilePasses,
   signal: AbortSignal,
   check: (result: RowResult) => void,
-  { force = false }: { readonly force?: boolean } = {},
+  { force = false, wrap = (sink) => sink }: CheckOptions = {},
 ): Promise<string[]> {
   const dryRunner = new RowDryRunner(client);
-  const sink = force ? withForcedRows(dryRunner) : dryRunner;
+  const sink = wrap(force ? withForcedRows(dryRunner) : dryRunner);
   try {
     for await (const { units, isWholeInput } of chunksOf(passes.file.open().stream, passes.reader)) {
       if (signal.aborted) throw interruptedError();

@@ -63,13 +63,13 @@ export async function dryRunImport(
     line.end();
     const { tally } = run;
     if (!isDone) throw new CommandRefusedError('interrupted', `stopped after ${tally.rows} rows; nothing was done`);
-    const report = await checked.report(client, false);
+    const report = { ...run.fileRowsOf(checked.passes.file), ...(await checked.report(client, false)) };
     if (isJson)
       await printJson(session, { ...tally, ...report, ...(range.dates && { dates: range.dates }) }, lines, dryRunner);
     else {
       await printTables(session, tally, lines, dryRunner);
       if (range.text !== undefined) session.output.note(range.text);
-      printReport(session.output, report);
+      printReport(session.output, report, true);
     }
     if (tally.refused > 0)
       throw new CommandRefusedError('rows_refused', `${tally.refused} of ${tally.rows} rows would be refused`);

@@ -7,7 +7,6 @@ import { BUILT_IN_PROFILES } from '../../../books/import-files/profiles/built-in
 import { type CheckedFile } from './checked-file';
 import { FilePasses } from '../../../books/import-files/file-passes';
 import { checkFile } from './check-file';
-import { checkEntries } from './entries-import';
 import { profileFromOptions, withEnvironmentZone } from './given-profile';
 import { dryRunImport, printTally } from './import-dry-run';
 import { detectFileFormat, type ProfileAndFlags } from '../../../books/import-files/import-input';
@@ -17,6 +16,7 @@ import { ImportProgressLine } from './import-progress';
 import { ImportRun, type ImportTally } from './import-run';
 import { type ImportProgress, ImportState } from './import-state';
 import { warnBeforeSending } from './import-warning';
+import { checkJournal } from './journal/journal-import';
 import { saveProfile } from './profile-files';
 import { RefusedRows } from './refused-rows';
 import { type ReaderOptions } from '../../../books/import-files/row-reader';
@@ -26,9 +26,6 @@ import { type WrittenSheet } from '../../../books/import-files/sources/workbook/
 import { type ImportReport, printReport } from './statement/statement-report';
 
 const BULK_OPTIONS = { isBulk: true };
-const JOURNAL_WARNING =
-  'the rows look like journal entries, but are read as accounts because of the column name. ' +
-  'Add --kind entries or --kind accounts';
 
 export async function runImport(session: Session, file: string | undefined, options: ImportOptions): Promise<void> {
   if (options.listProfiles) return listProfiles(session);
@@ -68,9 +65,8 @@ async function importFile(
     const passes = new FilePasses({ signal: terminal.signal, progress: session.progress }, input, defaults);
     const context = { session, options, profile, folder };
     const { entryProfile } = input;
-    if (input.resemblesJournal)
-      await warnBeforeSending(session, options, JOURNAL_WARNING, 'Open accounts from these rows?');
-    const checked = await (entryProfile ? checkEntries(passes, entryProfile, context) : checkFile(passes, context));
+    if (input.warning !== undefined && !options.yes) session.output.printError(`warning: ${input.warning}`);
+    const checked = await (entryProfile ? checkJournal(passes, entryProfile, context) : checkFile(passes, context));
     if (checked.warning !== undefined)
       await warnBeforeSending(session, options, checked.warning, 'Import these rows with the date of today?');
     const { format, table } = entryProfile ? checked.passes.file : input;
@@ -152,7 +148,8 @@ async function send(session: Session, file: string, options: ImportOptions, prep
       const isDone = await run.run(stream);
       progressLine.end();
       const importEnd = { isDone, isJson, refusedFile: refused.path, canResume: state?.exists === true };
-      reportResult(session, run.tally, await checked.report(client, isDone), importEnd);
+      const report = { ...(isDone && run.fileRowsOf(checked.passes.file)), ...(await checked.report(client, isDone)) };
+      reportResult(session, run.tally, report, importEnd);
     } catch (error) {
       throw error instanceof LedgerError && state?.exists === true ? withResumeAdvice(error, run.tally) : error;
     } finally {

@@ -1,5 +1,6 @@
 /** The options of `ledger import`. */
 import { Command } from 'commander';
+import { normaliseName } from '../../../ledger/commands/identifiers';
 import { oneOf } from '../session';
 import { UsageError } from '../terminal';
 import { TIME_ZONE_OPTION } from '../zoned-times';
@@ -10,7 +11,7 @@ import { SIGNS } from '../../../books/import-files/statement/column-sign';
 import { DIRECTIONS, STATUS_CHOICES } from '../../../books/import-files/statement/words';
 import { type Side, SIDES } from '../../../books/import-files/statement/money-in';
 import { OVERLAP_CHOICES, type OverlapChoice } from './statement/overlap';
-import { MINOR_UNITS_PATTERN, ROW_ORDERS } from '../../../books/import-files/profiles/import-profile';
+import { COPIES_CHOICES, MINOR_UNITS_PATTERN, ROW_ORDERS } from '../../../books/import-files/profiles/import-profile';
 
 export interface ImportOptions {
   readonly format?: string;
@@ -69,6 +70,16 @@ export function addImportOptions(command: Command): Command {
       parseMinorUnits,
     )
     .option(
+      '--copies <skip|take>',
+      'what to do with a transaction that a journal without entry ids has twice (default: stop)',
+      oneOf('--copies', COPIES_CHOICES),
+    )
+    .option(
+      '--clearing-account <name|none>',
+      "book a transaction's entries on their own days through this account; none books all on one day (default: stop)",
+      parseClearingAccount,
+    )
+    .option(
       '--label <key=text>',
       'give each row a label, such as order={order_id}; repeatable',
       collectLastPairs('--label', 'order={order_id}'),
@@ -91,7 +102,7 @@ export function addImportOptions(command: Command): Command {
     )
     .option(
       '--overlap <skip|take>',
-      'what to do with rows that the account may already have, if no balance decides (default: stop)',
+      'what to do with rows that the ledger may have under other ids (default: warn for a journal, stop for a statement)',
       oneOf('--overlap', OVERLAP_CHOICES),
     )
     .option('--split-days', 'the files can begin within a day, so a row that two of them have needs --overlap')
@@ -117,6 +128,12 @@ export function addAmountTableOptions(command: Command): Command {
   for (const option of addImportOptions(new Command()).options)
     if (names.test(option.name())) command.addOption(option);
   return command;
+}
+
+function parseClearingAccount(value: string): string {
+  const name = normaliseName(value);
+  if (name !== undefined) return name;
+  throw new UsageError(`--clearing-account: "${value}" must be the name of an account, or none`);
 }
 
 function parseMinorUnits(value: string): string {

@@ -4,6 +4,8 @@ import { UsageError } from '../terminal';
 import { type Chunk, chunksOf, type InputPosition } from './input-chunks';
 import { type ImportProgress, type ImportState } from './import-state';
 import { type RefusedRows } from './refused-rows';
+import { type ImportFile } from '../../../books/import-files/import-input';
+import { fateOfResult, type RowCounts } from '../../../books/import-files/row-fates';
 import { RowReader, type ReaderOptions } from '../../../books/import-files/row-reader';
 import { type RowSink } from './row-sender';
 
@@ -93,12 +95,21 @@ export class ImportRun {
     return { results, repeats: this.repeats, rows, refused, skipped: this.options.skipped };
   }
 
+  /** Returns what became of each row of a file that was read to its end, unless it was converted from another format. */
+  fileRowsOf({ table, omissions }: ImportFile): { readonly fileRows?: RowCounts } {
+    const { fates, recordCount } = this.reader;
+    return omissions || table?.statement?.isBankFile ? {} : { fileRows: fates.countsOf(recordCount) };
+  }
+
   private async processChunk(chunk: Chunk): Promise<void> {
     const { sink, from, refused, onProgress } = this.options;
     // Create the state file before any row can be applied, but only after the first chunk was read successfully.
     if (this.tally.rows === 0 && from === undefined) this.save(START_POSITION);
     const outcomes = await sink.submit(chunk.units, chunk.isWholeInput);
-    for (const { result, replayed } of outcomes) {
+    for (const outcome of outcomes) {
+      const { row, result, replayed } = outcome;
+      // The import adds rows of its own, such as an opening balance.
+      if (row.record.raw.length > 0) this.reader.fates.add(fateOfResult(outcome));
       this.results.set(result, (this.results.get(result) ?? 0) + 1);
       if (replayed) this.repeats++;
     }

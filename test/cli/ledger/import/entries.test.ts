@@ -362,10 +362,25 @@ describe('a journal that has a transaction twice', () => {
     ['adjacent', [...first, ...first, ...second], '6.00'],
     ['cut', [first[0]!, ...second, ...first], '6.00'],
     ['distinct', [...first, ...second, '5,@-1,x,-5', '6,@-1,@,5'], '11.00'],
-    ['shared', ['7,@-1,x,-5', '7,@-1,@,5', '7,@-1,x,-5', '7,@-1,@,5'], '10.00'],
   ])('counts each entry once (%s)', async (name, rows, posted) => {
     expect(await importText(journal(name, 'id', rows))).toMatchObject({ exitCode: 0 });
     expect(node.posted(name)).toBe(posted);
+  });
+
+  test.each([
+    ['repeated', ['7,@-1,x,-5', '7,@-1,@,5', '7,@-1,x,-5', '7,@-1,@,5']],
+    ['sorted', [',@-1,x,-5', ',@-1,x,-5', ',@-1,@,5', ',@-1,@,5']],
+  ])('needs --copies if the copies are adjacent (%s)', async (name, rows) => {
+    const stopped = await importText(journal(name, 'id', rows));
+    expect(stopped).toMatchObject({ exitCode: 1, stderr: matching('appears again.*--copies skip') });
+    for (const choice of ['skip', 'take']) await importText(journal(name + choice, 'id', rows), '--copies', choice);
+    expect([name, `${name}skip`, `${name}take`].map((each) => node.posted(each))).toEqual(['0.00', '5.00', '10.00']);
+  });
+
+  test('adds up equal entries that some cell tells apart', async () => {
+    const rows = ['a,@-1,x,-5', 'a,@-1,@,5', 'b,@-1,x,-5', 'b,@-1,@,5'];
+    expect(await importText(journal('items', 'memo', rows))).toMatchObject({ exitCode: 0 });
+    expect(node.posted('items')).toBe('10.00');
   });
 
   test.each([
@@ -380,32 +395,6 @@ describe('a journal that has a transaction twice', () => {
     });
     expect(node.offset).toBe(offset);
   });
-});
-
-test('a journal with a column of names does not silently open accounts', async () => {
-  const file = node.file('Trans #,Date,Name,Account,Debit,Credit\nnamed,2024-01-05,Bob,x,5,\n,,Bob,sales,,5');
-  const args = ['import', file, '--ledger', 'USD', '--ignore-columns'];
-  const { offset } = node;
-  const warning = matching('look like journal entries.*--kind entries');
-  expect(await node.run('import', file)).toMatchObject({ exitCode: 2, stderr: warning });
-  expect(await node.runWith({ isTerminal: true, stdin: 'no\n' }, ...args)).toMatchObject({
-    exitCode: 1,
-    stderr: warning,
-  });
-  expect(node.offset).toBe(offset);
-  expect(await node.run(...args, '--kind', 'entries')).toMatchObject({ exitCode: 0 });
-  expect(node.posted('sales')).toBe('5.00');
-  expect(await node.run(...args)).toMatchObject({ exitCode: 0, stderr: warning });
-});
-
-test.each([
-  ['cleared, date:2024-02-03', true],
-  ['[2024/2/3]', true],
-  ['due-date:2024-02-03 date2:2024-02-03 [17]', false],
-])("hledger's posting comment %s causes a warning: %s", async (comment, warns) => {
-  const text = `txnidx,date,account,amount,posting-comment\n1,2024-01-31,x,5,\n1,2024-01-31,y,-5,"${comment}"`;
-  const { exitCode, stderr } = await importText(text, '--derive-ids', 'dated', '--dry-run');
-  expect([exitCode, stderr.includes('line 3 is the first posting with a date of its own')]).toEqual([0, warns]);
 });
 
 test.each([

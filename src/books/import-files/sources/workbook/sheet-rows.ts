@@ -6,6 +6,9 @@ import { type XmlVisitor } from './xml';
 /** Limits of the .xlsx format. */
 const MAX_ROWS = 1_048_576;
 const MAX_COLUMNS = 16_384;
+const MAX_FORMULA_LENGTH = 8192;
+
+const NUMBER_FORMULA_PATTERN = /^-?\d{1,30}(?:\.\d{1,30})?$/;
 
 /** Collects the rows of a sheet. Empty rows are included, so that row numbers match those of the sheet. */
 export class SheetRows implements XmlVisitor {
@@ -16,7 +19,8 @@ export class SheetRows implements XmlVisitor {
   private cell: { readonly type: string; readonly style: number } = { type: 'n', style: 0 };
   private value: string | undefined;
   private isInValueElement = false;
-  private hasFormula = false;
+  private formula: string | undefined;
+  private isInFormulaElement = false;
   private readonly inlineText = new CellText();
   private isHidden = false;
   /** The number of hidden rows that are not empty, and the row number of the first such row. */
@@ -35,20 +39,27 @@ export class SheetRows implements XmlVisitor {
     if (name === 'row') this.openRow(attributes);
     else if (name === 'c') this.openCell(attributes);
     else if (name === 'v') this.isInValueElement = true;
-    else if (name === 'f') this.hasFormula = true;
+    else if (name === 'f') this.openFormula();
     else this.inlineText.open(name);
   }
 
   text(text: string): void {
     if (this.isInValueElement) this.value = (this.value ?? '') + text;
+    else if (this.isInFormulaElement) this.formula = `${this.formula}${text}`.slice(0, MAX_FORMULA_LENGTH);
     else this.inlineText.add(text);
   }
 
   close(name: string): void {
     if (name === 'v') this.isInValueElement = false;
+    else if (name === 'f') this.isInFormulaElement = false;
     else if (name === 'c') this.cells[this.column - 1] = this.cellText();
     else if (name === 'row') this.closeRow();
     else this.inlineText.close(name);
+  }
+
+  private openFormula(): void {
+    this.formula = '';
+    this.isInFormulaElement = true;
   }
 
   private closeRow(): void {
@@ -72,8 +83,8 @@ export class SheetRows implements XmlVisitor {
     this.column = r === undefined ? this.column + 1 : columnOf(r);
     if (!(this.column >= 1 && this.column <= MAX_COLUMNS)) throw new WorkbookError(`cell ${r} is out of place`);
     this.cell = { type: t, style: Number(s) };
-    this.value = undefined;
-    this.isInValueElement = this.hasFormula = false;
+    this.value = this.formula = undefined;
+    this.isInValueElement = this.isInFormulaElement = false;
     this.inlineText.begin();
   }
 
@@ -82,7 +93,10 @@ export class SheetRows implements XmlVisitor {
     const { forms, dateSystem, texts } = this.parts;
     const { value } = this;
     if (type === 'inlineStr') return this.inlineText.end();
-    if (this.hasFormula && this.isPlaceholder()) {
+    // QuickBooks writes each amount as a formula that consists of a number, with a result of zero.
+    if (NUMBER_FORMULA_PATTERN.test(this.formula ?? ''))
+      return numberText(this.formula!, forms[style] ?? 'number', dateSystem);
+    if (this.formula !== undefined && this.isPlaceholder()) {
       const advice = 'open the workbook in a spreadsheet, recalculate it and save it';
       throw new WorkbookError(`the formula in row ${this.rowNumber} has not been calculated: ${advice}`);
     }

@@ -5,6 +5,7 @@ import { type FilePasses, interruptedError } from '../../../../books/import-file
 import { type ImportOptions } from '../import-options';
 import { chunksOf } from '../input-chunks';
 import { ValidationErrors } from '../../../../books/import-files/validation-errors';
+import { findOverlap, overlapWarnings } from '../journal/journal-overlap';
 import { type RowSink } from '../row-sender';
 import { isDryRunUnavailable } from '../known-ids';
 import { RowDryRunner } from '../row-dry-runner';
@@ -36,6 +37,8 @@ export class CheckedStatement implements CheckedFile {
   readonly isHistory = true;
   private readonly notes: string[];
   private openingBalanceRows: readonly ImportRow[] = [];
+  /** Whether the rows are the entries of transactions, each booked against a clearing account. */
+  private isJournal = false;
   private readonly sides = new AccountSides();
   private readonly plans = new Map<string, AccountPlan | undefined>();
   private readonly changes = new Map<string, RowChanges>();
@@ -68,6 +71,7 @@ export class CheckedStatement implements CheckedFile {
     this.openingBalanceRows = await openingRows(client, this.sides, this.figures, firstTransferOf, options);
     await this.planAccounts(client, statements);
     if (options.checkBalance || (validatesWholeFile && !options.dryRun)) await this.dryRunAllRows(client);
+    if (this.isJournal && !isResumed && options.overlap !== 'take') await this.warnOfOverlap(client);
     if (!options.dryRun) await this.sides.record(client);
   }
 
@@ -81,6 +85,13 @@ export class CheckedStatement implements CheckedFile {
   async report(client: LedgerClient, isDone: boolean): Promise<ImportReport> {
     const report = await statementReport(isDone ? client : undefined, this.sides, this.plans, this.figures, this.notes);
     return { ...report, columns: this.scanned.check.columnUses };
+  }
+
+  private async warnOfOverlap(client: LedgerClient): Promise<void> {
+    const { output, terminal } = this.context.session;
+    const scope = { passes: this.passes, signal: terminal.signal, accounts: this.scanned.check.allAccounts };
+    const overlap = await findOverlap(client, { ...scope, usesClearingAccount: true });
+    for (const warning of overlapWarnings(overlap, '--overlap take turns this check off.')) output.printError(warning);
   }
 
   private requireStatedOpening(): void {
@@ -101,6 +112,7 @@ export class CheckedStatement implements CheckedFile {
     // A journal names an account in each row, and its debits and credits are already those of the books.
     const namesAccounts = this.passes.reader.table?.mapping.map.has('own_account') === true;
     const isJournal = namesAccounts && (hasTransactions || this.figures.every(({ closing }) => !closing));
+    this.isJournal = namesAccounts && hasTransactions;
     if (isJournal && !moneyIn) return [];
     const statements = this.figures.filter(({ account }) => firstTransfers.has(account) && normaliseName(account));
     for (let i = 0; i < statements.length; i += CONCURRENT_ACCOUNTS) {

@@ -6,6 +6,7 @@ import { type BalanceView, type LedgerClient, LedgerError } from '../../../../cl
 import { type Output } from '../../output';
 import { CommandRefusedError } from '../../terminal';
 import { type ColumnUse } from '../../../../books/import-files/profiles/column-mapping';
+import { describeRows, type RowCounts } from '../../../../books/import-files/row-fates';
 import { formatDecimal } from '../../../../books/import-files/statement/exact';
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
 import { type AccountPlan } from './account-plan';
@@ -30,6 +31,7 @@ export interface AccountReport {
 export interface ImportReport {
   readonly statements?: readonly AccountReport[];
   readonly columns?: readonly ColumnUse[];
+  readonly fileRows?: RowCounts;
   readonly notes: readonly string[];
 }
 
@@ -89,7 +91,8 @@ export async function statementReport(
   return { statements, notes };
 }
 
-export function printReport(output: Output, { statements = [], columns = [], notes }: ImportReport): void {
+export function printReport(output: Output, report: ImportReport, isDryRun = false): void {
+  const { statements = [], columns = [], fileRows, notes } = report;
   const rows = statements.map(({ account, moneyIn, moneyOut, closing, balance, checks }) => {
     return [account, moneyIn, moneyOut, closing ?? undefined, balance ?? undefined, checks.join(', ') || 'nothing'];
   });
@@ -97,9 +100,19 @@ export function printReport(output: Output, { statements = [], columns = [], not
     output.line('');
     output.list({}, ['statement of', 'money in', 'money out', 'closes at', 'balance now', 'checked by'], rows);
   }
-  const uses = columns.map(({ column, usedAs }) => `${column} (${usedAs.join(', ') || 'not used'})`);
+  const uses = columns.map(({ column, usedAs, reason }) => {
+    const unused = reason === undefined ? 'not used' : `not used: ${reason}`;
+    return `${column} (${usedAs.join(', ') || unused})`;
+  });
   if (uses.length > 0) output.printError(`columns: ${uses.join(', ')}`);
+  if (fileRows && needsExplanation(fileRows, columns)) output.printError(describeRows(fileRows, isDryRun));
   for (const note of notes) output.printError(note);
+}
+
+/** A file in the ledger's own format that has nothing but a header and its rows is fully described by the tally. */
+function needsExplanation(counts: RowCounts, columns: readonly ColumnUse[]): boolean {
+  const { all, booked = 0, alreadyThere = 0, refused = 0, notSent = 0, header = 0, empty = 0 } = counts;
+  return columns.length > 0 || all > booked + alreadyThere + refused + notSent + header + empty;
 }
 
 /**

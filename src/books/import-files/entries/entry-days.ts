@@ -1,0 +1,110 @@
+/** Decides on which day each entry of a transaction counts. */
+import { type Calendar } from '../../../text/calendar';
+import { RowError } from '../row-values';
+import { ZERO } from '../statement/exact';
+import { type EntryPair, pairEntries } from './entry-pairs';
+import { type AccountAmount } from './entry-table';
+
+/** A system that reads the clock for each entry can pass midnight meanwhile. A longer gap means another booking day. */
+const MAX_MINUTES_ACROSS_MIDNIGHT = 5;
+/** In hledger, a tag `date:` or a date in brackets gives a posting its own date. The year may be left out. */
+const POSTING_DATE_PATTERN =
+  /(?:^|[\s,])date: *((?:\d{4}[-/.])?\d\d?[-/.]\d\d?)|\[((?:\d{4}[-/.])?\d\d?[-/.]\d\d?)(?:=[\d/.-]+)?\]/;
+
+export interface DatedEntry extends AccountAmount {
+  readonly time: number | undefined;
+  /** The start of the day that the comment of an hledger posting gives it. */
+  readonly ownTime: number | undefined;
+}
+
+export interface DatedPair<Entry> extends EntryPair<Entry> {
+  readonly time: number | undefined;
+}
+
+export interface DayOptions {
+  /** The value of `--clearing-account`. */
+  readonly clearingAccount: string | undefined;
+  /** Whether `--yes` accepts that a posting with its own date counts on the date of its transaction. */
+  readonly ignoresPostingDates: boolean;
+}
+
+/** The transactions in which some entry counts on another day than its own. */
+export interface MovedEntries {
+  readonly first: string;
+  readonly count: number;
+}
+
+export class EntryDays {
+  acrossMidnight: MovedEntries | undefined;
+
+  constructor(
+    private readonly calendar: Calendar,
+    private readonly options: DayOptions,
+  ) {}
+
+  /** Returns the date in the comment of an hledger posting. Throws RowError if that day does not exist. */
+  postingTimeOf(comment: string | undefined, time: number | undefined): number | undefined {
+    const [, tagged, bracketed] = (comment && POSTING_DATE_PATTERN.exec(comment)) || [];
+    const parts = (tagged ?? bracketed)?.split(/[-/.]/);
+    if (!parts || time === undefined) return undefined;
+    if (parts.length === 2) parts.unshift(this.calendar.dateAt(time).slice(0, 4));
+    const ownTime = this.calendar.readTime(parts.map((part) => part.padStart(2, '0')).join('-'));
+    if (typeof ownTime === 'string') throw new RowError(`the date of the posting says ${ownTime}`);
+    return ownTime;
+  }
+
+  /**
+   * Pairs the entries of a transaction into transfers, each with its time. Throws RowError.
+   * @param rows all its rows, whose earliest time is that of the transaction
+   * @param entries those that move money
+   */
+  pair<Entry extends DatedEntry>(name: string, rows: readonly Entry[], entries: readonly Entry[]): DatedPair<Entry>[] {
+    const { clearingAccount, ignoresPostingDates } = this.options;
+    const times = rows.flatMap(({ time }) => time ?? []);
+    const time = times.length === 0 ? undefined : Math.min(...times);
+    const pairs = pairEntries(entries).map(({ payer, payee, amount }) => ({ payer, payee, amount, time }));
+    if (time === undefined || clearingAccount === 'none') return pairs;
+    const usesOwnTimes = clearingAccount !== undefined || !ignoresPostingDates;
+    const timeOf = (entry: Entry): number => (usesOwnTimes ? entry.ownTime : undefined) ?? entry.time ?? time;
+    if (entries.every((entry) => timeOf(entry) === time)) return pairs;
+    const days = [...new Set([time, ...entries.map(timeOf)].map((each) => this.calendar.dateAt(each)))];
+    if (days.length === 1) return pairs;
+    if (entries.every((entry) => Math.abs(timeOf(entry) - time) <= MAX_MINUTES_ACROSS_MIDNIGHT * 60_000_000)) {
+      const { first = name, count = 0 } = this.acrossMidnight ?? {};
+      this.acrossMidnight = { first, count: count + 1 };
+      return pairs;
+    }
+    if (clearingAccount !== undefined) return this.pairByDay(entries, timeOf, clearingAccount);
+    const both = [...new Set([...rows.map((row) => this.calendar.dateAt(timeOf(row))), ...days])].slice(0, 2);
+    const advice =
+      'give its entries one time, or add --clearing-account NAME to book each on its own day through that account, ' +
+      `or --clearing-account none to book all on ${days[0]}`;
+    throw new RowError(`has entries on ${both.join(' and ')}; ${advice}`);
+  }
+
+  private pairByDay<Entry extends DatedEntry>(
+    entries: readonly Entry[],
+    timeOf: (entry: Entry) => number,
+    clearingAccount: string,
+  ): DatedPair<Entry>[] {
+    const entriesByDay = new Map<string, Entry[]>();
+    for (const entry of entries.toSorted((a, b) => timeOf(a) - timeOf(b))) {
+      const day = this.calendar.dateAt(timeOf(entry));
+      if (!entriesByDay.has(day)) entriesByDay.set(day, []);
+      entriesByDay.get(day)!.push(entry);
+    }
+    const counterparts = new Set<Entry>();
+    const pairs = [...entriesByDay.values()].flatMap((ofDay) => {
+      const rests = new Map<string | undefined, Entry>();
+      for (const entry of ofDay) {
+        const account = clearingAccount.replaceAll('{currency}', entry.ledger ?? '');
+        const amount = (rests.get(entry.ledger)?.amount ?? ZERO).minus(entry.amount);
+        rests.set(entry.ledger, { ...entry, account, amount });
+      }
+      for (const rest of rests.values()) counterparts.add(rest);
+      return pairEntries([...ofDay, ...rests.values()]).map((pair) => ({ ...pair, time: timeOf(ofDay[0]!) }));
+    });
+    // Limits apply in the order of the transfers, so a clearing account that receives first needs no overdraft.
+    return pairs.sort((a, b) => Number(counterparts.has(a.payer)) - Number(counterparts.has(b.payer)));
+  }
+}

@@ -1,0 +1,185 @@
+/** Decides from the start of a table whether it has journal entries, and which program wrote them. */
+import { UsageError } from '../../../errors/command-errors';
+import { csvFields } from '../formats/csv-fields';
+import { MAX_TITLE_ROWS, SEPARATORS } from '../formats/table-layout';
+import { columnName, isBlank, type MappingRules, splitCurrency } from '../profiles/column-mapping';
+import { type ImportProfile, mappingOf, namedColumns, withFlags } from '../profiles/import-profile';
+import { ACCOUNT_COLUMNS, TRANSFER_COLUMNS } from '../row-columns';
+import { LABEL_PREFIX } from '../row-values';
+import { ENTRY_COLUMNS, ENTRY_ID_TITLES, ENTRY_TITLES, meaningOfColumn } from './entry-columns';
+
+type Field = keyof typeof ENTRY_TITLES;
+
+/** A table with one of these columns has transfers, or is a statement. */
+const OTHER_KINDS_FIELDS = ['from', 'to', 'own_account', 'pending_id', 'reverses'];
+/** A list of accounts can say when each was created, but has no other dates. */
+const BOOKING_DATE_TITLES = ENTRY_TITLES.effective_time.filter((title) => !/^(?:created|inserted)/.test(title));
+
+const KIND_ADVICE =
+  'add --kind entries if the rows are journal entries, --own-account NAME if they are a bank statement, ' +
+  'or --kind accounts to open an account for each name';
+
+/** The programs whose columns of money have titles of their own, each with the title that reveals it. */
+const DIALECTS: Readonly<Record<string, ImportProfile>> = {
+  // GnuCash
+  'amount_num.': {
+    map: {
+      account: ['full_account_name', 'account_name', ''],
+      amount: ['amount_num.', ''],
+      currency: ['commodity/currency', ''],
+    },
+    credits: 'minus',
+  },
+  // Wave. The sign of its other amount depends on the type of the account.
+  'debit_amount_(two_column_approach)': {
+    map: { debit: 'debit_amount_(two_column_approach)', credit: 'credit_amount_(two_column_approach)' },
+  },
+  // Xero's template for manual journals
+  '*amount': {
+    map: { account: '*accountcode', amount: '*amount', effective_time: '*date', metadata_text: ['*narration', ''] },
+    credits: 'minus',
+  },
+};
+
+const HLEDGER: ImportProfile = { map: { debit: '', credit: '' }, credits: 'minus' };
+
+export interface TableKind {
+  /** Set for journal entries. It includes the options that their header implies. */
+  readonly entryProfile?: ImportProfile;
+  /** The columns of a journal that `--kind accounts` leaves out. */
+  readonly unusedColumns?: readonly string[];
+  /** Set if the rows are read as accounts, although they also have columns of a journal. */
+  readonly warning?: string;
+}
+
+interface Header {
+  readonly names: readonly string[];
+  /** The rows below the header, as far as the start of the file has them. */
+  readonly rows: () => readonly (readonly string[])[];
+  readonly dialect: ImportProfile | undefined;
+  readonly has: (field: Field) => boolean;
+}
+
+/**
+ * Throws a UsageError if the table has a column `name`, but does not show whether it is a list of accounts.
+ * @param head the start of the file
+ */
+export function kindOfTable(head: string, given: ImportProfile): TableKind {
+  const mapping = mappingOf(given);
+  const fields = [...mapping.map.keys(), ...mapping.set.keys()];
+  const header = headerOf(given.columns ?? head, mapping);
+  const isOtherKind = [...OTHER_KINDS_FIELDS, 'name'].some((field) => fields.includes(field));
+  if (given.kind === 'entries' || (given.kind === undefined && !isOtherKind && fields.includes('account')))
+    return { entryProfile: entryProfileOf(header, given) };
+  if (given.kind === 'transfers' || isOtherKind) return {};
+  const fitsEntries = fields.every((field) => ENTRY_COLUMNS.has(field) || field.startsWith(LABEL_PREFIX));
+  const hasNames = header.names.includes('name');
+  const resemblesJournal = isComplete(header) || (fitsEntries && (isJournal(header) || (hasNames && hasSides(header))));
+  if (!resemblesJournal || OTHER_KINDS_FIELDS.some((field) => header.names.includes(field))) return {};
+  // Accounting programs put the customer or supplier into `name`, which otherwise means a list of accounts.
+  const columns = journalColumnsOf(header, mapping);
+  if (given.kind === 'accounts') return { unusedColumns: columns };
+  if (hasNames && mayListAccounts(header)) {
+    if (columns.length === 0) return {};
+    const doubt = `the column name means a list of accounts, but with ${columns.join(', ')}, the rows look like journal entries`;
+    if (mapping.ignoresColumns) return { warning: `${doubt}. They are read as accounts; otherwise ${KIND_ADVICE}` };
+    throw new UsageError(`import: ${doubt}; ${KIND_ADVICE}`);
+  }
+  if (hasNames && !(header.has('account') && isJournal(header)))
+    throw new UsageError(`import: the file has debits and credits, so it is no list of accounts; ${KIND_ADVICE}`);
+  return { entryProfile: entryProfileOf(header, given) };
+}
+
+function isComplete({ has }: Header): boolean {
+  return has('account') && has('transaction') && (has('amount') || has('debit'));
+}
+
+/** Also accepts a header that lacks a column, so that the error can name the option for it. */
+function isJournal(header: Header): boolean {
+  const { has } = header;
+  if (!has('account')) return hasSides(header) && (has('transaction') || has('effective_time'));
+  return has('transaction') || (has('effective_time') && (has('amount') || has('debit')));
+}
+
+function hasSides({ has }: Header): boolean {
+  return has('debit') && has('credit');
+}
+
+function mayListAccounts(header: Header): boolean {
+  const { names, has } = header;
+  const isDated = names.some((name) => name !== '' && BOOKING_DATE_TITLES.includes(name));
+  if (hasSides(header) && (has('transaction') || isDated)) return false;
+  if (!isComplete(header) && !hasSides(header)) return true;
+  const rows = header.rows();
+  const repeats = (column: number): boolean => {
+    const cells = rows.map((row) => row[column]?.trim() ?? '');
+    return column >= 0 && (cells.includes('') || new Set(cells).size < cells.length);
+  };
+  const transactionColumn = names.findIndex((name) => name !== '' && ENTRY_TITLES.transaction.includes(name));
+  return !repeats(names.indexOf('name')) && !repeats(transactionColumn);
+}
+
+function journalColumnsOf({ names }: Header, mapping: MappingRules): string[] {
+  const named = namedColumns(mapping);
+  const fields = ['account', 'transaction', 'amount', 'debit', 'credit'] as const;
+  return names.filter((name) => name !== '' && !named.has(name) && fields.some((f) => ENTRY_TITLES[f].includes(name)));
+}
+
+function entryProfileOf(header: Header, given: ImportProfile): ImportProfile {
+  const mapping = mappingOf(given);
+  const { names } = header;
+  const named = namedColumns(mapping);
+  // A query that joins two tables can have two columns `id`, and either may be the entry's.
+  const isUnique = (name: string): boolean => names.filter((title) => title === name).length === 1;
+  const idTitle = ENTRY_ID_TITLES.find((name) => isUnique(name) && !mapping.unused.includes(name));
+  const unused = ENTRY_ID_TITLES.filter(
+    (name) => !named.has(name) && (name !== idTitle || hasRule('entry_id', mapping)),
+  );
+  const dialect = names.includes('txnidx') && !hasRule('debit', mapping) ? HLEDGER : header.dialect;
+  const isWanted = (title: string): boolean => !mapping.unused.includes(title);
+  const titles = Object.fromEntries(Object.entries(ENTRY_TITLES).map(([field, all]) => [field, all.filter(isWanted)]));
+  const map = { ...titles, entry_id: [idTitle ?? '', ''], ...dialect?.map };
+  return withFlags({ ...dialect, map, unused }, given);
+}
+
+function dialectOf(names: readonly string[], mapping: MappingRules): ImportProfile | undefined {
+  const title = Object.keys(DIALECTS).find((each) => names.includes(each));
+  if (title === undefined) return undefined;
+  // Options that describe the whole file keep their meaning, because scripts rely on the accounts and signs they give.
+  const mapsMoney = ['amount', 'debit', 'credit'].some((field) => hasRule(field, mapping));
+  return mapsMoney && (mapping.ignoresColumns || mapping.unused.length > 0) ? undefined : DIALECTS[title];
+}
+
+function hasRule(field: string, { map, set }: MappingRules): boolean {
+  return map.has(field) || set.has(field);
+}
+
+/** Returns the line with the most known titles. */
+function headerOf(head: string, mapping: MappingRules): Header {
+  const lines = head.replace(/^\ufeff/, '').split(/\r?\n/);
+  const cellsOf = (line: string, separator: string): string[] => {
+    const cells = csvFields(line, separator);
+    return typeof cells === 'string' ? [] : cells;
+  };
+  const headers = lines.slice(0, MAX_TITLE_ROWS).flatMap((line, i) =>
+    SEPARATORS.map((separator) => {
+      const names = cellsOf(line, separator).map((cell) => splitCurrency(columnName(cell))?.name ?? columnName(cell));
+      const dialect = dialectOf(names, mapping);
+      const has = (field: Field): boolean =>
+        hasRule(field, mapping) ||
+        dialect?.map?.[field] !== undefined ||
+        names.some((name) => name !== '' && ENTRY_TITLES[field].includes(name));
+      const rows = (): string[][] =>
+        lines
+          .slice(i + 1)
+          .map((row) => cellsOf(row, separator))
+          .filter((cells) => cells.length >= names.length && !isBlank(cells));
+      return { names, rows, dialect, has };
+    }),
+  );
+  const named = namedColumns(mapping);
+  const isKnown = (name: string): boolean =>
+    named.has(name) || TRANSFER_COLUMNS.has(name) || ACCOUNT_COLUMNS.has(name) || meaningOfColumn(name) !== undefined;
+  const scores = headers.map(({ names }) => new Set(names.filter(isKnown)).size);
+  return headers[scores.indexOf(Math.max(...scores))]!;
+}

@@ -1,0 +1,210 @@
+/**
+ * Finds the transaction of each row of a journal. A row is placed before the filters see it, so that skipping a row
+ * never moves another one into a different transaction.
+ */
+import { crc32 } from 'node:zlib';
+import { UsageError } from '../../../errors/command-errors';
+import { dateText } from '../../../text/time-text';
+import { isCalendarDate } from '../formats/date-format';
+import { SeenTexts } from '../ids/seen-texts';
+import { type InputRecord } from '../input-records';
+import { columnName } from '../profiles/column-mapping';
+import { RowError } from '../row-values';
+import { ZERO } from '../statement/exact';
+import { type FieldTexts } from '../statement/statement-fields';
+import { ValidationErrors } from '../validation-errors';
+import { type EntryTable, type SkipObserver } from './entry-table';
+
+const NO_IDS_ADVICE =
+  'add --map transaction=COLUMN if a column has them, or --derive-ids NAMESPACE to number them within each day. ' +
+  'A bank statement needs --own-account NAME instead';
+
+export interface JournalRow {
+  readonly line: number;
+  readonly transaction: string;
+  /** Consecutive rows of one transaction have the same number. */
+  readonly run: number;
+  readonly texts: FieldTexts;
+  readonly cells: readonly string[];
+  /** The first row of a printed transaction, which has what the others leave out. Otherwise the same as `cells`. */
+  readonly headingCells: readonly string[];
+  /** False for a heading that has neither an account nor an amount. */
+  readonly isEntry: boolean;
+  /** Equal for identical rows. */
+  readonly checksum: number;
+}
+
+export interface JournalVisitor {
+  row(row: JournalRow): void;
+  total?(texts: FieldTexts, line: number): void;
+  skip?: SkipObserver;
+}
+
+interface Heading {
+  readonly transaction: string | undefined;
+  readonly cells: readonly string[];
+  readonly texts: FieldTexts;
+  /** Whether it is a row with only a number, below which each entry has a date. */
+  readonly isSection?: boolean;
+}
+
+type RowKind = 'total' | 'note' | 'section' | 'header' | 'row';
+
+export class JournalRows {
+  /** The columns that have a value in some row that continues a transaction. All others describe whole transactions. */
+  private readonly entryColumns = new Set<number>();
+  /** Whether some entries have no date. A date then begins a transaction. */
+  private isPrinted = false;
+  private heading: Heading | undefined;
+  /** The sum of the entries since the heading, if the file has no ids. */
+  private openAmount = ZERO;
+  private countsByDay = new SeenTexts('days');
+  private lastTransaction: string | undefined;
+  private run = 0;
+
+  constructor(
+    private readonly table: EntryTable,
+    private readonly namespace: string | undefined,
+  ) {}
+
+  /** Must be called first. It reads the whole file only if there are filters, or no ids. */
+  async survey(): Promise<void> {
+    const { table } = this;
+    const { mapping, amounts, dates } = table.options;
+    const isNeeded = (): boolean => mapping.only.size + mapping.skip.size > 0 || !this.hasIds;
+    let lastId: string | undefined;
+    const visit = (cells: readonly string[], { line }: InputRecord): void => {
+      const texts = table.textsOf(cells);
+      if (this.kindOf(cells, texts) !== 'row') return;
+      if (!this.hasIds) table.learn(texts, line);
+      if (!this.hasIds) dates.learn(texts.get('effective_time') ?? '', line);
+      const continues = this.continues(texts, lastId);
+      lastId = texts.get('transaction') ?? lastId;
+      if (!continues) return;
+      this.isPrinted = true;
+      for (const [column, cell] of cells.entries()) if (cell.trim() !== '') this.entryColumns.add(column);
+    };
+    // The next pass reports the same errors.
+    await table.scan(new ValidationErrors(), visit, undefined, () => table.header !== undefined && !isNeeded());
+    if (this.hasIds) return;
+    amounts.decide();
+    dates.decide();
+  }
+
+  /** Reads the file once. A RowError, including one that the visitor throws, is added to `errors`. */
+  read(errors: ValidationErrors, visitor: JournalVisitor): Promise<void> {
+    this.heading = this.lastTransaction = undefined;
+    this.countsByDay = new SeenTexts('days');
+    return this.table.scan(errors, (cells, record) => this.readRow(cells, record, visitor), visitor.skip);
+  }
+
+  private get hasIds(): boolean {
+    return this.table.header?.has('transaction') !== false;
+  }
+
+  private readRow(cells: readonly string[], { line, bytes }: InputRecord, visitor: JournalVisitor): void {
+    const { table } = this;
+    const texts = table.textsOf(cells);
+    const kind = this.kindOf(cells, texts);
+    if (kind !== 'row') return this.readOtherRow(kind, cells, texts, line, visitor);
+    const heading = (this.heading = this.headingOf(cells, texts));
+    if (!table.header!.accepts(this.withHeading(cells, heading))) return visitor.skip?.('filtered', line);
+    table.check(cells, texts);
+    const { transaction } = heading;
+    if (transaction === undefined) throw new RowError('the transaction is missing');
+    if (/^\d[.,]\d+E\+\d+$/.test(transaction))
+      throw new RowError(`a spreadsheet has shortened the id ${transaction}: format the column as text`);
+    if (transaction !== this.lastTransaction) this.run++;
+    this.lastTransaction = transaction;
+    if (heading.texts !== texts) inherit(texts, heading.texts);
+    const isEntry = texts.has('account') || table.hasMoney(texts);
+    const { run } = this;
+    visitor.row({ line, transaction, run, texts, cells, headingCells: heading.cells, isEntry, checksum: crc32(bytes) });
+  }
+
+  private readOtherRow(
+    kind: Exclude<RowKind, 'row'>,
+    cells: readonly string[],
+    texts: FieldTexts,
+    line: number,
+    visitor: JournalVisitor,
+  ): void {
+    if (kind === 'header' && !this.hasIds)
+      throw new RowError(
+        'the header appears again; import each export by itself, because its transactions have no ids',
+      );
+    if (kind === 'section') this.heading = { transaction: cells[0]!.trim(), cells, texts, isSection: true };
+    // A note in place of a date may be the heading of the rows below it, which then must not join those above it.
+    else if (kind === 'header' || (kind === 'note' && texts.has('effective_time')) || this.endsSection(kind))
+      this.heading = undefined;
+    if (kind === 'total') visitor.total?.(texts, line);
+    visitor.skip?.(kind === 'total' || kind === 'header' ? kind : 'text', line);
+  }
+
+  private endsSection(kind: RowKind): boolean {
+    return kind === 'total' && this.heading?.isSection === true;
+  }
+
+  private kindOf(cells: readonly string[], texts: FieldTexts): RowKind {
+    const { table } = this;
+    const { names } = table;
+    if (table.isTotal(cells, texts)) return 'total';
+    if (texts.has('account')) {
+      const isHeader = !/\d/.test(texts.get('amount') ?? texts.get('debit') ?? '0');
+      return isHeader && names.every((name, i) => name === columnName(cells[i] ?? '')) ? 'header' : 'row';
+    }
+    const date = texts.get('effective_time');
+    const note = table.noteOf(cells, texts);
+    if (note === undefined) {
+      // QuickBooks puts the sums of each transaction below it, without a label.
+      const isSum = texts.has('debit') && texts.get('debit') === texts.get('credit');
+      return isSum && date === undefined && !texts.has('transaction') ? 'total' : 'row';
+    }
+    // Its newer reports put the id of each transaction into a row above it.
+    if (!this.hasIds && names[0] === '' && /^\d+$/.test(cells[0]!.trim())) return 'section';
+    const beginsTransaction = texts.has('transaction') && (cells.length >= names.length || !/\s/.test(note));
+    return beginsTransaction || (date !== undefined && isCalendarDate(date)) ? 'row' : 'note';
+  }
+
+  /** A printed journal has the date, and often the id, only in the first row of each transaction. */
+  private continues(texts: FieldTexts, openId: string | undefined): boolean {
+    if (texts.has('effective_time') || !this.table.header!.has('effective_time')) return false;
+    return (texts.get('transaction') ?? openId) === openId;
+  }
+
+  private headingOf(cells: readonly string[], texts: FieldTexts): Heading {
+    const { heading, table } = this;
+    if (heading?.isSection) return heading;
+    const continues = heading !== undefined && this.continues(texts, heading.transaction);
+    if (this.hasIds) return continues ? heading : { transaction: texts.get('transaction'), cells, texts };
+    const date = texts.get('effective_time');
+    const isOpen = !this.isPrinted && !this.openAmount.isZero() && date === heading?.texts.get('effective_time');
+    const amount = !this.isPrinted && table.hasMoney(texts) ? table.moneyOf(texts).amount : ZERO;
+    this.openAmount = isOpen ? this.openAmount.plus(amount) : amount;
+    if (heading && (continues || isOpen)) return heading;
+    return { transaction: date === undefined ? undefined : this.nextIdOn(date), cells, texts };
+  }
+
+  /**
+   * Names a transaction by its day and its position in that day. If a later export has changed or voided it, the import
+   * then finds the difference. With an id from its content, it would be booked again.
+   */
+  private nextIdOn(date: string): string {
+    if (this.namespace === undefined) throw new UsageError(`import: the transactions have no ids; ${NO_IDS_ADVICE}`);
+    const day = dateText(this.table.options.dates.localTime(date));
+    return `${day}/${this.countsByDay.count(day)}`;
+  }
+
+  /** Returns the cells that the filters see, so that a filter on a column of headings decides whole transactions. */
+  private withHeading(cells: readonly string[], heading: Heading): readonly string[] {
+    if (cells === heading.cells) return cells;
+    return cells.map((cell, i) => (cell.trim() !== '' || this.entryColumns.has(i) ? cell : (heading.cells[i] ?? '')));
+  }
+}
+
+function inherit(texts: Map<string, string>, heading: FieldTexts): void {
+  const [date, currency] = [heading.get('effective_time'), heading.get('currency')];
+  if (date !== undefined && !texts.has('effective_time')) texts.set('effective_time', date);
+  // GnuCash's currency is that of the whole transaction.
+  if (currency?.startsWith('CURRENCY::') && !texts.has('currency')) texts.set('currency', currency);
+}

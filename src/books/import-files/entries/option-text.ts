@@ -1,0 +1,4 @@
+/** Returns the value of an option as it must be typed in a shell. */
+export function quoted(value: string): string {
+  return /^[\w=.:/-]+$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`;
+}

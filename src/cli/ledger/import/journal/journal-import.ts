@@ -1,0 +1,195 @@
+/** The steps that an import of journal entries adds to that of transfers. */
+import { type MovedEntries } from '../../../../books/import-files/entries/entry-days';
+import { type PairedEntries, pairJournal } from '../../../../books/import-files/entries/entry-transfers';
+import { type FilePasses, interruptedError } from '../../../../books/import-files/file-passes';
+import { SeenTexts } from '../../../../books/import-files/ids/seen-texts';
+import { type ImportProfile } from '../../../../books/import-files/profiles/import-profile';
+import { ValidationErrors } from '../../../../books/import-files/validation-errors';
+import { type LedgerClient } from '../../../../client';
+import { UsageError } from '../../terminal';
+import { type CheckContext, checkFile } from '../check-file';
+import { type CheckedFile } from '../checked-file';
+import { checkWithDryRun, LIMIT_RESULT } from '../dry-run-check';
+import { scalesOfLedgers } from '../ledger-scales';
+import { type RowResult, type RowSink } from '../row-sender';
+import { type ImportReport } from '../statement/statement-report';
+import { CountedRows } from './counted-rows';
+import { findOverlap, type Overlap, type OverlapScope, overlapWarnings } from './journal-overlap';
+import { isConflict, remainsOf, SameEffects } from './transaction-effects';
+
+const CONFLICT_ADVICE =
+  'The ledger has other accounts, amounts or days under these ids. Use the same --time-zone as in the earlier import. ' +
+  'Leave out payments that the ledger has made itself, and book a later change as a transaction of its own. If the ' +
+  'transactions have been renumbered, give them a new prefix with --derive-ids, and add --overlap skip to leave out ' +
+  'those that the ledger has. --row-by-row imports the other rows anyway, but books a renumbered transaction twice';
+
+const VOIDED_ADVICE =
+  'If they were voided after an earlier import, undo each with `ledger reverse-transaction ID`, and import the file ' +
+  'again. If the transactions have been renumbered, give them a new prefix with --derive-ids, and add --overlap skip';
+
+const UNCHECKED_ADVICE =
+  'Nothing was sent. Remove that cause, or add --yes to import without the check. A renumbered transaction is then ' +
+  'booked twice, and one that exceeds a limit uses up its id';
+
+const OVERLAP_ADVICE = '--overlap skip leaves them out, and --overlap take turns this check off.';
+
+export async function checkJournal(
+  entries: FilePasses,
+  profile: ImportProfile,
+  context: CheckContext,
+): Promise<CheckedFile> {
+  const { session, options, folder } = context;
+  const scales = await session.connected(scalesOfLedgers);
+  const paired = await pairJournal(entries, { profile, scales, folder, yes: options.yes });
+  if (paired.hasSignedAmounts && profile.credits === undefined)
+    session.output.printError('positive amounts are read as credits; if they are debits, add --credits minus');
+  if (paired.acrossMidnight) session.output.printError(midnightNote(paired.acrossMidnight));
+  for (const warning of paired.warnings) session.output.printError(`warning: ${warning}`);
+  const transfers = await checkFile(entries.with(paired.transactions.file), { ...context, isJournal: true });
+  return new CheckedJournal(paired, transfers, context);
+}
+
+class CheckedJournal implements CheckedFile {
+  readonly passes: FilePasses;
+  readonly skipped: number;
+  readonly isHistory = false;
+  readonly warning: string | undefined;
+  private readonly notes: string[] = [];
+  /** Set with `--overlap skip`. */
+  private skippedOverlap: Overlap | undefined;
+  private otherDetailsCount = 0;
+
+  constructor(
+    private readonly paired: PairedEntries,
+    private readonly transfers: CheckedFile,
+    private readonly context: CheckContext,
+  ) {
+    this.passes = transfers.passes;
+    this.warning = transfers.warning;
+    this.skipped = paired.fates.of('zero');
+  }
+
+  throwIfInvalid(): void {
+    this.transfers.throwIfInvalid();
+  }
+
+  async prepare(client: LedgerClient, isResumed: boolean): Promise<void> {
+    const { options, session } = this.context;
+    await this.transfers.prepare(client, isResumed);
+    if (!isResumed) await this.compareEmptyTransactions(client);
+    if (options.overlap === 'skip') await this.skipOverlap(client);
+    if (isResumed) return;
+    const newLines = options.rowByRow || options.dryRun ? undefined : await this.dryRun(client);
+    if (options.overlap !== undefined || newLines?.count === 0) return;
+    const overlap = await findOverlap(client, { ...this.scope, isNew: newLines?.has });
+    const warnings = overlapWarnings(overlap, OVERLAP_ADVICE);
+    for (const warning of warnings) session.output.printError(warning);
+    if (options.json || session.output.json) this.notes.push(...warnings);
+  }
+
+  wrapSink(client: LedgerClient, sink: RowSink): RowSink {
+    const { fates, transactions } = this.paired;
+    const sending = this.transfers.wrapSink(client, sink);
+    const compared = new SameEffects(client, this.passes.calendar, sending, () => this.otherDetailsCount++);
+    return this.withoutOverlap(new CountedRows(compared, fates, (line) => transactions.entriesAt(line)), (line) =>
+      fates.add('overlap', transactions.entriesAt(line)),
+    );
+  }
+
+  report(): Promise<ImportReport> {
+    const { fates, rowCount, columns } = this.paired;
+    const count = this.otherDetailsCount;
+    const subject = count === 1 ? '1 transaction was' : `${count} transactions were`;
+    const details = `${subject} already there with the same effect, but other details such as labels; these stay as they are`;
+    const notes = count === 0 ? this.notes : [...this.notes, details];
+    return Promise.resolve({ notes, columns, fileRows: fates.countsOf(rowCount) });
+  }
+
+  private get scope(): OverlapScope {
+    return { passes: this.passes, signal: this.context.session.terminal.signal, accounts: this.transfers.accounts };
+  }
+
+  /** Such a transaction has no transfer to send, so the ledger would never notice that it has changed. */
+  private async compareEmptyTransactions(client: LedgerClient): Promise<void> {
+    const differences = new ValidationErrors(VOIDED_ADVICE);
+    let unreadable = 0;
+    for await (const transactions of this.paired.transactions.emptyTransactions()) {
+      if (this.scope.signal.aborted) throw interruptedError();
+      for (const [i, remains] of (await remainsOf(client, transactions)).entries()) {
+        const { line, id } = transactions[i]!;
+        if (remains === null) unreadable++;
+        else if (remains !== undefined)
+          differences.add(line, `transaction ${id} moves no money in the file, but the ledger has it with ${remains}`);
+      }
+    }
+    differences.throwIfAny();
+    if (unreadable > 0)
+      this.notes.push(
+        `${unreadable} of the transactions that move no money could not be compared for lack of permission`,
+      );
+  }
+
+  private async skipOverlap(client: LedgerClient): Promise<void> {
+    this.skippedOverlap = await findOverlap(client, this.scope);
+    const { gap } = this.skippedOverlap;
+    if (gap !== undefined)
+      throw new UsageError(`import --overlap skip: the file could not be compared with the ledger, because ${gap}`);
+  }
+
+  private withoutOverlap(sink: RowSink, onSkip?: (line: number) => void): RowSink {
+    const overlap = this.skippedOverlap;
+    if (!overlap) return sink;
+    return {
+      submit: (units, isWholeInput) => {
+        const lines = units.map(({ rows }) => rows[0]!.line);
+        for (const line of lines) if (overlap.has(line)) onSkip?.(line);
+        return sink.submit(
+          units.filter((_, i) => !overlap.has(lines[i]!)),
+          isWholeInput,
+        );
+      },
+    };
+  }
+
+  /**
+   * Throws if a limit would refuse a transaction, which would use up its id, or if an id belongs to another transaction.
+   * hledger renumbers its transactions when one is inserted, so the last ones would then be booked again under new ids.
+   * @returns the transactions that the ledger lacks, unless the dry run is not available
+   */
+  private async dryRun(
+    client: LedgerClient,
+  ): Promise<{ readonly count: number; readonly has: (line: number) => boolean } | undefined> {
+    const { force, yes } = this.context.options;
+    const conflicts = new ValidationErrors(CONFLICT_ADVICE);
+    const refusals = new ValidationErrors();
+    refusals.hint = 'if the old system allowed these transactions, --force imports them as they were';
+    const knownLines = new SeenTexts();
+    let count = 0;
+    const check = (one: RowResult): void => {
+      const { row, result, replayed } = one;
+      if (isConflict(one)) conflicts.add(row.line, refusalText(one));
+      else if (replayed) knownLines.add(String(row.line), row.line);
+      else if (!force && LIMIT_RESULT.test(result)) refusals.add(row.line, refusalText(one));
+      else count++;
+    };
+    const wrap = (sink: RowSink): RowSink => this.withoutOverlap(new SameEffects(client, this.passes.calendar, sink));
+    const [note] = await checkWithDryRun(client, this.passes, this.scope.signal, check, { force, wrap });
+    conflicts.throwIfAny();
+    refusals.throwIfAny();
+    if (note === undefined) return { count, has: (line) => knownLines.get(String(line)) === undefined };
+    if (!yes) throw new UsageError(`${note} ${UNCHECKED_ADVICE}`);
+    this.notes.push(note);
+    return undefined;
+  }
+}
+
+function midnightNote({ first, count }: MovedEntries): string {
+  const subject = count === 1 ? `transaction ${first} passes` : `transaction ${first} and ${count - 1} more pass`;
+  return `${subject} midnight; all entries count on the earlier day, so date them that way when you compare balances`;
+}
+
+/** A line number alone is of no use if the rows came through a pipe. */
+function refusalText({ row: { transaction, transfer }, result, message }: RowResult): string {
+  const payment = transfer ? `: ${transfer.amount} from ${transfer.debitAccount} to ${transfer.creditAccount}` : '';
+  return `${result}: ${message} (transaction ${transaction}${payment})`;
+}

@@ -1,0 +1,256 @@
+/** Imports two exports of random books that change in between, on a real node with a history. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { LedgerClient } from '../../../../src/client';
+import { csvCell } from '../../../../src/text/csv-cell';
+import { ClusterProcess, STEADY } from '../../../support/cluster-process';
+import { start, type TestPostgres } from '../../../support/postgres';
+import { SeededRandom } from '../../../support/seeded-random';
+import { testSeed } from '../../../support/test-seed';
+import { testSize } from '../../../support/test-size';
+import { type CommandResult, ledger } from '../run-command';
+import { type BookAccount, type BookTransaction, JOURNAL_LAYOUTS, type JournalLayout } from './journal-exports';
+
+const SEED = testSeed('IMPORT_SEED');
+const ROUNDS = Number(process.env['IMPORT_ROUNDS'] ?? testSize(2 * JOURNAL_LAYOUTS.length, 1000));
+const CHANGES = ['none', 'voided', 'edited', 'renumbered', 'other namespace'] as const;
+const DAYS = ['2025-03-14', '2025-03-15', '2025-03-16', '2025-03-27'];
+
+type Change = (typeof CHANGES)[number];
+
+let cluster: ClusterProcess;
+let client: LedgerClient;
+let lastFile = '';
+
+function runImport(text: string, ...options: string[]): Promise<CommandResult> {
+  writeFileSync((lastFile = join(cluster.folder, 'journal.csv')), text);
+  const connection = ['--addr', cluster.addresses.join(), '--timeout', '120s', '--quiet'];
+  return ledger([...connection, 'import', lastFile, '--ledger', 'CAD', '--json', ...options]);
+}
+
+function randomTransaction(random: SeededRandom, accounts: readonly BookAccount[], id: number): BookTransaction {
+  // Few amounts make equal transactions and entries that cancel out likely.
+  const amounts = Array.from({ length: 1 + random.below(3) }, () => random.pick([500, -500, 1234, 150_000]));
+  const entries = [...amounts, -amounts.reduce((sum, cents) => sum + cents)]
+    .filter((cents) => cents !== 0)
+    .map((cents) => ({ account: random.pick(accounts), cents }));
+  const type = random.chance(0.15) ? 'Plan' : 'Sale';
+  return { id, day: random.pick(DAYS), type, isVoided: random.chance(0.1), entries };
+}
+
+const byDay = (transactions: readonly BookTransaction[]): BookTransaction[] =>
+  transactions.toSorted((a, b) => a.day.localeCompare(b.day));
+const counts = ({ type, isVoided }: BookTransaction): boolean => type === 'Sale' && !isVoided;
+
+/** Returns the change of each account on each day. */
+function effectOf(changes: readonly (readonly [day: string, account: string, cents: number])[]): object {
+  const sums = new Map<string, number>();
+  for (const [day, account, cents] of changes)
+    sums.set(`${day} ${account}`, (sums.get(`${day} ${account}`) ?? 0) + cents);
+  return Object.fromEntries([...sums].filter(([, cents]) => cents !== 0));
+}
+
+class Round {
+  private readonly random: SeededRandom;
+  private readonly layout: JournalLayout;
+  private readonly accounts: readonly BookAccount[];
+  private readonly zone: string;
+  private readonly separator: string;
+  private readonly options: string[];
+  private usesCodes: boolean;
+
+  constructor(private readonly seed: number) {
+    const random = (this.random = new SeededRandom(seed));
+    this.layout = JOURNAL_LAYOUTS[seed % JOURNAL_LAYOUTS.length]!;
+    const names = ['Bank', 'Sales', 'Total Oil', random.chance(0.4) ? 'Sales' : 'Rent, net'];
+    this.accounts = names.map((name, i) => ({ code: `${seed}:${i}`, name: `${name} ${seed}` }));
+    this.zone = random.pick(['UTC', 'America/New_York', 'Asia/Tokyo']);
+    this.separator = random.pick([',', ';', '\t']);
+    this.usesCodes = this.layout.codeColumn === undefined;
+    const filter = random.pick([
+      ['--skip', 'Plan'],
+      ['--only', 'Sale'],
+    ]);
+    this.options = [filter[0]!, `${this.layout.typeColumn}=${filter[1]}`, '--time-zone', this.zone];
+  }
+
+  async play(): Promise<void> {
+    const { random, accounts, seed } = this;
+    const books = byDay(
+      Array.from({ length: 3 + random.below(8) }, (_, i) => randomTransaction(random, accounts, i + 1)),
+    );
+    const lastDay = random.pick(books).day;
+    const first = books.filter(({ day }) => day <= lastDay);
+    await this.separateSharedNames(books);
+    expect(await this.import(first, `${seed}`)).toMatchObject({
+      exitCode: 0,
+      stderr: expect.not.stringMatching(/warning/),
+    });
+    expect(await this.ledgerEffect()).toEqual(this.effectOf(first));
+    const change = random.pick(CHANGES);
+    const firstDay = random.pick(first).day;
+    const later = this.changed(books, random.pick(first.filter(({ day }) => day >= firstDay)), change);
+    const second = later.filter(({ day }) => day >= firstDay);
+    const skipsOverlap = change === 'other namespace' && random.chance(0.5);
+    const namespace = change === 'other namespace' ? `${seed}-new` : `${seed}`;
+    const { exitCode, stderr } = await this.import(second, namespace, ...(skipsOverlap ? ['--overlap', 'skip'] : []));
+    const effect = await this.ledgerEffect();
+    if (exitCode !== 0) {
+      expect([exitCode, change, stderr]).toEqual([
+        1,
+        expect.stringMatching(/^(?:voided|edited|renumbered)$/),
+        expect.stringMatching(/line \d+: (?:exists_with_different|transaction \S+ moves no money)/),
+      ]);
+      expect(effect).toEqual(this.effectOf(first));
+    } else if (stderr.includes('may be booked twice')) {
+      expect([change, skipsOverlap]).toEqual([expect.stringMatching(/voided|renumbered|other namespace/), false]);
+    } else expect(effect).toEqual(this.effectOf(later));
+  }
+
+  private changed(
+    books: readonly BookTransaction[],
+    target: BookTransaction,
+    change: Change,
+  ): readonly BookTransaction[] {
+    if (change === 'renumbered') {
+      const inserted = { ...randomTransaction(this.random, this.accounts, 0), day: target.day, type: 'Sale' } as const;
+      // A transaction that --skip leaves out is not compared, so it must not take the number of one that was booked.
+      const all = byDay([inserted, ...books]).filter(({ type }) => type === 'Sale');
+      const offset = this.random.pick([1, 100]);
+      return all.map((transaction, i) => ({ ...transaction, id: i + offset }));
+    }
+    const entries = target.entries.map((entry) => ({ ...entry, cents: entry.cents * 2 }));
+    const replacement = {
+      ...target,
+      ...(change === 'voided' && { isVoided: true }),
+      ...(change === 'edited' && { entries }),
+    };
+    return books.map((transaction) => (transaction === target ? replacement : transaction));
+  }
+
+  private async separateSharedNames(books: readonly BookTransaction[]): Promise<void> {
+    const [, one, , other] = this.accounts;
+    if (this.usesCodes || one!.name !== other!.name) return;
+    const option = `account=${this.layout.codeColumn}`;
+    const used = books.filter(counts).flatMap(({ entries }) => entries.map(({ account }) => account));
+    if (used.includes(one!) && used.includes(other!)) {
+      const refusal = { exitCode: 1, stderr: expect.stringContaining(option) };
+      expect(await this.import(books, `${this.seed}`)).toMatchObject(refusal);
+    }
+    this.options.push('--map', option);
+    this.usesCodes = true;
+  }
+
+  private async import(
+    transactions: readonly BookTransaction[],
+    namespace: string,
+    ...options: string[]
+  ): Promise<CommandResult> {
+    const { separator, layout } = this;
+    const rows = layout.write(transactions);
+    const text = rows
+      .map((cells) => `${cells.map((cell) => csvCell(String(cell), separator)).join(separator)}\n`)
+      .join('');
+    const result = await runImport(
+      text,
+      '--derive-ids',
+      namespace,
+      ...this.options,
+      ...(layout.options ?? []),
+      ...options,
+    );
+    if (result.exitCode !== 0) return result;
+    const { all, ...fates } = (result.json().at(-1) as { fileRows: Record<string, number> }).fileRows;
+    expect([all, Object.values(fates).reduce((sum, count) => sum + count), fates['notSent']]).toEqual([
+      rows.length,
+      rows.length,
+      undefined,
+    ]);
+    return result;
+  }
+
+  private nameOf({ code, name }: BookAccount): string {
+    return this.usesCodes ? code : name;
+  }
+
+  private effectOf(transactions: readonly BookTransaction[]): object {
+    return effectOf(
+      transactions
+        .filter(counts)
+        .flatMap(({ day, entries }) =>
+          entries.map(({ account, cents }) => [day, this.nameOf(account), cents] as const),
+        ),
+    );
+  }
+
+  private async ledgerEffect(): Promise<object> {
+    const changes: [string, string, number][] = [];
+    for (const { name } of await client.accountHandles(this.accounts.map((account) => this.nameOf(account)))) {
+      for await (const { effectiveTime, entry } of client.iterateTransfers({ account: name })) {
+        const day = new Date(effectiveTime / 1000).toLocaleDateString('sv', { timeZone: this.zone });
+        changes.push([day, name, Number(entry!.change.replace('.', ''))]);
+      }
+    }
+    return effectOf(changes);
+  }
+}
+
+describe.each([1, 4])('with %i partitions', (partitions) => {
+  let postgres: TestPostgres;
+
+  beforeAll(async () => {
+    postgres = await start();
+    const flags = [...STEADY, '--partitions', String(partitions)];
+    cluster = await ClusterProcess.start({ nodes: 1, flags, database: postgres.url });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    await client.createLedgers([{ code: 'CAD', scale: 2, autoOpen: true, defaultMinBalance: null }]);
+  });
+  afterAll(async () => {
+    await client?.close();
+    await cluster?.close();
+    await postgres?.stop();
+  });
+
+  test(
+    'an import gives exactly the books, or stops with the cause, or warns of an overlap',
+    async () => {
+      const firstSeed = SEED + (partitions === 1 || ROUNDS === 1 ? 0 : ROUNDS);
+      for (let seed = firstSeed; seed < firstSeed + ROUNDS; seed++) {
+        await new Round(seed).play().catch((error: Error) => {
+          const command = `IMPORT_SEED=${seed} IMPORT_ROUNDS=1 npm test -- test/cli/ledger/import/random-journals`;
+          const text = readFileSync(lastFile, 'utf8').slice(0, 3000);
+          throw new Error(`${error.message}\n${text}\nRepeat it with: ${command}`, { cause: error });
+        });
+      }
+    },
+    60_000 + ROUNDS * 10_000,
+  );
+
+  const journal = (name: string, sign = 1): string =>
+    `txnidx,date,account,amount\n1,2024-06-02,${name}:rent,${5 * sign}\n1,2024-06-02,${name}:bank,${-5 * sign}`;
+  const throughClearing = (name: string): string[] => [
+    ...['--derive-ids', name, '--ignore-columns', '--map', 'own_account=account', '--map', 'effective_time=date'],
+    ...['--set', `counter_account=${name}:journal`, '--set', `transaction=${name}-{txnidx}`],
+  ];
+  const warning = { exitCode: 0, stderr: expect.stringMatching(/1 transaction has the same day[^]*line 2: /) };
+
+  test('an import through a clearing account is noticed, before and after one of entries', async () => {
+    await runImport(journal('before'), ...throughClearing('before'));
+    const inZone = ['--derive-ids', 'before', '--time-zone', 'America/New_York'];
+    expect(await runImport(journal('before'), ...inZone, '--dry-run')).toMatchObject(warning);
+    expect((await runImport(journal('before'), ...inZone, '--overlap', 'skip')).json().at(-1)).toMatchObject({
+      fileRows: { overlap: 2 },
+    });
+    await runImport(journal('after'), '--derive-ids', 'after');
+    expect(await runImport(journal('after'), ...throughClearing('after'))).toMatchObject(warning);
+  });
+
+  test('neither a refund nor a second payment in the same file is an overlap', async () => {
+    const quiet = { exitCode: 0, stderr: '' };
+    await runImport(journal('twice'), '--derive-ids', 'twice');
+    expect(await runImport(journal('twice', -1), '--derive-ids', 'refund')).toMatchObject(quiet);
+    const both = `${journal('twice')}\n2,2024-06-02,twice:rent,5\n2,2024-06-02,twice:bank,-5`;
+    expect(await runImport(both, '--derive-ids', 'twice', '--dry-run')).toMatchObject(quiet);
+    expect(await runImport(both, '--derive-ids', 'twice')).toMatchObject(quiet);
+  });
+});
