@@ -311,11 +311,13 @@ export class LedgerNode {
   }
 
   /**
-   * Waits until the groups no longer need this node. Call this before `stop` if the node was removed, because some
-   * groups cannot commit the removal without this node's vote.
+   * Waits until the groups no longer need this node, and refuses all calls from then on. Call this before `stop` if the
+   * node was removed, because some groups cannot commit the removal without this node's vote.
    */
   async leaveGroups(): Promise<void> {
     await this.groups?.leave(LEAVE_TIMEOUT_MS);
+    // The node gets no more entries, so a call that arrives while it drains would only wait for its deadline.
+    this.backend.beginStop();
   }
 
   /**

@@ -25,7 +25,7 @@ test('after SIGTERM a node fails /readyz but serves during --drain-period, which
   }
 });
 
-test('a removed node drains too, and answers the requests that still reach it', async () => {
+test('a removed node drains too, and sends the requests that still reach it elsewhere', async () => {
   const cluster = await ClusterProcess.start({ nodes: 3, flagsOf: (i) => (i === 2 ? ['--drain-period', '10m'] : []) });
   const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
   try {
@@ -34,7 +34,10 @@ test('a removed node drains too, and answers the requests that still reach it', 
     await client.removeMember(node.name);
     await node.until('the notice', 60_000, async () => node.log().includes('this node was removed'));
     expect((await fetch(`${url}/readyz`)).status).toBe(503);
-    expect((await fetch(`${url}/api/v1/accounts?consistency=stale`)).headers.get('connection')).toBe('close');
+    const write = await fetch(`${url}/api/v1/streams`, { method: 'POST', body: '{"name": "orders"}' });
+    expect([write.status, write.headers.get('connection')]).toEqual([503, 'close']);
+    expect(await write.json()).toMatchObject({ message: expect.stringContaining('stopping') });
+    expect((await fetch(`${url}/healthz`)).status).toBe(200);
     process.kill(node.pid!, 'SIGINT');
     await until('the node to exit', () => !node.isRunning);
   } finally {
