@@ -983,6 +983,31 @@ BEGIN
 END
 $function$;
 
+CREATE OR REPLACE FUNCTION ledger.time_in_zone(local_time timestamp without time zone, time_zone text)
+ RETURNS timestamp with time zone
+ LANGUAGE plpgsql
+ STABLE PARALLEL SAFE STRICT
+AS $function$
+DECLARE
+  fixed text[] := regexp_match(time_zone, '^(?:UTC|GMT)?([+-])([0-9]{1,2})(?::?([0-9][0-9]))?$', 'i');
+  as_utc timestamptz := local_time AT TIME ZONE 'UTC';
+  earlier timestamptz;
+BEGIN
+  IF fixed IS NOT NULL THEN
+    RETURN as_utc - (fixed[1] || fixed[2] || ':' || coalesce(fixed[3], '00'))::interval;
+  ELSIF strpos(time_zone, '/') = 0 AND upper(time_zone) NOT IN ('UTC', 'GMT') THEN
+    RAISE EXCEPTION 'the time zone % is unknown or ambiguous', time_zone
+      USING ERRCODE = 'invalid_parameter_value', HINT = 'Write a name such as Europe/Paris, or an offset such as UTC+2.';
+  END IF;
+  -- This moment has the offset of the day before.
+  earlier := (local_time - interval '1 day') AT TIME ZONE time_zone + interval '24 hours';
+  IF earlier AT TIME ZONE time_zone = local_time AND (local_time = date_trunc('day', local_time) OR earlier >= as_utc) THEN
+    RETURN earlier;
+  END IF;
+  RETURN local_time AT TIME ZONE time_zone;
+END
+$function$;
+
 CREATE OR REPLACE FUNCTION ledger.totals_at(of_account bigint, moment timestamp with time zone, at_offset bigint, cut bigint, visible bigint, only_undated boolean, OUT debits_posted numeric, OUT credits_posted numeric, OUT debits_pending numeric, OUT credits_pending numeric, OUT as_of_offset bigint)
  RETURNS record
  LANGUAGE plpgsql
@@ -1040,6 +1065,9 @@ AS $procedure$
 DECLARE
   may_commit boolean;
   refusal text;
+  replayed pg_lsn;
+  replayed_at timestamptz := clock_timestamp();
+  may_block_replay boolean;
   give_up_at timestamptz := clock_timestamp() + timeout;
   bytes bytea;
   cluster text;
@@ -1118,6 +1146,27 @@ BEGIN
           upper(current_setting('transaction_isolation'))
         USING ERRCODE = 'invalid_transaction_termination',
               HINT = 'Call wait_for_offset before the transaction begins, or use READ COMMITTED.';
+    ELSIF pg_is_in_recovery() THEN
+      IF current_setting('hot_standby_feedback')::boolean THEN
+        may_block_replay := false;
+        IF clock_timestamp() - replayed_at > interval '250 milliseconds' THEN
+          replayed_at := clock_timestamp();
+          may_block_replay := EXISTS (SELECT FROM pg_locks replay JOIN pg_locks own USING (locktype, database, relation)
+            WHERE locktype = 'relation' AND NOT replay.granted AND replay.mode = 'AccessExclusiveLock' AND own.pid = pg_backend_pid());
+        END IF;
+      ELSE
+        IF replayed IS DISTINCT FROM pg_last_wal_replay_lsn() OR replayed >= pg_last_wal_receive_lsn() OR pg_is_wal_replay_paused() THEN
+          replayed := pg_last_wal_replay_lsn();
+          replayed_at := clock_timestamp();
+        END IF;
+        may_block_replay := clock_timestamp() - replayed_at
+          > interval '250 milliseconds' + current_setting('recovery_min_apply_delay')::interval;
+      END IF;
+      IF may_block_replay THEN
+        RAISE EXCEPTION 'this replica has stopped its replay, and waiting inside a transaction can keep it stopped'
+          USING ERRCODE = 'invalid_transaction_termination',
+                HINT = 'Roll back, and call wait_for_offset outside a transaction (with autocommit), or turn on hot_standby_feedback on the replica.';
+      END IF;
     END IF;
     PERFORM pg_try_advisory_xact_lock_shared(1818584167, -1);
     PERFORM pg_sleep(least(0.01, 0.001 + extract(epoch FROM clock_timestamp() - statement_timestamp()) / 10));
@@ -1131,6 +1180,9 @@ AS $procedure$
 DECLARE
   may_commit boolean;
   refusal text;
+  replayed pg_lsn;
+  replayed_at timestamptz := clock_timestamp();
+  may_block_replay boolean;
   give_up_at timestamptz := clock_timestamp() + timeout;
   reached bigint;
 BEGIN
@@ -1161,6 +1213,27 @@ BEGIN
           upper(current_setting('transaction_isolation'))
         USING ERRCODE = 'invalid_transaction_termination',
               HINT = 'Call wait_for_offset before the transaction begins, or use READ COMMITTED.';
+    ELSIF pg_is_in_recovery() THEN
+      IF current_setting('hot_standby_feedback')::boolean THEN
+        may_block_replay := false;
+        IF clock_timestamp() - replayed_at > interval '250 milliseconds' THEN
+          replayed_at := clock_timestamp();
+          may_block_replay := EXISTS (SELECT FROM pg_locks replay JOIN pg_locks own USING (locktype, database, relation)
+            WHERE locktype = 'relation' AND NOT replay.granted AND replay.mode = 'AccessExclusiveLock' AND own.pid = pg_backend_pid());
+        END IF;
+      ELSE
+        IF replayed IS DISTINCT FROM pg_last_wal_replay_lsn() OR replayed >= pg_last_wal_receive_lsn() OR pg_is_wal_replay_paused() THEN
+          replayed := pg_last_wal_replay_lsn();
+          replayed_at := clock_timestamp();
+        END IF;
+        may_block_replay := clock_timestamp() - replayed_at
+          > interval '250 milliseconds' + current_setting('recovery_min_apply_delay')::interval;
+      END IF;
+      IF may_block_replay THEN
+        RAISE EXCEPTION 'this replica has stopped its replay, and waiting inside a transaction can keep it stopped'
+          USING ERRCODE = 'invalid_transaction_termination',
+                HINT = 'Roll back, and call wait_for_offset outside a transaction (with autocommit), or turn on hot_standby_feedback on the replica.';
+      END IF;
     END IF;
     PERFORM pg_try_advisory_xact_lock_shared(1818584167, -1);
     PERFORM pg_sleep(least(0.01, 0.001 + extract(epoch FROM clock_timestamp() - statement_timestamp()) / 10));

@@ -22,6 +22,7 @@ import { TRANSFER_PARTS_MIGRATION } from './migrations/transfer-parts-tables';
 import { VIEWS_SQL } from './migrations/views';
 import { LABEL_SEARCH_PLAN_MIGRATION } from './migrations/label-search-plan';
 import { LABELS_MIGRATION } from './migrations/labels';
+import { LOCAL_TIMES_MIGRATION } from './migrations/local-times';
 import { NAME_GROUPS_MIGRATION } from './migrations/name-groups';
 import { OFFSETS_AS_TEXT_MIGRATION } from './migrations/offsets-as-text';
 import { REFUSED_PARTIES_MIGRATION } from './migrations/refused-parties';
@@ -29,6 +30,7 @@ import { SHIFTED_RECORDS_MIGRATION } from './migrations/shifted-records';
 import { STATEMENTS_MIGRATION } from './migrations/statements';
 import { WAITING_READERS_MIGRATION } from './migrations/waiting-readers';
 import { WAITS_IN_TRANSACTIONS_MIGRATION } from './migrations/waits-in-transactions';
+import { WAITS_ON_REPLICAS_MIGRATION } from './migrations/waits-on-replicas';
 
 interface SchemaStep {
   readonly name: string;
@@ -210,6 +212,8 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'waiting for a write inside a transaction', sql: WAITS_IN_TRANSACTIONS_MIGRATION },
     { name: 'a lock that shows waiting readers', sql: WAITING_READERS_MIGRATION },
     { name: 'waiting for an offset that is given as text', sql: OFFSETS_AS_TEXT_MIGRATION },
+    { name: 'waiting on a read replica', sql: WAITS_ON_REPLICAS_MIGRATION },
+    { name: 'local times', sql: LOCAL_TIMES_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: withUnloggedTables(sql) }));

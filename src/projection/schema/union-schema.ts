@@ -57,6 +57,7 @@ const COPIED_FUNCTIONS = [
   'balance_before',
   'effective_balance_before',
   'daily_balances',
+  'time_in_zone',
 ];
 
 /**

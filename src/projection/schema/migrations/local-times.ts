@@ -1,0 +1,28 @@
+/**
+ * Reads a local time like `Calendar.timeAt`. Postgres agrees with it, except that it always takes the second occurrence
+ * of a repeated time, and counts an offset such as `UTC+2` towards the west.
+ */
+export const LOCAL_TIMES_MIGRATION = `
+CREATE OR REPLACE FUNCTION ledger.time_in_zone(local_time timestamp, time_zone text) RETURNS timestamptz
+LANGUAGE plpgsql STABLE PARALLEL SAFE STRICT AS $function$
+DECLARE
+  fixed text[] := regexp_match(time_zone, '^(?:UTC|GMT)?([+-])([0-9]{1,2})(?::?([0-9][0-9]))?$', 'i');
+  as_utc timestamptz := local_time AT TIME ZONE 'UTC';
+  earlier timestamptz;
+BEGIN
+  IF fixed IS NOT NULL THEN
+    RETURN as_utc - (fixed[1] || fixed[2] || ':' || coalesce(fixed[3], '00'))::interval;
+  ELSIF strpos(time_zone, '/') = 0 AND upper(time_zone) NOT IN ('UTC', 'GMT') THEN
+    RAISE EXCEPTION 'the time zone % is unknown or ambiguous', time_zone
+      USING ERRCODE = 'invalid_parameter_value', HINT = 'Write a name such as Europe/Paris, or an offset such as UTC+2.';
+  END IF;
+  -- This moment has the offset of the day before.
+  earlier := (local_time - interval '1 day') AT TIME ZONE time_zone + interval '24 hours';
+  IF earlier AT TIME ZONE time_zone = local_time AND (local_time = date_trunc('day', local_time) OR earlier >= as_utc) THEN
+    RETURN earlier;
+  END IF;
+  RETURN local_time AT TIME ZONE time_zone;
+END
+$function$;
+COMMENT ON FUNCTION ledger.time_in_zone(timestamp, text) IS 'The moment that the APIs take a day or a local time in a zone to mean.';
+`;
