@@ -34,6 +34,7 @@ const (
 func (c *Client) Join(ctx context.Context, request *logv1.JoinConsumerRequest, handle func(Record) error) error {
 	timeoutMs := uint32(defaultProcessingTimeoutMs)
 	var handlerErr error
+	hasJoined := false
 	err := c.resume(ctx, func(l *link) (bool, error) {
 		// The stream outlives the context, so that the member can still report its last record.
 		streamCtx, cancel := context.WithCancel(context.WithoutCancel(ctx))
@@ -44,6 +45,11 @@ func (c *Client) Join(ctx context.Context, request *logv1.JoinConsumerRequest, h
 		}
 		first := proto.CloneOf(request)
 		first.ConfirmsAssignments, first.ProcessingTimeoutMs = true, cmp.Or(request.ProcessingTimeoutMs, timeoutMs)
+		// The consumer exists by now, unless its stream was deleted and created again. The first start would skip the first
+		// records of the new stream.
+		if hasJoined && first.Stream != "" {
+			first.Start, first.StartTime = "", nil
+		}
 		m := &member{stream: stream, arrived: newSignal(), taken: newSignal(), progressed: newSignal(), done: map[uint32]uint64{}}
 		var calls sync.WaitGroup
 		calls.Go(func() { m.receive(streamCtx, first.Start == "latest" || first.StartTime != nil) })
@@ -51,6 +57,7 @@ func (c *Client) Join(ctx context.Context, request *logv1.JoinConsumerRequest, h
 		handlerErr, err = m.process(ctx, handle)
 		defer time.AfterFunc(leaveTimeout, cancel).Stop()
 		calls.Wait()
+		hasJoined = hasJoined || isAccepted(stream)
 		if err != nil && fromGRPC(err).Reason == ReasonConsumerStalled {
 			slog.WarnContext(ctx, fromGRPC(err).Message, "consumer", request.Consumer)
 			// Otherwise, a handler that always needs more than the default would get the same records forever.

@@ -68,16 +68,19 @@ func (c *Client) Produce(ctx context.Context, request *logv1.ProduceRequest) (*l
 }
 
 // Consume yields the records of one partition, and waits for more at its end. If a node fails, it continues on another
-// without gaps or duplicates. An error, including the end of the context, is the last item.
+// without gaps or duplicates. If the stream is deleted, it fails with [ReasonStreamNotFound], even if the stream has been
+// created again. An error, including the end of the context, is the last item.
 func (c *Client) Consume(ctx context.Context, request *logv1.ConsumeRequest) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
-		offset := request.Offset
+		offset, createdAt := request.Offset, request.GetStreamCreatedAt()
 		open := func(ctx context.Context, l *link) (logv1.Log_ConsumeStreamClient, error) {
 			next := proto.CloneOf(request)
 			next.Offset, next.MaxRecords = offset, cmp.Or(request.MaxRecords, 1000)
+			next.StreamCreatedAt = proto.Uint64(createdAt)
 			return logv1.NewLogClient(l).ConsumeStream(ctx, next)
 		}
 		err := follow(ctx, c, open, func(response *logv1.ConsumeResponse) bool {
+			createdAt = cmp.Or(createdAt, response.StreamCreatedAt)
 			if response.Record != nil {
 				response.Records = []*logv1.Record{response.Record}
 			}

@@ -433,6 +433,7 @@ export const balanceOptions = optionsOf<BalanceOptions>({
   ...COMMON_OPTION_FIELDS,
   at: pointInTime,
   before: pointInTime,
+  timeZone,
 });
 const PRODUCE_OPTION_FIELDS: Fields<ReadOptions & ProduceOptions> = {
   ...COMMON_OPTION_FIELDS,
@@ -501,6 +502,7 @@ export const listTransfersOptions = optionsOf<ListTransfersOptions>({
   toOffset: wholeNumber,
   fromTime: time,
   toTime: time,
+  timeZone,
   pageSize: uint32,
   pageToken: text,
 });
@@ -601,6 +603,7 @@ export const streamConsumeOptions = optionsOf<ReadOptions & StreamConsumeOptions
   ...CONSUME_OPTION_FIELDS,
   partition: uint32,
   from: offset,
+  streamCreatedAt: offset,
 });
 
 export const clientOptions = objectOf<ClientOptions>(

@@ -442,8 +442,8 @@ export interface CallOptions {
   /** Milliseconds until the call gives up. Default: the client's `timeoutMs`. */
   readonly timeoutMs?: number;
   /**
-   * Cancels the call or stream. A write that is already in a batch or was sent may still be applied, in which case the
-   * error has `outcomeUnknown`.
+   * Cancels the call or stream. A write that has not been sent yet is not sent. One that was sent may still be applied,
+   * in which case the error has `outcomeUnknown`.
    */
   readonly signal?: AbortSignal;
 }
@@ -647,6 +647,8 @@ export interface BalanceOptions extends ReadOptions {
   readonly at?: PointInTime;
   /** Like `at`, but exclusive, as the end of a statement is. The start of June gives the end of May. */
   readonly before?: PointInTime;
+  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: UTC. */
+  readonly timeZone?: string;
 }
 
 export interface TransferFilter {
@@ -674,6 +676,8 @@ export interface TransferFilter {
   readonly toOffset?: number;
   readonly fromTime?: Time;
   readonly toTime?: Time;
+  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: UTC. */
+  readonly timeZone?: string;
 }
 
 export interface ListTransfersOptions extends TransferFilter, ReadOptions {
@@ -883,6 +887,11 @@ export interface StreamConsumeOptions extends ConsumeOptions {
   readonly partition?: number;
   /** The first offset. Default: 0. */
   readonly from?: number;
+  /**
+   * The `createdAt` of the stream to which `from` belongs. If the stream has been deleted and created again since, the
+   * read fails with STREAM_NOT_FOUND.
+   */
+  readonly streamCreatedAt?: number;
 }
 
 /** The first retained record, the next record, or the first at or after a time. */

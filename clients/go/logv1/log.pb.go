@@ -296,9 +296,14 @@ type ConsumeRequest struct {
 	Partition uint32 `protobuf:"varint,4,opt,name=partition,proto3" json:"partition,omitempty"`
 	// Used only by ConsumeStream. If not 0, each response has up to this many records in `records`, which is many times
 	// faster than one record per response. The server never waits to fill a response.
-	MaxRecords    uint32 `protobuf:"varint,80,opt,name=max_records,json=maxRecords,proto3" json:"max_records,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	MaxRecords uint32 `protobuf:"varint,80,opt,name=max_records,json=maxRecords,proto3" json:"max_records,omitempty"`
+	// The `created_at` of the stream to which `offset` belongs, or 0 if the caller does not know it yet. A stream that is
+	// deleted and created again uses the same offsets for other records, so the call then fails with STREAM_NOT_FOUND. If
+	// this field is set for a named stream, the first response has `stream_created_at`, and in ConsumeStream no records.
+	// Send that value when you resume. A server before version 0.7 ignores this field.
+	StreamCreatedAt *uint64 `protobuf:"varint,81,opt,name=stream_created_at,json=streamCreatedAt,proto3,oneof" json:"stream_created_at,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ConsumeRequest) Reset() {
@@ -362,6 +367,13 @@ func (x *ConsumeRequest) GetPartition() uint32 {
 func (x *ConsumeRequest) GetMaxRecords() uint32 {
 	if x != nil {
 		return x.MaxRecords
+	}
+	return 0
+}
+
+func (x *ConsumeRequest) GetStreamCreatedAt() uint64 {
+	if x != nil && x.StreamCreatedAt != nil {
+		return *x.StreamCreatedAt
 	}
 	return 0
 }
@@ -477,9 +489,11 @@ type ConsumeResponse struct {
 	// Resume from this offset after a disconnect.
 	NextOffset uint64 `protobuf:"varint,3,opt,name=next_offset,json=nextOffset,proto3" json:"next_offset,omitempty"`
 	// Used instead of `record` if the request set max_records. A server before version 0.2 still uses `record`.
-	Records       []*Record `protobuf:"bytes,80,rep,name=records,proto3" json:"records,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Records []*Record `protobuf:"bytes,80,rep,name=records,proto3" json:"records,omitempty"`
+	// See ConsumeRequest.
+	StreamCreatedAt uint64 `protobuf:"varint,81,opt,name=stream_created_at,json=streamCreatedAt,proto3" json:"stream_created_at,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ConsumeResponse) Reset() {
@@ -531,6 +545,13 @@ func (x *ConsumeResponse) GetRecords() []*Record {
 		return x.Records
 	}
 	return nil
+}
+
+func (x *ConsumeResponse) GetStreamCreatedAt() uint64 {
+	if x != nil {
+		return x.StreamCreatedAt
+	}
+	return 0
 }
 
 type GetServersRequest struct {
@@ -2853,14 +2874,16 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\x0fProduceResponse\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x04R\x06offset\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x1a\n" +
-	"\breplayed\x18\x03 \x01(\bR\breplayed\"\xad\x01\n" +
+	"\breplayed\x18\x03 \x01(\bR\breplayed\"\xf4\x01\n" +
 	"\x0eConsumeRequest\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x04R\x06offset\x12,\n" +
 	"\x06filter\x18\x02 \x01(\v2\x14.log.v1.RecordFilterR\x06filter\x12\x16\n" +
 	"\x06stream\x18\x03 \x01(\tR\x06stream\x12\x1c\n" +
 	"\tpartition\x18\x04 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vmax_records\x18P \x01(\rR\n" +
-	"maxRecords\"\xd7\x01\n" +
+	"maxRecords\x12/\n" +
+	"\x11stream_created_at\x18Q \x01(\x04H\x00R\x0fstreamCreatedAt\x88\x01\x01B\x14\n" +
+	"\x12_stream_created_at\"\xd7\x01\n" +
 	"\fRecordFilter\x12\x14\n" +
 	"\x05types\x18\x01 \x03(\rR\x05types\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\tR\bcommands\x12\x18\n" +
@@ -2869,12 +2892,13 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\ahandles\x18\x05 \x03(\x04R\ahandles\x12\x18\n" +
 	"\aresults\x18\x06 \x03(\tR\aresults\x12\x1f\n" +
 	"\vevent_types\x18\a \x03(\tR\n" +
-	"eventTypesJ\x04\b\x14\x10\x15J\x04\b\x15\x10\x16\"\x84\x01\n" +
+	"eventTypesJ\x04\b\x14\x10\x15J\x04\b\x15\x10\x16\"\xb0\x01\n" +
 	"\x0fConsumeResponse\x12&\n" +
 	"\x06record\x18\x02 \x01(\v2\x0e.log.v1.RecordR\x06record\x12\x1f\n" +
 	"\vnext_offset\x18\x03 \x01(\x04R\n" +
 	"nextOffset\x12(\n" +
-	"\arecords\x18P \x03(\v2\x0e.log.v1.RecordR\arecords\"8\n" +
+	"\arecords\x18P \x03(\v2\x0e.log.v1.RecordR\arecords\x12*\n" +
+	"\x11stream_created_at\x18Q \x01(\x04R\x0fstreamCreatedAt\"8\n" +
 	"\x11GetServersRequest\x12#\n" +
 	"\rconfirm_rules\x18x \x01(\bR\fconfirmRules\"\xb7\x02\n" +
 	"\x12GetServersResponse\x12(\n" +
@@ -3214,6 +3238,7 @@ func file_log_v1_log_proto_init() {
 		return
 	}
 	file_log_v1_log_proto_msgTypes[1].OneofWrappers = []any{}
+	file_log_v1_log_proto_msgTypes[3].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[22].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[25].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[29].OneofWrappers = []any{}

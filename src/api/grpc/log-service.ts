@@ -27,14 +27,19 @@ export function logService(api: GrpcApi): UntypedServiceImplementation {
         if (response instanceof FailedCall) throw response.error;
         return response!;
       },
-      async Consume({ offset, filter, stream, partition }, { access, budget }) {
+      async Consume({ offset, filter, stream, partition, stream_created_at: known }, { access, budget }) {
         access.authorize('consume', streamObject(stream));
         if (filter !== null) {
           const message = 'Consume reads the record at one offset; filters are for ConsumeStream.';
           throw invalid('filter', 'FILTER_NOT_TAKEN', message);
         }
-        const log = await api.partitions.find(stream, partition, budget);
-        return withTimeout(consumeOne(log, offsetOf(offset), budget), remainingTimeoutMs(budget), 'read');
+        const { port, createdAt } = await api.partitions.findToRead(stream, partition, budget, Number(known ?? 0));
+        const response = await withTimeout(
+          consumeOne(port, offsetOf(offset), budget),
+          remainingTimeoutMs(budget),
+          'read',
+        );
+        return known === undefined ? response : { ...response, stream_created_at: createdAt };
       },
       async GetServers({ confirm_rules }, { budget }) {
         if (confirm_rules) await catchUp(api.node.ledger, budget);

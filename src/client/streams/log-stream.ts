@@ -92,7 +92,7 @@ export class LogStream {
 
   /**
    * Yields the records of one partition. At the end of the partition it waits for more. To stop, leave the loop, abort
-   * `signal` or close the client.
+   * `signal` or close the client. If the stream is deleted, the loop throws STREAM_NOT_FOUND.
    *
    * @example
    * for await (const record of client.stream('orders').consume({ partition: 2, from: 0 })) console.log(record);

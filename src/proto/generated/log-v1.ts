@@ -15,6 +15,7 @@ export interface ConsumeRequest<N = string> {
   stream: string;
   partition: number;
   max_records: number;
+  stream_created_at?: N;
 }
 
 export interface ConsumeRequestOut {
@@ -23,18 +24,21 @@ export interface ConsumeRequestOut {
   stream?: string;
   partition?: number;
   max_records?: number;
+  stream_created_at?: Int64;
 }
 
 export interface ConsumeResponse<N = string> {
   record: Record<N> | null;
   next_offset: N;
   records: Record<N>[];
+  stream_created_at: N;
 }
 
 export interface ConsumeResponseOut {
   record?: RecordOut | null;
   next_offset?: Int64;
   records?: RecordOut[];
+  stream_created_at?: Int64;
 }
 
 export interface ConsumerPosition<N = string> {

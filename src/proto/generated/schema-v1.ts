@@ -67,12 +67,18 @@ export const SCHEMA: object = {
               },
             },
             ConsumeRequest: {
+              oneofs: {
+                _stream_created_at: {
+                  oneof: ["stream_created_at"],
+                },
+              },
               fields: {
                 offset: {"type":"uint64","id":1},
                 filter: {"type":"RecordFilter","id":2},
                 stream: {"type":"string","id":3},
                 partition: {"type":"uint32","id":4},
                 max_records: {"type":"uint32","id":80},
+                stream_created_at: {"type":"uint64","id":81,"options":{"proto3_optional":true}},
               },
             },
             RecordFilter: {
@@ -92,6 +98,7 @@ export const SCHEMA: object = {
                 record: {"type":"Record","id":2},
                 next_offset: {"type":"uint64","id":3},
                 records: {"rule":"repeated","type":"Record","id":80},
+                stream_created_at: {"type":"uint64","id":81},
               },
             },
             GetServersRequest: {

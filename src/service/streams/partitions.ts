@@ -16,6 +16,15 @@ export interface StreamPartition {
   readonly port: GroupPort;
 }
 
+/** A partition as one reader sees it. Its offsets mean nothing in another stream of the same name. */
+export interface ReadPartition {
+  readonly port: GroupPort;
+  /** When the stream was created, or 0 for the default stream. */
+  readonly createdAt: number;
+  /** Returns the error with which a failed read ends. If the stream was deleted, the reader must not resume. */
+  readonly explain: (error: unknown) => unknown;
+}
+
 /** The fields that determine which partition a record goes to. */
 export interface RecordDestination {
   /** The stream's name. Empty for the default stream. */
@@ -58,6 +67,23 @@ export class Partitions {
   }
 
   /**
+   * Like `find`, for a reader that may resume.
+   * @param createdAt when the stream that the reader has read so far was created; 0 accepts any stream of that name
+   */
+  async findToRead(name: string, partition: number, budget: Budget, createdAt = 0): Promise<ReadPartition> {
+    if (name === '') return { port: await this.find(name, partition, budget), createdAt: 0, explain: (error) => error };
+    // This node may not know the reader's stream yet.
+    if (createdAt !== 0 && this.lookUp(name)?.createdAt !== createdAt) await catchUp(this.node.ledger, budget);
+    const stream = await this.stream(name, budget);
+    if (createdAt !== 0 && stream.createdAt !== createdAt) throw streamDeleted(name);
+    return {
+      port: this.portOf(stream, partition),
+      createdAt: stream.createdAt,
+      explain: (error) => (this.wasDeleted(stream) ? streamDeleted(name) : error),
+    };
+  }
+
+  /**
    * Returns the partition for each record, in order. All records that have neither a key nor a chosen partition go to
    * the same partition, because committing a hundred records there takes no longer than committing one.
    */
@@ -88,6 +114,12 @@ export class Partitions {
     const createdStream = this.lookUp(name);
     if (createdStream) return createdStream;
     throw streamNotFound(name);
+  }
+
+  /** A catalog that is still being loaded lacks the stream too, but has not used its group numbers yet. */
+  private wasDeleted({ partitions }: CatalogStream): boolean {
+    const { catalog } = this.node.ledger.reader;
+    return partitions.some(({ group }) => group < catalog.nextGroup && !catalog.group(group));
   }
 
   private lookUp(name: string): CatalogStream | undefined {
@@ -141,6 +173,13 @@ function partitionCountOf(stream: CatalogStream | undefined): number {
 
 export function streamNotFound(name: string): ApiError {
   return notFound('STREAM_NOT_FOUND', `There is no stream ${JSON.stringify(name)}.`);
+}
+
+function streamDeleted(name: string): ApiError {
+  const message =
+    `The stream ${JSON.stringify(name)} was deleted while it was being read. ` +
+    'A new stream of that name has other records, so read it from its beginning.';
+  return notFound('STREAM_NOT_FOUND', message);
 }
 
 function partitionNotFound(

@@ -54,6 +54,30 @@ test('consumers with the same name resume at their position, and their lag is sh
   expect((await run('consume --stream orders --group billing')).stdout).toBe('');
 });
 
+test('--limit stops a consumer, and only the printed records count as processed', async () => {
+  await run('stream create orders --partitions 2');
+  await run('produce - --stream orders --partition 0', { stdin: 'a\nb\nc\n' });
+  await run('produce - --stream orders --partition 1', { stdin: 'd\ne\nf\n' });
+  const batches: string[][] = [];
+  for (const flags of ['--limit 1', '--limit 3 --follow', '--limit 5']) {
+    const { exitCode, stdout } = await run(`consume --stream orders --group billing ${flags}`);
+    expect(exitCode).toBe(0);
+    batches.push(stdout.trim().split('\n'));
+    cluster.shared.ahead += 10_000;
+  }
+  expect(batches.map(({ length }) => length)).toEqual([1, 3, 2]);
+  expect(batches.flat().sort().join('')).toBe('abcdef');
+});
+
+test('--limit also applies without a consumer, to all partitions together', async () => {
+  await run('stream create orders --partitions 2');
+  for (const partition of [0, 1]) await run(`produce - --stream orders --partition ${partition}`, { stdin: 'a\na\n' });
+  await run('produce -', { stdin: 'a\na\na\na\n' });
+  for (const flags of ['--stream orders', '--stream orders --follow', '--type 0', '--type 0 --follow'])
+    expect(await run(`consume --limit 3 ${flags}`)).toMatchObject({ exitCode: 0, stdout: 'a\na\na\n' });
+  expect((await run('consume --limit 0')).exitCode).toBe(2);
+});
+
 test('a member also exits when another member has all partitions', async () => {
   await run('stream create orders');
   await run('produce a --stream orders');

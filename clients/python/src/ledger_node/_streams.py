@@ -85,12 +85,24 @@ class StreamCalls:
         return await self._caller.call(LOG + "Produce", request, pb.ProduceResponse, kind, timeout)
 
     async def consume(
-        self, stream: str = "", *, partition: int = 0, offset: int = 0, filter: pb.RecordFilter | None = None
+        self,
+        stream: str = "",
+        *,
+        partition: int = 0,
+        offset: int = 0,
+        filter: pb.RecordFilter | None = None,
+        stream_created_at: int = 0,
     ) -> AsyncGenerator[Record, None]:
-        """Yields the records of one partition without gaps or duplicates, and waits for more at its end."""
+        """Yields the records of one partition without gaps or duplicates, and waits for more at its end.
+
+        Raises STREAM_NOT_FOUND if the stream is deleted, even if it has been created again. With an offset that you
+        have stored, also give the `created_at` that `describe_stream` returned for its stream.
+        """
         request = pb.ConsumeRequest(stream=stream, partition=partition, offset=offset, filter=filter, max_records=1000)
+        request.stream_created_at = stream_created_at
         async with aclosing(self._caller.follow(LOG + "ConsumeStream", request, pb.ConsumeResponse)) as responses:
             async for response in responses:
+                request.stream_created_at = request.stream_created_at or response.stream_created_at
                 for record in [response.record] if response.HasField("record") else response.records:
                     if record.offset < offset or (filter is None and record.offset != offset):
                         message = f"The stream has offset {record.offset} where {offset} was expected."
@@ -141,6 +153,11 @@ class StreamCalls:
                     member.done(record)
             except CallFailed as error:
                 state.was_accepted = member.was_accepted
+                # The consumer exists by now, unless its stream was deleted and created again. The first start would
+                # skip the first records of the new stream.
+                if member.was_accepted and stream:
+                    first.ClearField("start")
+                    first.ClearField("start_time")
                 if error.reason == "CONSUMER_STALLED":
                     logging.getLogger("ledger_node").warning("Consumer %s: %s", consumer, error.message)
                     # Otherwise, a loop that always needs more than the default would get the same records forever.

@@ -21,15 +21,22 @@ export function consumeStream(api: GrpcApi): (call: SubscriptionCall<ConsumeRequ
     access.authorize('consume', streamObject(stream));
     const filter = request.filter === null ? undefined : new RecordFilter(request.filter, api.limits);
     const budget = () => api.stepBudget(call);
-    const port = await api.partitions.find(stream, partition, budget());
+    const knownCreatedAt = Number(request.stream_created_at ?? 0);
+    const { port, createdAt, explain } = await api.partitions.findToRead(stream, partition, budget(), knownCreatedAt);
     call.sendMetadata(api.leaderMetadata());
+    if (request.stream_created_at !== undefined && stream !== '')
+      await writeWithBackpressure(call, { stream_created_at: createdAt }, signal);
     const options = { port, filter, budget, signal, time: api.time, lease: api.leaseOf(call) };
-    for await (const page of recordPages(offsetOf(request.offset), options)) {
-      for (const response of responsesOf(page, request.max_records, filter !== undefined)) {
-        access.revalidate();
-        access.authorize('consume', streamObject(stream));
-        await writeWithBackpressure(call, response, signal);
+    try {
+      for await (const page of recordPages(offsetOf(request.offset), options)) {
+        for (const response of responsesOf(page, request.max_records, filter !== undefined)) {
+          access.revalidate();
+          access.authorize('consume', streamObject(stream));
+          await writeWithBackpressure(call, response, signal);
+        }
       }
+    } catch (error) {
+      throw explain(error);
     }
   });
 }

@@ -17,6 +17,7 @@ import { invalid } from '../../../service/errors';
 import { eventFeed } from '../../../service/events/event-feed';
 import type { EventFilter } from '../../../service/events/event-filter';
 import { recordFeed } from '../../../service/follow/record-feed';
+import { catchUp } from '../../../service/ledger/reads';
 import { startConsumer } from '../../../service/streams/consumers';
 import { lostRecordsError } from '../../../service/streams/lost-records';
 import { MemberProgress } from '../../../streams/member-progress';
@@ -109,6 +110,8 @@ class ConsumerCall {
       const context = { access: api.accessOf(call), budget: api.stepBudget(call) };
       await startConsumer(api.node, api.partitions, { consumer, stream, start: request.start, time }, context);
       member = await api.node.streams.joinConsumer(consumer, stream, api.stepBudget(call).stepMs);
+      // A node that lags could still have a deleted stream of this name, whose offsets would skip records of the new one.
+      if (stream !== '') await catchUp(api.node.ledger, api.stepBudget(call));
       const joined = { member, progress: new MemberProgress({ confirmsAssignments, now: () => api.time.now() }) };
       checkTimer = setInterval(() => this.checkProgress(joined, timeoutMs), CHECK_INTERVAL_MS);
       call.on('data', (later: JoinConsumerRequest) => this.receive(joined, later));

@@ -121,15 +121,17 @@ async function recordEvents(
     },
     limits,
   );
-  const port = await partitions.find(name, wholeNumber(query, 'partition'), budget);
+  const { port, explain } = await partitions.findToRead(name, wholeNumber(query, 'partition'), budget);
   const tags = new CursorTags(node.ledger, port);
   const from = lastEventId === undefined ? await startOffset(port, request) : offsetAfterEvent(lastEventId, tags);
   const page = await port.readRecords(from, 1, remainingWorkMs(budget));
   if (from < page.firstOffset) throw offsetOutOfRange(from, page);
   const startsAtEnd = lastEventId === undefined && !query.has('from') && !query.get('from_time');
+  const waitsInStream = lastEventId === undefined && name !== '' && from > 0 && page.records.length === 0;
   const follow = async (stream: EventStream): Promise<void> => {
-    // Without an id, a reader that reconnects before its first record would start at the new end, and miss records.
-    if (startsAtEnd) await stream.send({ id: tags.add(String(from - 1)) });
+    // Without an id, a reader that reconnects before its first record would miss records. It would start at the new end,
+    // or at its old offset in a stream that was created again.
+    if (startsAtEnd || waitsInStream) await stream.send({ id: tags.add(String(from - 1)) });
     const steps = withoutDeadline(budget);
     const options = { port, filter, budget: () => steps, signal: stream.signal, lease: request.lease };
     for await (const { record, nextOffset } of recordFeed(from, options)) {
@@ -141,7 +143,12 @@ async function recordEvents(
       await stream.send(record ? { id, event: 'record', data: recordJson(record) } : { id });
     }
   };
-  return { follow };
+  return {
+    follow: (stream) =>
+      follow(stream).catch((error: unknown) => {
+        throw explain(error);
+      }),
+  };
 }
 
 /** Returns the offset that `from` or `from_time` selects, or by default the end of the log. */
@@ -160,7 +167,7 @@ function offsetAfterEvent(lastEventId: string, tags: CursorTags): number {
   if (offset !== undefined && /^(?:\d{1,15}|-1)$/.test(offset)) return Number(offset) + 1;
   const message =
     offset === undefined
-      ? 'Last-Event-ID is from another stream or cluster, or from before a restore. Omit it, and start with "from_time".'
+      ? 'Last-Event-ID is from another stream or cluster, from a deleted stream, or from before a restore. Omit it, and start with "from_time".'
       : 'Last-Event-ID must be the id of an event of this stream, or a record offset.';
   throw invalid('Last-Event-ID', 'EVENT_ID_INVALID', message);
 }

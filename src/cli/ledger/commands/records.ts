@@ -43,6 +43,7 @@ interface ConsumeFlags extends RecordFilterFlags {
   readonly start?: ConsumerStart;
   readonly from?: number;
   readonly follow: boolean;
+  readonly limit?: number;
 }
 
 const parsePartition = wholeNumberParser('--partition', 0, 2 ** 32 - 1);
@@ -79,6 +80,11 @@ export function addRecordCommands(program: Command, session: () => Session): voi
       wholeNumberParser('--from', 0, 2 ** 53 - 1),
     )
     .addOption(startOption())
+    .option(
+      '--limit <n>',
+      'stop after this many records; with --group, only these count as processed',
+      wholeNumberParser('--limit', 1, 2 ** 53 - 1),
+    )
     .option('--follow', 'keep waiting for new records until Ctrl-C', false);
   addFilterOptions(command)
     .option(
@@ -133,10 +139,33 @@ async function* withPlacement(
   for await (const value of values) yield { ...placement, value };
 }
 
+/** Counts the printed records for `--limit`. */
+class RecordLimit {
+  count = 0;
+  /** Aborted when the limit is reached or the user interrupts the command. */
+  readonly signal: AbortSignal;
+  private readonly reached = new AbortController();
+
+  constructor(
+    { terminal }: Session,
+    private readonly limit = Infinity,
+  ) {
+    this.signal = AbortSignal.any([terminal.signal, this.reached.signal]);
+  }
+
+  /** Counts a record. Returns false if it is beyond the limit, which partitions that are read together can cause. */
+  take(): boolean {
+    if (this.count === this.limit) return false;
+    if (++this.count === this.limit) this.reached.abort();
+    return true;
+  }
+}
+
 async function consume(session: Session, options: ConsumeFlags): Promise<void> {
+  const limit = new RecordLimit(session, options.limit);
   await session.connected(async (client) => {
-    const { from, ...readOptions } = await consumeOptions(session, options, () => client.logRange());
-    for await (const record of client.consumeStream(from, readOptions)) print(session, record);
+    const { from, ...readOptions } = await consumeOptions(session, options, limit, () => client.logRange());
+    for await (const record of client.consumeStream(from, readOptions)) if (limit.take()) print(session, record);
   });
 }
 
@@ -148,27 +177,32 @@ async function consumeNamedStream(session: Session, options: ConsumeFlags): Prom
   const { stream: name, follow } = options;
   await session.connected(async (client) => {
     const stream = client.stream(name);
-    const partitions = await partitionsOf(client, options);
+    const limit = new RecordLimit(session, options.limit);
+    const { partitions, ...identity } = await partitionsOf(client, options);
     if (options.from !== undefined && partitions.length > 1) {
       throw new UsageError(
         `--from: name a --partition too, because each of the ${partitions.length} has its own offsets`,
       );
     }
     const read = async (partition: number): Promise<void> => {
-      const readOptions = await consumeOptions(session, options, () => stream.range(partition));
-      for await (const record of stream.consume({ partition, ...readOptions })) print(session, record, partition);
+      if (limit.signal.aborted) return;
+      const readOptions = await consumeOptions(session, options, limit, () => stream.range(partition));
+      for await (const record of stream.consume({ partition, ...identity, ...readOptions }))
+        if (limit.take()) print(session, record, partition);
     };
     if (follow) await Promise.all(partitions.map(read));
     else for (const partition of partitions) await read(partition);
   });
 }
 
+/** Also identifies the stream, so that all partitions come from the same one. */
 async function partitionsOf(
   client: LedgerClient,
   { stream = '', partition }: ConsumeFlags,
-): Promise<readonly number[]> {
-  if (partition !== undefined) return [partition];
-  return (await client.describeStream(stream)).partitions.map((description) => description.partition);
+): Promise<{ readonly partitions: readonly number[]; readonly streamCreatedAt?: number }> {
+  if (partition !== undefined) return { partitions: [partition] };
+  const { partitions, createdAt } = await client.describeStream(stream);
+  return { partitions: partitions.map((description) => description.partition), streamCreatedAt: createdAt };
 }
 
 /**
@@ -176,7 +210,7 @@ async function partitionsOf(
  * command started.
  */
 async function consumeInGroup(session: Session, group: string, options: ConsumeFlags): Promise<void> {
-  const { terminal } = session;
+  const limit = new RecordLimit(session, options.limit);
   const { stream: name, follow } = options;
   const conflictingFlag = (['partition', 'from', 'account', 'ledger', 'result', 'command', 'type'] as const).find(
     (flag) => options[flag] !== undefined,
@@ -185,7 +219,7 @@ async function consumeInGroup(session: Session, group: string, options: ConsumeF
     throw new UsageError(`--group: the cluster decides what this member reads; leave out --${conflictingFlag}`);
   await session.connected(async (client) => {
     const endWatcher = follow ? undefined : await ConsumerEndWatcher.find(group, () => client.describeStream(name));
-    const signal = endWatcher ? AbortSignal.any([terminal.signal, endWatcher.signal]) : terminal.signal;
+    const signal = endWatcher ? AbortSignal.any([limit.signal, endWatcher.signal]) : limit.signal;
     const onAssigned = (partitions: readonly AssignedPartition[]): void => endWatcher?.onAssigned(partitions);
     const joinOptions = {
       signal,
@@ -193,10 +227,11 @@ async function consumeInGroup(session: Session, group: string, options: ConsumeF
       ...definedFields({ processingTimeoutMs: options.processingTimeout, start: options.start }),
     };
     const read = async (): Promise<void> => {
-      let count = 0;
+      // The limit ends this loop through the signal, because `break` would leave the last record unprocessed.
       for await (const record of client.stream(name).join(group, joinOptions)) {
+        if (!limit.take()) break;
         print(session, record, record.partition);
-        session.reportPrinted(++count, 'records');
+        session.reportPrinted(limit.count, 'records');
         endWatcher?.onPrinted(record);
       }
     };
@@ -211,10 +246,11 @@ async function consumeInGroup(session: Session, group: string, options: ConsumeF
 async function consumeOptions(
   session: Session,
   options: ConsumeFlags,
+  { signal }: RecordLimit,
   logRange: LedgerClient['logRange'],
 ): Promise<ConsumeOptions & { readonly from: number }> {
   const filter = filterOf(options);
-  const commonOptions = { signal: session.terminal.signal, ...(filter && { filter }) };
+  const commonOptions = { signal, ...(filter && { filter }) };
   if (options.follow)
     return { ...commonOptions, from: options.from ?? (await logRange()).firstOffset, until: Infinity };
   const { firstOffset, nextOffset } = await logRange();

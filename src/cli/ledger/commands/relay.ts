@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { type Command } from 'commander';
 import { type ConsumerStart } from '../../../client';
+import { startOfRejoin } from '../../../client/streams/consumer-stream';
 import { assertPackagesInstalled } from '../../../platform/optional-packages';
 import { withTrustAnchors } from '../../../platform/trust-anchors';
 import { addZoneOfStart, startOption } from '../consumer-start';
@@ -69,12 +70,9 @@ export function addRelayCommand(program: Command, session: () => Session): void 
 async function run(session: Session, flags: RelayFlags): Promise<void> {
   const { output, terminal } = session;
   const { signal } = terminal;
-  const {
-    group,
-    stream,
-    start = 'earliest',
-    processingTimeout: processingTimeoutMs = DEFAULT_BATCH_TIMEOUT_MS,
-  } = flags;
+  const { group, stream, processingTimeout: processingTimeoutMs = DEFAULT_BATCH_TIMEOUT_MS } = flags;
+  let start = flags.start ?? 'earliest';
+  const onAssigned = (): void => void (start = startOfRejoin(stream ?? '', start));
   if (flags.format === 'events' && stream !== undefined)
     throw new UsageError('--format events: only the ledger has events; leave out --stream');
   const connectToBroker = brokerConnectorFor(flags, flags.to ?? terminal.environment[DESTINATION_ENV_VARIABLE]);
@@ -90,7 +88,7 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
           const options = { signal, start, processingTimeoutMs, onStalled };
           return flags.format === 'events'
             ? client.events.joinInBatches(group, { ...options, types: flags.eventType })
-            : client.stream(stream).joinInBatches(group, options);
+            : client.stream(stream).joinInBatches(group, { ...options, onAssigned });
         },
         broker,
         stream: stream ?? '',

@@ -1,0 +1,111 @@
+/** A stream is deleted and created again while it is being read. The Python and Go clients have their own tests. */
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
+import { LedgerClient } from '../../src/client';
+import { ledger } from '../cli/ledger/run-command';
+import { ClusterProcess } from '../support/cluster-process';
+import { until } from '../support/until';
+
+const DELETED = { reason: 'STREAM_NOT_FOUND', message: expect.stringContaining('was deleted') };
+const sockets = new Set<Socket>();
+let cluster: ClusterProcess;
+let admin: LedgerClient;
+/** Reaches the node through the proxy. */
+let reader: LedgerClient;
+let proxy: Server;
+let proxyAddress: string;
+let isCut = false;
+let streams = 0;
+let name: string;
+
+beforeAll(async () => {
+  cluster = await ClusterProcess.start({ nodes: 1 });
+  admin = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  const [host, port] = cluster.addresses[0]!.split(':');
+  proxy = createServer((near) => {
+    if (isCut) return void near.destroy();
+    const far = connect(Number(port), host!);
+    for (const socket of [near, far]) sockets.add(socket.on('error', () => socket.destroy()));
+    near.pipe(far).pipe(near);
+  });
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  proxyAddress = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  reader = await LedgerClient.connect({ addresses: [proxyAddress], timeoutMs: 60_000 });
+});
+
+beforeEach(async () => {
+  name = `orders-${++streams}`;
+  await create('old', 2);
+});
+
+afterAll(async () => {
+  await Promise.all([reader.close(), admin.close()]);
+  for (const socket of sockets) socket.destroy();
+  proxy.close();
+  await cluster.close();
+});
+
+async function create(text: string, records: number): Promise<void> {
+  await admin.createStream(name, 1);
+  for (let i = 0; i < records; i++) await admin.stream(name).produce(`${text} ${i}`);
+}
+
+async function recreate(): Promise<void> {
+  await admin.deleteStream(name);
+  await create('new', 3);
+}
+
+async function recreateWhileCutOff(): Promise<void> {
+  isCut = true;
+  for (const socket of sockets) socket.destroy();
+  await recreate();
+  isCut = false;
+}
+
+describe.each([
+  ['connected', recreate],
+  ['cut off', recreateWhileCutOff],
+])('a reader that is %s', (_, replaceStream) => {
+  test('is told by the client', async () => {
+    const records = reader.stream(name).consume({ from: 1 });
+    expect(String((await records.next()).value?.value)).toBe('old 1');
+    await replaceStream();
+    await expect(records.next()).rejects.toMatchObject(DELETED);
+  });
+
+  test('is told by the command', async () => {
+    let printed = '';
+    const words = ['--addr', proxyAddress, '--timeout', '60s', 'consume', '--stream', name, '--follow', '--limit', '3'];
+    const running = ledger(words, { onOutput: (text) => (printed += text) });
+    await until('the old records are printed', () => printed.includes('old 1'));
+    await replaceStream();
+    expect(await running).toMatchObject({ exitCode: 1, stderr: DELETED.message });
+  });
+});
+
+test('a stored offset is refused together with the creation time of its stream', async () => {
+  const read = (streamCreatedAt: number) => reader.stream(name).consume({ from: 1, until: 2, streamCreatedAt }).next();
+  const { createdAt } = await admin.describeStream(name);
+  expect(String((await read(createdAt)).value?.value)).toBe('old 1');
+  await recreate();
+  await expect(read(createdAt)).rejects.toMatchObject(DELETED);
+});
+
+test('a member that started at the latest record gets all records of the new stream', async () => {
+  const onAssigned = () => void admin.stream(name).produce('first');
+  const records = reader.stream(name).join('billing', { start: 'latest', onAssigned });
+  expect(String((await records.next()).value?.value)).toBe('first');
+  await recreateWhileCutOff();
+  expect(String((await records.next()).value?.value)).toBe('new 0');
+  await records.return();
+});
+
+test('server-sent events end with a fault, and cannot be resumed even if no record had arrived', async () => {
+  const url = `http://${cluster.node(0).addresses.http}/api/v1/records/events?stream=${name}&from=2`;
+  const response = await fetch(url);
+  await recreate();
+  const text = await response.text();
+  expect(text).toMatch(/event: fault\ndata: .*was deleted.*"stream_not_found"/);
+  const resumed = await fetch(url, { headers: { 'Last-Event-ID': /^id: (.*)$/m.exec(text)![1]! } });
+  expect([resumed.status, await resumed.text()]).toEqual([400, expect.stringContaining('deleted stream')]);
+});
