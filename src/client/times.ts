@@ -1,6 +1,8 @@
 import { types } from 'node:util';
+import { UsageError } from '../errors/command-errors';
 import { calendarOf } from '../text/calendar';
 import { readTime } from '../text/time-text';
+import { zoneProblem } from '../text/zone-names';
 import { invalidArgument } from './errors';
 import { type Time } from './types';
 
@@ -8,7 +10,13 @@ import { type Time } from './types';
 export function readTimeInput(time: Time, zone?: string): number | string {
   if (types.isDate(time)) return Number.isNaN(time.getTime()) ? 'the Date is invalid' : readTime(time.toISOString());
   if (typeof time !== 'string') return time;
-  return zone ? calendarOf(zone).readTime(time) : readTime(time);
+  if (!zone) return readTime(time);
+  try {
+    return calendarOf(zone).readTime(time);
+  } catch (error) {
+    if (!(error instanceof UsageError)) throw error;
+    return `The time zone ${zoneProblem(zone)}`;
+  }
 }
 
 /** Like `readTimeInput`, for an argument that has been validated. */

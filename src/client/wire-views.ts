@@ -279,7 +279,8 @@ function requireField<T>(value: T | null, fieldName: string): T {
 export function pointToWire({
   at,
   before,
-}: Pick<BalanceOptions, 'at' | 'before'>): Partial<wire.PointInTime<Int64>> | null {
+  timeZone,
+}: Pick<BalanceOptions, 'at' | 'before' | 'timeZone'>): Partial<wire.PointInTime<Int64>> | null {
   if (at && before) throw invalidArgument('Give the option at or before, but not both.', { field: 'before' });
   const point = at ?? before;
   if (!point) return null;
@@ -288,7 +289,7 @@ export function pointToWire({
     return { offset: String(step === 0 ? point.offset : Number(point.offset) - step) };
   const { by, time } = point as { readonly time: Time; readonly by?: TimeBasis };
   return {
-    time: String(step === 0 ? microsOf(time) : Math.max(0, Number(microsOf(time)) - step)),
+    time: String(step === 0 ? microsOf(time, timeZone) : Math.max(0, Number(microsOf(time, timeZone)) - step)),
     by: basisToWire(by),
   };
 }
@@ -318,8 +319,8 @@ export function listRequest(
     ...(options.withHoldEndings && { with_hold_endings: true }),
     ...optionalNumberField('from_offset', options.fromOffset),
     ...optionalNumberField('to_offset', options.toOffset),
-    ...optionalNumberField('from_time', microsOf(options.fromTime)),
-    ...optionalNumberField('to_time', microsOf(options.toTime)),
+    ...optionalNumberField('from_time', microsOf(options.fromTime, options.timeZone)),
+    ...optionalNumberField('to_time', microsOf(options.toTime, options.timeZone)),
   };
 }
 

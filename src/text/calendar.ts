@@ -42,13 +42,27 @@ export class Calendar {
     return dateText(this.localTime(time));
   }
 
-  /** Reverses `localTime`. Midnight means the first moment of its day, even where clocks skip or repeat it. */
+  /**
+   * Reverses `localTime`. A time that the clocks skip is read as if they had not changed yet, so it stays in its day.
+   * A time that they repeat means its first occurrence if it is midnight or the zone is not ahead of UTC, and otherwise its
+   * second. Retries repeat such times, so this choice cannot change. test/languages/times.json has examples.
+   */
   timeAt(localTime: number): number {
-    // Near a change of the offset, the first lookup may be on the wrong side of the change.
-    if (localTime !== midnightOf(localTime)) return localTime - this.offsetAt(localTime - this.offsetAt(localTime));
-    const candidates = [-DAY_MICROS, DAY_MICROS].map((shift) => localTime - this.offsetAt(localTime + shift));
-    const earlier = Math.min(...candidates);
-    return this.localTime(earlier) >= localTime ? earlier : Math.max(...candidates);
+    const byOldOffset = localTime - this.offsetAt(localTime - DAY_MICROS);
+    const byNewOffset = localTime - this.offsetAt(localTime + DAY_MICROS);
+    if (this.localTime(byNewOffset) !== localTime) return byOldOffset;
+    const prefersFirst = localTime === midnightOf(localTime) || byOldOffset >= localTime;
+    return prefersFirst && this.localTime(byOldOffset) === localTime ? byOldOffset : byNewOffset;
+  }
+
+  /** Formats a time in RFC 3339, with this zone's offset and with microseconds. */
+  textAt(time: number): string {
+    // RFC 3339 has no seconds in an offset, which Liberia had until 1972.
+    const minutes = Math.trunc(this.offsetAt(time) / (60 * SECOND_MICROS));
+    const clock = new Date(Math.floor(time / 1000) + minutes * 60_000).toISOString().slice(0, 19);
+    const fraction = String(time % SECOND_MICROS).padStart(6, '0');
+    const offset = new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16);
+    return `${clock}.${fraction}${minutes === 0 ? 'Z' : (minutes < 0 ? '-' : '+') + offset}`;
   }
 
   /** Like the function `readTime`, except that a day or time without an offset is in this zone. */

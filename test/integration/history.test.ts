@@ -1,6 +1,6 @@
 import { Client, credentials, type ServiceError, status } from '@grpc/grpc-js';
 import { LedgerClient, type TransferPage } from '../../src/client';
-import { utcText } from '../../src/service/history/statement-csv';
+import { timeText } from '../../src/cli/ledger/output';
 import { type GetBalanceResponse, TimeBasis } from '../../src/proto/generated/ledger-v1';
 import { clientDefinition } from '../../src/proto/load';
 import { ledger } from '../cli/ledger/run-command';
@@ -126,7 +126,7 @@ describe('history in a cluster of three nodes with an external, an embedded and 
       expect((await get(node, `/api/v1/transfers/${ID(3)}`)).body).toMatchObject({ amount: '3.00' });
       expect(await found(`/api/v1/transfers?id=${ID(7)}&id=${ID(2)}`)).toEqual([ID(2), ID(7)]);
       expect(await found('/api/v1/transfers?min_amount=4&max_amount=6')).toEqual([ID(4), ID(5), ID(6)]);
-      expect(await found(`/api/v1/transfers?from=${utcText(middle)}&to=${utcText(middle + 1)}`)).toEqual([ID(5)]);
+      expect(await found(`/api/v1/transfers?from=${timeText(middle)}&to=${timeText(middle + 1)}`)).toEqual([ID(5)]);
       expect(await found('/api/v1/transfers?from=2024-01-01&to=2024-02-01&by=effective')).toEqual([ID(8)]);
     },
     MINUTES,

@@ -133,6 +133,15 @@ function zoneOf(query: URLSearchParams): Calendar | undefined {
   return name ? checkedZone(name) : undefined;
 }
 
+/** Returns the zone in which a statement writes its times, or undefined for UTC. */
+export function parseShownZone(query: URLSearchParams): Calendar | undefined {
+  if (enumParameter(query, 'local_times', ['true', 'false']) !== 'true') return undefined;
+  const zone = zoneOf(query);
+  if (zone && query.get('format') === 'csv') return zone;
+  const message = 'local_times needs time_zone and format=csv. JSON has times in microseconds, which have no zone.';
+  throw invalid('local_times', 'QUERY_INVALID', message);
+}
+
 function parsePoint(query: URLSearchParams, name: string, end: 'from' | 'to'): Point {
   const point = readZonedPoint(query.get(name) ?? '', end, zoneOf(query));
   if (typeof point === 'string') throw invalid(name, 'MOMENT_INVALID', `${name}: ${point}.`);

@@ -1,6 +1,7 @@
 /** The rows that `ledger transfers` and `ledger account list` print. */
 import { type AccountPage, type Labels, type ListedTransfer, type TransferView } from '../../client';
 import { type Lock } from '../../books/import-files/control-values';
+import { type Calendar } from '../../text/calendar';
 import { descriptionOf } from '../../text/description';
 import { jsonCell } from '../../text/spreadsheet-text';
 import { type Cell, timeText } from './output';
@@ -45,10 +46,11 @@ function labelsCell(labels: Labels | undefined): Cell {
   return labels && jsonCell(labels);
 }
 
-export function transferListRow(transfer: ListedTransfer): Cell[] {
+export function transferListRow(transfer: ListedTransfer, zone?: Calendar): Cell[] {
   const { creditAccount, debitAccount, id, ledger, offset, result, timestamp } = transfer;
   const amount = listedAmount(transfer);
-  return [offset, timeText(timestamp), id, kindOf(transfer), debitAccount, creditAccount, amount, ledger, result];
+  const time = zone ? zone.textAt(timestamp) : timeText(timestamp);
+  return [offset, time, id, kindOf(transfer), debitAccount, creditAccount, amount, ledger, result];
 }
 
 export function transferExportRow(transfer: ListedTransfer, withDetails: boolean, spendingUsed: Cell): Cell[] {

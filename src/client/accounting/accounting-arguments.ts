@@ -11,6 +11,7 @@ import {
   pointInTime,
   text,
   time,
+  timeZone,
   uint32,
   spendingLimits,
 } from '../arguments';
@@ -59,6 +60,7 @@ export const totalsOptions = optionsOf<TotalsOptions>({
   ...COMMON_OPTION_FIELDS,
   at: pointInTime,
   before: pointInTime,
+  timeZone,
 });
 
 const PAGE_FIELDS = { ...COMMON_OPTION_FIELDS, by: oneOf('posting', 'effective'), pageSize: uint32, pageToken: text };
@@ -72,6 +74,7 @@ export const statementOptions = optionsOf<StatementOptions>({
   toOffset: wholeNumber,
   fromTime: time,
   toTime: time,
+  timeZone,
 });
 
 export const accountPattern = objectOf<AccountPattern>(
@@ -101,6 +104,7 @@ export const reportOptions = optionsOf<ReportOptions & BalanceSheetOptions>({
 export const balanceProofOptions = optionsOf<BalanceProofOptions & ReadOptions>({
   ...COMMON_OPTION_FIELDS,
   before: time,
+  timeZone,
 });
 
 const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null && !Array.isArray(value);

@@ -77,9 +77,11 @@ export interface TotalsOptions extends ReadOptions {
   readonly at?: PointInTime;
   /** Like `at`, but exclusive. */
   readonly before?: PointInTime;
+  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: UTC. */
+  readonly timeZone?: string;
 }
 
-type StatementFilter = 'labels' | 'by' | 'newestFirst' | `${'from' | 'to'}${'Offset' | 'Time'}`;
+type StatementFilter = 'labels' | 'by' | 'newestFirst' | 'timeZone' | `${'from' | 'to'}${'Offset' | 'Time'}`;
 
 export interface StatementOptions
   extends ReadOptions, Pick<ListTransfersOptions, StatementFilter | 'pageSize' | 'pageToken'> {
@@ -173,13 +175,13 @@ export interface ReportOptions extends ReadOptions {
   readonly depth?: number;
   /** Only accounts whose names begin with this text. */
   readonly prefix?: string;
+  /** The zone of `from`, `to` and the fiscal year, such as `Europe/Paris` or `+02:00`. Default: UTC. */
+  readonly timeZone?: string;
 }
 
 export interface BalanceSheetOptions extends Omit<ReportOptions, 'from'> {
   /** The month and day on which the fiscal year begins. Default: `01-01`. */
   readonly fiscalYearStart?: string;
-  /** The zone of that day, such as `Europe/Paris` or `+02:00`. Default: UTC. */
-  readonly timeZone?: string;
 }
 
 export interface ReportRow {
@@ -250,6 +252,8 @@ export interface ClosedPeriod {
 export interface BalanceProofOptions extends CallOptions {
   /** The end of a closed period. Default: the newest one. */
   readonly before?: Time;
+  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: UTC. */
+  readonly timeZone?: string;
 }
 
 /** Options of `ledger import`, keyed by flag name, such as `{ dates: 'dmy', map: { amount: 'Betrag' } }`. */
@@ -359,6 +363,6 @@ export interface JournalOptions extends ReadOptions {
   readonly to?: Time;
   /** The month and day on which the fiscal year begins. Default: `01-01`, unless the range is one year. */
   readonly fiscalYearStart?: string;
-  /** The zone in which entries are dated, such as `Europe/Paris` or `+02:00`. Default: UTC. */
+  /** The zone of `from` and `to`, and in which entries are dated, such as `Europe/Paris` or `+02:00`. Default: UTC. */
   readonly timeZone?: string;
 }

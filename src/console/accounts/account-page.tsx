@@ -179,7 +179,10 @@ function AccountDetails({ account, pages, isDebitNormal }: AccountProps) {
 function StatementCard({ account: { name, ledger }, pages, isDebitNormal }: AccountProps) {
   const { query } = useRoute();
   const by = basisOf(query);
-  const csvPath = statementPath(name, query, { format: 'csv', details: 'true', page_size: 1_000 });
+  const exportCsv = (parameters?: Parameters): Promise<void> => {
+    const path = statementPath(name, query, { format: 'csv', details: 'true', page_size: 1_000, ...parameters });
+    return downloadPages(path, `${name}.csv`);
+  };
   const pathBy = (basis: TimeBasis): string => statementPath(name, query, { by: basis, page_size: PAGE_SIZE });
   const shown = pages.value && { ...pages.value.last, entries: pages.value.items };
   const { opening, closing } = shown ?? {};
@@ -191,7 +194,10 @@ function StatementCard({ account: { name, ledger }, pages, isDebitNormal }: Acco
         <>
           <a href={link(['events'], { account: name })}>View events</a>
           <a href={link(['books', 'reconcile'], { account: name })}>Reconcile</a>
-          <TaskButton run={() => downloadPages(csvPath, `${name}.csv`)}>Export CSV</TaskButton>
+          <TaskButton run={() => exportCsv()}>Export CSV</TaskButton>
+          {TIME_ZONE !== 'UTC' && (
+            <TaskButton run={() => exportCsv({ local_times: 'true' })}>CSV in local time</TaskButton>
+          )}
         </>
       }
     >

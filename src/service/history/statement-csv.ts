@@ -2,6 +2,7 @@
 
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type Labels } from '../../ledger/labels/labels';
+import { Calendar } from '../../text/calendar';
 import { csvCell } from '../../text/csv-cell';
 import { descriptionOf } from '../../text/description';
 import { escapeFormula, jsonCell } from '../../text/spreadsheet-text';
@@ -43,18 +44,19 @@ const COLUMNS = [
   'user_data',
 ];
 const DETAILED_COLUMNS = [...COLUMNS, 'description', 'labels'];
-const MICROS_PER_MS = 1000;
+const UTC = new Calendar();
 
 export function csvHeader(withDetails: boolean): string {
   return csvLine(withDetails ? DETAILED_COLUMNS : COLUMNS);
 }
 
-export function csvEntry({ details, ...line }: StatementLine): string {
+/** @param zone the zone in which times are written */
+export function csvEntry({ details, ...line }: StatementLine, zone: Calendar = UTC): string {
   const { offset, timestamp, effectiveTime, id, kind, side, otherAccounts, change, balance } = line;
   return csvLine([
     String(offset),
-    utcText(timestamp),
-    utcText(effectiveTime),
+    zone.textAt(timestamp),
+    zone.textAt(effectiveTime),
     escapeFormula(id),
     kind,
     side,
@@ -88,12 +90,6 @@ function heldChangeOf({
 export function csvBalance(kind: string, posted: string, withDetails: boolean): string {
   const columns = withDetails ? DETAILED_COLUMNS : COLUMNS;
   return csvLine(columns.map((column) => (column === 'kind' ? kind : column === 'balance' ? posted : '')));
-}
-
-/** Formats microseconds since the Unix epoch as RFC 3339. */
-export function utcText(micros: number): string {
-  const fraction = String(micros % 1_000_000).padStart(6, '0');
-  return new Date(Math.floor(micros / MICROS_PER_MS)).toISOString().replace(/\.\d+Z$/, `.${fraction}Z`);
 }
 
 function csvLine(cells: readonly string[]): string {

@@ -12,7 +12,10 @@ from .proto.record_pb2 import Label
 Amount = Decimal | int | str
 """An amount in the ledger's unit: `5` is five dollars, not five cents."""
 Time = datetime | date
-"""A `datetime` needs a time zone. A `date` means the start of that day in the call's `time_zone`, or else in UTC."""
+"""A `date` means the start of that day in the call's `time_zone`, or else in UTC.
+
+A `datetime` needs a time zone, either its own or the call's.
+"""
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MICROSECOND = timedelta(microseconds=1)
@@ -51,8 +54,19 @@ def microseconds(time: Time | None, zone: str = "") -> int | None:
         return None
     if not isinstance(time, datetime):
         time = datetime.combine(time, datetime.min.time(), _zone_named(zone))
+    elif zone and time.tzinfo is None:
+        time = _in_zone(time, _zone_named(zone))
     require_zone(time)
     return (time - _EPOCH) // _MICROSECOND
+
+
+def _in_zone(local: datetime, zone: tzinfo) -> datetime:
+    """Reads a time that the clocks skip or repeat as the server does, unless `fold` selects the second occurrence."""
+    first, second = (local.replace(tzinfo=zone, fold=fold) for fold in (0, 1))
+    is_repeated = first.timestamp() < second.timestamp()
+    is_ahead = (first.utcoffset() or timedelta(0)) > timedelta(0)
+    prefers_second = local.fold == 1 or (is_ahead and local.time() != datetime.min.time())
+    return second if is_repeated and prefers_second else first
 
 
 def require_zone(time: datetime) -> None:

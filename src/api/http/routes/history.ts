@@ -11,12 +11,14 @@ import { checkTransferQuery } from '../../../service/history/history-queries';
 import { otherAccountsOf, requestIdOf } from '../../../service/history/statement-rows';
 import { transfersJson } from '../../../projection/history/transfer-json';
 import { type AccountState, type ReadPosition } from '../../../service/ledger/reads';
+import { type Calendar } from '../../../text/calendar';
 import { consistencyOf, enumParameter } from '../query';
 import { ok, type Reply, text } from '../reply';
 import { type Backend } from '../../../service/backend';
 import {
   parseListRequest,
   parseNewestFirst,
+  parseShownZone,
   RANGE_PARAMETERS,
   refuseTimesAsOffsets,
   TRANSFER_FILTERS,
@@ -142,6 +144,7 @@ export const HISTORY_ROUTES = [
         .default('json')
         .describe('With csv, `Ledger-Next-Page-Token`, `Ledger-Offset` and `Ledger-Token` are headers.'),
       details: z.boolean().default(false).describe('Adds the columns `description` and `labels` to CSV.'),
+      local_times: z.boolean().default(false).describe('Writes the times of CSV in `time_zone`, with their offset.'),
       group: z
         .enum(['transfer', 'transaction'])
         .default('transfer')
@@ -207,11 +210,12 @@ async function getStatement(
 ): Promise<Reply<Json<typeof StatementSchema> | string>> {
   const { params, query } = request;
   const format = enumParameter(query, 'format', ['json', 'csv']);
+  const zone = parseShownZone(query);
   const wantsAllPages = format === 'csv' && !query.has('page_size') && !query.has('page_token');
   const readPages = wantsAllPages ? readAllPages : readPage;
   const page = await readPages(node, limits, request, params.name);
   if (!page.account) throw new Error('A statement has no account.');
-  if (format === 'csv') return csvReply(page, query);
+  if (format === 'csv') return csvReply(page, query, zone);
   const entries = page.answer.transfers.map((past) =>
     Object.assign(STATEMENT_LINE_VIEW.json(past), ENTRY_VIEW.json(past)),
   );
@@ -222,7 +226,11 @@ async function getStatement(
  * Builds the CSV reply. The opening balance is on the first page and the closing balance on the last page;
  * `newest_first` swaps them. CSV has no fields for the position and the next page token, so both are sent as headers.
  */
-function csvReply({ answer, nextPageToken, position }: TransferPage, query: URLSearchParams): Reply<string> {
+function csvReply(
+  { answer, nextPageToken, position }: TransferPage,
+  query: URLSearchParams,
+  zone?: Calendar,
+): Reply<string> {
   const { opening, closing, transfers } = answer;
   const details = enumParameter(query, 'details', ['true', 'false']) === 'true';
   const isFirstPage = !query.has('page_token');
@@ -232,7 +240,7 @@ function csvReply({ answer, nextPageToken, position }: TransferPage, query: URLS
   const lines = transfers.map((past) => {
     const { side = '', change = '', pendingChange = '', pendingBySide, balance } = past.entry ?? {};
     const effectiveTime = past.effectiveTime ?? past.timestamp;
-    return csvEntry({
+    const line = {
       ...past,
       side,
       change,
@@ -244,7 +252,8 @@ function csvReply({ answer, nextPageToken, position }: TransferPage, query: URLS
       id: requestIdOf(past),
       otherAccounts: otherAccountsOf(past),
       ...(details && { details: { metadata: Buffer.from(past.metadata, 'hex'), labels: past.labels } }),
-    });
+    };
+    return csvEntry(line, zone);
   });
   const body = [...(isFirstPage ? [csvHeader(details), top] : []), ...lines, ...(nextPageToken === '' ? [bottom] : [])];
   return text(body.join(''), 'text/csv; charset=utf-8', {

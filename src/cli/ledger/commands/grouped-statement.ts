@@ -1,10 +1,11 @@
 /** `ledger statement --group transaction`. */
 import { type LedgerClient, type StatementPage, type StatementRow } from '../../../client';
 import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
+import { type Calendar } from '../../../text/calendar';
 import { rejectTimesParsedAsOffsets } from '../arguments';
 import { consistencyOf } from '../consistency';
 import { type OtherBasisNote, rangeOf, type RangeOptions } from '../history-range';
-import { type Cell, timeText } from '../output';
+import { type Cell } from '../output';
 import { type Session } from '../session';
 import { throwIfInterrupted } from '../terminal';
 
@@ -16,6 +17,7 @@ export async function printGroupedStatement(
   name: string,
   options: RangeOptions,
   note: OtherBasisNote,
+  zone: Calendar,
 ): Promise<void> {
   const { output, terminal } = session;
   const { details, newestFirst } = options;
@@ -31,7 +33,7 @@ export async function printGroupedStatement(
   const rows: StatementRow[] = [];
   for (let page = first; ; page = await read(page.nextPageToken)) {
     note.add(page.rows);
-    if (isCsv) terminal.stdout.write(page.rows.map((row) => csvLineOf(row, details)).join(''));
+    if (isCsv) terminal.stdout.write(page.rows.map((row) => csvLineOf(row, details, zone)).join(''));
     else rows.push(...page.rows);
     if (page.nextPageToken === '') break;
     throwIfInterrupted(terminal);
@@ -59,14 +61,14 @@ export async function printGroupedStatement(
       'change',
       'balance',
     ],
-    [balanceRow(top), ...rows.map((row) => cellsOf(row, options)), balanceRow(bottom)],
+    [balanceRow(top), ...rows.map((row) => cellsOf(row, options, zone)), balanceRow(bottom)],
   );
   if (!output.json) output.note(`as of offset ${position.offset}`);
 }
 
-function csvLineOf(row: StatementRow, withDetails: boolean): string {
+function csvLineOf(row: StatementRow, withDetails: boolean, zone: Calendar): string {
   const { metadata, labels, userData } = row;
-  return csvEntry({ ...row, userData: String(userData), ...(withDetails && { details: { metadata, labels } }) });
+  return csvEntry({ ...row, userData: String(userData), ...(withDetails && { details: { metadata, labels } }) }, zone);
 }
 
 /** A net amount would not cancel out against the rows that later end the holds one by one. */
@@ -77,9 +79,9 @@ function heldText({ pendingChange, debitsPendingChange = '', creditsPendingChang
   return isChange(pendingChange) ? pendingChange : '';
 }
 
-function cellsOf(row: StatementRow, { by }: RangeOptions): Cell[] {
+function cellsOf(row: StatementRow, { by }: RangeOptions, zone: Calendar): Cell[] {
   return [
-    timeText(by === 'effective' ? row.effectiveTime : row.timestamp),
+    zone.textAt(by === 'effective' ? row.effectiveTime : row.timestamp),
     row.id || row.transaction,
     row.kind,
     Object.entries(row.labels)

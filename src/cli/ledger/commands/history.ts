@@ -2,7 +2,8 @@
 import { type Command } from 'commander';
 import { type LedgerClient, type ListedTransfer, type ListTransfersOptions, type TransferPage } from '../../../client';
 import { definedFields } from '../../../platform/values';
-import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
+import { csvBalance, csvEntry, csvHeader, type StatementLine } from '../../../service/history/statement-csv';
+import { Calendar } from '../../../text/calendar';
 import { rejectTimesParsedAsOffsets, wholeNumberParser } from '../arguments';
 import { consistencyOf } from '../consistency';
 import { kindOf, transferExportRow, transferListRow } from '../export-rows';
@@ -17,9 +18,9 @@ import {
   withPoints,
   type WithPoints,
 } from '../history-range';
-import { type Cell, timeText } from '../output';
+import { type Cell } from '../output';
 import { oneOf, type Session } from '../session';
-import { throwIfInterrupted } from '../terminal';
+import { throwIfInterrupted, UsageError } from '../terminal';
 import { addDailyBalancesCommand } from './daily-balances';
 import { printGroupedStatement } from './grouped-statement';
 import {
@@ -35,6 +36,7 @@ const GROUPS = ['transfer', 'transaction'] as const;
 
 interface StatementFlags extends RangeFlags {
   readonly group: (typeof GROUPS)[number];
+  readonly localTimes: boolean;
 }
 
 type ListOptions = WithPoints<ListFlags>;
@@ -61,6 +63,7 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
       .argument('<name>'),
   )
     .option('--group <transfer|transaction>', 'what each row stands for', oneOf('--group', GROUPS), 'transfer')
+    .option('--local-times', 'write the times of CSV in your time zone, as the table does', false)
     .action((name: string, flags: StatementFlags) => runStatement(session(), name, withPoints(flags)));
   addDailyBalancesCommand(program, session);
   addRangeOptions(program.command('transfers').description('list transfers that match the filters, one page at a time'))
@@ -112,18 +115,28 @@ async function* pagesOf(
   session.progress.clear();
 }
 
+/** Returns the zone in which times are printed. Programs read CSV, so it stays in UTC unless the user asks. */
+function shownZone({ output }: Session, timeZone: string | undefined, localTimes = false): Calendar {
+  if (localTimes && output.json)
+    throw new UsageError('--local-times: JSON has times in microseconds, which have no zone');
+  if (localTimes && timeZone === undefined)
+    throw new UsageError('--local-times: give --time-zone or LEDGER_TIME_ZONE too');
+  return new Calendar(localTimes || output.format === 'table' ? timeZone : undefined);
+}
+
 async function runStatement(session: Session, name: string, options: WithPoints<StatementFlags>): Promise<void> {
   const query = { account: name, consistency: consistencyOf(options), ...rangeOf(options) };
   const note = new OtherBasisNote(options);
+  const zone = shownZone(session, options.timeZone, options.localTimes);
   await session.connected(async (client) => {
     if (options.group === 'transaction') {
-      await printGroupedStatement(session, client, name, options, note);
+      await printGroupedStatement(session, client, name, options, note, zone);
     } else if (session.output.format === 'csv') {
-      await printCsv(session, pagesOf(session, client, query, options, note), options);
+      await printCsv(session, pagesOf(session, client, query, options, note), options, zone);
     } else {
       const pages: TransferPage[] = [];
       for await (const page of pagesOf(session, client, query, options, note)) pages.push(page);
-      printStatement(session, name, pages, options);
+      printStatement(session, name, pages, options, zone);
     }
     await note.print(session, client, query);
   });
@@ -133,6 +146,7 @@ async function printCsv(
   session: Session,
   pages: AsyncIterable<TransferPage>,
   { newestFirst, details }: RangeOptions,
+  zone: Calendar,
 ): Promise<void> {
   const { stdout } = session.terminal;
   let bottom: string | undefined;
@@ -143,15 +157,15 @@ async function printCsv(
       stdout.write(csvHeader(details) + (newestFirst ? closingLine : openingLine));
       bottom = newestFirst ? openingLine : closingLine;
     }
-    for (const transfer of transfers) stdout.write(csvLineOf(transfer, details));
+    for (const transfer of transfers) stdout.write(csvEntry(statementLineOf(transfer, details), zone));
   }
   if (bottom) stdout.write(bottom);
 }
 
-function csvLineOf(transfer: ListedTransfer, withDetails: boolean): string {
+function statementLineOf(transfer: ListedTransfer, withDetails: boolean): StatementLine {
   const { code, entry, id, offset, timestamp, userData } = transfer;
   const { side = '', change = '', pendingChange = '', balance } = entry ?? {};
-  return csvEntry({
+  return {
     offset,
     timestamp,
     effectiveTime: transfer.effectiveTime || timestamp,
@@ -165,7 +179,7 @@ function csvLineOf(transfer: ListedTransfer, withDetails: boolean): string {
     code,
     userData: String(userData),
     ...(withDetails && { details: { metadata: transfer.metadata, labels: transfer.labels } }),
-  });
+  };
 }
 
 function printStatement(
@@ -173,6 +187,7 @@ function printStatement(
   name: string,
   pages: readonly TransferPage[],
   { by, newestFirst }: RangeOptions,
+  zone: Calendar,
 ): void {
   const [first] = pages;
   if (!first) throw new Error('A statement has at least one page.');
@@ -182,7 +197,7 @@ function printStatement(
   const byEffectiveTime = by === 'effective';
   const showsBothTimes = byEffectiveTime || entries.some(({ effectiveTime }) => effectiveTime !== 0);
   const timesOf = ({ effectiveTime, timestamp }: ListedTransfer): string[] => {
-    const times = [timeText(timestamp), timeText(effectiveTime || timestamp)];
+    const times = [zone.textAt(timestamp), zone.textAt(effectiveTime || timestamp)];
     return byEffectiveTime ? times.reverse() : times.slice(0, showsBothTimes ? 2 : 1);
   };
   const times = showsBothTimes ? ['posted at', 'effective at'] : ['time'];
@@ -277,11 +292,12 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
   });
   const { nextPageToken, position } = page;
   rejectTimesParsedAsOffsets(options, position.offset);
+  const zone = shownZone(session, options.timeZone);
   // The column comes last, so that the others keep their places.
   const isDated = page.transfers.some(({ effectiveTime }) => effectiveTime !== 0);
   const listRow = (transfer: ListedTransfer): Cell[] => [
-    ...transferListRow(transfer),
-    ...(isDated ? [timeText(transfer.effectiveTime || transfer.timestamp)] : []),
+    ...transferListRow(transfer, zone),
+    ...(isDated ? [zone.textAt(transfer.effectiveTime || transfer.timestamp)] : []),
   ];
   output.list(
     { transfers: page.transfers.map(entryJson), nextPageToken, ...position },
