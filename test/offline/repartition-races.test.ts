@@ -95,7 +95,8 @@ async function expectRetriedSends(
   attempts: readonly Attempt[],
   time: number,
 ): Promise<void> {
-  const partitions = newPartitions({ partitions: logs.length });
+  // Without placement keys, `repartition` writes no claims, and its cluster does not rely on any.
+  const partitions = newPartitions({ partitions: logs.length, isRestored: true });
   logs.forEach((log, number) => {
     for (const entry of log.slice(1)) {
       const { kind, time, baseOffset } = readHeader(entry);
