@@ -619,6 +619,7 @@ export const clientOptions = objectOf<ClientOptions>(
     timeoutMs: duration,
     attemptTimeoutMs: duration,
     refreshIntervalMs: duration,
+    strictAmounts: flag,
     transferBatchesInFlight: positiveNumber,
     rowBatchesInFlight: positiveNumber,
     maxQueuedTransfers: positiveNumber,
