@@ -15,6 +15,12 @@ module.exports = [
   // The rules against the model, rows on disk, and events
   'ledger/controls/random-controls',
   'ledger/money-flows/random-flows',
+  'ledger/controls/drawn-fields',
+  'ledger/money-flows/leg-fields',
+  'ledger/money-flows/reversal-order',
+  'ledger/money-flows/send-amounts',
+  'ledger/money-flows/send-rules',
+  'ledger/condition-rules',
   'ledger/hold-rules',
   'ledger/identifiers',
   'ledger/snapshot',
@@ -41,7 +47,9 @@ module.exports = [
   'partitions/every-kind',
   'partitions/expired-credits',
   'partitions/label-keys',
+  'partitions/mixed-calls',
   'partitions/one-ledger',
+  'partitions/packed-rows',
   'partitions/rounds',
   'partitions/races/command',
   'partitions/races/serial-order',
@@ -72,6 +80,16 @@ module.exports = [
   'log/power-loss',
   'raft/snapshot/snapshot-crashes',
   'raft/stable/vote-power-loss',
+
+  // The boundaries of pages, slices and spans, and the state of a new cluster
+  'pieces/archive',
+  'pieces/books-scan',
+  'pieces/history-audit',
+  'pieces/imports',
+  'pieces/ledger-copies',
+  'pieces/log-release',
+  'pieces/statements',
+  'node/new-cluster',
 
   // Kills under load
   'integration/leader-killed',
