@@ -1,6 +1,10 @@
 /** Compares a file of expected balances with the posted balances of the ledger. */
 import { type AccountAmount } from '../../books/import-files/entries/entry-table';
-import { MAX_COMPARED_ACCOUNTS, readExpectedBalances } from '../../books/import-files/entries/expected-balances';
+import {
+  type ExpectedBalances,
+  MAX_COMPARED_ACCOUNTS,
+  readExpectedBalances,
+} from '../../books/import-files/entries/expected-balances';
 import { withInput } from '../../books/import-files/sources/opened-input';
 import { ExactDecimal, ZERO } from '../../books/import-files/statement/exact';
 import { type BalanceOptions, type BalanceView, type LedgerClient, LedgerError } from '../../client';
@@ -16,6 +20,7 @@ const CONCURRENT_QUERIES = 8;
 const MAX_TABLE_ROWS = 100;
 /** The accounts between partitions. With one partition, other names with this prefix can be the user's own. */
 const IN_TRANSIT_PATTERN = /^in-transit:\d+:\d+:/;
+const SKIP_REASONS = { total: 'a total', filtered: '--only or --skip', 'no account': 'a missing account name' };
 const COLUMNS = ['account', 'expected', 'actual', 'difference', 'note'] as const;
 
 export interface CompareFlags extends PastPointFlags {
@@ -34,7 +39,8 @@ export async function compareBalances(session: Session, file: string, flags: Com
   let accounts = 0;
   await session.connected(async (client) => {
     if (flags.ledger !== undefined) await chosenLedger(client, flags.ledger);
-    const expected = await readFile(session, client, file, flags);
+    const { balances: expected, ...reading } = await readFile(session, client, file, flags);
+    explainReading(session, reading);
     if (expected.size === 0 && (flags.onlyListed || flags.ledger === undefined))
       throw new UsageError('compare-balances: the file lists no account');
     try {
@@ -68,7 +74,7 @@ async function readFile(
   client: LedgerClient,
   file: string,
   flags: CompareFlags,
-): Promise<Expected> {
+): Promise<ExpectedBalances> {
   const scales = await scalesOfLedgers(client);
   try {
     return await withInput(terminal, file, flags.sheet, (path, sheet) =>
@@ -77,6 +83,19 @@ async function readFile(
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     throw new UsageError(`compare-balances: ${error.message.replace(/^import: /, '')}`);
+  }
+}
+
+function explainReading({ output }: Session, { columns, skipped }: Omit<ExpectedBalances, 'balances'>): void {
+  const uses = columns.map(({ column, usedAs }) => {
+    const fields = usedAs.map((field) => (field === 'amount' ? 'balance' : field));
+    return `${column} (${fields.join(', ') || 'not used'})`;
+  });
+  output.printError(`columns: ${uses.join(', ')}`);
+  for (const { reason, count, lines } of skipped) {
+    const [rows, places] = count === 1 ? ['1 row was', 'line'] : [`${count} rows were`, 'lines'];
+    const more = count > lines.length ? ' and more' : '';
+    output.printError(`${rows} not compared, because of ${SKIP_REASONS[reason]}: ${places} ${lines.join(', ')}${more}`);
   }
 }
 
