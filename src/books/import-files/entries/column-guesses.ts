@@ -7,7 +7,7 @@ import { type ValidationErrors } from '../validation-errors';
 import { ENTRY_ID_TITLES, ENTRY_TITLES, TYPE_TITLES } from './entry-columns';
 import { type AccountAmount, type EntryTable } from './entry-table';
 import { type JournalRow } from './journal-rows';
-import { quoted } from './option-text';
+import { quoted } from '../option-text';
 
 /** A column that could have been chosen for a field. */
 interface Rival {

@@ -4,7 +4,7 @@ import { foldText, type Status, STATUS_WORDS, Vocabulary } from '../statement/wo
 import { STATUS_TITLES } from './entry-columns';
 import { type EntryTable } from './entry-table';
 import { type JournalRow } from './journal-rows';
-import { quoted } from './option-text';
+import { quoted } from '../option-text';
 
 /** A journal keeps a reversed transaction beside its reversal, so unlike in a bank statement, both count. */
 const WORDS: ReadonlyMap<string, Status> = new Map([

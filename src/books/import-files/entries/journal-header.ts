@@ -108,7 +108,8 @@ function hasSides({ has }: Header): boolean {
 function mayListAccounts(header: Header): boolean {
   const { names, has } = header;
   const isDated = names.some((name) => name !== '' && BOOKING_DATE_TITLES.includes(name));
-  if (hasSides(header) && (has('transaction') || isDated)) return false;
+  if (hasSides(header) && has('transaction')) return false;
+  if (isDated && (hasSides(header) || has('amount'))) return false;
   if (!isComplete(header) && !hasSides(header)) return true;
   const rows = header.rows();
   const repeats = (column: number): boolean => {

@@ -1,6 +1,14 @@
 /** Validates the header of a table for the kind of import, before any row is read. */
 import { UsageError } from '../../../errors/command-errors';
-import { columnName, describeUnused, HeaderMapping, type MappingRules } from '../profiles/column-mapping';
+import { ENTRY_TITLES } from '../entries/entry-columns';
+import { quoted } from '../option-text';
+import {
+  columnName,
+  describeUnused,
+  HeaderMapping,
+  type MappingRules,
+  REFUSED_ROW_COLUMNS,
+} from '../profiles/column-mapping';
 import { namedColumns } from '../profiles/import-profile';
 import { ACCOUNT_COLUMNS, type ImportKind, JSON_COLUMNS, TRANSFER_COLUMNS } from '../row-columns';
 import { type Columns, LABEL_PREFIX } from '../row-values';
@@ -50,6 +58,7 @@ export function headerOf(
   const columnsByName = isStatement
     ? new Map([...implicitColumns].filter(([name]) => !PARTY_FIELDS.has(name)))
     : new Map([...implicitColumns, ...[...fields].filter(([name]) => isOwnColumn(name, titles, mapping))]);
+  if (kind === 'transfers' && !statement && hasParties(titles, mapping)) requireMappedColumns(titles, mapping);
   const header = new HeaderMapping(titles, columnsByName, isStatement ? withDefaultColumns(mapping) : mapping);
   if (kind === 'transfers') checkTransfers(header, options);
   return { kind, header };
@@ -61,11 +70,35 @@ export function requireKnownFields(rows: string, fields: Columns, { map, set }: 
     throw new UsageError(`import: ${rows} have no field ${unknown}; they have ${[...fields.keys()].join(', ')}`);
 }
 
+/** The message for an unknown column advises `--ignore-columns`, which would lose the dates or the currencies for good. */
+function requireMappedColumns(titles: readonly string[], mapping: MappingRules): void {
+  const names = titles.map(columnName);
+  // The file of refused rows has the columns that were accepted before, at other positions.
+  if (mapping.ignoresColumns || REFUSED_ROW_COLUMNS.every((name, i) => names[i] === name)) return;
+  const named = namedColumns(mapping);
+  const isFree = (name: string, i: number): boolean =>
+    name !== '' && !TRANSFER_COLUMNS.has(name) && ![name, `${i + 1}`, `#${i + 1}`].some((each) => named.has(each));
+  const options = (['effective_time', 'currency', 'metadata_text'] as const).flatMap((field) => {
+    const isProvided =
+      mapping.map.has(field) || mapping.set.has(field) || (TRANSFER_COLUMNS.has(field) && names.includes(field));
+    const column = names.findIndex((name, i) => isFree(name, i) && ENTRY_TITLES[field].includes(name));
+    return isProvided || column < 0 ? [] : `--map ${quoted(`${field}=${titles[column]!.trim()}`)}`;
+  });
+  if (options.length === 0) return;
+  throw new UsageError(
+    `import: a table of transfers uses other titles for some of these columns; add ${options.join(' ')}`,
+  );
+}
+
 /** In other systems' tables, `labels` and `force` mean something else. Options then ignore these columns or use them. */
 function isOwnColumn(name: string, titles: readonly string[], mapping: MappingRules): boolean {
   if (mapping.ignoresColumns || (name !== 'labels' && name !== 'force')) return false;
   const number = titles.map(columnName).indexOf(name) + 1;
   return ![name, `${number}`, `#${number}`].some((reference) => namedColumns(mapping).has(reference));
+}
+
+function hasParties(titles: readonly string[], { map, set }: MappingRules): boolean {
+  return ['from', 'to'].every((field) => map.has(field) || set.has(field) || titles.map(columnName).includes(field));
 }
 
 function kindOf(header: readonly string[], { map, set }: MappingRules): ImportKind {

@@ -55,6 +55,15 @@ describe('each row and column has a fate', () => {
     expect(result.json().at(-1)).toHaveProperty('fileRows', counts);
   });
 
+  test('a table of transfers is not advised to ignore its dates', async () => {
+    const { run } = newBooks();
+    const text = 'id,from,to,amount,Posting Date,Memo\n@,a,b,1,2025-01-02,Rent';
+    const advice = /add --map 'effective_time=Posting Date' --map metadata_text=Memo\n/;
+    expect(await run(text)).toMatchObject({ exitCode: 2, stderr: matching(advice) });
+    const options = ['--map', 'effective_time=Posting Date', '--map', 'metadata_text=Memo'];
+    expect(await run(text, ...options)).toMatchObject({ exitCode: 0 });
+  });
+
   const printed = `Trans #,Type,Date,Account,Debit,Credit
 1,Sale,2025-01-02,@bank,9,
 ,,,@sales,,9
@@ -125,6 +134,7 @@ describe('a guess is checked against the file', () => {
   test.each([
     'Journal No.,Date,Account,Debit,Credit,Name\n1,2025-03-03,@a,7,,@Ann\n1,2025-03-03,@b,,7,@Bob',
     'Date,Account,Debit,Credit,Name\n2025-03-03,@a,7,,@Ann\n,@b,,7,',
+    'date,account,amount,name\n2025-03-03,@a,-7,@Ann\n2025-03-03,@b,7,@Bob',
     'txn,date,account,amount,name\n1,2025-03-03,@a,-7,@Ann\n1,2025-03-03,@b,7,@Bob',
   ])('a journal with names is no list of accounts (%#)', async (text) => {
     const { name, run, posted } = newBooks();

@@ -75,6 +75,10 @@ test('reads text, booleans, formula results and omitted cells', async () => {
   );
 });
 
+test('reads a formula that is only a number, whatever its stored result', async () => {
+  expect(await csvOf(sheet('<row><c><f>1000.25</f><v>0.0</v></c><c><f>-5</f></c></row>'))).toBe('1000.25,-5\n');
+});
+
 test.each<[string, string, RegExp]>([
   [
     'a formula that was never calculated',
