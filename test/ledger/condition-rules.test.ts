@@ -32,7 +32,7 @@ const having = (command: Command, fields: object): Command => ({ ...command, ...
 function prepared(...earlier: Command[]): LedgerUnderTest {
   const ledger = new LedgerUnderTest();
   ledger.do(
-    createLedger('JPY', { scale: 0 }),
+    ...['JPY', 'KRW'].map((code) => createLedger(code, { scale: 0 })),
     createLedger('USD', { autoOpen: true, min: -900n }),
     openAccount('bank', { min: 'none' }),
     ...Object.entries({ payer: '-7', payee: '-11', other: '-13' }).map(([name, min]) =>

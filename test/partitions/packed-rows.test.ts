@@ -24,8 +24,13 @@ const TRANSFERS = ROUTES.map(([from, to], i) =>
     flags: i % 2 === 0 ? 9 : 0,
   }),
 );
-const ROWS = encodePackedRows(TRANSFERS);
 const EMPTY = decodeRows(Buffer.alloc(OUTCOME_ROW_BYTES))[0]!;
+
+let rows: Buffer;
+
+beforeEach(() => {
+  rows = encodePackedRows(TRANSFERS);
+});
 
 function outcome(n: number, fields: Partial<OutcomeRow> = {}): OutcomeRow {
   const amount = 2n ** 100n + BigInt(n);
@@ -34,7 +39,7 @@ function outcome(n: number, fields: Partial<OutcomeRow> = {}): OutcomeRow {
 }
 
 test("a row goes to its accounts' partition, and one with a missing partition to the payer's or the first", () => {
-  expect(splitRows(ROWS, 3)).toEqual({
+  expect(splitRows(rows, 3)).toEqual({
     localRows: [
       [1, 6, 8],
       [0, 4, 7],
@@ -49,7 +54,7 @@ test.each([
   [1, [0, 4, 7]],
   [2, [9, 3]],
 ])('partition %i gets copies of the rows %j in which only its own handles are local', (partition, indexes) => {
-  const copy = copyRowsForPartition(ROWS, indexes, partition);
+  const copy = copyRowsForPartition(rows, indexes, partition);
   expect(copy.length).toBe(indexes.length * PACKED_ROW_BYTES);
   indexes.forEach((index, i) => {
     const { debitHandle, creditHandle, ...rest } = readPackedRow(copy, i * PACKED_ROW_BYTES);
@@ -57,7 +62,7 @@ test.each([
     const own = [...ROUTES[index]!].map((side, at) => (Number(side) === partition ? 100 * (at + 1) + index : 'none'));
     expect([debitHandle, creditHandle].map((handle) => (handle < 2 ** 32 ? handle : 'none'))).toEqual(own);
   });
-  expect(ROWS).toEqual(encodePackedRows(TRANSFERS));
+  expect(rows).toEqual(encodePackedRows(TRANSFERS));
 });
 
 test('outcomes return to the positions of their rows with global handles, and a missing account stays 0', () => {
@@ -74,19 +79,24 @@ test('outcomes return to the positions of their rows with global handles, and a 
 
 test('every row has its own id, home and command', () => {
   TRANSFERS.forEach((transfer, i) => {
-    expect([rowId(ROWS, i), homeOfRow(ROWS, i, 3)]).toEqual([{ kind: 'uuid', bytes: uuidBytes(20 + i) }, (20 + i) % 3]);
-    expect(transferAt(ROWS, i)).toEqual(packedCommand(encodePackedRows([transfer])));
+    expect([rowId(rows, i), homeOfRow(rows, i, 3)]).toEqual([{ kind: 'uuid', bytes: uuidBytes(20 + i) }, (20 + i) % 3]);
+    expect(transferAt(rows, i)).toEqual(packedCommand(encodePackedRows([transfer])));
   });
 });
 
 test('an outcome or a refusal is written to its own row', () => {
-  const retry = outcome(1, { result: ResultCode.INSUFFICIENT_FUNDS, replayed: true, debitHandle: globalHandle(3, 4) });
-  const rows = [outcome(0), retry].map((row) => encodeOutcomeRow(row));
+  const retry = outcome(1, {
+    amountMoved: 0n,
+    result: ResultCode.INSUFFICIENT_FUNDS,
+    replayed: true,
+    debitHandle: globalHandle(3, 4),
+  });
+  const written = [outcome(0), retry].map((row) => encodeOutcomeRow(row));
   const refusal = encodeOutcomeRow({ ...EMPTY, result: ResultCode.PARTITION_UNAVAILABLE, offset: -1 });
   const batch = Buffer.alloc(4 * OUTCOME_ROW_BYTES);
   writeOutcome(batch, 3, resultInfo(ResultCode.PARTITION_UNAVAILABLE));
   writeOutcome(batch, 2, retry);
   writeOutcome(batch, 1, outcome(0));
-  expect(batch).toEqual(Buffer.concat([Buffer.alloc(OUTCOME_ROW_BYTES), ...rows, refusal]));
+  expect(batch).toEqual(Buffer.concat([Buffer.alloc(OUTCOME_ROW_BYTES), ...written, refusal]));
   expect([asRow(retry), asRow(resultInfo(ResultCode.PARTITION_UNAVAILABLE))]).toEqual([retry, ...decodeRows(refusal)]);
 });

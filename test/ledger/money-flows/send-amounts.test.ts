@@ -1,5 +1,6 @@
 /** Sends with two of each kind of source and destination. The amounts follow docs/rules-of-money.md, "Send". */
 import { type Destination, type Source, type SplitRequest } from '../../../src/ledger/commands/split-command';
+import { weightsOf } from '../../../src/ledger/splits/shares';
 import { createLedger, LedgerUnderTest, openAccount, pending, transfer } from '../ledger-under-test';
 import { recordsOf, sendOf } from './flow-drawer';
 
@@ -16,15 +17,19 @@ function funded(): LedgerUnderTest {
     openAccount('bank', { min: 'none' }),
     openAccount('card', { min: '-5' }),
     ...['ten', 'six', 'overdrawn', ...PAYEES].map((name) => openAccount(name)),
-    ...Object.entries({ ten: '10', six: '6', card: '30' }).map(([to, amount]) =>
+    ...Object.entries({ ten: '10', six: '6', card: '33' }).map(([to, amount]) =>
       transfer({ id: to, from: 'bank', to, amount }),
     ),
+    transfer({ id: 'fee', from: 'card', to: 'bank', amount: '3' }),
     pending({ id: 'out', from: 'card', to: 'bank', amount: '8' }),
     pending({ id: 'in', from: 'bank', to: 'card', amount: '100' }),
     { ...transfer({ id: 'debt', from: 'overdrawn', to: 'bank', amount: '4' }), force: true } as never,
   );
   return ledger;
 }
+
+// The weights of the last send are cached, and no case may rely on those of another.
+beforeEach(() => void weightsOf([]));
 
 /** Reads `card keep 3 max 9`. */
 function sourceOf(text: string): Source {
@@ -119,11 +124,16 @@ test.each([
   ['20', 'ten, six max 7', '13 7 → 20'],
   ['20', 'ten, six keep 2', '16 4 → 20'],
   ['30', 'overdrawn, ten max 12, six max 7', '11 12 7 → 30'],
+  ['20', 'ten max 15, six max 7', '13 7 → 20'],
   ['19', 'ten max 12, six max 7', '12 7 → 19'],
   ['20', 'ten max 12, six max 7', 'insufficient_funds'],
   ['all', 'ten, six', '10 6 → 16'],
 ])('a forced send of %s from %s: %s', (amount, from, expected) => {
   expect(send(amount, from, 'remaining', { force: true })).toBe(expected);
+});
+
+test('a send of everything is no error if nothing is available for its fixed amounts', () => {
+  expect(send('all', 'overdrawn', '3, remaining')).toBe('0 → 0 0');
 });
 
 test('a forced send keeps the limits of the accounts that the caller may not force', () => {
