@@ -229,8 +229,17 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
   const journal = (name: string, sign = 1): string =>
     `txnidx,date,account,amount\n1,2024-06-02,${name}:rent,${5 * sign}\n1,2024-06-02,${name}:bank,${-5 * sign}`;
   const throughClearing = (name: string): string[] => [
-    ...['--derive-ids', name, '--ignore-columns', '--map', 'own_account=account', '--map', 'effective_time=date'],
-    ...['--set', `counter_account=${name}:journal`, '--set', `transaction=${name}-{txnidx}`],
+    '--derive-ids',
+    name,
+    '--ignore-columns',
+    '--map',
+    'own_account=account',
+    '--map',
+    'effective_time=date',
+    '--set',
+    `counter_account=${name}:journal`,
+    '--set',
+    `transaction=${name}-{txnidx}`,
   ];
   const warning = { exitCode: 0, stderr: expect.stringMatching(/1 transaction has the same day[^]*line 2: /) };
 
