@@ -4,6 +4,7 @@ import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runClosedLoop } from '../../src/bench/load/closed-loop';
+import { buildIn } from '../comparison/ledger-cluster';
 import { median, medianRatio, type Rounds, runAlternating } from '../load/alternating-runs';
 import { runFixedRate } from '../load/fixed-rate';
 import { type Load, type Rate } from '../load/load';
@@ -16,7 +17,7 @@ export const SETUPS = {
   peer: 'PostgreSQL alone, unreplicated',
   plain: 'without the projection',
   unscrubbed: 'without the projection and the scrub',
-  baseline: 'the nodes of --baseline, without the projection',
+  baseline: 'the nodes and the client of --baseline, without the projection',
   secure: 'with TLS and a policy, without the projection',
   limited: 'under a daily spending limit, without the projection',
   server: 'with a Postgres server',
@@ -113,7 +114,7 @@ export class OrderRates {
       isSecure: setup === 'secure',
       isLimited: setup === 'limited',
       ...(this.options.setups.includes('unscrubbed') && { program: join(__dirname, 'switchable-scrub.cjs') }),
-      ...(setup === 'baseline' && baselineProgram !== undefined && { program: baselineProgram }),
+      ...(setup === 'baseline' && baselineProgram !== undefined && versionOf(baselineProgram)),
     });
     this.cleanUps.push(() => shop.close());
     // A round lasts until the history is complete, so a projection gains nothing by falling behind.
@@ -178,4 +179,9 @@ function reporting({ setup, load }: Line): Load {
     sayResult(`${SETUPS[setup]}: ${figure(rate.perSecond)} orders/s`);
     return rate;
   };
+}
+
+/** @param program the file dist/cli/ledger-node.js of a checkout */
+function versionOf(program: string): Pick<ShopOptions, 'program' | 'clientClass'> {
+  return { program, clientClass: buildIn(join(program, '../../..')).LedgerClient };
 }

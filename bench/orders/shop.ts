@@ -41,6 +41,8 @@ export interface ShopOptions {
   readonly mayElect?: boolean;
   /** Replaces the `ledger-node` program. */
   readonly program?: string;
+  /** Replaces the client, so that another version is measured as a whole. */
+  readonly clientClass?: typeof LedgerClient;
   /** Further flags for every node. */
   readonly flags?: readonly string[];
 }
@@ -91,7 +93,7 @@ export class Shop {
     });
     let shop: Shop | undefined;
     try {
-      const client = await LedgerClient.connect({
+      const client = await (options.clientClass ?? LedgerClient).connect({
         addresses: cluster.addresses,
         ...cluster.credentials,
         timeoutMs: 120_000,
