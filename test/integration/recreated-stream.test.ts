@@ -24,7 +24,7 @@ beforeAll(async () => {
   const [host, port] = cluster.addresses[0]!.split(':');
   proxy = createServer((near) => {
     if (isCut) return void near.destroy();
-    const far = connect(Number(port), host!);
+    const far = connect(Number(port), host);
     for (const socket of [near, far]) sockets.add(socket.on('error', () => socket.destroy()));
     near.pipe(far).pipe(near);
   });

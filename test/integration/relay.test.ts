@@ -85,6 +85,25 @@ describeUnless(whyNoNats(), 'NATS', () => {
     const arrived = (await nats.read()).filter(({ key }) => key === '').map(({ value }) => JSON.parse(value));
     expect(arrived).toEqual([(await client.events.list()).events.at(-1)]);
   });
+
+  test('a relay whose stream is created again sends all new records, or fails', async () => {
+    await client.createStream('renewed', 1);
+    const produce = (value: string) => client.stream('renewed').produce(value, { key: 'renewed' });
+    const positionOf = async () => (await client.describeStream('renewed')).positions[0]?.nextOffset;
+    const relay = startRelay([...nats.options, '--group', 'renewed', '--stream', 'renewed', '--start', 'latest']);
+    await until('the relay has joined', async () => (await positionOf()) === 0);
+    await produce('old');
+    await until('the old record is relayed', async () => (await positionOf()) === 1);
+    relay.kill('SIGSTOP');
+    await client.deleteStream('renewed');
+    await client.createStream('renewed', 1);
+    for (const value of ['new 0', 'new 1']) await produce(value);
+    relay.kill('SIGCONT');
+    await until('the relay has caught up or failed', async () => relay.exitCode === 1 || (await positionOf()) === 2);
+    const expected = relay.exitCode === 1 ? ['old'] : ['old', 'new 0', 'new 1'];
+    await kill9(relay);
+    expect((await nats.read()).filter(({ key }) => key === 'renewed').map(({ value }) => value)).toEqual(expected);
+  });
 });
 
 describeUnless(whyNoKafka(), 'Kafka', () => {

@@ -46,7 +46,7 @@ afterAll(async () => {
 });
 
 function request(path: string, query: Record<string, string>, body?: object): Promise<Response> {
-  const url = `http://${cluster.node(0).addresses.http}/api/v1/${path}?${new URLSearchParams(query)}`;
+  const url = `http://${cluster.node(0).addresses.http}/api/v1/${path}?${String(new URLSearchParams(query))}`;
   return fetch(url, body && { method: 'POST', body: JSON.stringify(body) });
 }
 
