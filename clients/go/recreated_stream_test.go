@@ -28,24 +28,32 @@ type ordersStream struct {
 }
 
 func newOrdersStream(t *testing.T) *ordersStream {
-	s, node := &ordersStream{t: t}, ledgertest.Start(t, "--database-url=off")
-	direct, err := grpc.NewClient(node.Address, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	s := &ordersStream{t: t}
+	spare, err := net.Listen("tcp", "127.0.0.1:0")
 	s.check(nil, err)
-	t.Cleanup(func() { direct.Close() })
 	proxy, err := net.Listen("tcp", "127.0.0.1:0")
 	s.check(nil, err)
 	t.Cleanup(func() { proxy.Close() })
+	address := spare.Addr().String()
+	s.check(nil, spare.Close())
 	go func() {
 		for near, err := proxy.Accept(); err == nil; near, err = proxy.Accept() {
 			s.mu.Lock()
 			s.connections = append(s.connections, near)
 			s.mu.Unlock()
-			if far, err := net.Dial("tcp", node.Address); err == nil {
+			if far, err := net.Dial("tcp", address); err == nil {
 				go func() { io.Copy(far, near); far.Close() }()
 				go io.Copy(near, far)
+			} else {
+				near.Close()
 			}
 		}
 	}()
+	// The reader would go around a proxy that the node does not advertise.
+	ledgertest.Start(t, "--database-url=off", "--rpc-addr="+address, "--advertise-rpc-addr="+proxy.Addr().String())
+	direct, err := grpc.NewClient(address, grpc.WithTransportCredentials(insecure.NewCredentials()))
+	s.check(nil, err)
+	t.Cleanup(func() { direct.Close() })
 	s.admin = logv1.NewLogClient(direct)
 	s.reader, err = ledger.Connect(t.Context(), ledger.Config{Addresses: []string{proxy.Addr().String()}, Timeout: time.Minute})
 	s.check(nil, err)

@@ -9,7 +9,6 @@ import { until } from '../support/until';
 const DELETED = { reason: 'STREAM_NOT_FOUND', message: expect.stringContaining('was deleted') };
 const sockets = new Set<Socket>();
 let cluster: ClusterProcess;
-let admin: LedgerClient;
 /** Reaches the node through the proxy. */
 let reader: LedgerClient;
 let proxy: Server;
@@ -19,17 +18,22 @@ let streams = 0;
 let name: string;
 
 beforeAll(async () => {
-  cluster = await ClusterProcess.start({ nodes: 1 });
-  admin = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
-  const [host, port] = cluster.addresses[0]!.split(':');
+  let nodeAddress = '';
   proxy = createServer((near) => {
     if (isCut) return void near.destroy();
+    const [host, port] = nodeAddress.split(':');
     const far = connect(Number(port), host);
     for (const socket of [near, far]) sockets.add(socket.on('error', () => socket.destroy()));
     near.pipe(far).pipe(near);
   });
   await once(proxy.listen(0, '127.0.0.1'), 'listening');
   proxyAddress = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  // Otherwise, the clients would find the node's own address and go around the proxy.
+  const flagsOf = (_: number, rpc: string): string[] => {
+    nodeAddress = rpc;
+    return ['--advertise-rpc-addr', proxyAddress];
+  };
+  cluster = await ClusterProcess.start({ nodes: 1, flagsOf });
   reader = await LedgerClient.connect({ addresses: [proxyAddress], timeoutMs: 60_000 });
 });
 
@@ -39,19 +43,28 @@ beforeEach(async () => {
 });
 
 afterAll(async () => {
-  await Promise.all([reader.close(), admin.close()]);
+  await reader.close();
   for (const socket of sockets) socket.destroy();
   proxy.close();
   await cluster.close();
 });
 
+/** Changes streams over HTTP, which works while the proxy is cut. */
+async function change(method: string, path: string, body?: object): Promise<void> {
+  const url = `http://${cluster.node(0).addresses.http}/api/v1/streams${path}`;
+  const response = await fetch(url, { method, ...(body && { body: JSON.stringify(body) }) });
+  if (!response.ok) throw new Error(await response.text());
+}
+
+const produce = (value: string) => change('POST', `/${name}/records`, { records: [{ value }] });
+
 async function create(text: string, records: number): Promise<void> {
-  await admin.createStream(name, 1);
-  for (let i = 0; i < records; i++) await admin.stream(name).produce(`${text} ${i}`);
+  await change('POST', '', { name });
+  for (let i = 0; i < records; i++) await produce(`${text} ${i}`);
 }
 
 async function recreate(): Promise<void> {
-  await admin.deleteStream(name);
+  await change('DELETE', `/${name}`);
   await create('new', 3);
 }
 
@@ -85,14 +98,14 @@ describe.each([
 
 test('a stored offset is refused together with the creation time of its stream', async () => {
   const read = (streamCreatedAt: number) => reader.stream(name).consume({ from: 1, until: 2, streamCreatedAt }).next();
-  const { createdAt } = await admin.describeStream(name);
+  const { createdAt } = await reader.describeStream(name);
   expect(String((await read(createdAt)).value?.value)).toBe('old 1');
   await recreate();
   await expect(read(createdAt)).rejects.toMatchObject(DELETED);
 });
 
 test('a member that started at the latest record gets all records of the new stream', async () => {
-  const onAssigned = () => void admin.stream(name).produce('first');
+  const onAssigned = () => void produce('first');
   const records = reader.stream(name).join('billing', { start: 'latest', onAssigned });
   expect(String((await records.next()).value?.value)).toBe('first');
   await recreateWhileCutOff();
