@@ -9,6 +9,9 @@ import {
   type SplitRequest,
   type Target,
 } from '../../../src/ledger/commands/split-command';
+import { idFieldsOf } from '../../../src/ledger/codecs/transfer-fields';
+import { decodeSplitNote } from '../../../src/ledger/splits/split-note';
+import { NoteKind } from '../../../src/ledger/tables/note-table';
 import { paymentsOf } from '../../../src/service/transactions/transaction-state';
 import {
   adjust,
@@ -34,7 +37,7 @@ class Order {
   readonly ledger: LedgerUnderTest;
   private ids = 0;
 
-  /** @param legs such as `a>b 60, hold c>b 40`. The later a hold is listed, the sooner it expires. */
+  /** @param legs such as `a>b 60, hold c>b 40, adjust #1 50`. The later a hold is listed, the sooner it expires. */
   constructor(legs: string, rules?: number) {
     this.ledger = new LedgerUnderTest(undefined, rules);
     this.ledger.do(
@@ -44,6 +47,7 @@ class Order {
       ...[...'abcdAB'].map((name) => openAccount(name, { ledger: name < 'a' ? 'JPY' : 'USD' })),
     );
     const members = legs.split(', ').map((leg, i) => {
+      if (STEP.test(leg)) return this.commandsOf(leg)[0]!;
       const [, isHeld, from, to, amount] = /^(hold )?(\w)>(\w) (\d+)$/.exec(leg)!;
       const options = { id: `#${i}`, from: from!, to: to!, amount: amount! };
       return isHeld ? pending({ ...options, timeoutMs: (10 - i) * 1_000 }) : transfer(options);
@@ -162,6 +166,7 @@ describeOrder('hold a>c 60, hold b>c 40', [
   ['post 50', 'force 110 in order', 'b>c 110'],
   ['post #0 50 keep', 'post 100', 'pending_transfer_amount_exceeded'],
   ['', 'post 7/10 in order', 'a>c 60, b>c 10'],
+  ['', 'post 3/10 in order', 'a>c 30, b>c -40'],
   ['', 'force 110', 'a>c 66, b>c 44'],
   ['', 'force 110 in order', 'a>c 60, b>c 50'],
   ['post 50 keep; void', 'force', 'a>c 30, b>c 20'],
@@ -203,6 +208,7 @@ describeOrder('hold a>d 10, hold b>d 20, hold c>d 30', [
   ['post #2; post #1; post #0', 'reverse 5', 'd>c 2, d>b 2, d>a 1'],
   ['post #1; post #2; post #0', 'reverse 1', 'd>a 1'],
   ['post #0; post #2; post #1', 'reverse 5', 'd>a 1, d>c 2, d>b 2'],
+  ['', 'post 15 in order', 'a>d 10, b>d 5, c>d -30'],
   ['post 30', 'force 7 in order', 'c>d 7'],
   ['void #2', 'force 40 in order', 'a>d 10, b>d 30'],
 ]);
@@ -244,6 +250,8 @@ describeOrder('hold a>b 10, hold b>a 4', [
 ]);
 
 describeOrder('B>A 300, a>b 100, b>c 15', [['reverse #1', 'reverse 1/3', 'c>b 5, A>B 100']]);
+
+describeOrder('a>b 5, b>c 5', [['reverse #0 2', 'reverse 4', 'reversed_transfer_amount_exceeded']]);
 
 describeOrder('A>B 5', [['', 'reverse 0.4', 'amount_must_not_be_zero']]);
 
@@ -299,6 +307,14 @@ describeOrder(
   6,
 );
 
+describeOrder('hold a>c 60, hold b>c 40', [['adjust #1 20; void', 'force', 'a>c 60, b>c 40']], 6);
+
+test('a forced post stays refused if its holds ended under version 5', () => {
+  const order = new Order('hold a>c 60, hold b>c 40', 5).run('void');
+  order.ledger.state.switchRules(7);
+  expect(order.submit(order.commandsOf('force 10'))).toBe('pending_transfer_already_voided');
+});
+
 test('a target that does not exist, or was refused, refuses the whole request', () => {
   const order = new Order('a>b 5, a>b 5, hold a>b 5, hold a>b 5');
   expect(order.ledger.transfer({ id: 'refused', from: 'a', to: 'nobody', amount: '1' })).toBe(
@@ -325,6 +341,12 @@ test('a transfer that is listed for two legs is reversed once', () => {
   expect(results).toEqual(['c>b 1, b>a 3', 'b>a 1', 'c>b 1, b>a 2']);
 });
 
+test('a target that is an adjustment is not posted, but counts when the net payers are found', () => {
+  const order = new Order('hold a>b 5, hold b>c 11, adjust #0 12');
+  const targets = [...order.targets('post'), { id: normaliseId('step 0')!, leg: 2, debit: 'a', credit: 'b' }];
+  expect(order.submit(order.commandsOf('post 12', { targets }))).toBe('a>b 12, b>c 11');
+});
+
 test('a target that is no hold takes no part in a post', () => {
   const order = new Order('a>c 5, hold a>c 6, hold b>c 4');
   const targets = [{ id: normaliseId('#0')!, leg: 0, debit: 'a', credit: 'c' }, ...order.targets('post')];
@@ -340,14 +362,10 @@ test.each([
   ['void', '0:60 2:40'],
   ['void 100', '1:60 3:40'],
   ['post 1', '0:1 3:40'],
-])('the outcomes of "%s" store the selectors and amounts %s', (step, expected) => {
-  const order = new Order('hold a>c 60, hold b>c 40');
-  expect(
-    order.ledger
-      .do(...order.commandsOf(step))
-      .map(({ leg }) => `${leg!.selector}:${leg!.amount}`)
-      .join(' '),
-  ).toBe(expected);
+])('"%s" is stored for retries with the selectors and amounts %s', (step, expected) => {
+  const { tables } = new Order('hold a>c 60, hold b>c 40').run(step).ledger;
+  const { legs } = decodeSplitNote(tables.notes.find(NoteKind.SPLIT, idFieldsOf(normaliseId('step 0')!).id.words)!);
+  expect(legs.map(({ selector, amount }) => `${selector}:${amount}`).join(' ')).toBe(expected);
 });
 
 test('a reversal ignores listed holds that are none, and its retry must list all targets of the first attempt', () => {

@@ -1,4 +1,5 @@
 /** Fixed transactions in which money passes through accounts, against the model, which tries every rounding. */
+import { scaledFlow } from '../../../src/ledger/splits/flow-rounding';
 import { divideInProportion, netAmountOf, type NetLeg, roundSteadily } from '../../../src/ledger/splits/net-division';
 import { type FollowUp } from '../../../src/ledger/splits/split';
 import { netDivision } from '../model/division';
@@ -38,4 +39,16 @@ test.each([
       `${amount}: ${String(expected)}`,
     );
   }
+});
+
+// All nodes must give up at the same size, or they would move different amounts.
+test.each([
+  [5, '1,0,1,0,0'],
+  [8_191, '1,0,1,0,0'],
+  [8_192, '1,0,1,1,1'],
+])('the search for a rounding within the gaps is limited: %i edges give %s', (size, expected) => {
+  const edges = ['011', '011', '102', '231', '321', ...Array(size - 5).fill('450')];
+  const flow = edges.map(([from, to, amount]) => ({ from: Number(from), to: Number(to), amount: BigInt(amount) }));
+  const amounts = scaledFlow(flow, { numerator: 1n, denominator: 2n }, [{ upper: 3, lower: 1, most: 0n }]);
+  expect(amounts.slice(0, 5).join()).toBe(expected);
 });

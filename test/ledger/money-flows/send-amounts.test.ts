@@ -1,5 +1,14 @@
 /** Sends with two of each kind of source and destination. The amounts follow docs/rules-of-money.md, "Send". */
-import { type Destination, type Source, type SplitRequest } from '../../../src/ledger/commands/split-command';
+import {
+  type Destination,
+  type Send,
+  type Source,
+  type SplitRequest,
+} from '../../../src/ledger/commands/split-command';
+import { encodeCommands } from '../../../src/ledger/codecs/command-codec';
+import { type SendFields } from '../../../src/ledger/codecs/split-fields';
+import { sendLegs } from '../../../src/ledger/splits/send-legs';
+import { splitRecordsAt } from '../../../src/ledger/splits/split-rules';
 import { weightsOf } from '../../../src/ledger/splits/shares';
 import { createLedger, LedgerUnderTest, openAccount, pending, transfer } from '../ledger-under-test';
 import { recordsOf, sendOf } from './flow-drawer';
@@ -93,7 +102,7 @@ test.each([
   ['8', '4, 0.5, remaining', 'amount_precision'],
   ['8', 'max 4, max 0.5, remaining', 'amount_precision'],
 ])('a send of %s to %s: %s', (amount, to, expected) => {
-  expect(send(amount, 'bank', to)).toBe(expected);
+  expect(send(amount, 'bank max 1000', to)).toBe(expected);
 });
 
 test.each([
@@ -136,6 +145,24 @@ test('a send of everything is no error if nothing is available for its fixed amo
   expect(send('all', 'overdrawn', '3, remaining')).toBe('0 → 0 0');
 });
 
+test('rules version 4 can ask what a send would do if each source had its own extra amount', () => {
+  const ledger = funded();
+  const order = {
+    ...(sendOf('', '', '').order as Send),
+    sources: ['ten', 'six'].map(sourceOf),
+    destinations: [destinationOf('remaining', 0)],
+  };
+  const request = splitRecordsAt(
+    encodeCommands(recordsOf({ ...sendOf('', '', ''), order, amount: undefined })),
+    0,
+    2,
+  )![0]!.request!;
+  const legs = sendLegs(ledger.tables, request, request.order as SendFields, (handle) =>
+    handle === ledger.handle('six') ? 2n : 1n,
+  );
+  expect(legs).toMatchObject([{ amount: 11n }, { amount: 8n }]);
+});
+
 test('a forced send keeps the limits of the accounts that the caller may not force', () => {
   const forced = (...names: string[]) =>
     send('20', 'six, ten', 'remaining', { force: true, unforcedAccounts: new Set(names) });
@@ -145,7 +172,7 @@ test('a forced send keeps the limits of the accounts that the caller may not for
 test.each([
   ['16', '7, 3, remaining', '10 6 → 7 3 6'],
   ['15', '4, 8, remaining', '10 5 → 4 8 3'],
-  ['all', 'max 9, max 9, remaining', '10 6 → 9 7 0'],
+  ['15', 'max 9, max 7, remaining', '10 5 → 9 6 0'],
   ['all', '9, 7', '10 6 → 9 7'],
   ['all', '9, 8, remaining', 'insufficient_funds'],
   ['all', '9, 6', 'send_amounts_mismatch'],

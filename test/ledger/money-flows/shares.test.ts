@@ -49,3 +49,7 @@ test.each([
 ])('%i divided like %j is %j', (amount, weights, parts) => {
   expect(shares.divide(BigInt(amount), weights.map(BigInt)).map(Number)).toEqual(parts);
 });
+
+test('the smaller amount may be either one', () => {
+  expect([shares.smaller(1n, 2n), shares.smaller(4n, 3n)]).toEqual([1n, 3n]);
+});

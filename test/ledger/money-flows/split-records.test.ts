@@ -118,8 +118,14 @@ describe('a record is malformed', () => {
       { effective_time: UNSAFE },
       { timeout_ms: UNSAFE },
     ],
-    ...[{ share: '1/2' }, { in_order: true }, { listed_holds: [{ id: 'a' }] }, { unforced_accounts: ['a'] }],
-    ...[{ partitions: [1] }, { partitions: [1, 2, 3] }, { result_without_legs: 70 }, { result_without_legs: 51 }],
+    { share: '1/2' },
+    { in_order: true },
+    { listed_holds: [{ id: 'a' }] },
+    { unforced_accounts: ['a'] },
+    { partitions: [1] },
+    { partitions: [1, 2, 3] },
+    { result_without_legs: 70 },
+    { result_without_legs: 51 },
     ...[{ account: '' }, { max: 'x' }, { keep: 'x' }].map((flaw) => ({
       sources: [{ account: 'a' }, { account: 'b', ...flaw }],
     })),
@@ -137,7 +143,11 @@ describe('a record is malformed', () => {
   });
 
   test.each<object>([
-    ...[{ transaction: '' }, { share: '0/1' }, { share: 'x' }, { share: '1/2', amount: '1' }, { partitions: [1] }],
+    { transaction: '' },
+    { share: '0/1' },
+    { share: 'x' },
+    { share: '1/2', amount: '1' },
+    { partitions: [1] },
     ...[{ id: '' }, { debit_account: '' }, { credit_account: '' }].map((flaw) => ({
       targets: [target, { ...target, ...flaw }],
     })),
@@ -219,7 +229,7 @@ describe('a record is malformed', () => {
     const [first, second, third] = recordsOf({
       ...BARE,
       order: { ...(BARE.order as Send), destinations },
-    }) as Command[];
+    });
     const other = transfer({ id: 'other', from: 'a', to: 'b', amount: '1' });
     for (const rest of [[third, second], [{ ...second, size: 2 }, third], [second, other], [second]])
       expect(LedgerUnderTest.withAccounts('a', 'b').results(first!, ...(rest as Command[]))[0]).toBe(
