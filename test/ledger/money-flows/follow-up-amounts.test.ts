@@ -347,6 +347,11 @@ test('a target that is an adjustment is not posted, but counts when the net paye
   expect(order.submit(order.commandsOf('post 12', { targets }))).toBe('a>b 12, b>c 11');
 });
 
+test('force lets only a post exceed what is left', () => {
+  const order = new Order('hold a>c 6, hold b>c 4');
+  expect(order.submit(order.commandsOf('force 11', { action: 'void' }))).toBe('pending_transfer_amount_exceeded');
+});
+
 test('a target that is no hold takes no part in a post', () => {
   const order = new Order('a>c 5, hold a>c 6, hold b>c 4');
   const targets = [{ id: normaliseId('#0')!, leg: 0, debit: 'a', credit: 'c' }, ...order.targets('post')];

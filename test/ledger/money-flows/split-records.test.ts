@@ -1,6 +1,7 @@
 /** What is logged and stored of a split: its records, the note for retries, and the refusal in the history. */
 import { hash } from 'node:crypto';
-import { decodeCommand, encodeCommand } from '../../../src/ledger/codecs/command-codec';
+import { decodeCommand, encodeCommand, encodeCommands } from '../../../src/ledger/codecs/command-codec';
+import { idFieldsOf, TransferFields } from '../../../src/ledger/codecs/transfer-fields';
 import { type Command } from '../../../src/ledger/commands/commands';
 import {
   type Condition,
@@ -16,12 +17,15 @@ import { type FollowUp, type Send, type SplitRequest } from '../../../src/ledger
 import { OUTCOME_ROW_BYTES } from '../../../src/ledger/records/outcome-row';
 import { decodeLogRecord } from '../../../src/ledger/records/record-value';
 import { DecodedLeg } from '../../../src/ledger/splits/decoded-leg';
+import { loadLeg } from '../../../src/ledger/splits/leg-fields';
+import { splitRecordsAt } from '../../../src/ledger/splits/split-rules';
+import { NoteKind } from '../../../src/ledger/tables/note-table';
 import { decidedRecord } from '../../../src/ledger/splits/leg-records';
 import { refusedSend } from '../../../src/ledger/splits/refused-send';
 import { legCommand, payeesOf, payersOf, sendLegSelector, targetLegSelector } from '../../../src/ledger/splits/split';
 import { readSplitRecord, requestDigest } from '../../../src/ledger/splits/split-codec';
 import { decodeSplitNote, encodeSplitNote, placedSplitNote } from '../../../src/ledger/splits/split-note';
-import { iterateChunks, withSubject } from '../../../src/log/chunk';
+import { encodeValues, iterateChunks, RecordType, withSubject } from '../../../src/log/chunk';
 import { createLedger, LedgerUnderTest, linked, openAccount, transfer, uuid } from '../ledger-under-test';
 import { publishedCodec } from '../published-codec';
 import { recordsOf, sendOf } from './flow-drawer';
@@ -85,6 +89,10 @@ test.each<[string, SplitRequest]>([
   ['a send with the other flags', { ...BARE, returnBalances: true, resultWithoutLegs: ResultCode.INSUFFICIENT_FUNDS }],
   ['a forced send', { ...BARE, force: true, unforcedAccounts: new Set(['b']) }],
   ['a send with bounds of zero', { ...BARE, order: { ...SEND, sources: [{ account: 'a', max: '0', keep: '0' }] } }],
+  [
+    'a send to a maximum',
+    { ...BARE, order: { ...SEND, destinations: [{ account: 'c', amount: undefined, share: undefined, max: '1' }] } },
+  ],
   ['a send that may wait', { ...BARE, mayWait: true }],
   ['a send that lists its refusal', { ...BARE, listsRefusal: true }],
   ['a refund with everything', { ...FULL, order: REFUND, amount: undefined }],
@@ -110,14 +118,12 @@ describe('a record is malformed', () => {
   const UNSAFE = String(2n ** 53n);
 
   test.each<object>([
-    ...[
-      { id: '' },
-      { action: 4 },
-      { amount: '0' },
-      { amount: 'x' },
-      { effective_time: UNSAFE },
-      { timeout_ms: UNSAFE },
-    ],
+    { id: '' },
+    { action: 4 },
+    { amount: '0' },
+    { amount: 'x' },
+    { effective_time: UNSAFE },
+    { timeout_ms: UNSAFE },
     { share: '1/2' },
     { in_order: true },
     { listed_holds: [{ id: 'a' }] },
@@ -144,6 +150,7 @@ describe('a record is malformed', () => {
 
   test.each<object>([
     { transaction: '' },
+    { action: 4 },
     { share: '0/1' },
     { share: 'x' },
     { share: '1/2', amount: '1' },
@@ -310,8 +317,17 @@ test('readers of the log get each leg of two splits in one chunk as a transfer',
   const destinations = ['b', 'c'].map((account, i) => ({ account, amount: undefined, share: `${i + 1}/3` }));
   const order = { ...(sendOf('bank', 'b', '1').order as Send), destinations };
   const payment = transfer({ id: 'plain', from: 'bank', to: 'b', amount: '1' });
-  const [first, second] = ['3', '6'].map((amount) => recordsOf({ ...BARE, id: idOf(amount), order, amount }));
-  ledger.do(payment, ...first!, ...second!);
+  const [first, second] = ['3', '6'].map((amount) =>
+    recordsOf({
+      ...BARE,
+      id: idOf(amount),
+      order,
+      amount,
+      metadata: Buffer.from('abc'),
+      labels: { a: 'bc', def: 'g' },
+    }),
+  );
+  ledger.do(payment, ...first!, ...second!, payment);
   const { payload, outcomes } = ledger.batches.at(-1)!;
   const [chunk] = iterateChunks(payload);
   const read = (ordinal: number) =>
@@ -321,7 +337,7 @@ test('readers of the log get each leg of two splits in one chunk as a transfer',
     amount: { minor },
     group: { id: idOf(id), index, size: 2 },
   });
-  expect([2, 3, 4, 1, 0].map(read)).toMatchObject([
+  expect([2, 3, 4, 1, 5].map(read)).toMatchObject([
     leg('3', 1, 200n),
     leg('6', 0, 200n),
     leg('6', 1, 400n),
@@ -343,6 +359,8 @@ test('readers of the log get each leg of two splits in one chunk as a transfer',
       lookups,
     );
     expect([record.offset, record.term, record.timestamp, record.subject]).toEqual([7, 8, 9, subject || undefined]);
+    // The fixed part, the metadata, the names in the transfer and in its outcome, and the labels.
+    expect(record.decoded.estimatedBytes).toBe(160 + 3 + 2 * 5 + 7);
     expect(record.decoded).toMatchObject({
       command: leg('6', 1, 400n),
       outcome: decodeLogRecord(record.value)!.outcome!,
@@ -471,7 +489,9 @@ describe('a send', () => {
   test("cannot have the id of an ordinary transaction, and a leg's refusal that burns no id leaves it free", () => {
     const ledger = prepared();
     const toEuro = send('bank', '4', {}, [{ ...halves[0]!, account: 'euro' }, halves[1]!]);
+    ledger.do(...recordsOf(send('bank', '4', { id: idOf('earlier') })));
     expect(ledger.results(...recordsOf(toEuro))[0]).toBe('accounts_must_have_the_same_ledger');
+    expect(ledger.tables.notes.find(NoteKind.SPLIT, idFieldsOf(toEuro.id).id.words)).toBeUndefined();
     expect(ledger.results(...linked('send', transfer({ id: 'leg', from: 'bank', to: 'a', amount: '1' })))).toEqual([
       'ok',
     ]);
@@ -535,4 +555,35 @@ describe('a send', () => {
     expect(refusedSend(request, ResultCode.PARTITION_UNAVAILABLE)).toBeUndefined();
     expect(refusedSend({ ...request, order: REFUND }, result)).toBeUndefined();
   });
+});
+
+test.each([
+  [['a', 'c'], 3],
+  [['c'], 2],
+  [['b'], 0],
+])('a leg of a send that may not force %j has the unforced sides %i, and only its own conditions', (names, sides) => {
+  const request = { ...FULL, unforcedAccounts: new Set(names), returnBalances: sides === 2, mayWait: undefined };
+  const records = splitRecordsAt(encodeCommands(recordsOf(request)), 0, 3)!;
+  const legs = [0, 1, 1].map((selector) => ({ selector, amount: 1n }));
+  const fields = new TransferFields();
+  loadLeg(records[0]!.request!, legs, records[0]!, fields);
+  expect([fields.unforcedSides, fields.returnsBalances]).toEqual([sides, sides === 2]);
+  expect(decodeConditions(fields.conditions)).toEqual([CONDITIONS[1]]);
+});
+
+test('the id of a leg must be a UUID', () => {
+  expect(() => encodeCommand({ kind: 'split', id: idOf('text'), index: 1, size: 2 })).toThrow('must be a UUID');
+});
+
+test('the id of a send has the age that --dedup-age demands', () => {
+  const ledger = new LedgerUnderTest();
+  ledger.time = 1.7e15;
+  ledger.apply(encodeValues(RecordType.Ledger, [encodeCommand({ kind: 'set_dedup_age', ageMs: 60_000 })]), 'system');
+  ledger.do(createLedger('USD'), openAccount('bank'));
+  const idAt = (ms: number): string => `${ms.toString(16).padStart(12, '0')}70008000000000000001`;
+  const nothing = { ...(BARE.order as Send), sources: [{ account: 'bank', max: '0' }] };
+  const results = ['text', idAt(1.7e12 - 61_000), idAt(1.7e12)].map(
+    (id) => ledger.results(...recordsOf({ ...BARE, id: idOf(id), order: nothing, amount: undefined }))[0],
+  );
+  expect(results).toEqual(['id_must_carry_time', 'id_expired', 'ok']);
 });
