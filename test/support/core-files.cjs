@@ -84,6 +84,7 @@ module.exports = [
   'log/power-loss',
   'raft/snapshot/snapshot-crashes',
   'raft/stable/vote-power-loss',
+  'node/membership/bootstrap-vote',
 
   // The boundaries of pages, slices and spans, and the state of a new cluster
   'pieces/archive',

@@ -189,7 +189,7 @@ describe('a record is malformed', () => {
   });
 
   test.each([
-    ['an unknown field', '2a00'],
+    ['an unknown field that looks like a request', '2a100a016942030a01614a060a0162120131'],
     ['a field of the wrong type', '1200'],
     ['a field that is cut off', '18'],
     ['a size of 2^32 + 1', '188180808010'],
@@ -569,6 +569,18 @@ test.each([
   loadLeg(records[0]!.request!, legs, records[0]!, fields);
   expect([fields.unforcedSides, fields.returnsBalances]).toEqual([sides, sides === 2]);
   expect(decodeConditions(fields.conditions)).toEqual([CONDITIONS[1]]);
+});
+
+test('a record has unforced accounts only with force, and open holds only in a reversal', () => {
+  const [record] = decoded({ ...FULL, force: false, amount: undefined, order: { ...REFUND, action: 'post' } });
+  expect(record).toMatchObject({ request: { unforcedAccounts: undefined, order: { action: 'post' } } });
+  expect(record).not.toHaveProperty('request.order.openHolds');
+});
+
+test('the history shows no refund that is refused as a whole', () => {
+  const request = { ...BARE, order: REFUND, amount: undefined, listsRefusal: true };
+  const [row] = LedgerUnderTest.withAccounts('a').do(...recordsOf(request));
+  expect(row).toMatchObject({ result: ResultCode.REVERSED_TRANSFER_NOT_FOUND, debitHandle: 0 });
 });
 
 test('the id of a leg must be a UUID', () => {
