@@ -1,7 +1,7 @@
-/** Runs every mutant of the guards against the tests that their table names. */
+/** Runs every mutant of the guards, or of the code that computes amounts, against the tests that are named for it. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Guard, type GuardMutant } from './guard-table';
+import { type GuardMutant } from './guard-table';
 import { type JestProcess } from './jest-process';
 import { type NumberedMutant } from './mutants';
 
@@ -9,6 +9,12 @@ const HARMLESS: Record<string, Record<string, string[]>> = JSON.parse(
   readFileSync(join(__dirname, 'harmless-mutants.json'), 'utf8'),
 );
 const FILE_TIMEOUT_MS = 1_200_000;
+
+/** Source files whose mutants meet the same tests, in this order. */
+export interface Sweep {
+  readonly files: readonly string[];
+  readonly tests: readonly string[];
+}
 
 /** Returns, by key, the reasons why some mutants of a file cannot break a promise. */
 function harmlessIn(file: string): Map<string, string> {
@@ -29,29 +35,32 @@ async function sweep(jest: JestProcess, test: string, numbers: readonly number[]
 }
 
 /** Returns the exit status. */
-export async function runGuards(
+export async function runSweeps(
   jest: JestProcess,
-  guards: readonly Guard[],
+  sweeps: readonly Sweep[],
   mutants: readonly (GuardMutant & NumberedMutant)[],
   print: (text: string) => void,
 ): Promise<number> {
   const counts = { killed: 0, harmless: 0, survived: 0, outdated: 0 };
-  for (const { file, tests } of guards) {
-    const own = mutants.filter((mutant) => mutant.file === file);
-    const alive = new Map(own.map((mutant) => [mutant.number, mutant]));
+  for (const { files, tests } of sweeps) {
+    const alive = new Set(mutants.filter(({ file }) => files.includes(file)).map(({ number }) => number));
     for (const test of tests) {
-      if (alive.size > 0) for (const number of await sweep(jest, test, [...alive.keys()])) alive.delete(number);
+      if (alive.size > 0) for (const number of await sweep(jest, test, [...alive])) alive.delete(number);
     }
-    counts.killed += own.length - alive.size;
-    print(`${file}: ${own.length - alive.size} of ${own.length} killed\n`);
-    const reasons = harmlessIn(file);
-    for (const { line, key } of alive.values()) {
-      const isHarmless = reasons.delete(key);
-      counts[isHarmless ? 'harmless' : 'survived']++;
-      if (!isHarmless) print(`  line ${line} survived: ${key}\n`);
+    for (const file of files) {
+      const own = mutants.filter((mutant) => mutant.file === file);
+      const survivors = own.filter(({ number }) => alive.has(number));
+      counts.killed += own.length - survivors.length;
+      print(`${file}: ${own.length - survivors.length} of ${own.length} killed\n`);
+      const reasons = harmlessIn(file);
+      for (const { line, key } of survivors) {
+        const isHarmless = reasons.delete(key);
+        counts[isHarmless ? 'harmless' : 'survived']++;
+        if (!isHarmless) print(`  line ${line} survived: ${key}\n`);
+      }
+      for (const key of reasons.keys()) print(`  remove from harmless-mutants.json: ${key}\n`);
+      counts.outdated += reasons.size;
     }
-    for (const key of reasons.keys()) print(`  remove from harmless-mutants.json: ${key}\n`);
-    counts.outdated += reasons.size;
   }
   print(`\n${counts.killed} killed, ${counts.harmless} harmless, ${counts.survived} survived\n`);
   return counts.survived + counts.outdated === 0 ? 0 : 1;

@@ -35,21 +35,44 @@ function shortened(code: string): string {
   return code.replace(/\s+/g, ' ').replace(/^(.{35}).{10,}(.{35})$/, '$1…$2');
 }
 
-export function mutantsOfGuard({ file, functions }: Guard): GuardMutant[] {
-  const text = readFileSync(join(ROOT, file), 'utf8');
-  const declarations = ts
+function functionsIn(file: string, text: string): ts.SignatureDeclaration[] {
+  return ts
     .createSourceFile(file, text, ts.ScriptTarget.Latest, true)
     .statements.flatMap((node): readonly ts.Node[] => (ts.isClassDeclaration(node) ? node.members : [node]))
     .filter(ts.isFunctionLike);
-  const mutants = mutantsOf(file, text);
+}
+
+function withKeys(name: string, mutants: readonly Mutant[]): GuardMutant[] {
+  const keys = mutants.map(
+    ({ original, replacement }) => `${name}: ${shortened(original)} → ${shortened(replacement)}`,
+  );
+  return mutants.map((mutant, at) => {
+    const earlier = keys.slice(0, at).filter((key) => key === keys[at]).length;
+    return { ...mutant, key: earlier === 0 ? keys[at]! : `${keys[at]} (${earlier + 1})` };
+  });
+}
+
+/** Gives keys to all mutants of a file. Those outside its functions belong to `module`. */
+export function mutantsWithKeys(file: string, mutants: readonly Mutant[]): GuardMutant[] {
+  const declarations = functionsIn(file, readFileSync(join(ROOT, file), 'utf8'));
+  const names = mutants.map(
+    ({ start }) => declarations.find(({ pos, end }) => pos <= start && start < end)?.name?.getText() ?? 'module',
+  );
+  return [...new Set(names)].flatMap((name) =>
+    withKeys(
+      name,
+      mutants.filter((_, at) => names[at] === name),
+    ),
+  );
+}
+
+export function mutantsOfGuard({ file, functions }: Guard): GuardMutant[] {
+  const text = readFileSync(join(ROOT, file), 'utf8');
+  const [declarations, mutants] = [functionsIn(file, text), mutantsOf(file, text)];
   return functions.flatMap((name) => {
     const named = declarations.filter((node) => node.name?.getText() === name);
     const own = mutants.filter(({ start }) => named.some(({ pos, end }) => pos <= start && start < end));
     if (own.length === 0) throw new Error(`${file} has no function ${name} to mutate. Update ${GUARDS_PAGE}.`);
-    const keys = own.map(({ original, replacement }) => `${name}: ${shortened(original)} → ${shortened(replacement)}`);
-    return own.map((mutant, at) => {
-      const earlier = keys.slice(0, at).filter((key) => key === keys[at]).length;
-      return { ...mutant, key: earlier === 0 ? keys[at]! : `${keys[at]} (${earlier + 1})` };
-    });
+    return withKeys(name, own);
   });
 }

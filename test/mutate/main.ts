@@ -12,7 +12,8 @@ import { readShortLogs, recordedLogs } from '../ledger/recordings/recording';
 import { SeededRandom } from '../support/seeded-random';
 import { secondsOf } from '../support/tiers.cjs';
 import { killedByReplay } from './forced-replay';
-import { runGuards } from './guard-runs';
+import { AMOUNT_SWEEPS, mutantsOfAmounts } from './amount-sweeps';
+import { runSweeps } from './guard-runs';
 import { GUARDS_PAGE, mutantsOfGuard, readGuards } from './guard-table';
 import { JestProcess } from './jest-process';
 import { runBaseline, runTrial, type Trial, trialsOf, wholeFileOf } from './mutant-runs';
@@ -20,6 +21,7 @@ import { mutantsOf, type NumberedMutant } from './mutants';
 import { relatedTests, testsIn } from './related-tests';
 import { changedLines, filesIn, isMutable, ROOT, type Selection, wholeFiles } from './source-lines';
 import { forcedVersionChecks, whyEquivalent } from './version-checks';
+import { wrongVariablesIn } from './wrong-variables';
 
 const USAGE = `usage: ./scripts/mutate [BASE] [OPTIONS]
 
@@ -34,6 +36,7 @@ that survive. The exit status is 1 if there are any. The working tree is not cha
   --versions        instead, force each check of a rules version in src/ledger both ways; takes no other argument
   --guards [TEXT…]  instead, run every mutant of the functions in ${GUARDS_PAGE}, or only of the files
                     whose path contains a TEXT
+  --amounts [TEXT…] the same for the code that divides amounts, checks conditions and splits packed rows
 `;
 
 const OPTIONS = {
@@ -45,6 +48,7 @@ const OPTIONS = {
   list: { type: 'boolean' },
   versions: { type: 'boolean' },
   guards: { type: 'boolean' },
+  amounts: { type: 'boolean' },
   help: { type: 'boolean', short: 'h' },
 } as const;
 const MAX_SHOWN_LENGTH = 160;
@@ -65,9 +69,11 @@ function wholeNumber(option: string, text: string, lowest: number): number {
 }
 
 function draw(selection: Selection, count: number, seed: number): { total: number; sample: NumberedMutant[] } {
-  const left = [...selection]
-    .filter(([file]) => isMutable(file))
-    .flatMap(([file, isWanted]) => mutantsOf(file, readFileSync(join(ROOT, file), 'utf8'), isWanted));
+  const files = [...selection.keys()].filter(isMutable);
+  const left = [
+    ...files.flatMap((file) => mutantsOf(file, readFileSync(join(ROOT, file), 'utf8'), selection.get(file))),
+    ...wrongVariablesIn(files).filter(({ file, line }) => selection.get(file)!(line)),
+  ];
   const [total, random] = [left.length, new SeededRandom(seed)];
   const sample = Array.from({ length: Math.min(count, total) }, (_, i) => ({
     ...left.splice(random.below(left.length), 1)[0]!,
@@ -109,8 +115,19 @@ function prepareGuards(texts: readonly string[], print: Print): Work {
   const guards = readGuards().filter(({ file }) => texts.length === 0 || texts.some((text) => file.includes(text)));
   const unknown = texts.find((text) => !guards.some(({ file }) => file.includes(text)));
   if (unknown !== undefined) throw new UsageError(`--guards: no path in ${GUARDS_PAGE} contains "${unknown}".`);
+  const sweeps = guards.map(({ file, tests }) => ({ files: [file], tests }));
   const mutants = guards.flatMap(mutantsOfGuard).map((mutant, index) => ({ ...mutant, number: index + 1 }));
-  return { mutants, run: (jest) => runGuards(jest, guards, mutants, print) };
+  return { mutants, run: (jest) => runSweeps(jest, sweeps, mutants, print) };
+}
+
+function prepareAmounts(texts: readonly string[], print: Print): Work {
+  const isChosen = (file: string): boolean => texts.length === 0 || texts.some((text) => file.includes(text));
+  const sweeps = AMOUNT_SWEEPS.map(({ files, tests }) => ({ files: files.filter(isChosen), tests }));
+  const files = sweeps.flatMap((sweep) => sweep.files);
+  const unknown = texts.find((text) => !files.some((file) => file.includes(text)));
+  if (unknown !== undefined) throw new UsageError(`--amounts: no path in amount-sweeps.ts contains "${unknown}".`);
+  const mutants = mutantsOfAmounts(files).map((mutant, index) => ({ ...mutant, number: index + 1 }));
+  return { mutants, run: (jest) => runSweeps(jest, sweeps, mutants, print) };
 }
 
 function prepare(argv: string[], print: Print): Work | Promise<Work> | undefined {
@@ -120,6 +137,8 @@ function prepare(argv: string[], print: Print): Work | Promise<Work> | undefined
   if (values.versions) return prepareVersionChecks(print);
   if (values.guards && argv.length > positionals.length + 1) throw new UsageError('--guards takes no other option.');
   if (values.guards) return prepareGuards(positionals, print);
+  if (values.amounts && argv.length > positionals.length + 1) throw new UsageError('--amounts takes no other option.');
+  if (values.amounts) return prepareAmounts(positionals, print);
   if (positionals.length > (values.folder ? 0 : 1)) throw new UsageError('Give either one commit or --folder.');
   const [base = 'HEAD'] = positionals;
   const seed = values.seed === undefined ? randomInt(2 ** 31) : wholeNumber('--seed', values.seed, 0);

@@ -72,7 +72,7 @@ export function mutantsOf(file: string, text: string, isWanted: (line: number) =
   return mutants;
 }
 
-function isUnmutated(node: ts.Node): boolean {
+export function isUnmutated(node: ts.Node): boolean {
   if (ts.isExpressionStatement(node)) return isUnmutated(node.expression);
   if (ts.isCallExpression(node)) return UNMUTATED_CALL.test(node.expression.getText());
   if (ts.isNewExpression(node)) return node.expression.getText().endsWith('Error');

@@ -1,9 +1,10 @@
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Script } from 'node:vm';
 import { transformSync } from '@swc/core';
 import { CORE, nameOf, quickFiles } from '../support/tiers.cjs';
+import { AMOUNT_SWEEPS } from './amount-sweeps';
 import { mutantsOfGuard, readGuards } from './guard-table';
 import { type JestResult } from './jest-process';
 import { main } from './main';
@@ -12,6 +13,7 @@ import { mutantsOf } from './mutants';
 import { mutatedSource } from './mutated-source.cjs';
 import { testsIn } from './related-tests';
 import { linesOfDiff, ROOT } from './source-lines';
+import { wrongVariablesIn } from './wrong-variables';
 
 const FILE = 'src/example.ts';
 const numbered = (file: string, text: string) => mutantsOf(file, text).map((mutant, number) => ({ ...mutant, number }));
@@ -25,6 +27,26 @@ test.each([
   ["let c: true; assert(a < b); const d = 'x' + a, e = new Error(a + b);", []],
 ])('the mutants of %s', (code, replacements) => {
   expect(mutantsOf(FILE, code).map(({ replacement }) => replacement)).toEqual(replacements);
+});
+
+test('a wrong variable or field has the same type, has its value already, and is only read', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ledger-mutate-'));
+  const file = join(folder, 'example.ts');
+  const code = `const LIMIT = 1n;
+    export function f(rest: bigint, name: string, ends: { offset: number; handle: number; name: string }) {
+      let shared = rest;
+      shared -= LIMIT + shared;
+      [shared] = [0n];
+      const late = 2n;
+      return [{ rest, late }, ends.offset, name.length];
+    }`;
+  writeFileSync(file, code);
+  const mutants = wrongVariablesIn([file]);
+  rmSync(folder, { recursive: true });
+  expect(mutants.map(({ line, original, replacement }) => `${line}: ${original} → ${replacement}`)).toEqual([
+    '4: shared → rest',
+    '7: ends.offset → ends.handle',
+  ]);
 });
 
 test('a switch acts as the replacement of its text, and notes only the code that runs', () => {
@@ -88,7 +110,7 @@ test('the table of guards has at most 20 files, existing functions, and tests th
   expect(guards.length).toBeLessThanOrEqual(20);
   expect(guards.flatMap(mutantsOfGuard).length).toBeGreaterThan(1_000);
   const always = [...quickFiles(testsIn('test').map((path) => join(ROOT, path))).map(nameOf), ...CORE];
-  const names = guards.flatMap(({ tests }) => tests).map((path) => nameOf(join(ROOT, path)));
+  const names = [...guards, ...AMOUNT_SWEEPS].flatMap(({ tests }) => tests).map((path) => nameOf(join(ROOT, path)));
   expect(names.filter((name) => !always.includes(name))).toEqual([]);
 });
 
