@@ -8,6 +8,7 @@ import { OPTIONS, environmentName } from '../node/config/option-table';
 import { mergeSources } from '../node/config/sources';
 import type * as Run from '../node/run';
 import { programVersion } from '../node/version';
+import { exitWhenOnlyLookupsRemain } from '../platform/process-exit';
 import { optimiseEarly } from '../platform/tuning/early-optimisation';
 import { enlargeThreadPool } from '../platform/tuning/thread-pool';
 import { ExitCode, failureOf, redactUsage } from './failure';
@@ -152,4 +153,4 @@ async function main(): Promise<void> {
   }
 }
 
-void main();
+void main().then(exitWhenOnlyLookupsRemain);

@@ -1,4 +1,5 @@
 #!/usr/bin/env node
+import { exitWhenOnlyLookupsRemain } from '../platform/process-exit';
 import { enlargeThreadPool } from '../platform/tuning/thread-pool';
 import { runLedger } from './ledger/program';
 import { onStdoutClosed, reportUncaughtErrors, retryPartialStdoutWrites } from './process-end';
@@ -38,4 +39,4 @@ async function main(): Promise<void> {
   });
 }
 
-void main();
+void main().then(exitWhenOnlyLookupsRemain);

@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Logger } from 'pino';
 import { makeSystemClockMovable } from '../platform/environment';
+import { exitProcess } from '../platform/process-exit';
 import { disablePretenuring, reduceFullCollections } from '../platform/tuning/heap-settings';
 import type { NodeConfig } from './config/node-config';
 import { nodeLogger } from './event-log';
@@ -31,7 +32,7 @@ export async function runNode(initialConfig: NodeConfig, fillDemo?: FillDemo): P
       { err: error },
       'this node cannot go on and ends; everything that was acknowledged is on a majority of the nodes',
     );
-    process.exit(1);
+    exitProcess(1);
   };
   process.on('uncaughtException', fatal);
   process.on('unhandledRejection', fatal);
@@ -102,7 +103,7 @@ function stopOnSignals(node: LedgerNode, drain: Drain, log: Logger): Promise<num
       if (node.isStopping) return;
       const stopTimer = setTimeout(() => {
         log.error('the stop took too long; the next start will recover the rest');
-        process.exit(0);
+        exitProcess(0);
       }, STOP_TIMEOUT_MS);
       stopTimer.unref();
       void node.stop().then(() => {
