@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { decodeCommand, encodeCommand, encodeCommands } from '../../../src/ledger/codecs/command-codec';
 import { idFieldsOf, TransferFields } from '../../../src/ledger/codecs/transfer-fields';
-import { type Command } from '../../../src/ledger/commands/commands';
+import { type Command, type TransferCommand } from '../../../src/ledger/commands/commands';
 import {
   type Condition,
   decodeConditions,
@@ -26,7 +26,17 @@ import { legCommand, payeesOf, payersOf, sendLegSelector, targetLegSelector } fr
 import { readSplitRecord, requestDigest } from '../../../src/ledger/splits/split-codec';
 import { decodeSplitNote, encodeSplitNote, placedSplitNote } from '../../../src/ledger/splits/split-note';
 import { encodeValues, iterateChunks, RecordType, withSubject } from '../../../src/log/chunk';
-import { createLedger, LedgerUnderTest, linked, openAccount, transfer, uuid } from '../ledger-under-test';
+import {
+  adjust,
+  createLedger,
+  LedgerUnderTest,
+  linked,
+  openAccount,
+  pending,
+  post,
+  transfer,
+  uuid,
+} from '../ledger-under-test';
 import { publishedCodec } from '../published-codec';
 import { recordsOf, sendOf } from './flow-drawer';
 
@@ -204,6 +214,12 @@ describe('a record is malformed', () => {
 
   test.each([
     ['a code of 2^32', { ...send, user_data: String(2 ** 32) }, '288080', '208080'],
+    [
+      'a leg of 2^53',
+      { ...refund, targets: [{ ...target, debit_account: 'a~~~~~~~~~' }] },
+      `120a61${'7e'.repeat(9)}`,
+      `12016120${'80'.repeat(7)}10`,
+    ],
     ['2 for in_order', { ...refund, in_order: true }, 'c00101', 'c00102'],
   ])('if its request has %s', (_, request, valid, invalid) => {
     const hex = encoded(request).toString('hex');
@@ -242,6 +258,16 @@ describe('a record is malformed', () => {
       expect(LedgerUnderTest.withAccounts('a', 'b').results(first!, ...(rest as Command[]))[0]).toBe(
         'malformed_record',
       );
+  });
+
+  test('if a later record has the content of a split in the field of another command', () => {
+    const [first, second, third] = recordsOf(FULL).map(encodeCommand) as [Buffer, Buffer, Buffer];
+    const transferTag = encodeCommand(transfer({ id: 'other', from: 'a', to: 'b', amount: '1' })).subarray(0, 1);
+    const sizes = [second, Buffer.concat([transferTag, second.subarray(2)])].map((record) => {
+      const [chunk] = iterateChunks(encodeValues(RecordType.Ledger, [first, record, third]));
+      return splitRecordsAt(chunk!.body, 0, 3)?.length;
+    });
+    expect(sizes).toEqual([3, undefined]);
   });
 });
 
@@ -370,6 +396,17 @@ test('readers of the log get each leg of two splits in one chunk as a transfer',
       outcome: { creditAccount: 'c' },
     });
   }
+});
+
+test('a reader that gets one outcome at a time does not take the request of an earlier split', () => {
+  const ledger = LedgerUnderTest.withAccounts('b', 'c');
+  ledger.do(...['b', 'c'].flatMap((payee) => recordsOf({ ...sendOf('bank', payee, '1'), id: idOf(payee) })));
+  const { payload, outcomes } = ledger.batches.at(-1)!;
+  const [chunk] = iterateChunks(payload);
+  const legs = [0, 1].map((ordinal) =>
+    decodeCommand(decidedRecord(chunk!, ordinal, outcomes.subarray(ordinal * OUTCOME_ROW_BYTES), 0)),
+  );
+  expect(legs).toMatchObject([{ credit: { name: 'b' } }, { credit: { name: 'c' } }]);
 });
 
 test('a note keeps every byte of its numbers, and can be moved to another offset and time', () => {
@@ -598,4 +635,97 @@ test('the id of a send has the age that --dedup-age demands', () => {
     (id) => ledger.results(...recordsOf({ ...BARE, id: idOf(id), order: nothing, amount: undefined }))[0],
   );
   expect(results).toEqual(['id_must_carry_time', 'id_expired', 'ok']);
+});
+
+describe('a post of two holds in a chain', () => {
+  const targetOf = (id: string, leg: number, debit: string, credit: string) => ({ id: idOf(id), leg, debit, credit });
+  const holds = [targetOf('first', 0, 'bank', 'b'), targetOf('second', 1, 'b', 'c')];
+  const prepared = (increasedTo = '12'): LedgerUnderTest => {
+    const ledger = LedgerUnderTest.withAccounts('c');
+    ledger.time = 1.7e15;
+    ledger.do(
+      openAccount('b', { min: 'none' }),
+      ...linked(
+        'order',
+        pending({ id: 'first', from: 'bank', to: 'b', amount: '5' }),
+        pending({ id: 'second', from: 'b', to: 'c', amount: '11', timeoutMs: 1_000 }),
+        adjust({ id: 'increase', to: 'first', amount: increasedTo }),
+      ),
+    );
+    return ledger;
+  };
+  const postOf = (targets: FollowUp['targets'], amount?: string): Command[] =>
+    recordsOf({ ...BARE, amount, order: { action: 'post', transaction: idOf('order'), targets, keepRest: false } });
+
+  test('is refused as a whole if one of them is overdue', () => {
+    const ledger = prepared();
+    ledger.wait(2_000_000);
+    expect(ledger.results(...postOf(holds))).toEqual(['pending_transfer_expired', 'record_unused']);
+  });
+
+  // The account b pays 11, so it is a net payer only if it gets less. The net amount decides what posts everything.
+  test.each([
+    ['12', '6', [-1200n, 100n, 1100n]],
+    ['10', '11', [-1000n, -100n, 1100n]],
+  ])('counts an increase to %s when it finds the net payers, who have %s left', (increasedTo, net, balances) => {
+    const ledger = prepared(increasedTo);
+    ledger.do({ ...post({ id: 'part', to: 'first', amount: '6' }), keepRest: true } as Command);
+    ledger.do(...postOf([...holds, targetOf('increase', 2, 'bank', 'b')], net));
+    expect(['bank', 'b', 'c'].map((name) => ledger.posted(name))).toEqual(balances);
+  });
+});
+
+describe('under rules 4', () => {
+  const crossing = (from: string, amount: string): Command => ({
+    kind: 'start_crossing',
+    transfer: transfer({ id: 'crossing', from, to: 'remote', amount, ledger: 'EUR' }) as TransferCommand,
+    from: 0,
+    to: 1,
+  });
+  const prepared = (): LedgerUnderTest => {
+    const ledger = LedgerUnderTest.underRules(4, 'b');
+    ledger.do(createLedger('EUR', { autoOpen: true, min: -500n }), openAccount('euro', { ledger: 'EUR' }));
+    ledger.do(...linked('earlier', transfer({ id: 'leg', from: 'bank', to: 'b', amount: '1' })));
+    return ledger;
+  };
+
+  test('the legs of a send are stored only if they use up its id', () => {
+    const ledger = prepared();
+    const toOtherLedger = sendOf('bank', 'euro', '1');
+    expect(ledger.results(...recordsOf(toOtherLedger))).toEqual(['accounts_must_have_the_same_ledger']);
+    expect(ledger.tables.notes.find(NoteKind.SPLIT, idFieldsOf(toOtherLedger.id).id.words)).toBeUndefined();
+    const results = [1, 2].flatMap(() => ledger.results(...recordsOf(sendOf('bank', 'b', '2'))));
+    expect([results, ledger.posted('b')]).toEqual([['ok', 'ok'], 300n]);
+  });
+
+  test('a send for several partitions leaves a note, which does not take its free id after an upgrade', () => {
+    const ledger = prepared();
+    const toItself = { ...sendOf('bank', 'bank', '1'), partitions: { from: 0, to: [0] } };
+    expect(ledger.results(...recordsOf(toItself))).toEqual(['accounts_must_be_different']);
+    expect(ledger.tables.notes.find(NoteKind.SPLIT, idFieldsOf(toItself.id).id.words)).toBeDefined();
+    ledger.state.switchRules(7);
+    expect([ledger.results(...recordsOf(sendOf('bank', 'b', '2'))), ledger.posted('b')]).toEqual([['ok'], 300n]);
+  });
+
+  test('a refused send does not name a provisional account', () => {
+    const ledger = prepared();
+    const [start] = ledger.do(crossing('new', '1'));
+    expect(ledger.tables.accounts.isProvisional(start!.debitHandle)).toBe(true);
+    const [row] = ledger.do(...recordsOf({ ...sendOf('euro', 'new', '9'), listsRefusal: true }));
+    expect(row).toMatchObject({
+      result: ResultCode.INSUFFICIENT_FUNDS,
+      debitHandle: ledger.handle('euro'),
+      creditHandle: 0,
+    });
+  });
+
+  test.each([
+    ['-2', 'condition_failed'],
+    ['-3', 'ok'],
+  ])('a send that needs a posted balance of %s counts the debits in flight, and ends with %s', (value, result) => {
+    const ledger = prepared();
+    ledger.do(crossing('euro', '3'));
+    const conditions: Condition[] = [{ account: 'euro', test: 'posted_gte', value, number: 1 }];
+    expect(ledger.results(...recordsOf({ ...sendOf('bank', 'b', '1'), conditions }))).toEqual([result]);
+  });
 });
