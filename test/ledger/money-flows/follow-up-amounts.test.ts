@@ -177,6 +177,8 @@ describeOrder('hold a>c 60, hold b>c 40', [
   ['post #0 50 keep; void', 'force 25', 'a>c 5, b>c 20'],
   ['post #0 50 keep; void', 'force 50', 'a>c 10, b>c 40'],
   ['post #0 50 keep; void', 'force 60', 'a>c 16, b>c 44'],
+  ['post #0 20 keep; post #0 30 keep; void', 'force 60', 'a>c 16, b>c 44'],
+  ['post 10 keep; post 20 keep; post #1 8 keep', 'force 82', 'a>c 54, b>c 28'],
   ['post #1 30 keep; void', 'force 80 in order', 'a>c 60, b>c 20'],
   ['adjust #1 20', 'force 100', 'a>c 75, b>c 25'],
   ['void 97', 'force 103', 'a>c 61, b>c 42'],
@@ -235,6 +237,18 @@ describeOrder('hold a>b 100, hold b>c 15', [
   ['', 'post 20', 'a>b 20, b>c 3'],
   ['', 'force 115', 'a>b 115, b>c 17'],
   ['post #0 50 keep', 'force 150', 'a>b 150, b>c 30'],
+]);
+
+// All posts of a hold count for who is a net payer, including those that have been reversed since.
+describeOrder('hold a>b 100, hold b>c 80', [
+  ['post #0 50 keep; post; reverse 50', 'reverse 25', 'c>b 20, b>a 25'],
+  ['post #0 50 keep; post; reverse 50', 'reverse 1/2', 'c>b 20, b>a 25'],
+  ['post #0 25 keep; post #0 25 keep; post; reverse 50', 'reverse 50', 'c>b 40, b>a 50'],
+]);
+
+describeOrder('hold a>b 80, hold b>c 100', [
+  ['post #1 50 keep; post; reverse 50', 'reverse 25', 'c>b 25, b>a 20'],
+  ['post #1 50 keep; post; reverse 50', 'reverse 50', 'c>b 50, b>a 40'],
 ]);
 
 describeOrder('hold a>b 100, hold b>a 99', [['', `force ${'9'.repeat(38)}`, 'amount_too_large']]);
