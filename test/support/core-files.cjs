@@ -24,6 +24,7 @@ module.exports = [
   'ledger/money-flows/send-rules',
   'ledger/money-flows/shares',
   'ledger/money-flows/split-records',
+  'accounting/chart-limits',
   'ledger/condition-rules',
   'ledger/hold-rules',
   'ledger/identifiers',
@@ -46,6 +47,7 @@ module.exports = [
   // Serial order
   'api/grpc/write-order',
   'partitions/against-model',
+  'partitions/copied-rows',
   'partitions/cross-transfer-simulation',
   'partitions/direct-routes',
   'partitions/every-kind',
