@@ -10,6 +10,8 @@ const BALANCE_PATTERN = /^(?:(?:closing|ending|end|final|current)_?)?balance(?:_
 const OPENING_PATTERN = /^(?:opening|beginning|starting|start|initial|previous)_?balance/;
 /** Beside a column with such a title, debits, credits and amounts are probably only movements. */
 const BALANCE_LIKE_PATTERN = /balance|saldo|solde|closing|ending|opening|beginning|ytd|year_to_date/;
+/** These titles mention a balance, but have a date, a kind or a limit. */
+const NO_FIGURE_PATTERN = /^(?:min|max|normal)|(?:date|time|_at|type|side|currency)$/;
 const MONEY_FIELDS = ['amount', 'debit', 'credit'] as const;
 
 export interface BalanceProfiles {
@@ -35,7 +37,10 @@ export function balanceProfilesOf(head: string, flags: ImportProfile): BalancePr
   if (MONEY_FIELDS.some((field) => given.map.has(field)))
     return { balances: { ...usual, unused: matching(BALANCE_LIKE_PATTERN) } };
   const advice = 'say which figures to compare with --map amount=COLUMN, or --map debit=COLUMN --map credit=COLUMN';
-  const doubtful = balances.length > 0 ? balances.slice(1) : matching(BALANCE_LIKE_PATTERN);
+  const doubtful =
+    balances.length > 0
+      ? balances.slice(1)
+      : matching(BALANCE_LIKE_PATTERN).filter((name) => !NO_FIGURE_PATTERN.test(name));
   if (doubtful.length > 0) {
     const titles = [...balances.slice(0, 1), ...doubtful].join(', ');
     throw new UsageError(`it is not clear which column has the balances, given the titles ${titles}; ${advice}`);

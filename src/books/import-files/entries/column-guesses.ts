@@ -1,10 +1,11 @@
 /** Checks the columns that the import has chosen by their titles against the other columns of a journal. */
 import { type Decimal } from 'decimal.js';
-import { SeenTexts } from '../ids/seen-texts';
+import { currencyCode, isCurrencyOf } from '../formats/amount-format';
 import { RowError } from '../row-values';
 import { ZERO } from '../statement/exact';
 import { type ValidationErrors } from '../validation-errors';
-import { ENTRY_ID_TITLES, ENTRY_TITLES, TYPE_TITLES } from './entry-columns';
+import { AccountGuess } from './account-guess';
+import { CURRENCY_CODE_TITLES, ENTRY_ID_TITLES, ENTRY_TITLES, TYPE_TITLES } from './entry-columns';
 import { type AccountAmount, type EntryTable } from './entry-table';
 import { type JournalRow } from './journal-rows';
 import { quoted } from '../option-text';
@@ -15,14 +16,9 @@ interface Rival {
   readonly title: string;
 }
 
-interface AccountRival extends Rival {
-  readonly accounts: SeenTexts;
-  readonly pairs: SeenTexts;
-}
-
 export class ColumnGuesses {
   private readonly titles: readonly string[];
-  private readonly accountRivals: readonly AccountRival[];
+  private readonly account: AccountGuess;
   private readonly transactionRivals: readonly Rival[];
   /** A column of amounts that has given way to the debits and credits. */
   private readonly idleAmount: number;
@@ -30,6 +26,9 @@ export class ColumnGuesses {
   private readonly worth: { readonly value: number; readonly rate: number } | undefined;
   /** A column that may say "debit" or "credit" beside signed amounts whose sign was not given. */
   private readonly sideColumn: number;
+  /** A column that may have the currency of the amounts, or only that of the invoice behind them. */
+  private readonly currencyColumn: number;
+  private currencyDoubt: { readonly line: number; readonly message: string } | undefined;
   private firstOppositeLine: number | undefined;
   private hasAgreeingSign = false;
 
@@ -42,11 +41,8 @@ export class ColumnGuesses {
       );
     const isDeclaredUnused = (name: string): boolean => options.mapping.unused.includes(name);
     this.titles = uses.map(({ column }) => column);
-    this.accountRivals = this.rivalsOf('account').map((rival) => ({
-      ...rival,
-      accounts: new SeenTexts(),
-      pairs: new SeenTexts(),
-    }));
+    this.account = new AccountGuess(table, idle);
+    this.currencyColumn = this.isGuessed('currency') && !header?.has('currency') ? idle(CURRENCY_CODE_TITLES) : -1;
     this.transactionRivals = this.rivalsOf('transaction');
     this.idleAmount = this.isGuessed('debit') && header?.has('debit') ? idle(ENTRY_TITLES.amount) : -1;
     const isAmountInAnyCommodity = options.mapping.map.get('amount')?.[0] === 'amount_num.' && this.isGuessed('amount');
@@ -54,10 +50,17 @@ export class ColumnGuesses {
     this.sideColumn = table.hasSignedAmounts && profile.credits === undefined ? idle(TYPE_TITLES) : -1;
   }
 
+  /** The doubts that do not stop the import because of `--ignore-columns`. */
+  get warnings(): string[] {
+    const doubt = this.currencyDoubt;
+    return [this.account.warning, doubt && `line ${doubt.line}: ${doubt.message}`].filter((each) => each !== undefined);
+  }
+
   /** Throws RowError if the row contradicts a choice. */
-  checkEntry(row: JournalRow, { amount }: AccountAmount): void {
+  checkEntry(row: JournalRow, { amount, ledger }: AccountAmount): void {
     if (amount.isZero()) return this.checkIdleAmount(row);
-    for (const rival of this.accountRivals) this.checkAccount(row, rival);
+    this.account.checkEntry(row);
+    if (this.currencyColumn >= 0) this.noteCurrency(row, ledger);
     if (this.worth) this.checkWorth(row, this.worth);
     const side = /^(?:(debit|dr)|credit|cr)$/i.exec(row.cells[this.sideColumn]?.trim() ?? '');
     if (!side) return;
@@ -84,7 +87,14 @@ export class ColumnGuesses {
   }
 
   /** Call this after the last row. */
-  checkSigns(errors: ValidationErrors): void {
+  finish(errors: ValidationErrors): void {
+    const doubt = this.currencyDoubt;
+    if (doubt && !this.table.options.mapping.ignoresColumns) errors.add(doubt.line, doubt.message);
+    this.account.finish(errors);
+    this.checkSigns(errors);
+  }
+
+  private checkSigns(errors: ValidationErrors): void {
     if (this.firstOppositeLine === undefined || this.hasAgreeingSign) return;
     const title = this.titles[this.sideColumn]!;
     const problem = `according to the column ${title}, debits are positive`;
@@ -108,16 +118,13 @@ export class ColumnGuesses {
     return this.table.header!.cellOf(field, this.titles)!;
   }
 
-  private checkAccount({ texts, cells, line }: JournalRow, { column, title, accounts, pairs }: AccountRival): void {
-    const [account, other] = [texts.get('account')!, cells[column]?.trim() ?? ''];
-    if (other === '' || pairs.add(`${account}\n${other}`, line) !== undefined) return;
-    const firstLine = accounts.add(account, line);
-    if (firstLine === undefined) return;
-    const both = quoted(`account={${title}} {${this.chosenTitle('account')}}`);
-    throw new RowError(
-      `the account ${account} has the ${title} ${other}, but another one in line ${firstLine}; add --map ` +
-        `${quoted(`account=${title}`)} or --set ${both} to keep them apart, or ${this.keepOption('account')} to merge them`,
-    );
+  private noteCurrency({ cells, line }: JournalRow, ledger: string | undefined): void {
+    const currency = cells[this.currencyColumn]?.trim() ?? '';
+    if (this.currencyDoubt || currency === '' || ledger === undefined || isCurrencyOf(ledger, currency)) return;
+    const title = this.titles[this.currencyColumn]!;
+    const advice = `add --map ${quoted(`currency=${title}`)} instead of --ledger, or --unused ${quoted(title)} if the amounts are in ${ledger}`;
+    const message = `the ${title} is ${currencyCode(currency)}, but the ledger is ${ledger}; ${advice}`;
+    this.currencyDoubt = { line, message };
   }
 
   private checkIdleAmount({ cells, texts }: JournalRow): void {

@@ -21,6 +21,7 @@ const AMOUNT_TITLES = {
   account: optional(
     'account account_name account_code account_number account_id',
     `full_account_name account_full_name gl_account distribution_account ${numbered('account')}`,
+    'gl_code nominal_code',
   ),
   amount: optional('amount cents amount_cents amount_minor'),
   debit: optional('debit debits dr debit_amount debit_cents'),
@@ -43,6 +44,15 @@ export const ENTRY_TITLES = {
 
 export const ENTRY_ID_TITLES = ['id', 'entry_id', 'entryid'];
 export const STATUS_TITLES = titles('status state transaction_status journal_status');
+/** The titles of columns that mark a transaction as void, such as `Voided`, `is_deleted` and `cancelled_at`. */
+export const VOID_MARKS: ReadonlyMap<string, string> = new Map(
+  ['void', 'voided', 'deleted', 'cancelled', 'canceled', 'draft'].flatMap((word) =>
+    titles(`${word} is_${word} ${word}_at`).map((title) => [title, word] as const),
+  ),
+);
+/** An account is in only one of these, but two accounts in different ones can share a name. */
+export const ACCOUNT_CLASS_TITLES = titles('account_group account_type account_class');
+export const CURRENCY_CODE_TITLES = titles('currency_code ccy');
 /** Such a column usually has words like "Invoice", but in some databases it tells debits from credits. */
 export const TYPE_TITLES = titles('type entry_type transaction_type line_type');
 
@@ -76,17 +86,23 @@ const MEANINGS: Readonly<Record<string, readonly string[]>> = {
     ...titles(`amount_(one_column) amount_with_sym amount_num. value_with_sym value_num. rate/price commodity/currency
       debit_(source) credit_(source) gross gross_amount net net_amount amount_before_sales_tax`),
   ],
+  'a currency': CURRENCY_CODE_TITLES,
   'a running balance': titles('balance running_balance total'),
-  'a status': [...STATUS_TITLES, ...titles('posting_status reconcile void_reason adj clr cleared')],
+  'a status': [
+    ...STATUS_TITLES,
+    ...VOID_MARKS.keys(),
+    ...titles('posting_status reconcile void_reason adj clr cleared'),
+  ],
   'a tax that has its own entry': titles(
     'tax vat gst tax_amount tax_rate tax_rate_name tax_name tax_type tax_code sales_tax_amount sales_tax_name',
   ),
   'a description': [
     ...ENTRY_TITLES.metadata_text,
     ...TYPE_TITLES,
+    ...ACCOUNT_CLASS_TITLES,
     ...titles(`name contact customer vendor supplier payee employee num number no. code reference ref action comment
-      posting_comment notes notes_/_memo line_description transaction_line_description source source_type class location
-      department product/service split related_account other_accounts_for_this_transaction account_type account_group
+      posting_comment notes note remarks notes_/_memo line_description transaction_line_description source source_type class location
+      department product/service split related_account other_accounts_for_this_transaction
       invoice_number bill_number posted_by created_by last_modified_by line_number line_no
       tracking_name1 tracking_option1 tracking_name2 tracking_option2`),
   ],

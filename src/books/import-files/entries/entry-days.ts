@@ -21,13 +21,6 @@ export interface DatedPair<Entry> extends EntryPair<Entry> {
   readonly time: number | undefined;
 }
 
-export interface DayOptions {
-  /** The value of `--clearing-account`. */
-  readonly clearingAccount: string | undefined;
-  /** Whether `--yes` accepts that a posting with its own date counts on the date of its transaction. */
-  readonly ignoresPostingDates: boolean;
-}
-
 /** The transactions in which some entry counts on another day than its own. */
 export interface MovedEntries {
   readonly first: string;
@@ -36,10 +29,13 @@ export interface MovedEntries {
 
 export class EntryDays {
   acrossMidnight: MovedEntries | undefined;
+  /** The transactions in which the date of an hledger posting has given way to that of the transaction. */
+  postingDates: MovedEntries | undefined;
 
+  /** @param clearingAccount the value of `--clearing-account` */
   constructor(
     private readonly calendar: Calendar,
-    private readonly options: DayOptions,
+    private readonly clearingAccount: string | undefined,
   ) {}
 
   /** Returns the date in the comment of an hledger posting. Throws RowError if that day does not exist. */
@@ -59,19 +55,20 @@ export class EntryDays {
    * @param entries those that move money
    */
   pair<Entry extends DatedEntry>(name: string, rows: readonly Entry[], entries: readonly Entry[]): DatedPair<Entry>[] {
-    const { clearingAccount, ignoresPostingDates } = this.options;
+    const { clearingAccount } = this;
     const times = rows.flatMap(({ time }) => time ?? []);
     const time = times.length === 0 ? undefined : Math.min(...times);
     const pairs = pairEntries(entries).map(({ payer, payee, amount }) => ({ payer, payee, amount, time }));
     if (time === undefined || clearingAccount === 'none') return pairs;
-    const usesOwnTimes = clearingAccount !== undefined || !ignoresPostingDates;
+    const usesOwnTimes = clearingAccount !== undefined;
+    if (!usesOwnTimes && entries.some(({ ownTime }) => ownTime !== undefined && ownTime !== time))
+      this.postingDates = withAnother(this.postingDates, name);
     const timeOf = (entry: Entry): number => (usesOwnTimes ? entry.ownTime : undefined) ?? entry.time ?? time;
     if (entries.every((entry) => timeOf(entry) === time)) return pairs;
     const days = [...new Set([time, ...entries.map(timeOf)].map((each) => this.calendar.dateAt(each)))];
     if (days.length === 1) return pairs;
     if (entries.every((entry) => Math.abs(timeOf(entry) - time) <= MAX_MINUTES_ACROSS_MIDNIGHT * 60_000_000)) {
-      const { first = name, count = 0 } = this.acrossMidnight ?? {};
-      this.acrossMidnight = { first, count: count + 1 };
+      this.acrossMidnight = withAnother(this.acrossMidnight, name);
       return pairs;
     }
     if (clearingAccount !== undefined) return this.pairByDay(entries, timeOf, clearingAccount);
@@ -107,4 +104,8 @@ export class EntryDays {
     // Limits apply in the order of the transfers, so a clearing account that receives first needs no overdraft.
     return pairs.sort((a, b) => Number(counterparts.has(a.payer)) - Number(counterparts.has(b.payer)));
   }
+}
+
+function withAnother(moved: MovedEntries | undefined, name: string): MovedEntries {
+  return { first: moved?.first ?? name, count: (moved?.count ?? 0) + 1 };
 }

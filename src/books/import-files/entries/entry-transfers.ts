@@ -31,8 +31,8 @@ const MAX_CHECKED_ACCOUNTS = 200_000;
 
 const HLEDGER_COST_ADVICE =
   'export the journal with hledger print --infer-equity to keep each commodity, or with --cost to book its cost';
-const VIRTUAL_ADVICE =
-  "add --skip 'account=(*)' to leave out the virtual postings, or export with hledger print --real";
+const VIRTUAL_ADVICE = "add --skip 'account=(*)' to leave out the virtual postings";
+const WRONG_TOTAL = 'is not the sum of the rows above it, so the file may have lost transactions';
 const UNSIGNED_ADVICE = 'if a column tells debits from credits, add --map direction=COLUMN';
 
 interface Entry extends PlacedEntry, DatedEntry {
@@ -49,8 +49,6 @@ export interface PairingOptions {
   readonly scales: ReadonlyMap<string, number>;
   /** Directory for temporary files. */
   readonly folder: string;
-  /** The value of `--yes`. */
-  readonly yes: boolean;
 }
 
 export interface PairedEntries {
@@ -61,6 +59,7 @@ export interface PairedEntries {
   readonly columns: readonly ColumnUse[];
   readonly hasSignedAmounts: boolean;
   readonly acrossMidnight: MovedEntries | undefined;
+  readonly postingDates: MovedEntries | undefined;
   readonly warnings: readonly string[];
 }
 
@@ -93,14 +92,11 @@ class EntryTransfers {
     private readonly passes: FilePasses,
     private readonly table: EntryTable,
     private readonly rows: JournalRows,
-    { profile, folder, yes }: PairingOptions,
+    { profile, folder }: PairingOptions,
   ) {
     this.status = new EntryStatus(table);
     this.guesses = new ColumnGuesses(table);
-    this.days = new EntryDays(passes.calendar, {
-      clearingAccount: profile['clearing-account'],
-      ignoresPostingDates: yes,
-    });
+    this.days = new EntryDays(passes.calendar, profile['clearing-account']);
     this.output = new PairedTransactions(join(folder, 'transfers'), table.options.dates.zone);
     this.isHledger = table.names.includes('txnidx');
     this.commentColumn = table.names.indexOf('posting_comment');
@@ -116,7 +112,8 @@ class EntryTransfers {
       total: (texts, line) => this.totals?.check(texts, line),
       skip: (fate) => fates.add(fate),
     });
-    this.guesses.checkSigns(errors);
+    this.guesses.finish(errors);
+    this.checkTotals();
     errors.throwIfAny();
     if (this.waiting.size > 0) throw new UsageError('import: the file changed while it was read; run the import again');
     if (fates.sum + this.transferredRows !== table.rowCount)
@@ -129,6 +126,7 @@ class EntryTransfers {
       columns: this.columnUses(),
       hasSignedAmounts: table.hasSignedAmounts,
       acrossMidnight: this.days.acrossMidnight,
+      postingDates: this.days.postingDates,
       warnings: this.warnings(),
     };
   }
@@ -153,11 +151,18 @@ class EntryTransfers {
       this.totals = new JournalTotals(table);
   }
 
+  /** Without ids, a lost transaction would also give the later ones of its day the wrong ids. */
+  private checkTotals(): void {
+    const line = this.totals?.firstMismatch;
+    if (line !== undefined && this.table.header?.has('transaction') === false)
+      this.errors.add(line, `the total ${WRONG_TOTAL}; add --ignore-balances if it is complete`);
+  }
+
   private warnings(): string[] {
     const line = this.totals?.firstMismatch;
-    const total = `the total in line ${line} is not the sum of the rows above it, so the file may have lost transactions`;
     return [
-      ...(line === undefined ? [] : [total]),
+      ...(line === undefined ? [] : [`the total in line ${line} ${WRONG_TOTAL}`]),
+      ...this.guesses.warnings,
       ...(this.status.warning === undefined ? [] : [this.status.warning]),
     ];
   }

@@ -135,14 +135,15 @@ export class JournalRows {
       );
     if (kind === 'section') this.heading = { transaction: cells[0]!.trim(), cells, texts, isSection: true };
     // A note in place of a date may be the heading of the rows below it, which then must not join those above it.
-    else if (kind === 'header' || (kind === 'note' && texts.has('effective_time')) || this.endsSection(kind))
+    else if (kind === 'header' || (kind === 'note' && texts.has('effective_time')) || this.endsTransaction(kind))
       this.heading = undefined;
     if (kind === 'total') visitor.total?.(texts, line);
     visitor.skip?.(kind === 'total' || kind === 'header' ? kind : 'text', line);
   }
 
-  private endsSection(kind: RowKind): boolean {
-    return kind === 'total' && this.heading?.isSection === true;
+  /** Without ids, nothing would show that a row below a total belongs to the transaction above it. */
+  private endsTransaction(kind: RowKind): boolean {
+    return kind === 'total' && !this.hasIds;
   }
 
   private kindOf(cells: readonly string[], texts: FieldTexts): RowKind {

@@ -93,6 +93,16 @@ describe('each row and column has a fate', () => {
     const { stderr } = await newBooks().run(`${printed}\nTotal,,,,20,20`);
     expect(stderr).toContain('warning: the total in line 7 is not the sum');
   });
+
+  test('without ids, such a total stops the import', async () => {
+    const { run, refuses } = newBooks();
+    const text = QUICKBOOKS.replaceAll('=86.00', '=99.00');
+    await refuses(text, 'line 13: the total is not the sum.*--ignore-balances');
+    expect(await run(text, '--ignore-balances')).toMatchObject({ exitCode: 0 });
+  });
+
+  test('a row without a date does not join the transaction above its total', () =>
+    newBooks().refuses(QUICKBOOKS.replace('03/14/2025,Expense', ',Expense'), 'line 9: the transaction is missing'));
 });
 
 describe('a guess is checked against the file', () => {
@@ -116,6 +126,59 @@ describe('a guess is checked against the file', () => {
     const { run, posted } = newBooks();
     expect(await run(shared, ...args)).toMatchObject({ exitCode: 0 });
     expect(posted('Power')).toEqual(['-16.00']);
+  });
+
+  test.each([
+    ['Code', "add --map account=Code or --set 'account={Code} {Account Name}'"],
+    ['GL Code', "add --map 'account=GL Code'"],
+    ['Account Type', "add --set 'account={Account Type} {Account Name}'"],
+  ])('the column %s tells accounts apart', async (title, advice) => {
+    const { run, refuses, posted } = newBooks();
+    const text = shared.replace('Account Code', title);
+    expect(await refuses(text, 'line 4: ', '--ignore-columns')).toContain(advice);
+    expect(await run(text, '--set', `account={${title}} {Account Name}`)).toMatchObject({ exitCode: 0 });
+    expect(posted('Power')).toEqual(['0.00']);
+  });
+
+  test.each([
+    ['documents', ['A', 'A', 'B', 'B']],
+    ['items', ['A', '', 'B', '']],
+    ['rows', ['A', 'B', 'C', 'D']],
+  ])('a column Code that numbers %s does not', async (_, codes) => {
+    const { run, posted } = newBooks();
+    let row = 0;
+    const text = shared.replace('Account Code', 'Code').replace(/@\d+/g, () => codes[row++]!);
+    expect(await run(text, '--ignore-columns')).toMatchObject({ exitCode: 0 });
+    expect(posted('Power')).toEqual(['-16.00']);
+  });
+
+  test('with --ignore-columns, a numbered account may change its name', async () => {
+    const { run, refuses, posted } = newBooks();
+    const text = shared.replace('Account Code', 'Account').replace('@71,@Power', '@61,@Energy');
+    await refuses(text, '--map account=Account to merge');
+    expect(await run(text, '--ignore-columns')).toMatchObject({ exitCode: 0, stderr: matching('warning.*Energy') });
+    expect(posted('61')).toEqual(['-16.00']);
+  });
+
+  test.each([
+    ['Voided', 'TRUE', 'FALSE', 'voided'],
+    ['deleted_at', '2025-04-01', '', 'deleted'],
+    ['Status', 'Inactive', 'Reversed', 'Inactive'],
+  ])('a row whose %s is %s needs a decision', async (title, marked, unmarked, word) => {
+    const { run, refuses, posted } = newBooks();
+    const text = `txn,account,amount,${title}\n1,@a,1,${marked}\n1,@b,-1,${marked}\n2,@a,2,${unmarked}\n2,@b,-2,${unmarked}`;
+    await refuses(text, `line 2: .*--status ${word}=skip`);
+    expect(await run(text, '--status', `${word}=skip`)).toMatchObject({ exitCode: 0 });
+    expect(posted('a')).toEqual(['2.00']);
+  });
+
+  test('a currency code is compared with the ledger', async () => {
+    const { run, refuses } = newBooks();
+    const text = 'txn,account,amount,Currency Code\n1,@a,1,EUR\n1,@b,-1,EUR';
+    await refuses(text, "is EUR, but the ledger is USD; add --map 'currency=Currency Code'");
+    for (const result of [await run(text, '--unused', 'Currency Code'), await run(text.replaceAll('EUR', 'usd'))])
+      expect([result.exitCode, result.stderr.includes('but the ledger')]).toEqual([0, false]);
+    expect(await run(text, '--ignore-columns')).toMatchObject({ exitCode: 0, stderr: matching('warning.*is EUR') });
   });
 
   const day = '2025-03-03';
@@ -180,8 +243,10 @@ describe('the file is compared with the ledger', () => {
   test('a transaction without an id is known by its place in its day', async () => {
     const { run, refuses } = newBooks();
     await run(QUICKBOOKS);
-    await refuses(QUICKBOOKS.replaceAll('=80.00', '=0.00'), 'line 5: .* moves no money');
-    await refuses(QUICKBOOKS.replaceAll('=80.00', '=81.00'), 'line 5: exists_with_different');
+    const withSale = (amount: number) =>
+      QUICKBOOKS.replaceAll('=80.00', `=${amount}`).replaceAll('=86.00', `=${amount + 6}`);
+    await refuses(withSale(0), 'line 5: .* moves no money');
+    await refuses(withSale(81), 'line 5: exists_with_different');
     const unnamed = await node.run('import', node.file(QUICKBOOKS), '--ledger', 'USD');
     expect(unnamed).toMatchObject({ exitCode: 2, stderr: matching('--derive-ids NAMESPACE') });
   });
@@ -233,8 +298,9 @@ describe('entries on several days', () => {
     async (comment) => {
       const id = node.newName();
       const args = ['import', cheque(id, comment), '--ledger', 'USD'];
-      const message = matching('on 2024-01-31 and 2024-02-03.*--clearing-account NAME');
-      expect(await node.run(...args)).toMatchObject({ exitCode: 1, stderr: message });
+      const message = matching('a date of its own.*--clearing-account NAME');
+      const stopped = await node.runWith({ isTerminal: true, stdin: 'no\n' }, ...args);
+      expect(stopped).toMatchObject({ exitCode: 1, stderr: message });
       expect(await node.run(...args, '--clearing-account', 'transit')).toMatchObject({ exitCode: 0 });
       expect(await transfersOf(id)).toEqual(['2024-01-31 rent transit', '2024-02-03 transit bank']);
     },
@@ -243,6 +309,7 @@ describe('entries on several days', () => {
   test.each([
     ['date:2024-02-03', ['--clearing-account', 'none']],
     ['date:2024-02-03', ['--yes']],
+    ['date:2024-02-03', []],
     ['date:2024-01-31', []],
     ['due-date:2024-02-03 date2:2024-02-03 [17]', []],
   ])('a posting with %s and %j counts on the day of its transaction', async (comment, options: string[]) => {
@@ -290,4 +357,11 @@ test("compare-balances reads QuickBooks' trial balance", async () => {
   const text = `Harbour Bikes,,\n,Debit,Credit\n${name}bank,=74.00,\n${name}sales,,=80.00\nTOTAL,=80.00,=80.00\n"Friday - Accrual Basis",,`;
   const result = await node.run('compare-balances', node.file(text), '--only-listed');
   expect(result).toMatchObject({ exitCode: 0, stdout: matching('all 2 accounts') });
+});
+
+test('compare-balances does not take the date or the limit of a balance for another balance', async () => {
+  const { name, run } = newBooks();
+  await run(QUICKBOOKS);
+  const file = node.file(`account,amount,balance_date,min_balance\n${name}sales,80,2025-03-31,0`);
+  expect(await node.run('compare-balances', file, '--only-listed', '--ignore-columns')).toMatchObject({ exitCode: 0 });
 });

@@ -10,6 +10,7 @@ import { UsageError } from '../../terminal';
 import { type CheckContext, checkFile } from '../check-file';
 import { type CheckedFile } from '../checked-file';
 import { checkWithDryRun, LIMIT_RESULT } from '../dry-run-check';
+import { warnBeforeSending } from '../import-warning';
 import { scalesOfLedgers } from '../ledger-scales';
 import { type RowResult, type RowSink } from '../row-sender';
 import { type ImportReport } from '../statement/statement-report';
@@ -40,11 +41,15 @@ export async function checkJournal(
 ): Promise<CheckedFile> {
   const { session, options, folder } = context;
   const scales = await session.connected(scalesOfLedgers);
-  const paired = await pairJournal(entries, { profile, scales, folder, yes: options.yes });
+  const paired = await pairJournal(entries, { profile, scales, folder });
   if (paired.hasSignedAmounts && profile.credits === undefined)
     session.output.printError('positive amounts are read as credits; if they are debits, add --credits minus');
   if (paired.acrossMidnight) session.output.printError(midnightNote(paired.acrossMidnight));
   for (const warning of paired.warnings) session.output.printError(`warning: ${warning}`);
+  if (paired.postingDates) {
+    const question = 'Import these postings with the dates of their transactions?';
+    await warnBeforeSending(session, options, postingDatesWarning(paired.postingDates), question);
+  }
   const transfers = await checkFile(entries.with(paired.transactions.file), { ...context, isJournal: true });
   return new CheckedJournal(paired, transfers, context);
 }
@@ -186,6 +191,15 @@ class CheckedJournal implements CheckedFile {
 function midnightNote({ first, count }: MovedEntries): string {
   const subject = count === 1 ? `transaction ${first} passes` : `transaction ${first} and ${count - 1} more pass`;
   return `${subject} midnight; all entries count on the earlier day, so date them that way when you compare balances`;
+}
+
+function postingDatesWarning({ first, count }: MovedEntries): string {
+  const subject = count === 1 ? `transaction ${first} has` : `transaction ${first} and ${count - 1} more have`;
+  return (
+    `${subject} a posting with a date of its own. It will count on the date of its transaction, so past balances can ` +
+    "differ from hledger's. This cannot be corrected later. Add --clearing-account NAME to book each posting on its " +
+    "own day through that account, or --clearing-account none if the transaction's date is right"
+  );
 }
 
 /** A line number alone is of no use if the rows came through a pipe. */
