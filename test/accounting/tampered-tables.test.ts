@@ -31,6 +31,11 @@ const TAMPERINGS: Record<string, Tampering> = {
     changes: plus('max_balance', 'max_balance_before'),
     copy: `log_offset = ${FREE_OFFSET}`,
   },
+  account_controls: {
+    where: `spending_limits::text LIKE '%90000.50%'`,
+    changes: [`spending_limits = replace(spending_limits::text, '90000.50', '90000.51')::jsonb`, `frozen = 'all'`],
+    copy: `log_offset = log_offset + 1, spending_limits = '[]'`,
+  },
   accounts: { changes: [`name = 'other'`, ...plus('min_balance')], copy: `handle = 5000, name = 'other'` },
   amount_blocks: { where: 'first_offset = 1024', changes: [`amounts = '{55}'`], copy: `ledger = 'USD'` },
   balances: {
@@ -74,13 +79,7 @@ const TAMPERINGS: Record<string, Tampering> = {
 
 const OTHER_TABLES = {
   'Its amounts are changed in tampered-amounts.test.ts.': ['crossings'],
-  'No report, statement or seal reads it.': [
-    'account_controls',
-    'charts',
-    'malformed_records',
-    'refused_parties',
-    'refused_parties_range',
-  ],
+  'No report, statement or seal reads it.': ['charts', 'malformed_records', 'refused_parties', 'refused_parties_range'],
   'It only orders the transfers of one moment in a list of several partitions.': ['rounds'],
   'It is the state of the projector, without which no read succeeds.': [
     'checkpoint',
@@ -115,6 +114,11 @@ beforeAll(async () => {
     })),
   );
   await client.labelTransfer('bulk-0', { first: 'no' });
+  await client.updateAccounts([{ account: 'c', spendingLimits: [] }]);
+  for (const amount of ['0', '90000.5']) {
+    const monthly = { count: 9000, per: 'month', timeZone: 'Europe/Berlin' } as const;
+    await client.updateAccounts([{ account: 'a', spendingLimits: [monthly, { amount, per: 'day' }] }]);
+  }
   // Refusals fill the blocks of amounts without making each audit slow.
   await client.transfers(Array.from({ length: 4200 }, () => ({ ...payment, debitAccount: 'e', creditAccount: 'g' })));
   expect(await client.audit()).toMatchObject({ differences: [], unchecked: [] });
