@@ -69,6 +69,11 @@ const REQUESTS: [field: string, path: string, body: (amount: unknown) => object]
     '/transactions',
     (posted_lte) => ({ request_id: NEW, send: SEND, if: [{ account: 'b', posted_gte: '0', posted_lte }] }),
   ],
+  [
+    'spending_limits[0].amount',
+    '/accounts',
+    (amount) => ({ name: 'c', ledger: 'USD', spending_limits: [{ amount, count: 3, per: 'day' }] }),
+  ],
 ];
 
 test.each(REQUESTS)('the strict setting refuses a null or empty %s of %s', async (field, path, bodyOf) => {
@@ -86,6 +91,16 @@ test.each(REQUESTS)('the strict setting refuses a null or empty %s of %s', async
 test.each(REQUESTS)('by default, a null %s of %s is absent', async (_, path, bodyOf) => {
   await startServer(false);
   expect(await post(path, bodyOf(null))).toMatchObject({ status: 201 });
+});
+
+test('the strict setting refuses a null amount in the spending limits of a chart or an update', async () => {
+  await startServer(true);
+  const spending_limits = [{ amount: NaN, count: 3, per: 'day' }];
+  const chart = await post('/ledgers/USD/chart', { accounts: [{ pattern: 'cards:*', spending_limits }] });
+  expect(chart.text).toContain('accounts[0].spending_limits[0].amount is null');
+  const body = JSON.stringify({ spending_limits });
+  const update = await fetch(`${server.url}/api/v1/accounts/b`, { method: 'PATCH', body });
+  expect(await update.text()).toContain('spending_limits[0].amount is null');
 });
 
 test('the strict setting still lets null remove a limit', async () => {
