@@ -116,6 +116,8 @@ describe.each(ROWS)('$name', ({ timeZone, local, micros, shown, inUtc, ledger, a
     const balance = async (sql: string, ...parameters: string[]) => (await client.sql(sql, { parameters })).rows;
     const before = "SELECT ledger.effective_balance_before($1, t) || '/' || ledger.effective_balance($1, t) AS posted";
     expect(await balance(`${before} FROM ledger.time_in_zone($2, $3) t`, account, local, timeZone)).toEqual([['1/21']]);
+    const withOffset = `${before} FROM ledger.time_in_zone($2, 'Asia/Tokyo') t`;
+    for (const moment of [shown, inUtc]) expect(await balance(withOffset, account, moment)).toEqual([['1/21']]);
     if (local.includes(':')) return;
     const dayBefore = `SELECT posted FROM ledger.daily_balances($1, $2::date - 1, $2::date, $3, 'effective')`;
     expect(await balance(dayBefore, account, local, timeZone)).toEqual([['1']]);
@@ -129,6 +131,13 @@ describe('in Berlin', () => {
     expect(salesIn(await client.accounting.trialBalance(ledger, { to: local }))).toBe('21');
     const unknown = client.accounting.incomeStatement(ledger, { to: local, timeZone: 'Mars' });
     await expect(unknown).rejects.toMatchObject({ code: 'INVALID_ARGUMENT', message: expect.stringContaining('zone') });
+  });
+
+  test('SQL takes a date or a timestamp, and does not guess the order of day and month', async () => {
+    const isSame = (value: string) =>
+      client.sql(`SELECT (ledger.time_in_zone(${value}, '${timeZone}') = '${inUtc}')::text`);
+    for (const type of ['', 'date', 'timestamp']) expect((await isSame(`${type} '${local}'`)).rows).toEqual([['true']]);
+    await expect(isSame(`'01/06/2025'`)).rejects.toThrow('the time "01/06/2025" is invalid');
   });
 
   test('a journal begins with the day of its zone', async () => {

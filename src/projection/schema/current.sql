@@ -983,6 +983,26 @@ BEGIN
 END
 $function$;
 
+CREATE OR REPLACE FUNCTION ledger.time_in_zone(local_time text, time_zone text)
+ RETURNS timestamp with time zone
+ LANGUAGE plpgsql
+ STABLE PARALLEL SAFE STRICT
+AS $function$
+DECLARE
+  parts text[] := regexp_match(btrim(local_time),
+    '^([0-9]{4}-[0-9][0-9]-[0-9][0-9])(?:[T ]([0-9][0-9]:[0-9][0-9](?::[0-9][0-9](?:[.][0-9]+)?)?) ?(Z|[+-][0-9][0-9](?::?[0-9][0-9])?)?)?$', 'i');
+  moment timestamptz;
+BEGIN
+  IF parts IS NULL THEN
+    RAISE EXCEPTION 'the time "%" is invalid', local_time
+      USING ERRCODE = 'invalid_datetime_format', HINT = 'Write 2025-06-01, 2025-06-01 14:30 or 2025-06-01T14:30:00+02:00.';
+  END IF;
+  -- This also checks a zone that an offset makes unnecessary.
+  moment := ledger.time_in_zone(concat_ws(' ', parts[1], parts[2])::timestamp, time_zone);
+  RETURN CASE WHEN parts[3] IS NULL THEN moment ELSE local_time::timestamptz END;
+END
+$function$;
+
 CREATE OR REPLACE FUNCTION ledger.time_in_zone(local_time timestamp without time zone, time_zone text)
  RETURNS timestamp with time zone
  LANGUAGE plpgsql

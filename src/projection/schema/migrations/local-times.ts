@@ -1,6 +1,7 @@
 /**
  * Reads a local time like `Calendar.timeAt`. Postgres agrees with it, except that it always takes the second occurrence
- * of a repeated time, and counts an offset such as `UTC+2` towards the west.
+ * of a repeated time, and counts an offset such as `UTC+2` towards the west. Its cast to `timestamp` drops an offset
+ * and guesses the order of day and month, so text has a function of its own, which Postgres prefers for a literal.
  */
 export const LOCAL_TIMES_MIGRATION = `
 CREATE OR REPLACE FUNCTION ledger.time_in_zone(local_time timestamp, time_zone text) RETURNS timestamptz
@@ -25,4 +26,22 @@ BEGIN
 END
 $function$;
 COMMENT ON FUNCTION ledger.time_in_zone(timestamp, text) IS 'The moment that the APIs take a day or a local time in a zone to mean.';
+
+CREATE OR REPLACE FUNCTION ledger.time_in_zone(local_time text, time_zone text) RETURNS timestamptz
+LANGUAGE plpgsql STABLE PARALLEL SAFE STRICT AS $function$
+DECLARE
+  parts text[] := regexp_match(btrim(local_time),
+    '^([0-9]{4}-[0-9][0-9]-[0-9][0-9])(?:[T ]([0-9][0-9]:[0-9][0-9](?::[0-9][0-9](?:[.][0-9]+)?)?) ?(Z|[+-][0-9][0-9](?::?[0-9][0-9])?)?)?$', 'i');
+  moment timestamptz;
+BEGIN
+  IF parts IS NULL THEN
+    RAISE EXCEPTION 'the time "%" is invalid', local_time
+      USING ERRCODE = 'invalid_datetime_format', HINT = 'Write 2025-06-01, 2025-06-01 14:30 or 2025-06-01T14:30:00+02:00.';
+  END IF;
+  -- This also checks a zone that an offset makes unnecessary.
+  moment := ledger.time_in_zone(concat_ws(' ', parts[1], parts[2])::timestamp, time_zone);
+  RETURN CASE WHEN parts[3] IS NULL THEN moment ELSE local_time::timestamptz END;
+END
+$function$;
+COMMENT ON FUNCTION ledger.time_in_zone(text, text) IS 'The same for ISO 8601 text, whose own offset takes precedence over the zone.';
 `;
