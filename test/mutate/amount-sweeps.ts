@@ -17,7 +17,7 @@ const DIVISION: readonly Sweep[] = [
   { files: splitFiles(/flow-rounding/), tests: flowTests('rounding-cases') },
   {
     files: splitFiles(/follow-up|net-division|reversal-order/),
-    tests: flowTests('rounding-cases', 'follow-up-amounts'),
+    tests: flowTests('rounding-cases', 'follow-up-amounts', 'split-records'),
   },
 ];
 

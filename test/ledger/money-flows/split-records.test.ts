@@ -552,6 +552,19 @@ describe('a send', () => {
     expect(prepared().results(...recordsOf(send(from, amount, { ledger: code }, to)))[0]).toBe(result);
   });
 
+  test('reads a condition on the payee that it opens at the scale of the ledger', () => {
+    const ledger = prepared();
+    ledger.do(createLedger('BTC', { scale: 18, autoOpen: true, min: undefined }));
+    const conditions = (['posted_gte', 'posted_lte'] as const).map((test, i) => ({
+      account: 'payee',
+      test,
+      value: '1.5',
+      number: i + 1,
+    }));
+    const request = { ...sendOf('payer', 'payee', '1.5'), ledger: 'BTC', conditions };
+    expect(ledger.results(...recordsOf(request))).toEqual(['ok']);
+  });
+
   test('needs a pattern in a strict chart for each missing source', () => {
     const ledger = prepared();
     const entry = {
@@ -661,6 +674,11 @@ describe('a post of two holds in a chain', () => {
     const ledger = prepared();
     ledger.wait(2_000_000);
     expect(ledger.results(...postOf(holds))).toEqual(['pending_transfer_expired', 'record_unused']);
+  });
+
+  test('marks the outcome of each leg with its target', () => {
+    const rows = prepared().do(...postOf(holds));
+    expect(rows.map(({ leg }) => leg?.selector)).toEqual([targetLegSelector(0), targetLegSelector(1)]);
   });
 
   // The account b pays 11, so it is a net payer only if it gets less. The net amount decides what posts everything.
