@@ -1,15 +1,17 @@
-/** Captures, voids, refunds and label changes of a transfer or of a whole transaction. */
+/** Captures, voids, releases, refunds and label changes of a transfer or of a whole transaction. */
 import { apiPath, get } from '../api/http';
 import { inParallel } from '../api/in-parallel';
 import { type Access, type Transfer } from '../api/types';
 import { useAccess, useIsAllowed } from '../api/use-access';
 import { useAsync } from '../api/use-loaded';
 import { formatAmount, halveAmount, isPositive } from '../format/money';
-import { type Payment, paymentTotals } from '../transactions/payment';
+import { isOpenHold, isPayment } from '../transactions/delays';
+import { delayEvents, type Payment, paymentTotals } from '../transactions/payment';
 import { distinct } from '../transactions/transfer-groups';
 import { type FormValues, WithDialog } from '../ui/dialog';
 import { Field } from '../ui/fields';
 import { ChangeLabels } from './change-labels';
+import { type RefundStep, refundSteps } from './delayed-refund';
 import { ForceField } from './force-field';
 import { MoneyDialog, type MoneyRequest } from './money-dialog';
 
@@ -39,7 +41,7 @@ function requestOf(
     ...body,
     ...(action === 'reverse' ? { reverses: target } : { kind: action, pending_id: target }),
   };
-  const parties = action === 'reverse' ? { from: to, to: from } : { from, to };
+  const parties = [action === 'reverse' ? { from: to, to: from } : { from, to }];
   return { dryRun: [apiPath(['transactions']), { id, transfers: [dryRunTransfer] }], commit, parties };
 }
 
@@ -94,7 +96,8 @@ function AmountField({
 }
 
 /** Offers `divide: in_order` if several accounts have paid, and none of them passes money on. */
-function OrderField({ payment: { transfers }, label }: { payment: Payment; label: string }) {
+function OrderField({ payment, label }: { payment: Payment; label: string }) {
+  const transfers = payment.delays.length > 0 ? payment.transfers.filter(isPayment) : payment.transfers;
   const payers = distinct(transfers.map(({ from }) => from));
   const ledgers = distinct(transfers.map(({ ledger }) => ledger));
   if (payers.length <= ledgers.length || transfers.some(({ to }) => payers.includes(to))) return null;
@@ -127,62 +130,122 @@ function LateCapture({ payment }: { payment: Payment }) {
   );
 }
 
-export function FollowUps({ payment }: { payment: Payment }) {
-  const { transfers, isTransaction, holdEvents } = payment;
+/** Returns a request that voids the given holds and reverses the given payments in one transaction. */
+function transactionOf(steps: readonly RefundStep[], { reason = '', force }: FormValues, id: string): MoneyRequest {
+  const transfers = steps.map(({ transfer: { hold, request_id: target }, amount }) =>
+    hold
+      ? { kind: 'void', pending_id: target, amount, keep_rest: true }
+      : { reverses: target, amount, ...(force !== undefined && { force: true }) },
+  );
+  const body = { id, transfers, ...(reason.trim() !== '' && { labels: { reason: reason.trim() } }) };
+  const commit = [apiPath(['transactions']), body] as const;
+  const parties = steps.map(({ transfer: { hold, from, to }, amount }) =>
+    hold ? { from, to, released: amount } : { from: to, to: from },
+  );
+  return { dryRun: commit, commit, parties };
+}
+
+/** Names each delay, because a void of the whole transaction would end its other holds too. */
+function Release({ payment, openDelays }: { payment: Payment; openDelays: readonly Transfer[] }) {
+  const steps = openDelays.map((transfer) => ({ transfer, amount: transfer.hold!.amount }));
+  return (
+    <WithDialog label="Release">
+      {(close) => (
+        <MoneyDialog
+          {...dialogProps(payment, 'void', 'Release the delayed funds', close)}
+          compute={(values, id) => transactionOf(steps, values, id)}
+        >
+          <p>The delayed money becomes available to the payee now. The sale stays paid.</p>
+        </MoneyDialog>
+      )}
+    </WithDialog>
+  );
+}
+
+function VoidAndCapture({ payment, isPrimary }: { payment: Payment; isPrimary: boolean }) {
   const totals = paymentTotals(payment);
+  const mayForce = useIsAllowed('force');
+  return (
+    <>
+      <WithDialog label="Void">
+        {(close) => (
+          <MoneyDialog {...dialogProps(payment, 'void', 'Void the hold', close)}>
+            <p>The money on hold becomes available to the payer again.</p>
+          </MoneyDialog>
+        )}
+      </WithDialog>
+      <WithDialog label="Capture" isPrimary={isPrimary}>
+        {(close) => (
+          <MoneyDialog {...dialogProps(payment, 'post', 'Capture the hold', close)}>
+            <AmountField total={totals?.held} ledger={totals?.ledger} mayExceed={mayForce} />
+            {totals && (
+              <label class="check">
+                <input type="checkbox" name="keep" /> Keep the rest on hold
+              </label>
+            )}
+            <OrderField payment={payment} label="Use up the first payer first" />
+            <ForceField />
+          </MoneyDialog>
+        )}
+      </WithDialog>
+    </>
+  );
+}
+
+interface RefundProps {
+  readonly payment: Payment;
+  readonly payments: readonly Transfer[];
+  readonly isPrimary: boolean;
+}
+
+function Refund({ payment, payments, isPrimary }: RefundProps) {
+  const totals = paymentTotals(payment);
+  const openDelays = payment.delays.filter(isOpenHold);
+  const isDelayed = openDelays.length > 0;
+  const compute = (values: FormValues, id: string): MoneyRequest =>
+    transactionOf(refundSteps({ payments, refunds: payment.refunds, openDelays }, values), values, id);
+  return (
+    <WithDialog label="Refund" isPrimary={isPrimary}>
+      {(close) => (
+        <MoneyDialog {...dialogProps(payment, 'reverse', 'Refund', close)} compute={isDelayed ? compute : undefined}>
+          <AmountField total={totals?.refundable} ledger={totals?.ledger} />
+          {payments.length > 1 && <p class="muted">Each payee gives back its share of the amount.</p>}
+          {isDelayed ? (
+            <p class="muted">The refund comes out of the delayed funds first.</p>
+          ) : (
+            <OrderField payment={payment} label="Pay back the last payer first" />
+          )}
+          <Field label="Reason" name="reason" hint="It becomes the label “reason” of the refund." />
+          <ForceField />
+        </MoneyDialog>
+      )}
+    </WithDialog>
+  );
+}
+
+export function FollowUps({ payment }: { payment: Payment }) {
+  const { transfers, isTransaction, holdEvents, delays } = payment;
+  const totals = paymentTotals(payment);
+  const takenBack = new Set(delayEvents(payment));
   // For a single hold, leave out the hold's captures. Each capture is refunded from its own page.
   const refundableTransfers = [...transfers, ...(isTransaction ? holdEvents : [])].filter(
-    ({ kind, amount_moved: moved }) => kind !== 'reversal' && isPositive(moved ?? ''),
+    (transfer) => transfer.kind !== 'reversal' && isPositive(transfer.amount_moved ?? '') && !takenBack.has(transfer),
   );
-  const mayResolve = useMayTransfer(
-    transfers.filter(({ hold }) => hold?.status === 'pending'),
-    false,
-  );
+  const openDelays = delays.filter(isOpenHold);
+  // A capture of the transaction would include its delays, so each other hold is then captured from its own page.
+  const capturable = delays.length > 0 ? [] : transfers;
+  const mayResolve = useMayTransfer(capturable.filter(isOpenHold), false);
+  const mayRelease = useMayTransfer(openDelays, false);
   const mayRefund = useMayTransfer(refundableTransfers, true) && (!totals || isPositive(totals.refundable));
-  const mayForce = useIsAllowed('force');
   const mayLabel = useMayTransfer(transfers, false) && payment.result === 'ok';
+  const isCaptureNext = mayResolve && !transfers.some(isPayment);
   return (
     <>
       {mayLabel && <ChangeLabels payment={payment} />}
-      {!mayResolve && <LateCapture payment={payment} />}
-      {mayResolve && (
-        <>
-          <WithDialog label="Void">
-            {(close) => (
-              <MoneyDialog {...dialogProps(payment, 'void', 'Void the hold', close)}>
-                <p>The money on hold becomes available to the payer again.</p>
-              </MoneyDialog>
-            )}
-          </WithDialog>
-          <WithDialog label="Capture" isPrimary>
-            {(close) => (
-              <MoneyDialog {...dialogProps(payment, 'post', 'Capture the hold', close)}>
-                <AmountField total={totals?.held} ledger={totals?.ledger} mayExceed={mayForce} />
-                {totals && (
-                  <label class="check">
-                    <input type="checkbox" name="keep" /> Keep the rest on hold
-                  </label>
-                )}
-                <OrderField payment={payment} label="Use up the first payer first" />
-                <ForceField />
-              </MoneyDialog>
-            )}
-          </WithDialog>
-        </>
-      )}
-      {mayRefund && (
-        <WithDialog label="Refund" isPrimary={!mayResolve}>
-          {(close) => (
-            <MoneyDialog {...dialogProps(payment, 'reverse', 'Refund', close)}>
-              <AmountField total={totals?.refundable} ledger={totals?.ledger} />
-              {refundableTransfers.length > 1 && <p class="muted">Each payee gives back its share of the amount.</p>}
-              <OrderField payment={payment} label="Pay back the last payer first" />
-              <Field label="Reason" name="reason" hint="It becomes the label “reason” of the refund." />
-              <ForceField />
-            </MoneyDialog>
-          )}
-        </WithDialog>
-      )}
+      {!mayResolve && delays.length === 0 && <LateCapture payment={payment} />}
+      {mayResolve && <VoidAndCapture payment={payment} isPrimary={isCaptureNext} />}
+      {mayRelease && <Release payment={payment} openDelays={openDelays} />}
+      {mayRefund && <Refund payment={payment} payments={refundableTransfers} isPrimary={!isCaptureNext} />}
     </>
   );
 }

@@ -11,7 +11,7 @@ import { FormDialog, type FormValues } from '../ui/dialog';
 import { Notice } from '../ui/states';
 import { type Column, Table } from '../ui/table';
 import { Amount, Name } from '../ui/values';
-import { forgetId, idFor, rememberId } from './request-ids';
+import { forgetId, idFor, rememberId, unansweredRequest } from './request-ids';
 
 type PathAndBody = readonly [path: string, body: object];
 
@@ -20,8 +20,8 @@ export interface MoneyRequest {
   readonly commit: PathAndBody;
   /** The page to open afterwards. */
   readonly href?: string;
-  /** The accounts of a single transfer. They are given here because the result of its dry run does not name them. */
-  readonly parties?: { readonly from: string; readonly to: string };
+  /** The accounts of each listed transfer, and what a void releases. The result of a dry run does not name them. */
+  readonly parties?: readonly { readonly from: string; readonly to: string; readonly released?: string }[];
 }
 
 interface Leg {
@@ -81,8 +81,8 @@ function Preview({ review: { dryRun, request } }: { review: Review }) {
       </Notice>
     );
   const overdrawn = balances.filter(({ available }) => available?.startsWith('-')).map(({ account }) => account);
-  const legs = transfers.map((leg) => ({
-    ...request.parties,
+  const legs = transfers.map((leg, i) => ({
+    ...request.parties?.[i],
     ...leg,
     amount: [leg.amount_moved, leg.amount_held].find((value) => isPositive(value ?? '')),
   }));
@@ -94,7 +94,16 @@ function Preview({ review: { dryRun, request } }: { review: Review }) {
     {
       title: 'Amount',
       isNumber: true,
-      cell: (leg) => (leg.amount ? <Amount value={leg.amount} ledger={ledgerOf(leg)} /> : 'Released'),
+      cell: (leg) => {
+        const value = leg.amount ?? leg.released;
+        if (value === undefined) return 'Released';
+        return (
+          <>
+            <Amount value={value} ledger={ledgerOf(leg)} />
+            {leg.amount === undefined && <small>Released</small>}
+          </>
+        );
+      },
     },
   ];
   return (
@@ -112,7 +121,7 @@ function Preview({ review: { dryRun, request } }: { review: Review }) {
 }
 
 async function commit({ id, content, request }: Review): Promise<void> {
-  rememberId(content, id);
+  rememberId(content, id, request);
   try {
     await write(...request.commit);
   } catch (error) {
@@ -130,14 +139,28 @@ async function commit({ id, content, request }: Review): Promise<void> {
   forgetId(content);
 }
 
+/** These refusals say that a hold has ended or shrunk, so a request that is still under way would get them too. */
+const OUTDATED_RESULTS = [
+  'pending_transfer_expired',
+  'pending_transfer_already_voided',
+  'pending_transfer_already_posted',
+  'pending_transfer_amount_exceeded',
+  'reversed_transfer_amount_exceeded',
+];
+
 interface MoneyDialogProps {
   readonly title: string;
   readonly close: () => void;
   readonly requestOf: (values: FormValues, id: string) => MoneyRequest;
+  /**
+   * Computes the request to send from the ledger's current state. The result of `requestOf` then only identifies the
+   * request, so that a repetition gets the same id although the first attempt has changed that state.
+   */
+  readonly compute?: ((values: FormValues, id: string) => MoneyRequest) | undefined;
   readonly children: ComponentChildren;
 }
 
-export function MoneyDialog({ title, close, requestOf, children }: MoneyDialogProps) {
+export function MoneyDialog({ title, close, requestOf, compute = requestOf, children }: MoneyDialogProps) {
   const [review, setReview] = useState<Review>();
   const submit = async (values: FormValues): Promise<void> => {
     if (review) {
@@ -149,10 +172,12 @@ export function MoneyDialog({ title, close, requestOf, children }: MoneyDialogPr
     }
     const content = JSON.stringify(requestOf(values, '').commit);
     const id = idFor(content);
-    const request = requestOf(values, id);
+    const request = unansweredRequest<MoneyRequest>(id) ?? compute(values, id);
     const [path, body] = request.dryRun;
     const dryRun = await write<DryRun>(path, { ...body, dry_run: true });
-    if (dryRun.replayed && !['ok', 'transfer_under_way'].includes(dryRun.result)) forgetId(content);
+    // A computed request that the ledger now refuses may be out of date, and must not block the next attempt.
+    const isFinal = dryRun.replayed || (compute !== requestOf && OUTDATED_RESULTS.includes(dryRun.result));
+    if (isFinal && !['ok', 'transfer_under_way'].includes(dryRun.result)) forgetId(content);
     setReview({ id, content, request, dryRun: await withNormalBalances(dryRun) });
   };
   return (

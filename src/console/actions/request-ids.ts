@@ -5,6 +5,7 @@
 import { toHex } from '../format/text';
 
 const KEY_PREFIX = 'unanswered ';
+const REQUEST_PREFIX = 'request ';
 
 /** Returns a version 7 UUID, because a ledger with `--dedup-age` accepts only ids that contain a timestamp. */
 function newId(): string {
@@ -21,10 +22,18 @@ export function idFor(content: string): string {
   return sessionStorage.getItem(KEY_PREFIX + content) ?? newId();
 }
 
-export function rememberId(content: string, id: string): void {
+/** Returns the request that was sent under an id and has no answer yet. */
+export function unansweredRequest<Request>(id: string): Request | undefined {
+  const text = sessionStorage.getItem(REQUEST_PREFIX + id);
+  return text === null ? undefined : (JSON.parse(text) as Request);
+}
+
+export function rememberId(content: string, id: string, request: object): void {
+  sessionStorage.setItem(REQUEST_PREFIX + id, JSON.stringify(request));
   sessionStorage.setItem(KEY_PREFIX + content, id);
 }
 
 export function forgetId(content: string): void {
+  sessionStorage.removeItem(REQUEST_PREFIX + idFor(content));
   sessionStorage.removeItem(KEY_PREFIX + content);
 }

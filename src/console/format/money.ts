@@ -3,16 +3,16 @@
  * floating point.
  */
 
-function scaleOf(amount: string): number {
+export function scaleOf(amount: string): number {
   return amount.split('.')[1]?.length ?? 0;
 }
 
-function toMinor(amount: string, scale: number): bigint {
+export function toMinor(amount: string, scale: number): bigint {
   const [whole = '', fraction = ''] = amount.split('.');
   return BigInt(whole + fraction.padEnd(scale, '0'));
 }
 
-function fromMinor(minor: bigint, scale: number): string {
+export function fromMinor(minor: bigint, scale: number): string {
   const digits = (minor < 0n ? -minor : minor).toString().padStart(scale + 1, '0');
   const text = scale === 0 ? digits : `${digits.slice(0, -scale)}.${digits.slice(-scale)}`;
   return minor < 0n ? `-${text}` : text;

@@ -4,7 +4,7 @@
  */
 import { type Transfer, type TransferPage } from '../api/types';
 import { isPositive, negate, sum } from '../format/money';
-import { amountOf, groupTransfers, netTotals } from './transfer-groups';
+import { amountOf, groupTransfers, transactionTotals } from './transfer-groups';
 
 /** Loads one page of the transactions whose total is from `min` to `max`. A limit that is empty does not apply. */
 export async function getPageByTotal(
@@ -24,7 +24,7 @@ export async function getPageByTotal(
     (min === '' || !exceeds(min, amount)) && (max === '' || !exceeds(amount, max));
   return {
     transfers: groups
-      .filter((transfers) => transfers.some(amountOf) && netTotals(transfers, amountOf).some(isWithin))
+      .filter((transfers) => transfers.some(amountOf) && transactionTotals(transfers).some(isWithin))
       .flat(),
     next_page_token: isLast ? '' : JSON.stringify([page.next_page_token, unfinished]),
   };

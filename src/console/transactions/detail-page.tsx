@@ -9,12 +9,14 @@ import { Card, type Fact, Facts, Page } from '../ui/layout';
 import { Loading } from '../ui/states';
 import { type Column, LongTable } from '../ui/table';
 import { AccountLink, Amount, Badge, Id, Labels, Time } from '../ui/values';
+import { DelayTable } from './delay-table';
+import { isPayment } from './delays';
 import { FlowDiagram } from './flow-diagram';
 import { loadPayment, type Payment, paymentStatus, paymentTotals } from './payment';
 import { Refusal } from './refusal';
 import { Timeline } from './timeline';
 import { Totals } from './transaction-table';
-import { amountOf, distinct, kindName, requestLink } from './transfer-groups';
+import { amountOf, distinct, KIND_NAMES, kindName, mainTransfers, requestLink } from './transfer-groups';
 
 const REFRESH_MS = 5_000;
 /**
@@ -38,7 +40,16 @@ const LEG_COLUMNS: readonly Column<Transfer>[] = [
   },
   { title: 'From', isOptional: true, cell: ({ from }) => <AccountLink name={from} /> },
   { title: 'To', isOptional: true, cell: ({ to }) => <AccountLink name={to} /> },
-  { title: 'Amount', isNumber: true, cell: (leg) => <Amount value={amountOf(leg)} ledger={leg.ledger} /> },
+  {
+    title: 'Amount',
+    isNumber: true,
+    cell: (leg) => (
+      <>
+        <Amount value={amountOf(leg)} ledger={leg.ledger} />
+        {!isPayment(leg) && <small>{KIND_NAMES[leg.kind]}</small>}
+      </>
+    ),
+  },
 ];
 
 function transferFacts(transfer: Transfer): Fact[] {
@@ -70,7 +81,7 @@ function originFacts(first: Transfer | undefined, origin: Transfer | undefined):
 }
 
 function factsOf({ id, isTransaction, result, timestamp, labels, transfers, origin }: Payment): Fact[] {
-  const [first] = transfers;
+  const [first] = mainTransfers(transfers);
   return [
     ['Id', <Id id={id} />],
     ['Kind', distinct(transfers.map(kindName)).join(', ')],
@@ -85,15 +96,18 @@ function factsOf({ id, isTransaction, result, timestamp, labels, transfers, orig
 }
 
 /**
- * Shows the current totals of a payment once it has captures, voids or refunds, because the heading then no longer says
- * where the money is.
+ * Shows the current totals of a payment once it has captures, voids, refunds or holds beside its payments, because the
+ * heading then does not say where the money is.
  */
 function Balance({ payment }: { payment: Payment }) {
   const totals = paymentTotals(payment);
-  if (!totals || payment.holdEvents.length + payment.refunds.length === 0) return null;
+  if (!totals) return null;
+  const hasHoldsBeside = payment.transfers.some(isPayment) && !(isZero(totals.held) && isZero(totals.delayed));
+  if (!hasHoldsBeside && payment.holdEvents.length + payment.refunds.length === 0) return null;
   const renderAmount = (value: string) => <Amount value={value} ledger={totals.ledger} />;
   const facts: Fact[] = [
     ['Still on hold', !isZero(totals.held) && renderAmount(totals.held)],
+    ['Not available yet', !isZero(totals.delayed) && renderAmount(totals.delayed)],
     ['Paid', renderAmount(totals.paid)],
     ['Refunded', renderAmount(totals.refunded)],
     ['Net', renderAmount(totals.refundable)],
@@ -102,8 +116,9 @@ function Balance({ payment }: { payment: Payment }) {
 }
 
 function Details({ payment }: { payment: Payment }) {
-  const { transfers, isTransaction, result } = payment;
-  const hasMoved = transfers.some(({ kind }) => ['plain', 'post', 'reversal'].includes(kind)) && result === 'ok';
+  const { transfers, delays, isTransaction, result } = payment;
+  const main = mainTransfers(transfers);
+  const hasMoved = transfers.some(isPayment) && result === 'ok';
   return (
     <>
       {result !== 'ok' && <Refusal payment={payment} />}
@@ -111,13 +126,14 @@ function Details({ payment }: { payment: Payment }) {
       <div class="columns">
         {transfers.length > 0 && (
           <div class="stack">
-            {transfers.length <= MAX_DIAGRAM_TRANSFERS && (
+            {main.length <= MAX_DIAGRAM_TRANSFERS && (
               <Card title={hasMoved ? 'Where the money went' : 'Payers and payees'}>
-                {distinct(transfers.map(({ ledger }) => ledger)).map((ledger) => (
-                  <FlowDiagram key={ledger} transfers={transfers.filter((leg) => leg.ledger === ledger)} />
+                {distinct(main.map(({ ledger }) => ledger)).map((ledger) => (
+                  <FlowDiagram key={ledger} transfers={main.filter((leg) => leg.ledger === ledger)} />
                 ))}
               </Card>
             )}
+            {delays.length > 0 && <DelayTable delays={delays} />}
             <Card title="Timeline">
               <Timeline payment={payment} />
             </Card>
@@ -146,7 +162,7 @@ export function DetailPage({ id, isTransaction }: { id: string; isTransaction: b
     <>
       {payment.transfers.length > 0 && !payment.mayLackTransfers ? <Totals transfers={payment.transfers} /> : id}{' '}
       <Badge tone={status.tone}>{status.text}</Badge>{' '}
-      {payment.transfers.some(({ force }) => force) && <Badge tone="warning">Forced</Badge>}
+      {mainTransfers(payment.transfers).some(({ force }) => force) && <Badge tone="warning">Forced</Badge>}
     </>
   );
   return (

@@ -4,16 +4,19 @@ import { apiPath, CallError, get, getIfExists, isForbidden } from '../api/http';
 import { inParallel } from '../api/in-parallel';
 import { type Transfer, type TransferPage } from '../api/types';
 import { isPositive, negate, sum } from '../format/money';
+import { delaysOf, isOpenHold, isPayment } from './delays';
 import { loadRefusedLegs } from './refused-legs';
 import {
   amountOf,
+  DELAY_CAPTURED,
   distinct,
   findRefusedTransfer,
+  mainTransfers,
   type Status,
   statusOf,
   netPaidBy,
   netPayersOf,
-  netTotals,
+  transactionTotals,
 } from './transfer-groups';
 
 export interface Payment {
@@ -29,6 +32,8 @@ export interface Payment {
   /** The captures, voids and changes of the payment's holds. */
   readonly holdEvents: readonly Transfer[];
   readonly refunds: readonly Transfer[];
+  /** The holds that delay the payment's money. For a single transfer, they come from its transaction. */
+  readonly delays: readonly Transfer[];
   /**
    * If the transaction is a capture, a void or a refund, this is the earlier transfer that the transaction's first
    * transfer refers to.
@@ -36,7 +41,7 @@ export interface Payment {
   readonly origin: Transfer | undefined;
 }
 
-type PaymentSummary = Omit<Payment, 'holdEvents' | 'refunds' | 'origin'>;
+type PaymentSummary = Omit<Payment, 'holdEvents' | 'refunds' | 'delays' | 'origin'>;
 
 /** Maximum number of ids per request, so that the ids fit into a URL. */
 const IDS_PER_LIST = 50;
@@ -139,23 +144,49 @@ async function loadTransfer(id: string): Promise<PaymentSummary> {
   return { ...transfer, id, isTransaction: false, transfers: [transfer] };
 }
 
+async function loadDelays({ isTransaction, result, transfers }: PaymentSummary): Promise<Transfer[]> {
+  if (result !== 'ok') return [];
+  if (isTransaction) return delaysOf(transfers);
+  const transfer = transfers[0]!;
+  if (transfer.transaction === null) return [];
+  const whole = await getIfExists<PaymentSummary>(apiPath(['transactions', transfer.transaction], FIRST_PAGE));
+  return delaysOf(whole?.transfers ?? []).filter((delay) =>
+    isPayment(transfer) ? delay.from === transfer.to : delay.request_id === transfer.request_id,
+  );
+}
+
 /** @param refusedAt selects the attempt at a transaction that was refused at this time, in microseconds */
 export async function loadPayment(id: string, isTransaction: boolean, refusedAt?: number): Promise<Payment> {
   const summary = await (isTransaction ? loadTransaction(id, refusedAt) : loadTransfer(id));
-  const [first] = summary.transfers;
+  const [first] = mainTransfers(summary.transfers);
   const refundsOf = (transfers: readonly Transfer[]): Promise<Transfer[]> =>
     lookUpTransfers(transfers.flatMap((transfer) => transfer.reversed_by));
-  const [holdEvents, refunds, [origin]] = await Promise.all([
+  const [holdEvents, refunds, delays, [origin]] = await Promise.all([
     lookUpTransfers(summary.transfers.flatMap(({ hold }) => [hold?.changed_by ?? [], hold?.resolved_by ?? []].flat())),
     refundsOf(summary.transfers),
+    loadDelays(summary),
     lookUpTransfers(isTransaction ? [first?.reverses ?? first?.pending_id ?? []].flat() : []),
   ]);
-  return { ...summary, holdEvents, refunds: [...refunds, ...(await refundsOf(holdEvents))], origin };
+  return { ...summary, holdEvents, refunds: [...refunds, ...(await refundsOf(holdEvents))], delays, origin };
+}
+
+/** Returns the holds that are meant to be captured, whether or not they are still open. */
+export function ordinaryHolds({ transfers, delays }: Payment): Transfer[] {
+  const delayIds = new Set(delays.map(({ request_id: id }) => id));
+  return transfers.filter(({ hold, request_id: id }) => hold && !delayIds.has(id));
+}
+
+/** Returns the captures and voids of a payment's delays. */
+export function delayEvents({ holdEvents, delays }: Payment): Transfer[] {
+  const delayIds = new Set(delays.map(({ request_id: id }) => id));
+  return holdEvents.filter(({ pending_id: id }) => delayIds.has(id ?? ''));
 }
 
 export interface PaymentTotals {
   readonly ledger: string | null;
   readonly held: string;
+  /** What the payees have received, but cannot spend yet. */
+  readonly delayed: string;
   readonly paid: string;
   readonly refunded: string;
   readonly refundable: string;
@@ -165,30 +196,40 @@ export interface PaymentTotals {
  * Returns the totals of a payment's net payers, to which the amount of a capture or refund refers. Returns undefined if
  * the transfers are in several ledgers, because their amounts cannot be added.
  */
-export function paymentTotals({ transfers, holdEvents, refunds }: Payment): PaymentTotals | undefined {
+export function paymentTotals(payment: Payment): PaymentTotals | undefined {
+  const { transfers, holdEvents, refunds, delays } = payment;
   const [ledger, ...others] = distinct(transfers.map((transfer) => transfer.ledger));
   if (ledger === undefined || others.length > 0) return undefined;
   const zeroAmount = transfers[0]!.amount.replace(/^\d+/, '0').replaceAll(/\d/g, '0');
   const payments = [...new Map([...transfers, ...holdEvents].map((one) => [one.request_id, one])).values()];
-  const holds = transfers.filter(({ hold }) => hold);
+  const holds = ordinaryHolds(payment);
   const movedBy = (transfer: Transfer): string => transfer.amount_moved ?? zeroAmount;
   const heldBy = ({ hold }: Transfer): string => (hold?.status === 'pending' ? hold.amount : zeroAmount);
-  const payers = netPayersOf(payments, movedBy);
+  // A captured delay reduces what the payers have paid, but does not change who they are.
+  const takenBack = new Set(delayEvents(payment));
+  const payers = netPayersOf(
+    payments.filter((one) => !takenBack.has(one)),
+    movedBy,
+  );
   const refundedLegs = refunds.map((refund) => ({ ...refund, from: refund.to, to: refund.from }));
   const paid = sum([zeroAmount, netPaidBy(payers, payments, movedBy)]);
   const refunded = sum([zeroAmount, netPaidBy(payers, refundedLegs, movedBy)]);
   const held = sum([zeroAmount, netPaidBy(netPayersOf(holds, amountOf), holds, heldBy)]);
-  return { ledger, held, paid, refunded, refundable: sum([paid, negate(refunded)]) };
+  const delayed = sum([zeroAmount, ...delays.map(heldBy)]);
+  return { ledger, held, delayed, paid, refunded, refundable: sum([paid, negate(refunded)]) };
 }
 
 export function paymentStatus(payment: Payment): Status {
   if (payment.result !== 'ok') return { tone: 'bad', text: 'Refused' };
   const totals = paymentTotals(payment);
-  if (!totals || isPositive(totals.held)) return statusOf(payment.transfers);
+  if (delayEvents(payment).some(isPayment)) return DELAY_CAPTURED;
+  // Amounts in several ledgers have no total, and the refunds of a captured hold are not listed with the hold.
+  if (!totals && payment.refunds.length > 0) return { tone: 'info', text: 'Has refunds' };
+  if (!totals || mainTransfers(payment.transfers).some(isOpenHold)) return statusOf(payment.transfers);
   if (isPositive(totals.refunded))
     return { tone: 'info', text: isPositive(totals.refundable) ? 'Partly refunded' : 'Refunded' };
   const releasedAmount = sum([
-    ...netTotals(payment.transfers, amountOf).map(({ amount }) => amount),
+    ...transactionTotals(payment.transfers).map(({ amount }) => amount),
     negate(totals.paid),
   ]);
   return isPositive(totals.paid) && isPositive(releasedAmount)

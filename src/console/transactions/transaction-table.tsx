@@ -5,14 +5,14 @@ import { Icon } from '../ui/icon';
 import { type Column, Table } from '../ui/table';
 import { AccountLink, Amount, Badge, Id, Time } from '../ui/values';
 import {
-  amountOf,
   distinct,
   groupTransfers,
   kindName,
   findRefusedTransfer,
   statusOf,
   timeOf,
-  netTotals,
+  mainTransfers,
+  transactionTotals,
   type TransferGroup,
 } from './transfer-groups';
 
@@ -24,7 +24,7 @@ export function StatusBadge({ transfers }: { transfers: readonly Transfer[] }) {
 export function Totals({ transfers }: { transfers: readonly Transfer[] }) {
   return (
     <>
-      {netTotals(transfers, amountOf).map(({ ledger, amount }) => (
+      {transactionTotals(transfers).map(({ ledger, amount }) => (
         <Amount key={ledger} value={amount} ledger={ledger} />
       ))}
     </>
@@ -70,7 +70,7 @@ const COLUMNS: readonly Column<TransferGroup>[] = [
         <Id id={id} href={href} />
         <small>{describe(transfers)}</small>
         <small class="phone-only">
-          <FromAndTo transfers={transfers} />
+          <FromAndTo transfers={mainTransfers(transfers)} />
         </small>
         <small class="phone-only">
           <Time micros={timeOf(transfers[0]!)} />
@@ -81,7 +81,7 @@ const COLUMNS: readonly Column<TransferGroup>[] = [
   {
     title: 'From and to',
     isOptional: true,
-    cell: ({ transfers }) => <FromAndTo transfers={transfers} />,
+    cell: ({ transfers }) => <FromAndTo transfers={mainTransfers(transfers)} />,
   },
   {
     title: 'Date',

@@ -4,6 +4,7 @@ import { isPositive, negate, sum } from '../format/money';
 import { sentenceCase } from '../format/text';
 import { link } from '../shell/router';
 import { type Tone } from '../ui/values';
+import { delaysOf, isPayment } from './delays';
 
 export interface TransferGroup {
   readonly id: string;
@@ -99,6 +100,19 @@ export function amountOf({ amount, amount_moved: moved, hold, balancing }: Trans
   return balancing && hold ? hold.amount : amount;
 }
 
+/**
+ * Returns the transfers that give a transaction its amount, its parties and its status. If it has payments, its holds
+ * and voids only accompany them.
+ */
+export function mainTransfers(transfers: readonly Transfer[]): readonly Transfer[] {
+  return transfers.some(isPayment) ? transfers.filter(isPayment) : transfers;
+}
+
+/** Returns the amount of a transaction in each ledger. */
+export function transactionTotals(transfers: readonly Transfer[]): { ledger: string | null; amount: string }[] {
+  return netTotals(mainTransfers(transfers), amountOf);
+}
+
 /** Sums the amounts that the payers paid, by ledger. Money that only passes through an account counts once. */
 export function netTotals<Leg extends Pick<Transfer, 'from' | 'to' | 'ledger'>>(
   transfers: readonly Leg[],
@@ -152,10 +166,14 @@ export interface Status {
   readonly text: string;
 }
 
-export function statusOf(transfers: readonly Transfer[]): Status {
+export const DELAY_CAPTURED: Status = { tone: 'warning', text: 'Delayed funds captured' };
+
+export function statusOf(allTransfers: readonly Transfer[]): Status {
+  if (findRefusedTransfer(allTransfers)) return { tone: 'bad', text: 'Refused' };
+  if (delaysOf(allTransfers).some(({ hold }) => hold?.status === 'posted')) return DELAY_CAPTURED;
+  const transfers = mainTransfers(allTransfers);
   const holdStatuses = transfers.map(({ hold }) => hold?.status);
   const kinds = transfers.map(({ kind }) => kind);
-  if (findRefusedTransfer(transfers)) return { tone: 'bad', text: 'Refused' };
   if (holdStatuses.includes('pending')) return { tone: 'warning', text: 'On hold' };
   if (holdStatuses.includes('posted')) return { tone: 'info', text: 'Captured' };
   // The list response does not say whether the earlier changes of a hold were captures.
