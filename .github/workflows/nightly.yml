@@ -44,7 +44,7 @@ jobs:
           - simulator simulated-upgrades
           - races
           - planted-bugs
-          - version-checks
+          - version-checks amounts
           - cross-transfer-crashes soak answers damage
           - ledger-history projection-faults
     steps:
