@@ -79,6 +79,19 @@ export class EntryDays {
     throw new RowError(`has entries on ${both.join(' and ')}; ${advice}`);
   }
 
+  /**
+   * Returns when the transaction would begin with the other choice of `--clearing-account`, or undefined if that choice
+   * makes no difference to it.
+   */
+  otherTimeOf(rows: readonly DatedEntry[], entries: readonly DatedEntry[]): number | undefined {
+    if (rows.every(({ time, ownTime }) => ownTime === undefined && time === rows[0]!.time)) return undefined;
+    const time = Math.min(...rows.flatMap((row) => row.time ?? []));
+    const ownTimes = entries.map((entry) => entry.ownTime ?? entry.time ?? time);
+    const day = this.calendar.dateAt(time);
+    if (ownTimes.every((each) => each === time || this.calendar.dateAt(each) === day)) return undefined;
+    return this.clearingAccount === undefined || this.clearingAccount === 'none' ? Math.min(...ownTimes) : time;
+  }
+
   private pairByDay<Entry extends DatedEntry>(
     entries: readonly Entry[],
     timeOf: (entry: Entry) => number,

@@ -1,10 +1,8 @@
 /** Converts a table of journal entries to a temporary file of transfers, which is then imported like any other. */
 import { join } from 'node:path';
 import { UsageError } from '../../../errors/command-errors';
-import { formatId, normaliseId } from '../../../ledger/commands/identifiers';
 import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
 import { type FilePasses } from '../file-passes';
-import { hashedId } from '../ids/derived-ids';
 import { SeenTexts } from '../ids/seen-texts';
 import { type NamedTransfer } from '../import-row';
 import { type ColumnUse } from '../profiles/column-mapping';
@@ -20,9 +18,10 @@ import { AMOUNT_COLUMNS, ENTRY_COLUMNS, meaningOfColumn } from './entry-columns'
 import { type DatedEntry, type DatedPair, EntryDays, type MovedEntries } from './entry-days';
 import { EntryStatus } from './entry-status';
 import { type AccountAmount, EntryTable } from './entry-table';
-import { type JournalRow, JournalRows } from './journal-rows';
+import { type JournalRow, JournalRows, type NumberedDay } from './journal-rows';
 import { JournalTotals } from './journal-totals';
 import { PairedTransactions } from './paired-transactions';
+import { transactionIdsOf } from './transaction-ids';
 
 /** How many entries may wait in memory for the rest of their transactions. */
 const MAX_WAITING_ENTRIES = 200_000;
@@ -60,6 +59,8 @@ export interface PairedEntries {
   readonly hasSignedAmounts: boolean;
   readonly acrossMidnight: MovedEntries | undefined;
   readonly postingDates: MovedEntries | undefined;
+  /** Empty if the journal has ids. */
+  readonly numberedDays: ReadonlyMap<string, NumberedDay>;
   readonly warnings: readonly string[];
 }
 
@@ -127,6 +128,7 @@ class EntryTransfers {
       hasSignedAmounts: table.hasSignedAmounts,
       acrossMidnight: this.days.acrossMidnight,
       postingDates: this.days.postingDates,
+      numberedDays: this.rows.numberedDays,
       warnings: this.warnings(),
     };
   }
@@ -252,12 +254,7 @@ class EntryTransfers {
   private writeTransaction(name: string, rows: readonly Entry[]): void {
     if (rows.length > MAX_BATCH_ITEMS) throw new RowError(`has more than ${MAX_BATCH_ITEMS} entries`);
     const { fates, output } = this;
-    const { namespace } = this.passes.reader;
-    // The spellings of a UUID are one transaction for the ledger, so they must give the same transfers.
-    const id = normaliseId(name);
-    const canonicalName = id ? formatId(id) : name;
-    const fullName = namespace === undefined ? canonicalName : `${namespace}:${canonicalName}`;
-    const transaction = normaliseId(fullName) ? fullName : hashedId(fullName);
+    const { transaction, transferAt } = transactionIdsOf(name, this.passes.reader.namespace);
     const moving = rows.filter(({ fate }) => fate === undefined);
     const entries = withoutCopies(moving, this.table.profile.copies);
     this.guesses.checkTransaction(entries);
@@ -274,9 +271,11 @@ class EntryTransfers {
     this.transferredRows += entries.length;
     // Transfers and transactions have separate ids, and an application sends a simple payment as a transfer. Its retry
     // after the move would pay again unless the import uses the id as both.
-    const idOf = (i: number): string => (pairs.length === 1 ? transaction : hashedId(`entries\n${fullName}\n${i}`));
+    const idOf = (i: number): string => (pairs.length === 1 ? transaction : transferAt(i));
     const transfers = pairs.map((pair, i) => transferJson(idOf(i), transaction, pair));
     output.add(line, entries.length, transfers);
+    const otherTime = this.days.otherTimeOf(rows, entries);
+    if (otherTime !== undefined) output.setOtherTime(line, otherTime);
   }
 }
 

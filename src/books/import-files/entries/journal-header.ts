@@ -1,4 +1,5 @@
 /** Decides from the start of a table whether it has journal entries, and which program wrote them. */
+import { type Decimal } from 'decimal.js';
 import { UsageError } from '../../../errors/command-errors';
 import { csvFields } from '../formats/csv-fields';
 import { MAX_TITLE_ROWS, SEPARATORS } from '../formats/table-layout';
@@ -6,6 +7,7 @@ import { columnName, isBlank, type MappingRules, splitCurrency } from '../profil
 import { type ImportProfile, mappingOf, namedColumns, withFlags } from '../profiles/import-profile';
 import { ACCOUNT_COLUMNS, TRANSFER_COLUMNS } from '../row-columns';
 import { LABEL_PREFIX } from '../row-values';
+import { parseExact } from '../statement/exact';
 import { ENTRY_COLUMNS, ENTRY_ID_TITLES, ENTRY_TITLES, meaningOfColumn } from './entry-columns';
 
 type Field = keyof typeof ENTRY_TITLES;
@@ -79,7 +81,7 @@ export function kindOfTable(head: string, given: ImportProfile): TableKind {
   // Accounting programs put the customer or supplier into `name`, which otherwise means a list of accounts.
   const columns = journalColumnsOf(header, mapping);
   if (given.kind === 'accounts') return { unusedColumns: columns };
-  if (hasNames && mayListAccounts(header)) {
+  if (hasNames && mayListAccounts(header, mapping)) {
     if (columns.length === 0) return {};
     const doubt = `the column name means a list of accounts, but with ${columns.join(', ')}, the rows look like journal entries`;
     if (mapping.ignoresColumns) return { warning: `${doubt}. They are read as accounts; otherwise ${KIND_ADVICE}` };
@@ -105,12 +107,15 @@ function hasSides({ has }: Header): boolean {
   return has('debit') && has('credit');
 }
 
-function mayListAccounts(header: Header): boolean {
+function mayListAccounts(header: Header, mapping: MappingRules): boolean {
   const { names, has } = header;
   const isDated = names.some((name) => name !== '' && BOOKING_DATE_TITLES.includes(name));
   if (hasSides(header) && has('transaction')) return false;
-  if (isDated && (hasSides(header) || has('amount'))) return false;
-  if (!isComplete(header) && !hasSides(header)) return true;
+  if (isDated && hasSides(header)) return false;
+  if (isDated && has('amount')) {
+    // Scripts of earlier releases open accounts from such a table, so only its rows can show that it is a journal.
+    if (!mapping.ignoresColumns || has('transaction') || has('direction') || mayBalance(header)) return false;
+  } else if (!isComplete(header) && !hasSides(header)) return true;
   const rows = header.rows();
   const repeats = (column: number): boolean => {
     const cells = rows.map((row) => row[column]?.trim() ?? '');
@@ -118,6 +123,28 @@ function mayListAccounts(header: Header): boolean {
   };
   const transactionColumn = names.findIndex((name) => name !== '' && ENTRY_TITLES.transaction.includes(name));
   return !repeats(names.indexOf('name')) && !repeats(transactionColumn);
+}
+
+/** Whether the rows can be whole transactions, because the amounts of some day cancel out. */
+function mayBalance({ names, rows }: Header): boolean {
+  const cellsOf = (titles: readonly string[]): string[] => {
+    const column = names.findIndex((name) => name !== '' && titles.includes(name));
+    return rows().map((row) => row[column]?.trim() ?? '');
+  };
+  const [dates, texts] = [cellsOf(BOOKING_DATE_TITLES), cellsOf(ENTRY_TITLES.amount)];
+  // The format of the amounts is not known yet. Formatted amounts have equally many decimals, so their digits suffice.
+  const arePlain = texts.every((text) => text === '' || parseExact(text));
+  const sums = new Map<string, Decimal>();
+  let day = '';
+  for (const [i, text] of texts.entries()) {
+    day = dates[i] || day;
+    const amount = parseExact(arePlain ? text : `${/[-−(]/.test(text) ? '-' : ''}${text.replace(/\D/g, '')}`);
+    if (!amount || amount.isZero()) continue;
+    const sum = amount.plus(sums.get(day) ?? 0);
+    if (sum.isZero()) return true;
+    sums.set(day, sum);
+  }
+  return false;
 }
 
 function journalColumnsOf({ names }: Header, mapping: MappingRules): string[] {

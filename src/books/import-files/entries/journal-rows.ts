@@ -6,7 +6,6 @@ import { crc32 } from 'node:zlib';
 import { UsageError } from '../../../errors/command-errors';
 import { dateText } from '../../../text/time-text';
 import { isCalendarDate } from '../formats/date-format';
-import { SeenTexts } from '../ids/seen-texts';
 import { type InputRecord } from '../input-records';
 import { columnName } from '../profiles/column-mapping';
 import { RowError } from '../row-values';
@@ -14,6 +13,7 @@ import { ZERO } from '../statement/exact';
 import { type FieldTexts } from '../statement/statement-fields';
 import { ValidationErrors } from '../validation-errors';
 import { type EntryTable, type SkipObserver } from './entry-table';
+import { nameAt } from './transaction-ids';
 
 const NO_IDS_ADVICE =
   'add --map transaction=COLUMN if a column has them, or --derive-ids NAMESPACE to number them within each day. ' +
@@ -40,6 +40,14 @@ export interface JournalVisitor {
   skip?: SkipObserver;
 }
 
+/** A day of a journal without ids. */
+export interface NumberedDay {
+  /** The number of its transactions, including those that are skipped. */
+  readonly count: number;
+  /** Where the last of them begins. */
+  readonly line: number;
+}
+
 interface Heading {
   readonly transaction: string | undefined;
   readonly cells: readonly string[];
@@ -51,6 +59,8 @@ interface Heading {
 type RowKind = 'total' | 'note' | 'section' | 'header' | 'row';
 
 export class JournalRows {
+  /** The days that the last pass has read, by their dates. */
+  readonly numberedDays = new Map<string, NumberedDay>();
   /** The columns that have a value in some row that continues a transaction. All others describe whole transactions. */
   private readonly entryColumns = new Set<number>();
   /** Whether some entries have no date. A date then begins a transaction. */
@@ -58,7 +68,6 @@ export class JournalRows {
   private heading: Heading | undefined;
   /** The sum of the entries since the heading, if the file has no ids. */
   private openAmount = ZERO;
-  private countsByDay = new SeenTexts('days');
   private lastTransaction: string | undefined;
   private run = 0;
 
@@ -94,7 +103,7 @@ export class JournalRows {
   /** Reads the file once. A RowError, including one that the visitor throws, is added to `errors`. */
   read(errors: ValidationErrors, visitor: JournalVisitor): Promise<void> {
     this.heading = this.lastTransaction = undefined;
-    this.countsByDay = new SeenTexts('days');
+    this.numberedDays.clear();
     return this.table.scan(errors, (cells, record) => this.readRow(cells, record, visitor), visitor.skip);
   }
 
@@ -107,7 +116,7 @@ export class JournalRows {
     const texts = table.textsOf(cells);
     const kind = this.kindOf(cells, texts);
     if (kind !== 'row') return this.readOtherRow(kind, cells, texts, line, visitor);
-    const heading = (this.heading = this.headingOf(cells, texts));
+    const heading = (this.heading = this.headingOf(cells, texts, line));
     if (!table.header!.accepts(this.withHeading(cells, heading))) return visitor.skip?.('filtered', line);
     table.check(cells, texts);
     const { transaction } = heading;
@@ -173,7 +182,7 @@ export class JournalRows {
     return (texts.get('transaction') ?? openId) === openId;
   }
 
-  private headingOf(cells: readonly string[], texts: FieldTexts): Heading {
+  private headingOf(cells: readonly string[], texts: FieldTexts, line: number): Heading {
     const { heading, table } = this;
     if (heading?.isSection) return heading;
     const continues = heading !== undefined && this.continues(texts, heading.transaction);
@@ -183,17 +192,19 @@ export class JournalRows {
     const amount = !this.isPrinted && table.hasMoney(texts) ? table.moneyOf(texts).amount : ZERO;
     this.openAmount = isOpen ? this.openAmount.plus(amount) : amount;
     if (heading && (continues || isOpen)) return heading;
-    return { transaction: date === undefined ? undefined : this.nextIdOn(date), cells, texts };
+    return { transaction: date === undefined ? undefined : this.nextIdOn(date, line), cells, texts };
   }
 
   /**
    * Names a transaction by its day and its position in that day. If a later export has changed or voided it, the import
    * then finds the difference. With an id from its content, it would be booked again.
    */
-  private nextIdOn(date: string): string {
+  private nextIdOn(date: string, line: number): string {
     if (this.namespace === undefined) throw new UsageError(`import: the transactions have no ids; ${NO_IDS_ADVICE}`);
     const day = dateText(this.table.options.dates.localTime(date));
-    return `${day}/${this.countsByDay.count(day)}`;
+    const count = (this.numberedDays.get(day)?.count ?? 0) + 1;
+    this.numberedDays.set(day, { count, line });
+    return nameAt(day, count);
   }
 
   /** Returns the cells that the filters see, so that a filter on a column of headings decides whole transactions. */

@@ -20,6 +20,7 @@ export class PairedTransactions {
   private transfers: Buffer[] = [];
   private emptyIds: Buffer[] = [];
   private entryCounts = new Uint16Array(1024);
+  private otherTimes = new Float64Array(0);
 
   constructor(
     private readonly path: string,
@@ -40,6 +41,20 @@ export class PairedTransactions {
     this.entryCounts[line] = entries;
     for (const json of transfers) this.transfers.push(encodeNumberedRecord(line, Buffer.from(json)));
     if (this.transfers.length >= RECORDS_PER_WRITE) this.flush();
+  }
+
+  /** @param time when the transaction would begin with the other choice of `--clearing-account` */
+  setOtherTime(line: number, time: number): void {
+    if (line >= this.otherTimes.length) {
+      const times = new Float64Array(line * 2);
+      times.set(this.otherTimes);
+      this.otherTimes = times;
+    }
+    this.otherTimes[line] = time;
+  }
+
+  otherTimeAt(line: number): number | undefined {
+    return this.otherTimes[line] || undefined;
   }
 
   addEmpty(line: number, id: string): void {

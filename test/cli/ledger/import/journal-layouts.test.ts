@@ -205,6 +205,17 @@ describe('a guess is checked against the file', () => {
     expect([posted('b'), await node.client.accountHandles([`${name}Ann`])]).toEqual([['7.00'], []]);
   });
 
+  test.each([
+    ['100', '250'],
+    ['"1,000.00"', '-20.00'],
+  ])('with --ignore-columns, dates and the amounts %s and %s leave it a list of accounts', async (one, other) => {
+    const name = node.newName();
+    const text = `name,account,date,amount\n${name}a,1001,2025-01-02,${one}\n${name}b,1002,2025-01-02,${other}`;
+    const result = await node.run('import', node.file(text), '--ledger', 'USD', '--ignore-columns');
+    expect(result).toMatchObject({ exitCode: 0, stderr: matching('warning.*--kind') });
+    expect(await node.client.accountHandles([`${name}a`, `${name}b`])).toHaveLength(2);
+  });
+
   test('a list of accounts with their totals is opened only on request', async () => {
     const { name, run } = newBooks();
     const text = 'Name,Debit,Credit\n@a,7,\n@b,,7';
@@ -249,6 +260,23 @@ describe('the file is compared with the ledger', () => {
     await refuses(withSale(81), 'line 5: exists_with_different');
     const unnamed = await node.run('import', node.file(QUICKBOOKS), '--ledger', 'USD');
     expect(unnamed).toMatchObject({ exitCode: 2, stderr: matching('--derive-ids NAMESPACE') });
+  });
+
+  test.each([
+    ['the end of its day', '03', ',@a,-5\n03,@b,5'],
+    ['a day of its own', '05', ',@a,-5\n05,@b,2\n05,@c,3'],
+  ])('a transaction without an id that has moved from %s must be reversed', async (_, day, rows) => {
+    const { run, refuses, posted } = newBooks();
+    const journal = (to: string) =>
+      `date,account,amount\n03,@x,-1\n03,@y,1\n09,@x,-2\n09,@y,2\n${(day + rows).replaceAll(day, to)}`.replace(
+        /^\d\d/gm,
+        '2025-03-$&',
+      );
+    expect(await run(journal(day))).toMatchObject({ exitCode: 0 });
+    const stderr = await refuses(journal('10'), `the file lacks transaction .* of 2025-03-${day}, .*a -5.00`);
+    await node.client.reverseTransaction(/lacks transaction (\S+)/.exec(stderr)![1]!);
+    expect(await run(journal('10'))).toMatchObject({ exitCode: 0 });
+    expect(posted('a', 'x')).toEqual(['-5.00', '-3.00']);
   });
 
   test('the import says if no history can show an overlap', async () => {

@@ -99,7 +99,7 @@ class Round {
       expect([exitCode, change, stderr]).toEqual([
         1,
         expect.stringMatching(/^(?:voided|edited|renumbered)$/),
-        expect.stringMatching(/line \d+: (?:exists_with_different|transaction \S+ moves no money)/),
+        expect.stringMatching(/line \d+: (?:exists_with_different|transaction \S+ moves no money|the file lacks)/),
       ]);
       expect(effect).toEqual(this.effectOf(first));
     } else if (stderr.includes('may be booked twice')) {
@@ -252,6 +252,45 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     });
     await runImport(journal('after'), '--derive-ids', 'after');
     expect(await runImport(journal('after'), ...throughClearing('after'))).toMatchObject(warning);
+  });
+
+  test.each([
+    ['a later posting', '', 'date:2024-09-01'],
+    ['an earlier posting', '', 'date:2024-03-01'],
+    ['two postings', 'date:2024-07-01', 'date:2024-09-01'],
+  ])('an overlap is noticed with any --clearing-account, despite the own date of %s', async (title, one, other) => {
+    const choices = [[], ['--clearing-account', 'transit'], ['--clearing-account', 'suspense']];
+    for (const [i, first] of choices.slice(0, 2).entries()) {
+      const name = `${title.replaceAll(' ', '-')}-${i}`;
+      const text = (amount: number): string =>
+        `txnidx,date,account,amount,posting-comment\n1,2024-06-02,${name}:rent,${amount},${one}\n1,2024-06-02,${name}:bank,-${amount},${other}`;
+      expect(await runImport(text(5), '--derive-ids', name, ...first)).toMatchObject({ exitCode: 0 });
+      for (const second of choices) {
+        const options = ['--derive-ids', `${name}-new`, ...second, '--dry-run'];
+        expect(await runImport(text(5), ...options)).toMatchObject(warning);
+        expect((await runImport(text(6), ...options)).stderr).not.toContain('booked twice');
+      }
+    }
+  });
+
+  test('--overlap skip books a transaction again if its twin was reversed in full', async () => {
+    const skip = async (text: string, namespace: string): Promise<unknown> =>
+      (await runImport(text, '--derive-ids', namespace, '--overlap', 'skip')).json().at(-1);
+    await runImport(journal('undone'), '--derive-ids', 'undone');
+    await client.reverseTransaction('undone:1');
+    expect(await skip(journal('undone'), 'undone-2')).toMatchObject({ fileRows: { booked: 2 } });
+    expect(await skip(journal('undone'), 'undone-3')).toMatchObject({ fileRows: { overlap: 2 } });
+
+    await runImport(journal('refunded'), '--derive-ids', 'refunded');
+    const refund = { reverses: 'refunded:1', debitAccount: 'refunded:bank', creditAccount: 'refunded:rent' };
+    const effectiveTime = Date.parse('2024-06-03') * 1000;
+    await client.transfer({ ...refund, amount: '2', effectiveTime });
+    expect(await skip(journal('refunded'), 'refunded-2')).toMatchObject({ fileRows: { overlap: 2 } });
+    await client.transfer({ ...refund, amount: '3', effectiveTime });
+    const refunds = [2, 3].map((n) => `\n${n},2024-06-03,refunded:rent,-${n}\n${n},2024-06-03,refunded:bank,${n}`);
+    expect(await skip(journal('refunded') + refunds.join(''), 'refunded-3')).toMatchObject({
+      fileRows: { overlap: 6 },
+    });
   });
 
   test('neither a refund nor a second payment in the same file is an overlap', async () => {

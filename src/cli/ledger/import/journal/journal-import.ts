@@ -15,7 +15,8 @@ import { scalesOfLedgers } from '../ledger-scales';
 import { type RowResult, type RowSink } from '../row-sender';
 import { type ImportReport } from '../statement/statement-report';
 import { CountedRows } from './counted-rows';
-import { findOverlap, type Overlap, type OverlapScope, overlapWarnings } from './journal-overlap';
+import { anyHasTransfers, findOverlap, type Overlap, type OverlapScope, overlapWarnings } from './journal-overlap';
+import { requireNoMissingTransactions } from './missing-transactions';
 import { isConflict, remainsOf, SameEffects } from './transaction-effects';
 
 const CONFLICT_ADVICE =
@@ -82,6 +83,7 @@ class CheckedJournal implements CheckedFile {
     const { options, session } = this.context;
     await this.transfers.prepare(client, isResumed);
     if (!isResumed) await this.compareEmptyTransactions(client);
+    if (!isResumed) await this.compareNumberedDays(client);
     if (options.overlap === 'skip') await this.skipOverlap(client);
     if (isResumed) return;
     const newLines = options.rowByRow || options.dryRun ? undefined : await this.dryRun(client);
@@ -111,7 +113,12 @@ class CheckedJournal implements CheckedFile {
   }
 
   private get scope(): OverlapScope {
-    return { passes: this.passes, signal: this.context.session.terminal.signal, accounts: this.transfers.accounts };
+    return {
+      passes: this.passes,
+      signal: this.context.session.terminal.signal,
+      accounts: this.transfers.accounts,
+      otherTimeAt: (line) => this.paired.transactions.otherTimeAt(line),
+    };
   }
 
   /** Such a transaction has no transfer to send, so the ledger would never notice that it has changed. */
@@ -132,6 +139,14 @@ class CheckedJournal implements CheckedFile {
       this.notes.push(
         `${unreadable} of the transactions that move no money could not be compared for lack of permission`,
       );
+  }
+
+  private async compareNumberedDays(client: LedgerClient): Promise<void> {
+    const { numberedDays } = this.paired;
+    const { accounts, signal } = this.scope;
+    if (numberedDays.size === 0 || !(await anyHasTransfers(client, accounts))) return;
+    if (!(await requireNoMissingTransactions(client, numberedDays, this.passes.reader.namespace, signal)))
+      this.notes.push('the search for transactions that the file lacks was incomplete for lack of permission');
   }
 
   private async skipOverlap(client: LedgerClient): Promise<void> {
