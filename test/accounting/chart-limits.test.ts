@@ -1,5 +1,6 @@
 /** Entries with equal limits share a row of the limit table, so no entry may get the row of other limits. */
-import { type Command } from '../../src/ledger/commands/commands';
+import { Chart, withChartDefaults } from '../../src/ledger/accounting/chart';
+import { type SetChartCommand } from '../../src/ledger/accounting/accounting-commands';
 import { createLedger, LedgerUnderTest, openAccount } from '../ledger/ledger-under-test';
 
 interface Limits {
@@ -9,7 +10,7 @@ interface Limits {
 
 const LIMITS: Limits[] = [undefined, 0n, -5n].flatMap((min) => [undefined, 0n, 5n].map((max) => ({ min, max })));
 
-function chartOf(limits: readonly Limits[]): Command {
+function chartOf(limits: readonly Limits[]): SetChartCommand {
   const entries = limits.map(({ min, max }, i) => ({
     pattern: `${i}:*`,
     type: 'liability' as const,
@@ -44,4 +45,14 @@ test.each(LIMITS)("new accounts get their entry's limits, if the ledger's are $m
     }
   }
   ledger.state.assertInvariants();
+});
+
+// The SQL projection derives the limits of a new account with this function, because outcomes do not have them.
+test.each(LIMITS)("withChartDefaults gives the entry's limits, if the ledger's are $min and $max", (defaults) => {
+  const ledger = { defaultMinBalance: defaults.min, defaultMaxBalance: defaults.max };
+  const chart = new Chart(chartOf(LIMITS));
+  for (const [i, { min, max }] of LIMITS.entries())
+    expect(withChartDefaults(ledger, chart, `${i}:new`)).toEqual({ defaultMinBalance: min, defaultMaxBalance: max });
+  expect(withChartDefaults(ledger, chart, 'unlisted')).toEqual(ledger);
+  expect(withChartDefaults(ledger, undefined, '0:new')).toEqual(ledger);
 });

@@ -16,6 +16,7 @@ module.exports = [
   'ledger/controls/random-controls',
   'ledger/money-flows/random-flows',
   'ledger/controls/drawn-fields',
+  'ledger/controls/spending-usage',
   'ledger/money-flows/follow-up-amounts',
   'ledger/money-flows/leg-fields',
   'ledger/money-flows/reversal-order',
@@ -47,6 +48,7 @@ module.exports = [
   // Serial order
   'api/grpc/write-order',
   'partitions/against-model',
+  'partitions/call-order',
   'partitions/copied-rows',
   'partitions/cross-transfer-simulation',
   'partitions/direct-routes',
