@@ -1,5 +1,5 @@
 import { encodeProducedChunk, type ProducedRecord } from '../log/produced-record';
-import { asPartialWriteError, NodeError } from '../errors/node-error';
+import { NodeError } from '../errors/node-error';
 import { type Committed, type GroupPort } from './node-port';
 import { type Deadline } from '../platform/deadline';
 
@@ -37,11 +37,7 @@ export async function appendOnce(
     if (!(error instanceof NodeError) || error.reason !== 'PARTLY_REPEATED' || records.length === 1) throw error;
   }
   const appended: AppendedRecord[] = [];
-  try {
-    for (const record of records) appended.push(...appendedRecordsOf(await submit([record]), 1));
-  } catch (error) {
-    throw appended.some(({ replayed }) => !replayed) ? asPartialWriteError(error) : error;
-  }
+  for (const record of records) appended.push(...appendedRecordsOf(await submit([record]), 1));
   return appended;
 }
 

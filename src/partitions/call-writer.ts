@@ -1,4 +1,3 @@
-import { asPartialWriteError } from '../errors/node-error';
 import { type Committed, type SubmitRequest } from '../group/node-port';
 import { encodeCommands } from '../ledger/codecs/command-codec';
 import { type Command } from '../ledger/commands/commands';
@@ -56,11 +55,7 @@ export class CallWriter {
   async coordinate(chunk: Buffer, count: number): Promise<Buffer> {
     const { subject, trace } = this.options;
     const request: SubmitRequest = { type: 1, kind: 'request', chunk, count, subject, trace };
-    const {
-      outcomes,
-      others = [],
-      time,
-    } = await this.timed('coordinator', this.partitions.port(0).submit(request, this.deadline));
+    const { outcomes, others = [], time } = await this.submit('coordinator', 0, request);
     this.positions.push(...others);
     this.chunks++;
     this.baseOffset = -1;
@@ -124,18 +119,13 @@ export class CallWriter {
   }
 
   /** Commits one chunk of ledger records, and records its log position. */
-  async commit(group: number, chunk: Buffer, count: number): Promise<Committed> {
+  async commit(group: number, chunk: Buffer, count: number, onCommit?: (outcomes: Buffer) => void): Promise<Committed> {
     const { subject, trace } = this.options;
     const request: SubmitRequest = { type: 1, kind: 'records', chunk, count, subject, ...(trace && { trace }) };
     // The batches of streams are never held back, so they would take all the room if they counted.
     const endWrite =
       this.options.deadline && this.partitions.count === 1 ? this.partitions.backlog.add(chunk.length) : undefined;
-    let committed: Committed;
-    try {
-      committed = await this.timed(`partition_${group}`, this.partitions.port(group).submit(request, this.deadline));
-    } finally {
-      endWrite?.();
-    }
+    const committed = await this.submit(`partition_${group}`, group, request, onCommit).finally(endWrite);
     if (committed.outcomes.length !== count * OUTCOME_ROW_BYTES) {
       throw new Error(`The node answered ${committed.outcomes.length} bytes of outcomes for ${count} records.`);
     }
@@ -155,16 +145,16 @@ export class CallWriter {
     };
   }
 
-  /**
-   * Awaits `work`. If `work` fails after part of the call was committed, marks the error as a partial write, because
-   * the error must not claim that nothing was done.
-   */
-  async flagPartialWrite<T>(work: Promise<T>): Promise<T> {
-    try {
-      return await work;
-    } catch (error) {
-      throw this.chunks > 0 ? asPartialWriteError(error) : error;
-    }
+  /** Every chunk of the call goes through here. Claims of ids and copies of ledgers do not, because they move nothing. */
+  private async submit(
+    part: string,
+    group: number,
+    request: SubmitRequest,
+    onCommit = (_outcomes: Buffer) => this.options.onCommit?.(),
+  ): Promise<Committed> {
+    const committed = await this.timed(part, this.partitions.port(group).submit(request, this.deadline));
+    onCommit(committed.outcomes);
+    return committed;
   }
 
   /** Whether another write can still be answered. The first one is always tried. */

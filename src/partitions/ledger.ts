@@ -49,6 +49,11 @@ export interface WriteOptions {
    * throwing.
    */
   readonly checkSize?: ((bytes: number) => void) | undefined;
+  /**
+   * Called after each commit. From then on, an error of the write no longer means that nothing was done.
+   * @param call the index of the call of `submitLocal` that the commit concerns
+   */
+  readonly onCommit?: ((call?: number) => void) | undefined;
 }
 
 /** The outcome of a command, or the reason why it was refused before it reached a log. */

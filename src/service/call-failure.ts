@@ -7,15 +7,15 @@ import { type Budget } from './deadline';
 import { ApiError, HTTP_STATUS } from './errors';
 
 /**
- * Returns the error that a call ends with. The code that raises an error knows only of its own step, which may be a second
- * write or a read after the commit.
+ * Returns the error that a call ends with. No other code converts errors: the code that raises one knows only of its own
+ * step, which may be a second write or a read after the commit.
  */
 export function failureOfCall(error: unknown, { progress }: Budget): unknown {
-  if (!progress?.hasWritten || !saysNotDone(error) || isLedgerResult(error)) return error;
-  const isTemporary = error.code === 'UNAVAILABLE' || error.code === 'RESOURCE_EXHAUSTED';
-  // Otherwise a permanent error reports the refusal that was committed, or has stopped a combined call before its write.
-  const hidesWrite = !progress.isShared && (progress.hasApplied === true || error instanceof RefusedError);
-  return isTemporary || hidesWrite ? partialWriteError(error) : error;
+  if (!progress?.hasWritten || !saysNotDone(error) || progress.refusals?.has(error)) return error;
+  const isPermanent = error.code !== 'UNAVAILABLE' && error.code !== 'RESOURCE_EXHAUSTED';
+  const isCommittedRefusal =
+    error instanceof ApiError && (isLedgerResult(error) || (isPermanent && !progress.hasApplied));
+  return isCommittedRefusal ? error : partialWriteError(error);
 }
 
 /**
@@ -30,11 +30,6 @@ export function failureOfJob(error: unknown, abortCause: unknown, budget: Budget
     : failureOfCall(failure, budget);
 }
 
-/** Converts the error of a step that follows the commit of its own call. */
-export function failAfterCommit(error: unknown): never {
-  throw saysNotDone(error) ? partialWriteError(error) : error;
-}
-
 /** Errors of other classes become INTERNAL, which promises nothing. */
 function saysNotDone(error: unknown): error is NodeError | ApiError | RefusedError {
   const isExpected = error instanceof NodeError || error instanceof ApiError || error instanceof RefusedError;
@@ -42,10 +37,6 @@ function saysNotDone(error: unknown): error is NodeError | ApiError | RefusedErr
 }
 
 /** A lookup that finds nothing can have the name of a result too, but never its HTTP status. */
-function isLedgerResult(error: Error): boolean {
-  return (
-    error instanceof ApiError &&
-    error.httpStatus !== HTTP_STATUS.NOT_FOUND &&
-    resultCodeByName(error.reason.toLowerCase()) !== undefined
-  );
+function isLedgerResult({ httpStatus, reason }: ApiError): boolean {
+  return httpStatus !== HTTP_STATUS.NOT_FOUND && resultCodeByName(reason.toLowerCase()) !== undefined;
 }

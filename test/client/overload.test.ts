@@ -10,7 +10,7 @@ import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
 import { systemTimeouts } from '../../src/platform/timers';
 import { clientDefinition, serverDefinition } from '../../src/proto/load';
 import { failureOfCall } from '../../src/service/call-failure';
-import { budgetOf, callBudget, noteWritten } from '../../src/service/deadline';
+import { budgetOf, callBudget, noteCommit } from '../../src/service/deadline';
 import { ApiError } from '../../src/service/errors';
 import { eventually } from '../support/until';
 import { InMemoryCluster, noLeader } from './in-memory-cluster';
@@ -162,7 +162,7 @@ test.each([
   ['is committed later', 'OUTCOME_UNKNOWN', undefined],
 ])('if one write of a call is refused and another %s, the call ends with %s', async (_, reason, failure) => {
   const budget = callBudget(systemTimeouts, budgetOf(Infinity, 1_000), undefined);
-  const other = new Promise(setImmediate).then(() => (failure ? Promise.reject(failure) : noteWritten(budget)));
+  const other = new Promise(setImmediate).then(() => (failure ? Promise.reject(failure) : noteCommit(budget)));
   const ending = settleWrites([Promise.reject(tooLateError()), other]);
   expect(await ending.catch((error: unknown) => failureOfCall(error, budget))).toMatchObject({ reason });
 });

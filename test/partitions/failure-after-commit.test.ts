@@ -1,11 +1,12 @@
-/** A node can stop serving between the commit of a write and its answer. The error must then leave the outcome open. */
+/** A node can stop serving between the commit of a write and its answer. The call must then know of the commit. */
 import { NodeError } from '../../src/errors/node-error';
 import { encodeCommands } from '../../src/ledger/codecs/command-codec';
 import { PACKED_ROW_BYTES, writePackedRow } from '../../src/ledger/codecs/packed-rows';
 import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-driver';
 import { FundedPartitions, pay } from './funded-partitions';
 
-const OPTIONS = { subject: '', timeoutMs: 60_000 };
+const onCommit = jest.fn();
+const OPTIONS = { subject: '', timeoutMs: 60_000, onCommit };
 /** The last byte places the id in partition 1, with the accounts d and h. */
 const ID = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a01';
 const STOPPING = new NodeError('STOPPING', 'This node is stopping.');
@@ -13,6 +14,7 @@ const STOPPING = new NodeError('STOPPING', 'This node is stopping.');
 let partitions: FundedPartitions;
 
 beforeEach(async () => {
+  onCommit.mockClear();
   partitions = await FundedPartitions.start();
   await partitions.untilIdle();
 });
@@ -46,10 +48,11 @@ function stopServing(): void {
   });
 }
 
-test.each(WRITES)('%s are in doubt if the node stops during their commit', async (_, write) => {
+test.each(WRITES)('%s report their commit if the node stops during it', async (_, write) => {
   const group = partitions.groups[1]!;
   group.beforeCommit = () => void stopServing();
-  await expect(write()).rejects.toMatchObject({ reason: 'OUTCOME_UNKNOWN', cause: STOPPING });
+  await expect(write()).rejects.toBe(STOPPING);
+  expect(onCommit).toHaveBeenCalled();
   jest.restoreAllMocks();
   group.beforeCommit = () => undefined;
   expect(await partitions.balances('h')).toEqual(['10100/0/0']);
@@ -58,6 +61,7 @@ test.each(WRITES)('%s are in doubt if the node stops during their commit', async
 test.each(WRITES)('%s are refused if the node has stopped before', async (_, write) => {
   stopServing();
   await expect(write()).rejects.toBe(STOPPING);
+  expect(onCommit).not.toHaveBeenCalled();
   jest.restoreAllMocks();
   expect(await partitions.balances('h')).toEqual(['10000/0/0']);
 });

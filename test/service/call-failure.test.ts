@@ -1,4 +1,4 @@
-import { codeOf, isReason, reasonNames } from '../../src/errors/catalogue';
+import { isReason, reasonNames } from '../../src/errors/catalogue';
 import { endingOfReason } from '../../src/errors/endings';
 import { NodeError } from '../../src/errors/node-error';
 import { settleWrites } from '../../src/errors/settle-writes';
@@ -20,14 +20,13 @@ test('no error says "not done" after a write has been applied', () => {
   const reasons = reasonNames().filter(isReason);
   const errors = [DENIAL, notFound('ACCOUNT_NOT_FOUND', ''), ...reasons.map((reason) => new NodeError(reason, ''))];
   expect(errors.filter((error) => endingOf(error, APPLIED) === 'not done')).toEqual([]);
-  for (const reason of reasons.filter((one) => codeOf(one) === 'UNAVAILABLE'))
-    expect(endingOf(new NodeError(reason, ''), { hasWritten: true, isShared: true })).not.toBe('not done');
+  for (const reason of reasons) expect(endingOf(new NodeError(reason, ''), { hasWritten: true })).not.toBe('not done');
 });
 
 test.each([
   ['an error before any write', new NodeError('STALE_READ', ''), { hasWritten: false }],
   ["the ledger's own result", errorForResult(resultInfo(ResultCode.PARTITION_UNAVAILABLE)), { hasWritten: true }],
-  ['the denial of one of several combined calls', DENIAL, { ...APPLIED, isShared: true }],
+  ['the denial of one of several combined calls', DENIAL, { ...APPLIED, refusals: new Set([DENIAL]) }],
 ])('%s stays a refusal', (_, error, progress) => {
   expect(endingOf(error, progress)).toBe('not done');
 });

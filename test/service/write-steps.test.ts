@@ -2,11 +2,12 @@
 import { NEWEST_RULES_VERSION } from '../../src/ledger/rules-versions';
 import { type Ledger } from '../../src/partitions/ledger';
 import { pause, systemTimeouts as time } from '../../src/platform/timers';
+import { ANONYMOUS } from '../../src/security/caller';
 import { type CallContext } from '../../src/service/call-context';
 import { type CallTimeline } from '../../src/service/call-timeline';
 import { callBudget, withoutDeadline } from '../../src/service/deadline';
 import { type RefusalQuota } from '../../src/service/ledger/refusal-quota';
-import { type CountCall, runWrite } from '../../src/service/ledger/write-sequence';
+import { type CountCall, runWrite, writeOptions } from '../../src/service/ledger/write-sequence';
 import { ONLY_PARTITION, WriteQueue } from '../../src/service/write-queue';
 import { transfer } from '../ledger/ledger-under-test';
 
@@ -86,7 +87,10 @@ async function run(setting: Setting) {
     describe: () => [FORCED],
     commands: () => [FORCED],
     authorize: () => step('authorize'),
-    submit: jest.fn(async (_refusals: unknown) => step('submit')),
+    submit: jest.fn(async (_refusals: unknown) => {
+      await step('submit');
+      if (setting.form?.isEncoded) writeOptions({ ...context, caller: ANONYMOUS }).onCommit!();
+    }),
     respond: async (_: unknown, count: CountCall) => pause(time, 1).then(() => count(2)),
   };
   const quota = { admit: () => step('quota'), charge: (_: string, ids: number) => step(`charge(${ids})`) };

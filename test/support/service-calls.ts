@@ -11,6 +11,7 @@ import { ANONYMOUS } from '../../src/security/caller';
 import { writeAccounting } from '../../src/service/accounting/accounting-writes';
 import { setChart } from '../../src/service/accounting/charts';
 import { type Backend } from '../../src/service/backend';
+import { failureOfCall } from '../../src/service/call-failure';
 import { ApiError } from '../../src/service/errors';
 import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
 
@@ -52,7 +53,10 @@ export function sendTogether(ledger: Ledger, requests: readonly object[]): Promi
 
 /** The call has no time left on the real clock, so the service never waits on that clock. The caller retries instead. */
 export function contextOf(workMs: number, access: Access, idempotencyKey?: string) {
-  const [budget, receivedAt] = [{ stepMs: workMs, graceMs: Infinity }, performance.now() - workMs];
+  const [budget, receivedAt] = [
+    { stepMs: workMs, graceMs: Infinity, progress: { hasWritten: false } },
+    performance.now() - workMs,
+  ];
   return { caller: ANONYMOUS, access, quotaOwner: '', budget, receivedAt, idempotencyKey };
 }
 
@@ -70,7 +74,8 @@ export function serviceOf(ledger: Ledger, defer: (task: () => void) => void): Se
       }
       const message = SERVER[method]!.requestDeserialize(CLIENT[method]!.requestSerialize(request));
       return await api.handlerOf(method)(requireDecoded(message), context);
-    } catch (error) {
+    } catch (cause) {
+      const error = failureOfCall(cause, context.budget);
       if (error instanceof NodeError || error instanceof ApiError) return { error: error.reason, code: error.code };
       throw error;
     }

@@ -404,8 +404,6 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   }
 
   private handleCombined(calls: readonly ActiveCall[], context: CallContext): Promise<readonly unknown[]> {
-    const { progress } = context.budget;
-    if (progress) progress.isShared = calls.length > 1;
     return this.combinerOf(calls[0]!.method)!.handle(calls.map(takeRequest), context);
   }
 

@@ -4,7 +4,7 @@ import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
-import { noteWritten, remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
+import { noteCommit, remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
 import { errorForResult } from '../errors';
 import { checkCommands } from '../ledger/write-sequence';
 
@@ -18,9 +18,9 @@ export async function writeAccounting(
   { budget, caller }: Pick<CallContext, 'budget' | 'caller'>,
 ): Promise<OutcomeRow> {
   await checkCommands(node.ledger, { commands: () => [command] }, budget);
-  const submitted = node.ledger.submit([command], { subject: caller.subject, timeoutMs: remainingWorkMs(budget) });
+  const options = { subject: caller.subject, timeoutMs: remainingWorkMs(budget), onCommit: () => noteCommit(budget) };
+  const submitted = node.ledger.submit([command], options);
   const { outcomes, token } = await withTimeout(submitted, remainingTimeoutMs(budget), 'write');
-  noteWritten(budget);
   const [outcome] = outcomes;
   if (outcome === undefined) throw new Error(`The node returned no outcome for the command ${command.kind}.`);
   if (!('result' in outcome)) throw errorForResult(outcome);

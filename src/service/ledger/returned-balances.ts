@@ -1,5 +1,4 @@
 /** Answers `return_balances` from the balances that the ledger has stored with the transfers. */
-import { NodeError } from '../../errors/node-error';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type Command } from '../../ledger/commands/commands';
 import { type TransferId } from '../../ledger/commands/identifiers';
@@ -11,7 +10,6 @@ import { NO_PARTS } from '../../ledger/transfer-parts';
 import { type Ledger } from '../../partitions/ledger';
 import { accountObject } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
-import { ApiError } from '../errors';
 import { type ExplainedOutcome, ItemError } from './item-error';
 import { readAt } from './reads';
 import { type Items, type SubmittedItems } from './submit-items';
@@ -55,7 +53,7 @@ export async function withReturnedBalances(
     { level: 'AT_LEAST', token: submitted.position.token },
     budget,
     (reader) => requests.map((request) => resultingBalances(transfersOf(request, reader))),
-  ).catch(askForRetry);
+  );
   const mayRead = (one: ResultingBalance): boolean =>
     access.grants.allows('read', accountObject('read', one.ledger.code, one.account));
   const outcomes: Outcome[] = [...submitted.outcomes];
@@ -89,11 +87,4 @@ function transfersOf({ id, isTransaction }: Request, reader: LedgerReader): Tran
   if (isTransaction) return reader.transactionById(id, NO_PARTS)?.members.map(({ transfer }) => transfer) ?? [];
   const transfer = reader.transferById(id, NO_PARTS);
   return transfer ? [transfer] : [];
-}
-
-/** The error of a read would tell the caller that nothing was done. */
-function askForRetry(error: unknown): never {
-  if (!(error instanceof NodeError || error instanceof ApiError)) throw error;
-  const message = `The write was committed, but its balances could not be read (${error.reason}). Send it again with the same id.`;
-  throw new ApiError('OUTCOME_UNKNOWN', message);
 }

@@ -5,7 +5,7 @@ import { accessOf } from '../../ledger/commands/definitions';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { type CallContext } from '../call-context';
-import { type Budget, noteWritten, remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
+import { type Budget, noteCommit, noteRefusal, remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
 import { errorForResult, invalid } from '../errors';
 import { ItemError, infoOf } from './item-error';
 import { type GrowthRefusals } from '../../partitions/growth-check';
@@ -106,10 +106,10 @@ export class ItemsPath implements WritePath<Results, Results> {
   submit(growth: GrowthRefusals | undefined): Promise<Results> {
     const { context, field } = this;
     const { ledger, limits, writer } = this.target;
-    const options = writeOptions(context, (bytes) => checkBytes(bytes, limits, field));
+    const options = writeOptions(context, (bytes) => checkBytes(bytes, limits, field), false);
     let end = 0;
     const submitted = this.authorized.map((commands, i): Promise<SubmittedItems> => {
-      if (commands instanceof Error) return Promise.reject(commands);
+      if (commands instanceof Error) return Promise.reject(noteRefusal(context.budget, commands));
       const refusals = growth?.byCommand.slice(end, (end += commands.length));
       const admitted = refusals ? commands.filter((_, at) => !refusals[at]) : commands;
       const itemsOf = (results?: CommandResults): SubmittedItems =>
@@ -137,10 +137,7 @@ export class ItemsPath implements WritePath<Results, Results> {
     const outcomes = mergeOutcomes(items, all, this.field);
     this.context.budget.timeline?.noteOutcomes(all.length > 0 ? all : outcomes.map(infoOf));
     if (results === undefined) return { outcomes, committed: undefined, position: this.target.ledger.position() };
-    noteWritten(
-      this.context.budget,
-      written.some((outcome) => 'result' in outcome && outcome.result === ResultCode.OK),
-    );
+    if (written.some((one) => 'result' in one && one.result === ResultCode.OK)) noteCommit(this.context.budget);
     const { token, offset, baseOffset, time } = results;
     return { outcomes, committed: { baseOffset, time }, position: { token, offset } };
   }

@@ -13,7 +13,6 @@ import { type Grants } from '../../security/permissions/permissions';
 import { allowsExistingAccount, authorizeRows } from '../../security/permissions/write-authorization';
 import { RefusedError } from '../../security/refused';
 import { type CallContext } from '../call-context';
-import { failAfterCommit } from '../call-failure';
 import { concealOutcomes, concealRows, mayDisclose } from './foreign-results';
 import { type TranscodedTransfers } from './transcoded-transfers';
 import { countIdConsumingRefusals } from './refusal-quota';
@@ -40,7 +39,7 @@ export class CommandsPath extends ItemsPath {
       if (result.status === 'rejected') return result;
       count(countIdConsumingRefusals(result.value.outcomes));
       const visible = this.visibleOf(this.calls[i] as Items, result.value);
-      return visible instanceof Promise ? settle(visible.catch(failAfterCommit)) : result;
+      return visible instanceof Promise ? settle(visible) : result;
     };
     return results.map(respondTo);
   }
@@ -119,9 +118,7 @@ export class TranscodedPath implements WritePath<RecordResults, TranscodedResult
     const commands = this.commands();
     const merged = mergeOutcomes(commands, results.outcomes, 'transfers');
     const concealment = concealOutcomes(this.target.ledger, commands, merged, results.token, context);
-    return (
-      concealment?.then((outcomes) => ({ ...results, outcomes }), failAfterCommit) ?? { ...results, outcomes: merged }
-    );
+    return concealment?.then((outcomes) => ({ ...results, outcomes })) ?? { ...results, outcomes: merged };
   }
 }
 

@@ -6,7 +6,7 @@ import { type AppendedRecord } from '../../group/append-once';
 import { hasKeyOrProducer, type ProducedRecord } from '../../log/produced-record';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
-import { type Budget, canShareDeadline, deadlineOf, remainingWorkMs } from '../deadline';
+import { type Budget, canShareDeadline, deadlineOf, noteCommit, remainingWorkMs } from '../deadline';
 import { commitRecords, confirmAppend } from './append-records';
 import { type StreamPartition } from './partitions';
 
@@ -64,7 +64,10 @@ export class AppendCombiner {
     chunk ??= this.open(to, firstRecord, context);
     const end = chunk.records.push(...records);
     chunk.bytes += bytes;
-    return (await chunk.committed).slice(end - records.length, end);
+    const appended = await chunk.committed;
+    // The chunk was committed with the budget of its first call.
+    noteCommit(context.budget);
+    return appended.slice(end - records.length, end);
   }
 
   private open({ group, port }: StreamPartition, firstRecord: ProducedRecord, context: CallContext): OpenChunk {

@@ -3,6 +3,7 @@ import { type ProducedRecord } from '../../../log/produced-record';
 import { type ProduceRequest, type ProduceResponseOut } from '../../../proto/generated/log-v1';
 import { streamObject } from '../../../security/permissions/objects';
 import { type CallContext } from '../../../service/call-context';
+import { noteRefusal } from '../../../service/deadline';
 import { checkIdempotencyKey, idOfKey } from '../../../service/ledger/repeated-changes';
 import { AppendCombiner } from '../../../service/streams/append-combiner';
 import { FailedCall, type CallCombiner, mapCalls } from './call-combiner';
@@ -36,6 +37,7 @@ export class ProduceCombiner implements CallCombiner<ProduceRequest, ProduceResp
     const first = requests[0]!;
     context.access.authorize('produce', streamObject(first.stream));
     const recordsOrFailures = mapCalls(requests, (request) => producedRecord(withKeyOf(context, request), limits));
+    for (const one of recordsOrFailures) if (one instanceof FailedCall) noteRefusal(context.budget, one.error);
     const records = recordsOrFailures.filter((record): record is ProducedRecord => !(record instanceof FailedCall));
     if (records[0] === undefined) return recordsOrFailures.filter((record) => record instanceof FailedCall);
     const [to] = await partitions.choose([destinationOf(first, records[0])], context.budget);

@@ -16,6 +16,8 @@ import { NodeError } from '../../../errors/node-error';
 import { type GroupPort } from '../../../group/node-port';
 import { appendRecords } from '../../../service/streams/append-records';
 import { type CallContext } from '../../../service/call-context';
+import { failureOfCall } from '../../../service/call-failure';
+import { withoutDeadline } from '../../../service/deadline';
 import { ApiError } from '../../../service/errors';
 import { type RecordDestination } from '../../../service/streams/partitions';
 import { type GrpcApi } from '../grpc-api';
@@ -107,10 +109,12 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
   }
 
   private async append(chunk: Chunk, context: CallContext): Promise<void> {
+    // Each chunk has an ending of its own.
+    const budget = withoutDeadline(context.budget);
     try {
-      chunk.places = await appendRecords(this.api.node, chunk.port, chunk.records, context);
+      chunk.places = await appendRecords(this.api.node, chunk.port, chunk.records, { ...context, budget });
     } catch (error) {
-      chunk.places = asError(error);
+      chunk.places = asError(failureOfCall(error, budget));
     }
   }
 
