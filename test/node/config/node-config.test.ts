@@ -44,6 +44,7 @@ describe('the configuration of a node', () => {
       partitions: 1,
       placementKeys: false,
       keepOldRefusals: false,
+      strictAmounts: false,
       segmentBytes: 64 << 20,
       retentionBytes: undefined,
       retentionAge: undefined,
