@@ -26,6 +26,7 @@ module.exports = [
   'ledger/money-flows/shares',
   'ledger/money-flows/split-records',
   'accounting/chart-limits',
+  'ledger/amounts',
   'ledger/condition-rules',
   'ledger/hold-rules',
   'ledger/identifiers',
