@@ -13,7 +13,7 @@ import { inGroups, remainsOf, transactionOf } from './transaction-effects';
 
 /** The positions that are tried at a time. A voided or skipped transaction has left its position unused. */
 const POSITIONS_PER_STEP = 5;
-/** Of a longer gap between two days of the file, only this many days at each end are searched. */
+/** The search covers only this many days at each end of a longer gap between two days of the file. */
 const MAX_GAP_DAYS = 366;
 const DAYS_PER_STEP = 100;
 
