@@ -115,6 +115,7 @@ function mayListAccounts(header: Header, mapping: MappingRules): boolean {
   if (isDated && has('amount')) {
     // Scripts of earlier releases open accounts from such a table, so only its rows can show that it is a journal.
     if (!mapping.ignoresColumns || has('transaction') || has('direction') || mayBalance(header)) return false;
+    if (namesEachAccount(header)) return true;
   } else if (!isComplete(header) && !hasSides(header)) return true;
   const rows = header.rows();
   const repeats = (column: number): boolean => {
@@ -123,6 +124,16 @@ function mayListAccounts(header: Header, mapping: MappingRules): boolean {
   };
   const transactionColumn = names.findIndex((name) => name !== '' && ENTRY_TITLES.transaction.includes(name));
   return !repeats(names.indexOf('name')) && !repeats(transactionColumn);
+}
+
+/** Whether each name has an account of its own, so that a repeated name only lists its account again. */
+function namesEachAccount({ names, rows }: Header): boolean {
+  const accountColumn = names.findIndex((name) => name !== '' && ENTRY_TITLES.account.includes(name));
+  const pairs = rows().map((row) => [row[names.indexOf('name')]?.trim() ?? '', row[accountColumn]?.trim() ?? '']);
+  const countOf = (keyOf: (pair: string[]) => unknown): number => new Set(pairs.map(keyOf)).size;
+  const count = countOf((pair) => pair.join('\n'));
+  const isOneToOne = countOf(([name]) => name) === count && countOf(([, account]) => account) === count;
+  return isOneToOne && !pairs.flat().includes('');
 }
 
 /** Whether the rows can be whole transactions, because the amounts of some day cancel out. */

@@ -216,6 +216,18 @@ describe('a guess is checked against the file', () => {
     expect(await node.client.accountHandles([`${name}a`, `${name}b`])).toHaveLength(2);
   });
 
+  test('with --ignore-columns, a list may repeat an account, but a statement of one account is no list', async () => {
+    const name = node.newName();
+    const run = (...rows: string[]) => {
+      const text = ['name,account,date,amount', ...rows.map((row) => `${name}${row},2025-01-02,5`)].join('\n');
+      return node.run('import', node.file(text), '--ledger', 'USD', '--ignore-columns');
+    };
+    expect((await run('a,1001', 'b,1001', 'a,1001')).exitCode).toBe(2);
+    expect(await node.client.accountHandles([`${name}a`])).toEqual([]);
+    expect(await run('a,1001', 'b,1002', 'a,1001')).toMatchObject({ exitCode: 0, stderr: matching('warning.*--kind') });
+    expect(await node.client.accountHandles([`${name}a`, `${name}b`])).toHaveLength(2);
+  });
+
   test('a list of accounts with their totals is opened only on request', async () => {
     const { name, run } = newBooks();
     const text = 'Name,Debit,Credit\n@a,7,\n@b,,7';
@@ -275,7 +287,8 @@ describe('the file is compared with the ledger', () => {
     expect(await run(journal(day))).toMatchObject({ exitCode: 0 });
     const stderr = await refuses(journal('10'), `the file lacks transaction .* of 2025-03-${day}, .*a -5.00`);
     await node.client.reverseTransaction(/lacks transaction (\S+)/.exec(stderr)![1]!);
-    expect(await run(journal('10'))).toMatchObject({ exitCode: 0 });
+    const notes = /could not find all .*: the history is not available[^]*from before 2025-03-03 or after 2025-03-10/;
+    expect(await run(journal('10'))).toMatchObject({ exitCode: 0, stderr: matching(notes) });
     expect(posted('a', 'x')).toEqual(['-5.00', '-3.00']);
   });
 

@@ -243,6 +243,24 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
   ];
   const warning = { exitCode: 0, stderr: expect.stringMatching(/1 transaction has the same day[^]*line 2: /) };
 
+  test.each([
+    ['after six unused positions', '2020-01-01', 6],
+    ['in a gap of years', '2022-06-01', 0],
+  ])('a transaction without an id is not booked again if it has moved from %s', async (_, day, skippedCount) => {
+    const name = `moved-${skippedCount}`;
+    const entries = (date: string, type = 'Sale') => `${date},${type},${name}:a,-5\n${date},${type},${name}:b,5\n`;
+    const run = (middle: string) => {
+      const text = `date,type,account,amount\n${entries('2020-01-01')}${middle}${entries('2024-12-31')}`;
+      return runImport(text, '--derive-ids', name, '--skip', 'type=Plan');
+    };
+    expect(await run(entries(day, 'Plan').repeat(skippedCount) + entries(day))).toMatchObject({ exitCode: 0 });
+    const { exitCode, stderr } = await run(entries('2023-02-01'));
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`the file lacks transaction ${name}:${day}/`)]);
+    await client.reverseTransaction(/lacks transaction (\S+)/.exec(stderr)![1]!);
+    expect(await run(entries('2023-02-01'))).toMatchObject({ exitCode: 0 });
+    expect((await client.balance(`${name}:b`)).posted).toBe('15.00');
+  });
+
   test('an import through a clearing account is noticed, before and after one of entries', async () => {
     await runImport(journal('before'), ...throughClearing('before'));
     const inZone = ['--derive-ids', 'before', '--time-zone', 'America/New_York'];

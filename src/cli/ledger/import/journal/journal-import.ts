@@ -142,11 +142,13 @@ class CheckedJournal implements CheckedFile {
   }
 
   private async compareNumberedDays(client: LedgerClient): Promise<void> {
-    const { numberedDays } = this.paired;
+    const { numberedDays: days, rowCount } = this.paired;
     const { accounts, signal } = this.scope;
-    if (numberedDays.size === 0 || !(await anyHasTransfers(client, accounts))) return;
-    if (!(await requireNoMissingTransactions(client, numberedDays, this.passes.reader.namespace, signal)))
-      this.notes.push('the search for transactions that the file lacks was incomplete for lack of permission');
+    if (days.size === 0 || !(await anyHasTransfers(client, accounts))) return;
+    const { namespace } = this.passes.reader;
+    const gap = await requireNoMissingTransactions(client, { days, namespace, rowCount }, signal);
+    if (gap !== undefined) this.notes.push(`could not find all imported transactions that the file lacks: ${gap}`);
+    this.notes.push(movedInNote([...days.keys()].sort()));
   }
 
   private async skipOverlap(client: LedgerClient): Promise<void> {
@@ -201,6 +203,14 @@ class CheckedJournal implements CheckedFile {
     this.notes.push(note);
     return undefined;
   }
+}
+
+/** Nothing tells such a transaction from a recurring payment, so the import can only say what it has not checked. */
+function movedInNote(dates: readonly string[]): string {
+  return (
+    `the file has no ids, so an imported transaction that was moved here from before ${dates[0]} or after ` +
+    `${dates.at(-1)} counts as new. To find one, import an export of all days, or run \`ledger compare-balances\``
+  );
 }
 
 function midnightNote({ first, count }: MovedEntries): string {

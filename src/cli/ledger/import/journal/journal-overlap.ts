@@ -12,12 +12,12 @@ import { Fingerprints, mirrored } from './fingerprints';
 import { inGroups } from './transaction-effects';
 
 /** The number of transfers that are read from the history, in addition to twice as many as the file has. */
-const MAX_EXTRA_TRANSFERS = 200_000;
+export const MAX_EXTRA_TRANSFERS = 200_000;
 /** The transfers of a transaction are close together in the history. It counts as complete after this many others. */
 const MAX_OPEN_TRANSACTIONS = 20_000;
 /** Days that are at most this far apart are read with one query. */
 const MAX_GAP_MICROS = 7 * DAY_MICROS;
-const PAGE_SIZE = 1000;
+export const PAGE_SIZE = 1000;
 const MAX_EXAMPLES = 10;
 const MAX_KEPT_IDS = 10_000;
 

@@ -3,17 +3,18 @@
  * lacks. One that was moved to another day has a new id there, and would be booked twice.
  */
 import { type NumberedDay } from '../../../../books/import-files/entries/journal-rows';
-import { nameAt, transactionIdsOf } from '../../../../books/import-files/entries/transaction-ids';
+import { nameAt, placeOf, transactionIdsOf } from '../../../../books/import-files/entries/transaction-ids';
 import { interruptedError } from '../../../../books/import-files/file-passes';
 import { ValidationErrors } from '../../../../books/import-files/validation-errors';
-import { type LedgerClient } from '../../../../client';
+import { type LedgerClient, LedgerError } from '../../../../client';
 import { DAY_MICROS } from '../../../../text/calendar';
 import { dateText } from '../../../../text/time-text';
+import { MAX_EXTRA_TRANSFERS, PAGE_SIZE } from './journal-overlap';
 import { inGroups, remainsOf, transactionOf } from './transaction-effects';
 
 /** The positions that are tried at a time. A voided or skipped transaction has left its position unused. */
 const POSITIONS_PER_STEP = 5;
-/** The search covers only this many days at each end of a longer gap between two days of the file. */
+/** Ids are tried for only this many days at each end of a longer gap between two days of the file. */
 const MAX_GAP_DAYS = 366;
 const DAYS_PER_STEP = 100;
 
@@ -21,60 +22,134 @@ const ADVICE =
   'If they were moved to another day or deleted after an earlier import, undo each with ' +
   '`ledger reverse-transaction ID`, and import the file again. Otherwise, export these days again in full';
 
+export interface NumberedJournal {
+  readonly days: ReadonlyMap<string, NumberedDay>;
+  readonly namespace: string | undefined;
+  readonly rowCount: number;
+}
+
 interface Day extends NumberedDay {
   readonly date: string;
 }
 
+interface Place {
+  readonly date: string;
+  readonly line: number;
+  readonly id: string;
+}
+
 /**
- * Throws Refused if there are any. Their ids follow those of the file, so the search needs no history.
- * @returns whether the caller may read all that it has looked for
+ * Throws Refused if there are any. It first tries the ids that follow those of the file, which needs no history and
+ * finds nearly all. Only the history can show that there are no others.
+ * @returns why the search was not complete
  */
 export async function requireNoMissingTransactions(
   client: LedgerClient,
-  numberedDays: ReadonlyMap<string, NumberedDay>,
-  namespace: string | undefined,
+  journal: NumberedJournal,
   signal: AbortSignal,
-): Promise<boolean> {
-  const errors = new ValidationErrors(ADVICE);
-  const pending = withDaysBetween(numberedDays).reverse();
-  let isComplete = true;
-  while (pending.length > 0) {
-    if (signal.aborted) throw interruptedError();
-    const places = pending
-      .splice(-DAYS_PER_STEP)
-      .reverse()
-      .flatMap((day) =>
-        Array.from({ length: POSITIONS_PER_STEP }, (_, i) => {
-          const { transaction } = transactionIdsOf(nameAt(day.date, day.count + i + 1), namespace);
-          return { day, line: day.line, id: transaction };
-        }),
-      );
-    const views = await inGroups(places, ({ id }) => transactionOf(client, id));
-    isComplete &&= !views.includes('denied');
-    const booked = places.filter((_, i) => typeof views[i] === 'object');
-    for (const [i, remains] of (await remainsOf(client, booked)).entries()) {
-      const { day, line, id } = booked[i]!;
+): Promise<string | undefined> {
+  const search = new MissingTransactions(client, journal, signal);
+  await search.tryNextIds();
+  const gap = await search.readHistory();
+  search.errors.throwIfAny();
+  return search.wasDenied ? 'you may not read all of them' : gap;
+}
+
+class MissingTransactions {
+  readonly errors = new ValidationErrors(ADVICE);
+  wasDenied = false;
+  private readonly days: readonly Day[];
+  private readonly comparedIds = new Set<string>();
+
+  constructor(
+    private readonly client: LedgerClient,
+    private readonly journal: NumberedJournal,
+    private readonly signal: AbortSignal,
+  ) {
+    this.days = [...journal.days.keys()].sort().map((date) => ({ date, ...journal.days.get(date)! }));
+  }
+
+  async tryNextIds(): Promise<void> {
+    const pending = withDaysBetween(this.days).reverse();
+    while (pending.length > 0) {
+      if (this.signal.aborted) throw interruptedError();
+      const places = pending
+        .splice(-DAYS_PER_STEP)
+        .reverse()
+        .flatMap((day) =>
+          Array.from({ length: POSITIONS_PER_STEP }, (_, i) => ({
+            ...day,
+            day,
+            id: this.idAt(day.date, day.count + i + 1),
+          })),
+        );
+      const views = await inGroups(places, ({ id }) => transactionOf(this.client, id));
+      this.wasDenied ||= views.includes('denied');
+      const booked = places.filter((_, i) => typeof views[i] === 'object');
+      await this.compare(booked);
+      for (const day of new Set(booked.map((place) => place.day)))
+        pending.push({ ...day, count: day.count + POSITIONS_PER_STEP });
+    }
+  }
+
+  /** Returns the reason if it could not read all days. */
+  async readHistory(): Promise<string | undefined> {
+    const [first, last] = [this.days[0]!.date, this.days.at(-1)!.date];
+    const limit = MAX_EXTRA_TRANSFERS + 2 * this.journal.rowCount;
+    if (!placeOf(this.idAt(last, limit), this.journal.namespace)) return 'the namespace is too long to appear in ids';
+    // The added days cover every time zone in which the earlier import may have read the dates.
+    const range = { fromTime: Math.max(0, timeOf(first) - DAY_MICROS), toTime: timeOf(last) + 2 * DAY_MICROS };
+    const found = new Map<string, Place>();
+    let count = 0;
+    try {
+      for await (const view of this.client.iterateTransfers({ ...range, by: 'effective', pageSize: PAGE_SIZE })) {
+        if (this.signal.aborted) throw interruptedError();
+        if (++count > limit) break;
+        const place = this.placeIfMissing(view.transaction || view.id);
+        if (place && place.date >= first && place.date <= last) found.set(place.id, place);
+      }
+    } catch (error) {
+      if (!(error instanceof LedgerError)) throw error;
+      return `the history is not available. ${error.message}`;
+    }
+    await this.compare([...found.values()]);
+    return count > limit ? `the ledger has more than ${limit} transfers on the days of the file` : undefined;
+  }
+
+  private idAt(date: string, position: number): string {
+    return transactionIdsOf(nameAt(date, position), this.journal.namespace).transaction;
+  }
+
+  private placeIfMissing(id: string): Place | undefined {
+    const place = placeOf(id, this.journal.namespace);
+    if (!place || place.position <= (this.journal.days.get(place.day)?.count ?? 0) || this.comparedIds.has(id)) return;
+    const before = this.days.findLast(({ date }) => date <= place.day);
+    return before && { date: place.day, line: before.line, id };
+  }
+
+  private async compare(booked: readonly Place[]): Promise<void> {
+    for (const [i, remains] of (await remainsOf(this.client, booked)).entries()) {
+      const { date, line, id } = booked[i]!;
+      this.comparedIds.add(id);
       if (remains === undefined) continue;
       const effect = remains === null ? '' : ` with ${remains}`;
-      errors.add(line, `the file lacks transaction ${id} of ${day.date}, which the ledger has${effect}`);
+      this.errors.add(line, `the file lacks transaction ${id} of ${date}, which the ledger has${effect}`);
     }
-    for (const day of new Set(booked.map((place) => place.day)))
-      pending.push({ ...day, count: day.count + POSITIONS_PER_STEP });
   }
-  errors.throwIfAny();
-  return isComplete;
+}
+
+function timeOf(date: string): number {
+  return Date.parse(date) * 1000;
 }
 
 /** A day without transactions gets the line of the day before it. */
-function withDaysBetween(numberedDays: ReadonlyMap<string, NumberedDay>): Day[] {
-  const dates = [...numberedDays.keys()].sort();
-  return dates.flatMap((date, i) => {
-    const { count, line } = numberedDays.get(date)!;
-    const days = [{ date, count, line }];
-    const time = Date.parse(date) * 1000;
-    const gap = Math.round((Date.parse(dates[i + 1] ?? date) * 1000 - time) / DAY_MICROS);
+function withDaysBetween(daysOfFile: readonly Day[]): Day[] {
+  return daysOfFile.flatMap((day, i) => {
+    const days = [day];
+    const time = timeOf(day.date);
+    const gap = Math.round((timeOf((daysOfFile[i + 1] ?? day).date) - time) / DAY_MICROS);
     for (let n = 1; n < gap; n = n === MAX_GAP_DAYS ? Math.max(n + 1, gap - MAX_GAP_DAYS) : n + 1)
-      days.push({ date: dateText(time + n * DAY_MICROS), count: 0, line });
+      days.push({ date: dateText(time + n * DAY_MICROS), count: 0, line: day.line });
     return days;
   });
 }
