@@ -1,19 +1,13 @@
 import { accessOf } from '../../../src/ledger/commands/definitions';
 import { type TransferId, formatId, normaliseId } from '../../../src/ledger/commands/identifiers';
-import { type OutcomeRow } from '../../../src/ledger/records/outcome-row';
 import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { type LedgerReader, type TransferView } from '../../../src/ledger/reader';
 import { resultingBalances } from '../../../src/ledger/resulting-balances';
-import { allowancesOf } from '../../../src/ledger/spending/allowances';
 import { timeZoneOf } from '../../../src/text/time-zones';
-import { newPartitions } from '../../partitions/races/race';
-import { World } from '../../partitions/races/world';
-import { EXPIRE, LedgerUnderTest } from '../ledger-under-test';
-import { expectEqual, expectFacts, outcomeAt } from '../long-history/agreement';
+import { expectEqual } from '../long-history/agreement';
+import { type CommandsFor, ComparedLedgers } from '../model/compared-ledgers';
 import { availableOf } from '../model/conditions';
-import { keyOf, textOf } from '../model/facts';
-import { Model } from '../model/model';
-import { leftOf } from '../model/spending';
+import { keyOf } from '../model/facts';
 import { ControlDrawer, STEP_MS } from './control-drawer';
 import { FieldDrawer } from './field-drawer';
 import { recordsOf } from '../money-flows/flow-drawer';
@@ -24,7 +18,7 @@ import { type Command } from '../../../src/ledger/commands/commands';
 import { SeededRandom } from '../../support/seeded-random';
 
 /** Each is shortly before a change of daylight saving time, the end of a week and the end of a month. */
-const STARTS = [
+export const STARTS = [
   ['2024-03-29T20:00:01Z', 'Europe/Berlin'],
   ['2026-10-31T01:00:01Z', 'America/Havana'],
 ] as const;
@@ -52,14 +46,8 @@ function transfersIn(reader: LedgerReader, transaction: TransferId): TransferVie
   return reader.transactionById(transaction)!.members.map(({ transfer }) => transfer);
 }
 
-/** Gives random requests to the model, to one partition, and to four partitions whose rows are all on disk. */
-export class ControlHistory {
-  readonly one = new LedgerUnderTest();
-  readonly four: World;
-  /** The kinds of outcomes so far. */
-  readonly seen = new Set<string>();
-  readonly succeeded: Command[] = [];
-  private readonly model = new Model();
+/** Draws requests of every kind, with every field of the rules up to version 7. */
+export class ControlHistory extends ComparedLedgers {
   private readonly random: SeededRandom;
   private readonly drawer: ControlDrawer;
   private readonly fields: FieldDrawer;
@@ -67,17 +55,12 @@ export class ControlHistory {
   private readonly made: TransferId[] = [];
   private readonly transactions: TransferId[] = [];
   private readonly settings: ReturnType<typeof drawSettings>;
-  private time: number;
 
-  /** @param usesFour false leaves out the four partitions, which take most of the time. The requests stay the same. */
-  constructor(
-    seed: number,
-    private readonly usesFour = true,
-  ) {
-    const [start, zone] = STARTS[seed % STARTS.length]!;
-    this.time = Date.parse(start) * 1000;
-    this.settings = drawSettings(seed);
-    this.four = new World(newPartitions({}, true, this.settings.keptRows), 0);
+  /** @param usesFour see ComparedLedgers */
+  constructor(seed: number, usesFour = true) {
+    const [[start, zone], settings] = [STARTS[seed % STARTS.length]!, drawSettings(seed)];
+    super(Date.parse(start) * 1000, usesFour, settings.keptRows);
+    this.settings = settings;
     this.random = new SeededRandom(seed);
     this.drawer = new ControlDrawer(
       this.random,
@@ -199,82 +182,18 @@ export class ControlHistory {
       .map(({ test }) => `${test} on a hold that is ${hold!.status}`);
   }
 
-  private async expire(): Promise<void> {
+  private expire(): Promise<void> {
     this.advance();
-    while (this.one.state.reader.countExpiredHolds(this.time, 1) > 0) this.applyToOne([EXPIRE]);
-    if (this.usesFour) await this.four.run(this.four.answers([{ method: 'ExpireHolds', request: {} }]));
+    return this.expireHolds();
   }
 
   private advance(): void {
     const leap = this.random.chance(0.1) ? this.random.pick(this.settings.leapDays) * STEPS_PER_DAY : 0;
-    this.one.time = this.time += (leap + 1 + this.random.below(5)) * STEP_MS * 1000;
-    this.four.setClock(this.time);
+    this.wait((leap + 1 + this.random.below(5)) * STEP_MS);
   }
 
-  private async do(commandsFor: (reader: LedgerReader) => Command[]): Promise<void> {
-    const { one, four } = this;
+  private async do(commandsFor: CommandsFor): Promise<void> {
     this.advance();
-    const expected = this.applyToOne(commandsFor(one.state.reader));
-    if (!this.usesFour) return;
-    const commands = commandsFor(four.ledger.reader).map((command) => this.withHandlesOfFour(command));
-    const { outcomes } = await four.run(four.ledger.submit(commands, { subject: '', timeoutMs: 8_000 }));
-    await four.settle();
-    const summary = (row: OutcomeRow) => [row.result, row.replayed, row.amount, row.effect];
-    expectEqual(
-      (outcomes as OutcomeRow[]).map(summary),
-      expected.map(summary),
-      `four partitions on ${textOf(commands)}`,
-    );
-    const accounts = this.accountsInModel();
-    for (const { reader } of [one.state, four.ledger])
-      expectEqual(this.accountsIn(reader), accounts, `after ${textOf(commands)}`);
-  }
-
-  private withHandlesOfFour(command: Command): Command {
-    const converted = Object.entries(command).map(([field, value]) => {
-      const account = value?.handle && this.one.state.reader.accountByHandle(value.handle);
-      return [field, account ? { handle: this.four.ledger.reader.account(account.name)!.handle } : value];
-    });
-    return Object.fromEntries(converted);
-  }
-
-  private applyToOne(commands: Command[]): OutcomeRow[] {
-    const { one, model } = this;
-    const rows = one.do(...commands);
-    const { baseOffset, outcomes, time } = one.batches.at(-1)!;
-    model.applyAll(commands, baseOffset, time).forEach((expected, i) => {
-      expectEqual(outcomeAt(outcomes, i), expected, `outcome ${i} of ${textOf(commands)}`);
-      this.seen.add(expected.hold !== 0 && expected.effect === 'none' ? 'late post' : expected.result);
-    });
-    if (rows[0]!.result === ResultCode.OK && !rows[0]!.replayed) this.succeeded.push(...commands);
-    expectFacts(one.state.reader, model.facts);
-    return rows;
-  }
-
-  private accountsIn(reader: LedgerReader): unknown[] {
-    const { candidates } = reader.searchAccounts(1, 99, { ledger: undefined, prefix: '', labels: {}, overdrawn: true });
-    if (candidates.length > 0) this.seen.add('overdrawn');
-    const accounts = this.model.facts.accounts.map(({ name }) => reader.account(name)!);
-    return accounts.map((account) => [
-      account.name,
-      candidates.some(({ name }) => name === account.name),
-      allowancesOf(account, this.time).map(({ amountLeft, countLeft }) => [amountLeft, countLeft]),
-      reader.openHolds(account.handle, { after: 0, limit: 999 }).transfers.map(({ id }) => keyOf(normaliseId(id)!)),
-    ]);
-  }
-
-  private accountsInModel(): unknown[] {
-    const { accounts, holds } = this.model.facts;
-    return accounts.map((account) => [
-      account.name,
-      (availableOf(account) ?? 0n) < 0n,
-      leftOf(account, this.time).map(({ amount, count }) => [
-        amount && amount < 0n ? 0n : amount,
-        count && Math.max(0, count),
-      ]),
-      holds
-        .filter(({ status, debit, credit }) => status === 'pending' && [debit, credit].includes(account))
-        .map(({ transfer }) => transfer),
-    ]);
+    await this.apply(commandsFor);
   }
 }
