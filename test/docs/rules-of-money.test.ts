@@ -1,4 +1,4 @@
-/** Runs the tables of docs/rules-of-money.md. To test another case of a forced post, add a row to that page. */
+/** Runs the tables of docs/rules-of-money.md and docs/internals/forced-posts.md. */
 import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { Shop } from '../partitions/shop';
 import { read } from './documents';
@@ -14,8 +14,8 @@ const KINDS: Record<string, number> = {
 const HOURS_UNTIL: Record<string, number> = { '`card` expires': 2, '`order` expires': 20 };
 
 /** Returns the cells of each table under a heading, without the header and the subheadings. */
-function tablesUnder(heading: string): string[][][] {
-  const section = read('docs/rules-of-money.md').split(`# ${heading}\n`)[1]!.split('\n#')[0]!;
+function tablesUnder(heading: string, page = 'docs/rules-of-money.md'): string[][][] {
+  const section = read(page).split(`# ${heading}\n`)[1]!.split('\n#')[0]!;
   const cellsOf = (line: string) => line.slice(2, -2).split(' | ');
   const rowsOf = (table: string) =>
     table
@@ -62,7 +62,8 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
   });
   afterAll(() => shop.finish());
 
-  const cases = tablesUnder('Forced posts')[0]!.map(([earlier = '', request = '', paid], row) => ({
+  const rows = [...tablesUnder('Forced posts'), ...tablesUnder('The cases', 'docs/internals/forced-posts.md')].flat();
+  const cases = rows.map(([earlier = '', request = '', paid], row) => ({
     earlier,
     request,
     paid,
