@@ -37,7 +37,8 @@ func (c *Client) confirmRules(ctx context.Context, deadline time.Time, request p
 	}
 	if response.RulesVersion < required {
 		return newError(codes.FailedPrecondition, ReasonRulesTooOld,
-			"Older nodes would ignore some fields of this request, so it was not sent. Upgrade all nodes.")
+			"Older nodes would ignore some fields of this request, so it was not sent. "+
+				"Upgrade all nodes, and raise their --max-rules-version if they have one.")
 	}
 	c.nodes.rulesReported(response.RulesVersion)
 	return nil

@@ -19,6 +19,8 @@ extraHosts: []
 ipv6: false
 # How long an idle HTTP connection stays open, such as 620s. It must exceed the load balancer's timeout. Default: 75s.
 httpKeepAlive: ''
+# Keeps newer rules of money from taking effect, so that you can go back after an upgrade. It needs release 0.7 or later.
+maxRulesVersion: null
 # How long a stopping pod keeps serving, so that Services and load balancers can take it out of rotation first.
 drainSeconds: 5
 # How long a new pod must be ready before a rollout stops the next one. Nodes of release 0.6 or earlier reach the new pod only

@@ -85,6 +85,7 @@ export const NODE_HELP: HelpLayout = {
       '--election-timeout',
       '--heartbeat-interval',
       '--catch-up-bytes',
+      '--max-rules-version',
       '--keep-old-refusals',
       '--replace-failed-after',
       '--remove-failed-after',

@@ -70,6 +70,7 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
     readonly heartbeatInterval: number;
     readonly electionTimeout: readonly [number, number];
     readonly keepOldRefusals?: boolean;
+    readonly maxRulesVersion?: number | undefined;
   };
   readonly data: GroupDirectory & { readonly nodeName: string; readonly partitions: number };
   readonly transport: Pick<PeerTransport, 'send' | 'call' | 'isLinked' | 'handleInGroup' | 'closeGroup'>;
@@ -584,6 +585,7 @@ export class GroupRuntime {
     return new RulesUpgrade({
       replica: this.replica,
       rules: this.machine.rules,
+      maxVersion: this.options.config.maxRulesVersion,
       activeVersion: () => this.machine.rulesVersion,
       facts: () => facts.find(),
       awaitsFacts: () => this.machine.oldPosts.awaitsOldRefusals,

@@ -10,6 +10,8 @@ import { decodeBody, encodeJson, PEER_CALLS, PEER_IDENTITY_SCHEMA, type QueryMem
 interface RulesUpgradeOptions {
   readonly replica: Pick<Replica, 'id' | 'isLeader' | 'status' | 'appliedIndex' | 'linearizable' | 'submit'>;
   readonly rules: Rules;
+  /** This node's `--max-rules-version`. It applies only to group 0, which the other groups follow. */
+  readonly maxVersion?: number | undefined;
   /** Returns the rules version that is active on this node. */
   readonly activeVersion: () => number;
   /** Resolves to what the version entry has to say besides the version, or to undefined if that is not known yet. */
@@ -20,12 +22,26 @@ interface RulesUpgradeOptions {
   readonly events: EventLog;
 }
 
+interface MemberRules {
+  readonly name: string;
+  /** The newest version that the member supports, or 0 if it does not respond. */
+  readonly version: number;
+  readonly maxVersion?: number | undefined;
+}
+
+/** The version that group 0 has activated. No other group goes beyond it. */
+interface FirstGroupRules {
+  readonly version: number;
+  /** If false, the group switches without asking its members, because group 0 has found that all support the version. */
+  readonly asksMembers: boolean;
+}
+
 const DEADLINE_MS = 5_000;
 
 /**
- * Runs on the leader and appends an entry that activates the newest rules version that all members support. The leader
- * first queries every member, including learners. If a member does not respond, the upgrade waits, because that node
- * may come back with an old program. See docs/internals/rules-versions.md.
+ * Runs on the leader and appends an entry that activates the newest rules version that all members support and allow.
+ * The leader first queries every member, including learners. If a member does not respond, the upgrade waits, because
+ * that node may come back with an old program. See docs/internals/rules-versions.md.
  */
 export class RulesUpgrade {
   private busy = false;
@@ -47,16 +63,15 @@ export class RulesUpgrade {
 
   /**
    * Checks the members once, and proposes at most one version. Called periodically.
-   * @param agreedVersion a version that group 0 has already activated. Every member supports that version, so no member has to
-   *   be asked
+   * @param first is left out for group 0 itself
    */
-  async step(agreedVersion?: number): Promise<void> {
+  async step(first?: FirstGroupRules): Promise<void> {
     const { replica, rules, activeVersion, awaitsFacts, events } = this.options;
     if (!replica.isLeader) this.proposedVersion = 0;
     if (this.busy || !replica.isLeader || (activeVersion() >= rules.newest && !awaitsFacts?.())) return;
     this.busy = true;
     try {
-      if (!awaitsFacts?.()) await this.upgrade(agreedVersion);
+      if (!awaitsFacts?.()) await this.upgrade(first);
       if (awaitsFacts?.()) await this.completeFacts();
     } catch (error) {
       if (!(error instanceof ReplicaError)) throw error;
@@ -67,13 +82,13 @@ export class RulesUpgrade {
     }
   }
 
-  private async upgrade(agreedVersion: number | undefined): Promise<void> {
+  private async upgrade(first: FirstGroupRules | undefined): Promise<void> {
     const { replica, events, activeVersion } = this.options;
     // This barrier ensures that the leader has applied every version that an earlier leader committed.
     await replica.linearizable(DEADLINE_MS);
     if (replica.appliedIndex < this.proposalPendingUntilIndex) return;
     const { configuration, configurationIndex } = replica.status();
-    const version = agreedVersion ?? (await this.versionSupportedByAll(configuration.servers));
+    const version = await this.versionToActivate(configuration.servers, first);
     const facts = version > activeVersion() && this.options.facts ? await this.options.facts() : {};
     if (facts === undefined) return;
     const currentStatus = replica.status();
@@ -101,20 +116,24 @@ export class RulesUpgrade {
     events.info({ posts: facts.oldRefusals?.length ?? 0 }, 'the log has been searched for refused forced posts');
   }
 
-  /** Returns the highest version that all members support, or 0 if any member does not respond. */
-  private async versionSupportedByAll(servers: readonly Server[]): Promise<number> {
-    const versions = await Promise.all(servers.map((server) => this.versionOfServer(server)));
-    const lowestVersion = Math.min(...versions.map((response) => response.version));
-    this.logWaiting(versions.filter((response) => response.version < this.options.rules.newest));
-    return lowestVersion;
+  /** Returns 0 if any member does not respond. */
+  private async versionToActivate(servers: readonly Server[], first: FirstGroupRules | undefined): Promise<number> {
+    if (first?.asksMembers === false) return first.version;
+    const members = await Promise.all(servers.map((server) => this.rulesOfMember(server)));
+    const target = first?.version ?? this.options.rules.newest;
+    const limitOf = ({ version, maxVersion }: MemberRules): number =>
+      Math.min(version, first?.version ?? maxVersion ?? version);
+    this.logWaiting(members.filter((member) => limitOf(member) < target));
+    return Math.min(...members.map(limitOf));
   }
 
-  private async versionOfServer({ id, name }: Server): Promise<{ readonly name: string; readonly version: number }> {
-    const { replica, rules, call } = this.options;
-    if (id === replica.id) return { name, version: rules.newest };
+  private async rulesOfMember({ id, name }: Server): Promise<MemberRules> {
+    const { replica, rules, maxVersion, call } = this.options;
+    if (id === replica.id) return { name, version: rules.newest, maxVersion };
     try {
       const response = decodeBody(PEER_IDENTITY_SCHEMA, await call(id, PEER_CALLS.identify, encodeJson({})));
-      return { name, version: response.nodeId === id ? response.rulesVersion : 0 };
+      if (response.nodeId !== id) return { name, version: 0 };
+      return { name, version: response.rulesVersion, maxVersion: response.maxRulesVersion };
     } catch (error) {
       if (error instanceof CallError) return { name, version: 0 };
       throw error;
@@ -122,15 +141,18 @@ export class RulesUpgrade {
   }
 
   /** Logs which members are behind. Logs nothing if the list is the same as last time. */
-  private logWaiting(behind: readonly { readonly name: string; readonly version: number }[]): void {
-    const labels = behind.map(({ name, version }) => (version === 0 ? `${name} (no answer)` : `${name} (${version})`));
+  private logWaiting(behind: readonly MemberRules[]): void {
+    const labels = behind.map(({ name, version, maxVersion = version }) => {
+      if (version === 0) return `${name} (no answer)`;
+      return maxVersion < version ? `${name} (--max-rules-version ${maxVersion})` : `${name} (${version})`;
+    });
     const text = labels.join(', ');
     if (text === this.lastWaitingText) return;
     this.lastWaitingText = text;
     if (text === '') return;
     this.options.events.info(
       { newest: this.options.rules.newest, active: this.options.activeVersion(), waitsFor: labels },
-      'newer rules of money wait until every member runs a program that knows them',
+      'newer rules of money wait until every member runs a program that knows them, and allows them',
     );
   }
 }

@@ -30,6 +30,8 @@ export interface GroupStatusView {
   readonly rulesVersion: number;
   /** The highest rules version that this program supports. */
   readonly rulesKnown: number;
+  /** This node's `--max-rules-version`. */
+  readonly maxRulesVersion?: number | undefined;
   /** Hash of the state in hexadecimal. Present only if requested. */
   readonly stateHash?: string;
 }

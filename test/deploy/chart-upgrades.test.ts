@@ -145,8 +145,8 @@ describeUnless(missingControlPlane() ?? missingCommit(RELEASE), 'the Helm chart 
   test('an upgrade can be rolled back', async () => {
     const args = async () => (await get('statefulset pay-ledger-node')).spec.template.spec.containers[0].args;
     const before = await args();
-    await plane.shell(`${UPGRADE} --set httpKeepAlive=620s,ipv6=true`);
-    expect(await args()).toContain('--http-keep-alive=620s');
+    await plane.shell(`${UPGRADE} --set httpKeepAlive=620s,ipv6=true,maxRulesVersion=7`);
+    expect(await args()).toEqual(expect.arrayContaining(['--http-keep-alive=620s', '--max-rules-version=7']));
     await plane.shell('helm rollback pay --namespace money');
     expect(await args()).toEqual(before);
   });

@@ -63,6 +63,13 @@ describe('new rules, on full nodes that emulate different program versions', () 
     TIMEOUT_MS,
   );
 
+  test('a new cluster begins under the rules that --max-rules-version allows', async () => {
+    await nodes.close();
+    nodes = new NodesInProcess({ 'max-rules-version': '2' });
+    await nodes.start('a', rulesUpTo(3));
+    expect(await nodes.status('a')).toMatchObject({ rulesVersion: 2, rulesKnown: 3, maxRulesVersion: 2 });
+  });
+
   test(
     'a new cluster begins under the newest rules',
     async () => {

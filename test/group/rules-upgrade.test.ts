@@ -24,6 +24,7 @@ class World {
     [idOf(2), 3],
     [idOf(3), 3],
   ]);
+  readonly limits = new Map<string, number>();
   readonly proposed: number[] = [];
   asked = 0;
   linearizable: () => Promise<void> = async () => undefined;
@@ -33,8 +34,9 @@ class World {
   readonly events: RecordedEvents = recordedEvents();
   readonly upgrade: RulesUpgrade;
 
-  constructor() {
+  constructor(maxVersion?: number) {
     this.upgrade = new RulesUpgrade({
+      maxVersion,
       replica: this,
       rules: rulesUpTo(3),
       activeVersion: () => this.active,
@@ -69,7 +71,11 @@ class World {
     if (known === 'silent' || known === undefined) {
       throw new CallError('UNAVAILABLE', 'PEER_UNREACHABLE', 'nobody answers', { sent: false });
     }
-    return encodeJson({ nodeId: to, ...(known !== 'unaware' && { rulesVersion: known }) });
+    return encodeJson({
+      nodeId: to,
+      maxRulesVersion: this.limits.get(to),
+      ...(known !== 'unaware' && { rulesVersion: known }),
+    });
   }
 }
 
@@ -86,6 +92,23 @@ describe('RulesUpgrade', () => {
     await world.upgrade.step();
     expect(world.proposed).toEqual([3]);
     expect(world.asked).toBe(asked);
+  });
+
+  test('the lowest --max-rules-version of the leader and the members counts, until it is raised', async () => {
+    world = new World(2);
+    world.limits.set(idOf(3), 1);
+    await world.upgrade.step();
+    expect(world.proposed).toEqual([]);
+    world.limits.set(idOf(3), 3);
+    for (let i = 0; i < 2; i++) await world.upgrade.step();
+    expect(world.proposed).toEqual([2]);
+  });
+
+  test.each([true, false])('another group follows group 0, if asking its members is %s', async (asksMembers) => {
+    world = new World(1);
+    world.limits.set(idOf(2), 1);
+    await world.upgrade.step({ version: 2, asksMembers });
+    expect([world.proposed, world.asked > 0]).toEqual([[2], asksMembers]);
   });
 
   test.each<[string, number, number | 'silent' | 'unaware', number[]]>([

@@ -97,9 +97,11 @@ type GroupStatus struct {
 	// Version of the ledger rules that is in effect at applied_index.
 	RulesVersion uint32 `protobuf:"varint,12,opt,name=rules_version,json=rulesVersion,proto3" json:"rules_version,omitempty"`
 	// Highest version of the ledger rules that this node's software supports.
-	RulesKnown    uint32 `protobuf:"varint,13,opt,name=rules_known,json=rulesKnown,proto3" json:"rules_known,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	RulesKnown uint32 `protobuf:"varint,13,opt,name=rules_known,json=rulesKnown,proto3" json:"rules_known,omitempty"`
+	// This node's `--max-rules-version`, or 0 if it has none. No newer version takes effect while the node is a member.
+	MaxRulesVersion uint32 `protobuf:"varint,14,opt,name=max_rules_version,json=maxRulesVersion,proto3" json:"max_rules_version,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *GroupStatus) Reset() {
@@ -219,6 +221,13 @@ func (x *GroupStatus) GetRulesVersion() uint32 {
 func (x *GroupStatus) GetRulesKnown() uint32 {
 	if x != nil {
 		return x.RulesKnown
+	}
+	return 0
+}
+
+func (x *GroupStatus) GetMaxRulesVersion() uint32 {
+	if x != nil {
+		return x.MaxRulesVersion
 	}
 	return 0
 }
@@ -2404,7 +2413,7 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"\rStatusRequest\x12\x1d\n" +
 	"\n" +
 	"state_hash\x18\x01 \x01(\bR\tstateHash\x12\x1b\n" +
-	"\tnode_name\x18\x02 \x01(\tR\bnodeName\"\x98\x03\n" +
+	"\tnode_name\x18\x02 \x01(\tR\bnodeName\"\xc4\x03\n" +
 	"\vGroupStatus\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\rR\x05group\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12\x12\n" +
@@ -2424,7 +2433,8 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"state_hash\x18\v \x01(\tR\tstateHash\x12#\n" +
 	"\rrules_version\x18\f \x01(\rR\frulesVersion\x12\x1f\n" +
 	"\vrules_known\x18\r \x01(\rR\n" +
-	"rulesKnown\"\xf4\x03\n" +
+	"rulesKnown\x12*\n" +
+	"\x11max_rules_version\x18\x0e \x01(\rR\x0fmaxRulesVersion\"\xf4\x03\n" +
 	"\x0eStatusResponse\x12\x1d\n" +
 	"\n" +
 	"cluster_id\x18\x01 \x01(\tR\tclusterId\x12\x1b\n" +

@@ -87,6 +87,9 @@ spec:
             - --rpc-addr={{ $everyAddress }}:8300
             - --advertise-rpc-addr=$(NODE_NAME).{{ include "ledger.peerDomain" . }}:8300
             - --http-addr={{ $everyAddress }}:8000
+            {{- with .Values.maxRulesVersion }}
+            - --max-rules-version={{ . }}
+            {{- end }}
             {{- with .Values.httpKeepAlive }}
             - --http-keep-alive={{ . }}
             {{- end }}

@@ -83,6 +83,7 @@ function groupToWire(view: GroupStatusView): GroupStatus<Int64> {
     state_hash: view.stateHash ?? '',
     rules_version: view.rulesVersion,
     rules_known: view.rulesKnown,
+    max_rules_version: view.maxRulesVersion ?? 0,
   };
 }
 

@@ -161,7 +161,9 @@ export class Caller {
     const plan = { target: 'leader', kind: 'read', signal, timeoutMs } as const;
     const { rules_version: version } = await this.unary(plan, GET_SERVERS_METHOD, { confirm_rules: true });
     if (version < requiredRulesOf(input)) {
-      const message = 'Older nodes would ignore some fields of this request, so it was not sent. Upgrade all nodes.';
+      const message =
+        'Older nodes would ignore some fields of this request, so it was not sent. Upgrade all nodes, and raise their ' +
+        '--max-rules-version if they have one.';
       throw new LedgerError('FAILED_PRECONDITION', 'RULES_TOO_OLD', message);
     }
     this.options.directory.rulesVersion = version;

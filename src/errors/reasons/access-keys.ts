@@ -40,7 +40,7 @@ export const ACCESS_KEY_REASONS = {
   ],
   RULES_TOO_OLD: [
     'FAILED_PRECONDITION',
-    'Some nodes run an older version that does not support this feature.',
-    'Upgrade all nodes.',
+    'The cluster applies older rules that do not support this feature.',
+    'Upgrade all nodes, and raise their `--max-rules-version` if they have one.',
   ],
 } satisfies Reasons;

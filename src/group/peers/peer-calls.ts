@@ -333,9 +333,13 @@ export function decodeBody<T>(schema: z.ZodType<T>, body: Buffer): T {
 
 /**
  * The part of the response to `identify` that every release sends. A node that omits `rulesVersion` supports only
- * version 1.
+ * version 1. Only a node with `--max-rules-version` sends `maxRulesVersion`.
  */
-export const PEER_IDENTITY_SCHEMA = z.object({ nodeId: z.string(), rulesVersion: z.int().default(1) });
+export const PEER_IDENTITY_SCHEMA = z.object({
+  nodeId: z.string(),
+  rulesVersion: z.int().default(1),
+  maxRulesVersion: z.int().optional(),
+});
 
 /** Reads a u64 that must fit into a number. */
 function readSafeInteger(body: Buffer, at: number): number {

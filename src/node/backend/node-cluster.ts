@@ -16,6 +16,7 @@ import type { ClusterHealth } from '../health/cluster-health';
 import type { MemberParts, ServingState } from './serving-state';
 
 export interface NodeClusterOptions {
+  readonly maxRulesVersion?: number | undefined;
   readonly metricsText: () => Promise<string>;
   /** Returns the node's signing key, or undefined until the key is loaded. */
   readonly signingKey: () => KeyObject | undefined;
@@ -242,6 +243,7 @@ export class NodeCluster implements Cluster {
       nextOffset: machine.nextOffset,
       rulesVersion: machine.rulesVersion,
       rulesKnown: machine.rules.newest,
+      maxRulesVersion: this.options.maxRulesVersion,
       ...(stateHash === true && { stateHash: machine.hash() }),
     };
   }

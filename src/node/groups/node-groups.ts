@@ -365,7 +365,7 @@ export class NodeGroups {
       // Ledger partitions upgrade even if a member is down, because writes wait until all ledger partitions have the
       // same rules version.
       if (machine.rulesVersion < rulesVersion || machine.oldPosts.awaitsOldRefusals)
-        void rulesUpgrade.step(id < this.options.data.partitions ? rulesVersion : undefined);
+        void rulesUpgrade.step({ version: rulesVersion, asksMembers: id >= this.options.data.partitions });
       for (const server of replica.status().configuration.servers)
         if (server.rpcAddr !== '') members.set(server.id, server);
     }

@@ -18,6 +18,8 @@ export interface NodeIdentity {
   readonly rpcAddr: string;
   /** The newest rules version that this program supports. */
   readonly rulesVersion: number;
+  /** See `--max-rules-version`. */
+  readonly maxRulesVersion?: number | undefined;
   /** The URL of this node's console. See PeerDetails. */
   readonly pageUrl?: string | undefined;
   readonly zone?: string | undefined;

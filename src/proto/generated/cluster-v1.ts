@@ -151,6 +151,7 @@ export interface GroupStatus<N = string> {
   state_hash: string;
   rules_version: number;
   rules_known: number;
+  max_rules_version: number;
 }
 
 export interface GroupStatusOut {
@@ -167,6 +168,7 @@ export interface GroupStatusOut {
   state_hash?: string;
   rules_version?: number;
   rules_known?: number;
+  max_rules_version?: number;
 }
 
 export interface HealthProblem {

@@ -2882,6 +2882,7 @@ export const SCHEMA: object = {
                 state_hash: {"type":"string","id":11},
                 rules_version: {"type":"uint32","id":12},
                 rules_known: {"type":"uint32","id":13},
+                max_rules_version: {"type":"uint32","id":14},
               },
             },
             StatusResponse: {

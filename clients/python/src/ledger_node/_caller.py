@@ -219,7 +219,10 @@ class Caller:
         request = GetServersRequest(confirm_rules=True)
         response = await self.call(LOG + "GetServers", request, GetServersResponse, "read", timeout)
         if response.rules_version < required:
-            message = "Older nodes would ignore some fields of this request, so it was not sent. Upgrade all nodes."
+            message = (
+                "Older nodes would ignore some fields of this request, so it was not sent. "
+                "Upgrade all nodes, and raise their --max-rules-version if they have one."
+            )
             raise CallFailed(StatusCode.FAILED_PRECONDITION, "RULES_TOO_OLD", message)
         directory.rules_version = response.rules_version
 

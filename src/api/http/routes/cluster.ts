@@ -45,6 +45,7 @@ const GROUP_VIEW = view<GroupStatusView>()({
   next_offset: [Integer, (group) => group.nextOffset],
   rules_version: [Integer, (group) => group.rulesVersion],
   rules_known: [Integer, (group) => group.rulesKnown],
+  max_rules_version: [Integer.nullable(), (group) => group.maxRulesVersion ?? null],
 });
 
 const PARTITION_VIEW = view<PartitionView>()({

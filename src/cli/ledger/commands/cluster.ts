@@ -1,6 +1,6 @@
 /** The `members`, `status`, `leader transfer`, `member add`, `member remove` and `snapshot` commands. */
 import { Argument, type Command } from 'commander';
-import { LedgerError, type PartitionReplicas } from '../../../client';
+import { type GroupStatus, LedgerError, type PartitionReplicas } from '../../../client';
 import { type MemberStatus, memberStatuses, orError } from '../member-statuses';
 import { type Cell } from '../output';
 import { type Session } from '../session';
@@ -170,12 +170,18 @@ function statusRows(server: MemberStatus, options: StatusOptions, hasArchive: bo
     group.firstIndex,
     group.snapshotIndex,
     group.nextOffset,
-    `${group.rulesVersion} of ${group.rulesKnown}`,
+    rulesText(group),
     projectionLagRecords > 0 ? `${projection}, ${projectionLagRecords} behind` : projection,
     ...(hasArchive ? [archiveText] : []),
     `${diskStalled ? 'STALLED, ' : ''}${diskFull ? 'FULL, ' : ''}${formatMebibytes(diskFreeBytes)}`,
     ...(stateHash ? [group.stateHash] : []),
   ]);
+}
+
+function rulesText({ rulesVersion, rulesKnown, maxRulesVersion = rulesKnown }: GroupStatus): string {
+  const text = `${rulesVersion} of ${rulesKnown}`;
+  if (maxRulesVersion >= rulesKnown) return text;
+  return `${text}, ${rulesVersion > maxRulesVersion ? 'too late to hold' : 'held'} at ${maxRulesVersion}`;
 }
 
 function formatMebibytes(bytes: number): string {

@@ -15,7 +15,7 @@ class StatusRequest(_message.Message):
     def __init__(self, state_hash: bool = ..., node_name: _Optional[str] = ...) -> None: ...
 
 class GroupStatus(_message.Message):
-    __slots__ = ("group", "role", "term", "leader", "first_index", "last_index", "commit_index", "applied_index", "snapshot_index", "next_offset", "state_hash", "rules_version", "rules_known")
+    __slots__ = ("group", "role", "term", "leader", "first_index", "last_index", "commit_index", "applied_index", "snapshot_index", "next_offset", "state_hash", "rules_version", "rules_known", "max_rules_version")
     GROUP_FIELD_NUMBER: _ClassVar[int]
     ROLE_FIELD_NUMBER: _ClassVar[int]
     TERM_FIELD_NUMBER: _ClassVar[int]
@@ -29,6 +29,7 @@ class GroupStatus(_message.Message):
     STATE_HASH_FIELD_NUMBER: _ClassVar[int]
     RULES_VERSION_FIELD_NUMBER: _ClassVar[int]
     RULES_KNOWN_FIELD_NUMBER: _ClassVar[int]
+    MAX_RULES_VERSION_FIELD_NUMBER: _ClassVar[int]
     group: int
     role: str
     term: int
@@ -42,7 +43,8 @@ class GroupStatus(_message.Message):
     state_hash: str
     rules_version: int
     rules_known: int
-    def __init__(self, group: _Optional[int] = ..., role: _Optional[str] = ..., term: _Optional[int] = ..., leader: _Optional[str] = ..., first_index: _Optional[int] = ..., last_index: _Optional[int] = ..., commit_index: _Optional[int] = ..., applied_index: _Optional[int] = ..., snapshot_index: _Optional[int] = ..., next_offset: _Optional[int] = ..., state_hash: _Optional[str] = ..., rules_version: _Optional[int] = ..., rules_known: _Optional[int] = ...) -> None: ...
+    max_rules_version: int
+    def __init__(self, group: _Optional[int] = ..., role: _Optional[str] = ..., term: _Optional[int] = ..., leader: _Optional[str] = ..., first_index: _Optional[int] = ..., last_index: _Optional[int] = ..., commit_index: _Optional[int] = ..., applied_index: _Optional[int] = ..., snapshot_index: _Optional[int] = ..., next_offset: _Optional[int] = ..., state_hash: _Optional[str] = ..., rules_version: _Optional[int] = ..., rules_known: _Optional[int] = ..., max_rules_version: _Optional[int] = ...) -> None: ...
 
 class StatusResponse(_message.Message):
     __slots__ = ("cluster_id", "node_name", "node_id", "version", "groups", "projection_lag_records", "projection", "disk_full", "disk_free_bytes", "disk_stalled", "public_key", "archive", "archive_lag_ms", "forwards_calls")
