@@ -15,7 +15,7 @@ import { type LedgerReader } from '../ledger/reader';
 import { isSameSpendingSetting } from '../ledger/spending/spending-limits';
 import { Deadline } from '../platform/deadline';
 import { type PartitionSet } from './partition-set';
-import { unitsOf } from './requests';
+import { requestsOf } from './requests';
 
 export const MAX_LEDGERS = 100_000;
 
@@ -51,7 +51,7 @@ export async function refusalsOfGrowth(
   // This node may not have applied the first attempt of a retry yet.
   await partitions.catchUp(deadline.remainingMs());
   const additions = await find();
-  const byCommand = unitsOf(commands).flatMap(({ first, commands: members }) => {
+  const byCommand = requestsOf(commands).flatMap(({ first, commands: members }) => {
     const what = additions.slice(first, first + members.length).find(Boolean);
     if (what && accessOf(members).ids.length === 0) throw memoryFullError(shortage, what);
     const refusal = what ? { ...MEMORY_FULL_RESULT, message: memoryFullText(shortage, what) } : undefined;

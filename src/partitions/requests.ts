@@ -5,20 +5,20 @@ import { unitSize } from '../ledger/commands/definitions';
 import { type TransferId, mapKeyOf } from '../ledger/commands/identifiers';
 import { RecordType, encodeRecords } from '../log/chunk';
 
-export interface Unit {
+export interface LedgerRequest {
   /** Index of the first command in the call. */
   readonly first: number;
   readonly commands: readonly Command[];
 }
 
-export function unitsOf(commands: readonly Command[]): Unit[] {
-  const units: Unit[] = [];
+export function requestsOf(commands: readonly Command[]): LedgerRequest[] {
+  const requests: LedgerRequest[] = [];
   for (let first = 0; first < commands.length;) {
     const commandCount = Math.max(1, unitSize(commands[first]));
-    units.push({ first, commands: commands.slice(first, first + commandCount) });
+    requests.push({ first, commands: commands.slice(first, first + commandCount) });
     first += commandCount;
   }
-  return units;
+  return requests;
 }
 
 export function idKey(id: TransferId, isTransaction: boolean): string {

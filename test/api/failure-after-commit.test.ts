@@ -6,7 +6,7 @@ import { NodeError, tooLateError } from '../../src/errors/node-error';
 import { type GroupPort, type SubmitRequest } from '../../src/group/node-port';
 import { decodeCommand } from '../../src/ledger/codecs/command-codec';
 import { iterateChunks } from '../../src/log/chunk';
-import { CallWriter } from '../../src/partitions/call-writer';
+import { RoutedWriter } from '../../src/partitions/routed-writer';
 import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
 import { clientDefinition } from '../../src/proto/load';
 import { decodeRpcStatus, type RpcStatus, statusOf } from '../../src/proto/rpc-status';
@@ -56,8 +56,7 @@ class FaultyNode {
 
   /** A real node copies a chart or a close to the other partitions in the background if its call has failed to. */
   finishCopies(): Promise<void> {
-    const set = this.partitions.ledger['partitions'];
-    return new CallWriter(set, { subject: '', timeoutMs: 60_000 }).copyLedgers();
+    return new RoutedWriter(this.partitions.ledger['routing'], { subject: '', timeoutMs: 60_000 }).copyLedgers();
   }
 
   private watched<T extends object>(part: T, isPort = false): T {

@@ -4,6 +4,7 @@ import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { Rules } from '../../src/ledger/rules-versions';
 import { encodeValues } from '../../src/log/chunk';
 import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-driver';
+import { LegacyRuns } from '../../src/partitions/legacy/legacy-runs';
 import { partitionOf } from '../../src/partitions/cross/cross-transfer-ports';
 import { systemTimeouts } from '../../src/platform/timers';
 import { createLedger, decodeRows, openAccount, transfer } from '../ledger/ledger-under-test';
@@ -36,6 +37,7 @@ function drive(name: string): void {
     (partition) =>
       new CrossTransferDriver({
         partition,
+        olderSteps: LegacyRuns,
         ledger: () => groupOf(name, partition).reader,
         partitionAt: (other) => partitionOf(groupOf(name, other)),
         isLeader: () => leads(name, partition),

@@ -4,6 +4,7 @@ import { type Command, encodeCommand, type TransferCommand } from '../../src/led
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { encodeValues } from '../../src/log/chunk';
 import { CrossTransferDriver, MAX_CROSS_TRANSFERS } from '../../src/partitions/cross/cross-transfer-driver';
+import { LegacyRuns } from '../../src/partitions/legacy/legacy-runs';
 import { completingWrite, partitionOf } from '../../src/partitions/cross/cross-transfer-ports';
 import { systemTimeouts } from '../../src/platform/timers';
 import { transactionDigest } from '../../src/ledger/commands/transaction-digest';
@@ -29,6 +30,7 @@ beforeEach(async () => {
   responseTimeoutMs = 60_000;
   driver = new CrossTransferDriver({
     partition: 0,
+    olderSteps: LegacyRuns,
     ledger: () => at(0).ledger,
     partitionAt: (partition) => partitionOf(at(partition)),
     isLeader: () => true,

@@ -12,6 +12,7 @@ import { type MultiPayerTransaction } from '../../src/ledger/commands/commands';
 import { transactionDigest } from '../../src/ledger/commands/transaction-digest';
 import { encodeValues, RecordType } from '../../src/log/chunk';
 import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-driver';
+import { LegacyRuns } from '../../src/partitions/legacy/legacy-runs';
 import {
   createLedger,
   decodeRows,
@@ -193,6 +194,7 @@ class CrossTransferRun {
   private elect(number: number): void {
     const driver = new CrossTransferDriver({
       partition: number,
+      olderSteps: LegacyRuns,
       ledger: () => (this.partitions[number] as SimPartition).state.reader,
       partitionAt: (other) => this.network.to(other),
       // A deposed leader may not know it yet, which must be harmless.

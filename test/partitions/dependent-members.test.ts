@@ -4,7 +4,7 @@ import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { type LedgerReader } from '../../src/ledger/reader';
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
-import { CallWriter } from '../../src/partitions/call-writer';
+import { RoutedWriter } from '../../src/partitions/routed-writer';
 import { type Outcome } from '../../src/partitions/ledger';
 import { yieldToEventLoop } from '../../src/platform/waiting';
 import {
@@ -108,7 +108,7 @@ describe.each([4, RULES_VERSIONS.length])(`under rules version %i (LEDGER_SEED=$
 
 test('every encoded record gets a row, even if no time is left to write it', async () => {
   const four = await FundedPartitions.start();
-  const hasTime = jest.spyOn(CallWriter.prototype, 'hasTime', 'get').mockReturnValue(false);
+  const hasTime = jest.spyOn(RoutedWriter.prototype, 'hasTime', 'get').mockReturnValue(false);
   const commands = linked('late', pay('1', 'a', 'b'), pay('2', 'b', 'c'));
   const { outcomes } = await four.ledger.submitRecords([encodeCommands(commands)], 2, OPTIONS).finally(() => {
     hasTime.mockRestore();

@@ -9,6 +9,7 @@ import { iterateChunks } from '../../src/log/chunk';
 import { Coordinator } from '../../src/partitions/coordinator/coordinator';
 import { systemTimeouts as time } from '../../src/platform/timers';
 import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-driver';
+import { LegacyRuns } from '../../src/partitions/legacy/legacy-runs';
 import { completingWrite, partitionOf } from '../../src/partitions/cross/cross-transfer-ports';
 import { type Outcome } from '../../src/partitions/ledger';
 import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
@@ -145,6 +146,7 @@ export class InMemoryPartitions {
     const { groups } = this;
     return new CrossTransferDriver({
       partition,
+      olderSteps: LegacyRuns,
       ledger: () => groups[partition]!.reader,
       partitionAt: (other) => partitionOf(groups[other]!),
       isLeader: () => true,

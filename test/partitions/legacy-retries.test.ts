@@ -1,9 +1,9 @@
 /** Retries and repeated steps under rules version 4, which a cluster runs until its upgrade ends. */
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { OUTCOME_ROW_BYTES, OutcomeFlag } from '../../src/ledger/records/outcome-row';
-import { CallWriter } from '../../src/partitions/call-writer';
+import { RoutedWriter } from '../../src/partitions/routed-writer';
 import { uniformAnswer, Verdict } from '../../src/partitions/coordinator/answers';
-import { LedgerWrite } from '../../src/partitions/ledger-write';
+import * as directWrite from '../../src/partitions/direct-write';
 import { LegacyWrite } from '../../src/partitions/legacy/legacy-write';
 import { resultsOf } from '../../src/partitions/legacy/multi-payer-results';
 import { FundedPartitions, pay } from './funded-partitions';
@@ -25,7 +25,7 @@ test.each([0, 1, 2])('a retry fails at transfer %i again, whatever the others an
 });
 
 test('the pauses between the attempts of a postponed write double up to a limit', async () => {
-  const pauses = jest.spyOn(CallWriter.prototype, 'pauseBetweenRounds').mockResolvedValue(true);
+  const pauses = jest.spyOn(RoutedWriter.prototype, 'pauseBetweenRounds').mockResolvedValue(true);
   const group = four.groups[0]!;
   const submit = group.submit.bind(group);
   jest.spyOn(group, 'submit').mockImplementation(async (...write) => {
@@ -41,13 +41,13 @@ test.each(['LEGACY_RETRY', 'AMBIGUOUS_ID', 'TOO_LARGE'] as const)(
   'a transfer in flight does not read as refused after the verdict %s',
   async (verdict) => {
     const current = await FundedPartitions.start();
-    const coordinate = jest.spyOn(CallWriter.prototype, 'coordinate');
+    const coordinate = jest.spyOn(RoutedWriter.prototype, 'coordinate');
     coordinate.mockResolvedValueOnce(uniformAnswer(TRANSFER_UNDER_WAY, 1, 1));
     coordinate.mockResolvedValueOnce(uniformAnswer(Verdict[verdict], 1));
     // The direct route and the older rules get no decision, and the time is up after the second answer.
-    jest.spyOn(LedgerWrite.prototype as any, 'writeDirectly').mockResolvedValue(undefined);
+    jest.spyOn(directWrite, 'writeDirectly').mockResolvedValue();
     jest.spyOn(LegacyWrite.prototype, 'write').mockResolvedValue();
-    jest.spyOn(CallWriter.prototype, 'pauseBetweenRounds').mockResolvedValueOnce(true).mockResolvedValue(false);
+    jest.spyOn(RoutedWriter.prototype, 'pauseBetweenRounds').mockResolvedValueOnce(true).mockResolvedValue(false);
     const { outcomes } = await current.ledger.submit([pay('slow', 'a', 'b')], { subject: '', timeoutMs: 60_000 });
     jest.restoreAllMocks();
     await current.finish();

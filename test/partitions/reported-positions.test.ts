@@ -3,6 +3,7 @@ import { uuidForPartition } from '../../src/client';
 import { encodeCommands } from '../../src/ledger/codecs/command-codec';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-driver';
+import { LegacyRuns } from '../../src/partitions/legacy/legacy-runs';
 import { decodePositions } from '../../src/placement/consistency-token';
 import { systemTimeouts } from '../../src/platform/timers';
 import { createLedger, linked, openAccount } from '../ledger/ledger-under-test';
@@ -63,6 +64,7 @@ test.each([false, true])('only a leader looks for open transfers (leader: %s)', 
   const ledger = jest.fn(() => four.groups[0]!.reader);
   const driver = new CrossTransferDriver({
     partition: 0,
+    olderSteps: LegacyRuns,
     ledger,
     partitionAt: jest.fn(),
     isLeader: () => isLeader,

@@ -8,6 +8,7 @@ import { BatchKind, payloadOf, readHeader } from '../../src/log/batch';
 import { consistentCut, dependentEntry, type PartitionLog } from '../../src/partitions/consistent-cut';
 import type { CrossTransferPartition } from '../../src/partitions/cross/cross-transfer';
 import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-driver';
+import { LegacyRuns } from '../../src/partitions/legacy/legacy-runs';
 import type { SeededRandom } from '../support/seeded-random';
 import { areSettled, expectPartitionsAgree } from './cross-transfer-checks';
 import { NEW_RULES } from './sim-rules';
@@ -55,6 +56,7 @@ export async function expectRestorable(logs: readonly (readonly Buffer[])[], ran
   for (const [partition, reader] of readers.entries()) {
     new CrossTransferDriver({
       partition,
+      olderSteps: LegacyRuns,
       ledger: () => reader,
       partitionAt: (other) => partitions[other]!,
       isLeader: () => true,

@@ -120,7 +120,7 @@ export interface OutcomeRow {
   readonly condition?: number | undefined;
   /** Set if the record is a leg of a split. */
   readonly leg?: LegMark | undefined;
-  /** The transfer's id, if it is not that of the command; see partitions/stored-ids.ts. It is not part of the row. */
+  /** The transfer's id, if it is not that of the command; see legacy/stored-ids.ts. It is not part of the row. */
   readonly storedId?: TransferId | undefined;
 }
 

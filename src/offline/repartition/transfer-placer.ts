@@ -15,7 +15,7 @@ import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { burnsId, ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type WantedId } from '../../partitions/id-claims';
 import { type PartitionedReader } from '../../partitions/ledger-reader';
-import { isPlacedVariant } from '../../partitions/stored-ids';
+import { isPlacedVariant } from '../../partitions/legacy/stored-ids';
 import { RecordType } from '../../log/chunk';
 import { isReservedName } from '../../placement/account-placement';
 import { type Outcome } from '../../partitions/ledger';

@@ -2,8 +2,8 @@
 import { OutcomeFlag, decodeOutcomeRow, type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, type ResultInfo, VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
-import { mustRepeat, NOT_WRITTEN_OUTCOME } from '../call-writer';
 import { type Outcome } from '../ledger';
+import { mustRepeat, NOT_WRITTEN_OUTCOME } from '../write-request';
 
 /** Answers that no rule gives. They take the place of the result code, and never reach a log. */
 export const Verdict = {

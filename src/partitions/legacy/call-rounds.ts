@@ -4,10 +4,10 @@
  * depends on an earlier unit, and that earlier unit either is decided by another partition or takes several steps.
  */
 import { type WantedId } from '../id-claims';
-import { type Unit, idKey } from '../requests';
+import { type LedgerRequest, idKey } from '../requests';
 import { isRoute, type LedgerRoutes, type Routed } from './ledger-routes';
 
-export interface RoutedUnit extends Unit {
+export interface RoutedUnit extends LedgerRequest {
   readonly routes: readonly Routed[];
   /** The transfer and transaction ids that the unit uses if it is executed. */
   readonly ids: readonly WantedId[];
@@ -20,7 +20,7 @@ export interface RoutedUnit extends Unit {
 const NO_SINGLE_DECIDER = -1;
 
 /** Routes the longest prefix of `units` that can be written in one round. The result has at least one unit. */
-export function nextRound(units: readonly Unit[], router: LedgerRoutes): readonly RoutedUnit[] {
+export function nextRound(units: readonly LedgerRequest[], router: LedgerRoutes): readonly RoutedUnit[] {
   const round: RoutedUnit[] = [];
   /** Maps each id in this round to the partition that decides its outcome. */
   const deciders = new Map<string, number>();

@@ -8,7 +8,7 @@ import { encodeValues, RecordType } from '../../log/chunk';
 import { writeFinalOutcome } from '../cross/cross-transfer-driver';
 import { type TransferReference, settlesAtOnce } from '../cross/three-step-records';
 import { type DryRunPartition } from '../dry-run-partition';
-import { unitsOf } from '../requests';
+import { requestsOf } from '../requests';
 import { changesLocalHold, finalOutcomeOf, SettlementError, settlementOf } from './cross-transfer-steps';
 import { type Outcome } from '../ledger';
 import { type PartitionedReader } from '../ledger-reader';
@@ -33,7 +33,7 @@ export function legacyDryRun(
 ): readonly Outcome[] {
   const run = new LedgerDryRun((number) => partitions[number] as DryRunPartition);
   const outcomes: Outcome[] = [];
-  for (let pending = unitsOf(commands); pending.length > 0;) {
+  for (let pending = requestsOf(commands); pending.length > 0;) {
     const round = nextRound(pending, new LedgerRoutes(partitions.length, reader));
     const routed = round.flatMap(({ routes }) => routes);
     const rows = run.run(routed.filter(isRoute));

@@ -4,21 +4,14 @@ import { decodeOutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { NO_PARTS } from '../../ledger/transfer-parts';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
-import {
-  type CallWriter,
-  MAX_RETRY_DELAY_MS,
-  MIN_RETRY_DELAY_MS,
-  NOT_WRITTEN_OUTCOME,
-  isUnfinished,
-  mustRepeat,
-  outcomesOf,
-} from '../call-writer';
-import { type IdClaims, type WantedId } from '../id-claims';
+import { type WantedId } from '../id-claims';
 import { homeOfId } from '../../ledger/commands/id-placement';
 import { type Outcome } from '../ledger';
 import { type PartitionSet } from '../partition-set';
 import { touchRoutingData } from '../reads/routed-data';
-import { type Unit, idKey } from '../requests';
+import { type LedgerRequest, idKey } from '../requests';
+import { MAX_RETRY_DELAY_MS, MIN_RETRY_DELAY_MS, type RoutedWriter } from '../routed-writer';
+import { NOT_WRITTEN_OUTCOME, isUnfinished, mustRepeat, outcomeAfterRetry } from '../write-request';
 import { type RoutedUnit, nextRound } from './call-rounds';
 import { LedgerRoutes, type Route, isComputed, isRoute } from './ledger-routes';
 import { asLegacyOutcome, globalOutcomeOfRoute } from './route-outcomes';
@@ -46,8 +39,7 @@ export class LegacyWrite {
 
   /** @param isRetryOnly whether older rules are known to have used the ids */
   constructor(
-    private readonly writer: CallWriter,
-    private readonly claims: IdClaims,
+    private readonly writer: RoutedWriter,
     private readonly isRetryOnly = false,
   ) {
     this.partitions = writer.partitions;
@@ -59,7 +51,12 @@ export class LegacyWrite {
    * @param usesClaims whether the partitions support claims
    * @param outcomes the outcomes so far. Only commands without a final outcome are written
    */
-  async write(isRetry: boolean, usesClaims: boolean, outcomes: Outcome[], units: readonly Unit[]): Promise<void> {
+  async write(
+    isRetry: boolean,
+    usesClaims: boolean,
+    outcomes: Outcome[],
+    units: readonly LedgerRequest[],
+  ): Promise<void> {
     const { partitions } = this;
     let pending = units;
     for (let delayMs = 0; pending.length > 0;) {
@@ -97,7 +94,7 @@ export class LegacyWrite {
     outcomes.fill(NOT_WRITTEN_OUTCOME, first, first + commands.length);
   }
 
-  private async nextRound(pending: readonly Unit[]): Promise<readonly RoutedUnit[]> {
+  private async nextRound(pending: readonly LedgerRequest[]): Promise<readonly RoutedUnit[]> {
     const commands = this.partitions.holdsAll ? [] : pending.flatMap((unit) => unit.commands);
     const round = await this.route(commands, (router) =>
       pending.some((unit) => router.needsCatchUp(unit.commands)) ? undefined : nextRound(pending, router),
@@ -139,7 +136,7 @@ export class LegacyWrite {
         shared: [...usedIds].filter((one) => isRetry && one.isTransaction),
       };
     });
-    const denials = await this.claims.claim(unused, isRetry, () => this.writer.remainingMs(), shared);
+    const denials = await this.writer.routing.claims.claim(unused, isRetry, () => this.writer.remainingMs(), shared);
     if (denials.size === 0) return round;
     const claimedUnits: RoutedUnit[] = [];
     let isWaiting = false;
@@ -207,12 +204,12 @@ export class LegacyWrite {
         ),
       ),
     );
-    this.writer.storeOutcomes(
-      callIndexes,
-      this.isRetryOnly ? rows.map((row, i) => asLegacyOutcome(routes[i] as Route, row)) : rows,
-      committed,
-      outcomes,
-    );
+    rows.forEach((row, i) => {
+      const at = callIndexes[i] as number;
+      const outcome = this.isRetryOnly ? asLegacyOutcome(routes[i] as Route, row) : row;
+      outcomes[at] = outcomeAfterRetry(outcome, outcomes[at] as Outcome);
+    });
+    this.writer.noteOffset(callIndexes.at(-1) ?? -1, committed.baseOffset + rows.length - 1);
   }
 
   /**
@@ -249,8 +246,12 @@ export class LegacyWrite {
   }
 }
 
+function outcomesOf({ first, commands }: LedgerRequest, outcomes: readonly Outcome[]): readonly Outcome[] {
+  return outcomes.slice(first, first + commands.length);
+}
+
 /** A computed transaction that a partition has postponed is not repeated, because its amounts may be out of date. */
-function needsAnotherRound(unit: Unit, allOutcomes: readonly Outcome[]): boolean {
+function needsAnotherRound(unit: LedgerRequest, allOutcomes: readonly Outcome[]): boolean {
   const outcomes = outcomesOf(unit, allOutcomes);
   const isPostponed = (outcome: Outcome): boolean =>
     'result' in outcome && outcome.result === ResultCode.PARTITION_UNAVAILABLE;

@@ -2,7 +2,7 @@ import { NodeError } from '../../errors/node-error';
 import { type AccountRef, type Command } from '../../ledger/commands/commands';
 import { partitionOfHandle } from '../../placement/account-placement';
 import { type PartitionedReader } from '../ledger-reader';
-import { unitsOf } from '../requests';
+import { requestsOf } from '../requests';
 
 /**
  * Maximum number of cross-partition transfers in a dry run that involves other nodes. Each such transfer takes several
@@ -18,7 +18,7 @@ export function checkRemoteDryRun(commands: readonly Command[], reader: Partitio
     command.kind === 'transfer'
       ? partitionOf(command.debit) !== partitionOf(command.credit) || command.group !== undefined
       : command.kind === 'refer';
-  const crossTransferCount = unitsOf(commands).filter((unit) => unit.commands.some(mayCross)).length;
+  const crossTransferCount = requestsOf(commands).filter((request) => request.commands.some(mayCross)).length;
   if (crossTransferCount <= MAX_REMOTE_CROSS_TRANSFERS) return;
   const message =
     `The dry run has ${crossTransferCount} transfers or transactions that may cross partitions. ` +

@@ -3,49 +3,35 @@
  * partition (see derived-id.ts), so it can differ after `repartition` or an import, and between versions of a client.
  * The id of the transaction keeps such a retry from moving money, but the rules would take it for another request.
  */
-import { type Command } from '../ledger/commands/commands';
-import { derivedId, idDeriver } from '../ledger/commands/derived-id';
-import { HOME_PARTITION_BYTE_AT } from '../ledger/commands/id-placement';
-import { type TransferId, normaliseId } from '../ledger/commands/identifiers';
-import { payersOf } from '../ledger/splits/split';
-import { NO_PARTS } from '../ledger/transfer-parts';
-import { type Outcome } from './ledger';
-import { type PartitionSet } from './partition-set';
-import { unitsOf } from './requests';
-import { partitionOfRef } from './routing';
+import { type Command } from '../../ledger/commands/commands';
+import { derivedId, idDeriver } from '../../ledger/commands/derived-id';
+import { HOME_PARTITION_BYTE_AT } from '../../ledger/commands/id-placement';
+import { type TransferId, normaliseId } from '../../ledger/commands/identifiers';
+import { payersOf } from '../../ledger/splits/split';
+import { NO_PARTS } from '../../ledger/transfer-parts';
+import { type PartitionSet } from '../partition-set';
+import { partitionOfRef } from '../routing';
 
 /**
- * Replaces the derived ids of the requests that are stored with other ones. All other commands stay the same objects.
- * Call this in a lookup.
+ * Replaces the derived ids of a request that is stored with other ones. Otherwise it returns the same list. Call this
+ * in a lookup.
  */
-export function withStoredIds(commands: readonly Command[], partitions: PartitionSet): readonly Command[] {
-  return unitsOf(commands).flatMap(({ commands: request }) => {
-    const transaction = transactionOf(request[0]);
-    if (!transaction) return request;
-    const derive = idDeriver(transaction);
-    const plainIds = request.map((command, index) => {
-      const id = derive(index);
-      return isVariant(idOf(command), id) ? id : undefined;
-    });
-    const storedId = plainIds.some(Boolean)
-      ? (firstDeriver(transaction, plainIds, partitions) ?? (hasLooseLeg(request[0], partitions) ? derive : undefined))
-      : undefined;
-    return request.map((command, index) => {
-      const id = plainIds[index] && storedId?.(index);
-      return id && lastByteOf(id) !== lastByteOf(idOf(command)) ? ({ ...command, id } as Command) : command;
-    });
+export function withStoredIds(request: readonly Command[], partitions: PartitionSet): readonly Command[] {
+  const transaction = transactionOf(request[0]);
+  if (!transaction) return request;
+  const derive = idDeriver(transaction);
+  const plainIds = request.map((command, index) => {
+    const id = derive(index);
+    return isVariant(idOf(command), id) ? id : undefined;
   });
-}
-
-/** Adds the ids that `withStoredIds` has replaced to the outcomes. */
-export function reportStoredIds<O extends Outcome>(
-  outcomes: readonly O[],
-  given: readonly Command[],
-  adopted: readonly Command[],
-): O[] {
-  return outcomes.map((outcome, i) =>
-    given[i] === adopted[i] || !('result' in outcome) ? outcome : { ...outcome, storedId: idOf(adopted[i]) },
-  );
+  const storedId = plainIds.some(Boolean)
+    ? (firstDeriver(transaction, plainIds, partitions) ?? (hasLooseLeg(request[0], partitions) ? derive : undefined))
+    : undefined;
+  const adopted = request.map((command, index) => {
+    const id = plainIds[index] && storedId?.(index);
+    return id && lastByteOf(id) !== lastByteOf(idOf(command)) ? ({ ...command, id } as Command) : command;
+  });
+  return adopted.some((command, index) => command !== request[index]) ? adopted : request;
 }
 
 /**
@@ -79,26 +65,16 @@ function firstDeriver(
 }
 
 /**
- * Like `withStoredIds`, but only if nothing else would keep a request from being made twice. An import, and `repartition`
- * in older releases, can store the transfers of a request without the id of their transaction. Call this in a lookup.
+ * Whether a request's first transfer is stored under the id that it gets without placement. An import, and `repartition`
+ * in older releases, can store the transfers of a request without the id of their transaction. Only its payer's
+ * partition can have stored the transfer, so a local request reads no other. Call this in a lookup.
  */
-export function withIdsOfLooseLegs(commands: readonly Command[], partitions: PartitionSet): readonly Command[] {
-  const isNeeded =
-    !partitions.hasOnlyClaimedIds || unitsOf(commands).some(({ commands: [first] }) => hasLooseLeg(first, partitions));
-  return isNeeded ? withStoredIds(commands, partitions) : commands;
-}
-
-/**
- * Whether a request's first transfer is stored under the id that it gets without placement. Only its payer's partition
- * can have stored it, so a local request reads no other. Call this in a lookup.
- * @param local the partition of a local request
- */
-export function hasLooseLeg(first: Command | undefined, partitions: PartitionSet, local?: number): boolean {
+export function hasLooseLeg(first: Command | undefined, partitions: PartitionSet): boolean {
   const transaction = transactionOf(first);
   if (!first || !transaction) return false;
   const [id, plain] = [idOf(first), derivedId(transaction, 0)];
   if (!isPlacedVariant(id, plain)) return false;
-  return (local === undefined ? partitionsOfPayers(first, partitions) : [local]).some(
+  return partitionsOfPayers(first, partitions).some(
     (partition) => partition < partitions.count && partitions.reader(partition).inFlight.isUsed(plain, false),
   );
 }
