@@ -12,7 +12,12 @@ import type { BackupHeader, BackupSource } from '../../raft/backup';
 import { EMPTY_CONFIGURATION } from '../../raft/core';
 import { scratchMachine } from '../scratch-machine';
 import { SpooledLog } from './spooled-log';
-import { COORDINATOR_VERSION, HELD_CREDITS_VERSION, UNHELD_POSTS_VERSION } from '../../ledger/commands/versions';
+import {
+  COORDINATOR_VERSION,
+  HELD_CREDITS_VERSION,
+  KEPT_REFUSALS_VERSION,
+  UNHELD_POSTS_VERSION,
+} from '../../ledger/commands/versions';
 
 interface NewRecord {
   readonly type: number;
@@ -54,12 +59,17 @@ export class NewPartition {
     this.append(BatchKind.Version, 0, 1, [encodeRulesVersion(version, { isPartitioned })]);
   }
 
-  /** Activates the newest rules. The old refusals come last, because the old cluster may have learnt of them late. */
-  finish(isPartitioned: boolean, refusals: OldRefusals): void {
-    const [{ newest }, { unheldPostsFrom }] = [this.machine.rules, this];
-    this.switchRules(newest, isPartitioned);
+  /**
+   * Activates the rules of the old cluster, or else the first ones that keep old refusals. Any newer rules are left to the
+   * running cluster, whose operator may hold them back. The old refusals come last, because the old cluster may have
+   * learnt of them late.
+   */
+  finish(oldVersion: number, isPartitioned: boolean, refusals: OldRefusals): void {
+    const version = Math.max(oldVersion, this.reader.rulesVersion(), KEPT_REFUSALS_VERSION);
+    const { unheldPostsFrom } = this;
+    this.switchRules(version, isPartitioned);
     if (unheldPostsFrom > 0 || !refusals.isEmpty)
-      this.append(BatchKind.Version, 0, 1, [encodeRulesVersion(newest, { unheldPostsFrom, ...refusals.facts })]);
+      this.append(BatchKind.Version, 0, 1, [encodeRulesVersion(version, { unheldPostsFrom, ...refusals.facts })]);
   }
 
   get reader(): LedgerMachine['reader'] {

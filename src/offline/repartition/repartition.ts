@@ -133,7 +133,8 @@ async function replay(
     // Under another id, the cluster does not rely on claims, and looks for used ids in all partitions.
     const clusterId = ledger.claims.areComplete && !mayHaveLooseLegs ? ledger.clusterId : undefined;
     const ledgers = withDecisionsSettled(oldPartitions, () => compareAccounts(ledgerReplay.oldReader, ledger.reader));
-    for (const partition of ledger.partitions) partition.finish(ledger.partitions.length > 1, refusals);
+    const oldVersion = ledgerReplay.oldReader.rulesVersion();
+    for (const partition of ledger.partitions) partition.finish(oldVersion, ledger.partitions.length > 1, refusals);
     const { transfers, webhooks } = ledgerReplay;
     return { ledgers, clusterId, changedRefusals: transfers.changedRefusals, droppedWebhooks: webhooks.dropped };
   } finally {
