@@ -1,4 +1,4 @@
-/** Installs the package, forms the README's cluster, and uses its log and its ledger while leaders fail. */
+/** Installs the package, forms a cluster, types the README from the top, and uses the log and the ledger while leaders fail. */
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { Client } from 'pg';
@@ -17,6 +17,7 @@ const IN_FLIGHT = 1_000;
 const SIGNALS = ['SIGTERM', 'SIGKILL', 'SIGTERM', 'SIGKILL'] as const;
 const WAIT_MS = 300_000;
 const README = 'README.md#A log and a ledger on three nodes';
+const BY_HAND = 'docs/operations.md#Three nodes by hand';
 const INSTALL = 'docs/deployment.md#Install the server';
 const PACKAGE = 'usr/lib/node_modules/ledger-node';
 const PYTHON = `"${CLIENTS_SCRIPT}" python`;
@@ -99,7 +100,7 @@ async function checkBalances(at: number, payments: number): Promise<void> {
     return rows;
   };
   const rows = await eventually('Postgres to have every payment', look, WAIT_MS).finally(() => database.end());
-  expect(rows).toHaveLength(5);
+  expect(rows).toHaveLength(6);
   for (const row of rows) {
     const call = `grpcurl -plaintext -d '{"account": "${row.account}"}' localhost:83${at}0 ledger.v1.Ledger/GetBalance`;
     expect(JSON.parse(await terminal.type(call)).balance).toMatchObject(row);
@@ -110,15 +111,18 @@ async function runJob(): Promise<void> {
   terminal = await Terminal.open();
   terminal.hasPostgres = true;
   await install();
-  await follow(blocks.get(README)!);
+  await follow(blocks.get(BY_HAND)!);
   const installed = createRequire(__filename)(join(terminal.folder, PACKAGE));
   client = await installed.LedgerClient.connect({
     addresses: [terminal.localize('localhost:8300')],
     timeoutMs: WAIT_MS,
   });
   await findLeader();
-  for (const example of [blocks.get(`${README} 2`), examples('README.md')[0], blocks.get(`${README} 3`)])
-    await follow(example!);
+  const steps = [
+    ...examples('README.md'),
+    ...[...blocks].flatMap(([name, one]) => (name.startsWith(README) ? one : [])),
+  ];
+  for (const step of steps.sort((a, b) => a.block.line - b.block.line)) await follow(step);
 
   let isProducing = true;
   const producing = produceThroughFailures().finally(() => (isProducing = false));
