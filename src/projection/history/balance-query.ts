@@ -231,24 +231,25 @@ export async function queryBalances(
   return { asOf, balances };
 }
 
-const OWN_TOTALS_SQL = ['debits', 'credits', 'debits_pending', 'credits_pending'].map(
-  (total) => `CASE WHEN t.debit_account = $9::text::bigint THEN t.payer_${total} ELSE t.payee_${total} END`,
-);
-
 /**
- * The parts of a statement that give the closing balance of the account $9 as of the offset $6, if that statement reads
- * the account's newest rows `t` anyway. This saves a statement for the page that applications read most.
+ * Returns the parts of a statement that give the closing balance of an account, if that statement reads the account's
+ * newest rows `t` anyway. This saves a statement for the page that applications read most. The aggregate belongs to
+ * the subquery `e`.
  */
-export const CLOSING_BALANCE_SQL = {
-  /** Belongs to the subquery `e`. */
-  aggregate: `max(ARRAY[t.log_offset, ${OWN_TOTALS_SQL.join(', ')}]) AS newest`,
-  columns: `e.newest::text, (SELECT min_balance::text FROM ledger.accounts WHERE handle = $9::text::bigint) AS current_min_balance,
+export function closingBalanceSql(account: string, visible: string): Record<'aggregate' | 'columns', string> {
+  const ownTotals = ['debits', 'credits', 'debits_pending', 'credits_pending'].map(
+    (total) => `CASE WHEN t.debit_account = ${account} THEN t.payer_${total} ELSE t.payee_${total} END`,
+  );
+  return {
+    aggregate: `max(ARRAY[t.log_offset, ${ownTotals.join(', ')}]) AS newest`,
+    columns: `e.newest::text, (SELECT min_balance::text FROM ledger.accounts WHERE handle = ${account}) AS current_min_balance,
     (SELECT concat(h.min_balance_before) FROM ledger.account_changes h
-      WHERE h.account = $9::text::bigint AND h.result = 'ok' AND h.log_offset > $6::text::bigint
+      WHERE h.account = ${account} AND h.result = 'ok' AND h.log_offset > ${visible}
       ORDER BY h.log_offset LIMIT 1) AS replaced_min_balance`,
-};
+  };
+}
 
-/** Converts the columns of {@link CLOSING_BALANCE_SQL}. A replaced minimum is empty if the account had none. */
+/** Converts the columns of {@link closingBalanceSql}. A replaced minimum is empty if the account had none. */
 export function closingBalancesIn(row: TextRow, scale: number): ReturnType<typeof balancesIn> {
   const { newest, current_min_balance: current = null, replaced_min_balance: replaced } = row;
   const totals = newest?.slice(1, -1).split(',') ?? [];

@@ -15,7 +15,7 @@ import { type ListedRow } from './transfer-windows';
 const EXPIRIES_QUERY: HistoryStatement = {
   name: 'history expiries',
   sql: `
-SELECT string_agg(${storedRowSql(undefined, '$3')}, chr(10) ORDER BY t.log_offset) AS rows
+SELECT string_agg(${storedRowSql('$3::text::bigint')}, chr(10) ORDER BY t.log_offset) AS rows
   FROM (SELECT DISTINCT p.group_id, h.expires_at FROM unnest($2::text::bigint[]) wanted,
           LATERAL (SELECT * FROM ledger.holds WHERE partition = $1::text::integer AND number = wanted OFFSET 0) h,
           LATERAL (SELECT group_id FROM ledger.transfers WHERE partition = h.partition AND log_offset = h.log_offset OFFSET 0) p) g,

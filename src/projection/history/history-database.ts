@@ -37,7 +37,7 @@ export interface HistoryDatabase {
    * Like `rows`, but for a statement that reads a large part of a table. Such a statement is planned again each time,
    * for its actual parameters.
    */
-  scan(sql: string, parameters: readonly string[]): Promise<readonly TextRow[]>;
+  scan(sql: string, parameters: readonly (string | null)[]): Promise<readonly TextRow[]>;
   /**
    * Returns a view for one query, whose statements pass through `guard`. Those that it starts together share a round trip.
    * A database in this process has no such view, because it cannot lose rows while it is open.

@@ -1,5 +1,5 @@
 /**
- * SQL conditions for the rows within a caller's {@link ReadScope}. The argument `scope` is always the placeholder of a
+ * SQL conditions for the rows within a caller's {@link ReadScope}. The argument `scope` is always a jsonb
  * parameter whose value comes from {@link scopeParameter}.
  */
 import { type ReadScope } from '../../partitions/history';
@@ -48,7 +48,7 @@ function withoutNested(ranges: Range[]): Range[] {
 
 /** Returns a FROM list with the rows `t` of a table whose indexed `path` is within the scope. Each row occurs once. */
 export function rowsInScopeSql(scope: string, columns: string, table: string, path: string, condition: string): string {
-  return `jsonb_array_elements(${scope}::text::jsonb -> 'ranges') r,
+  return `jsonb_array_elements(${scope} -> 'ranges') r,
     LATERAL (SELECT ${columns} FROM ${table} WHERE ${path} >= (r ->> 0) AND ${path} < (r ->> 1) AND ${condition} OFFSET 0) t`;
 }
 
@@ -58,7 +58,7 @@ export function accountsInScopeSql(scope: string): string {
 
 /** The subqueries make Postgres parse the parameter once instead of for each row. */
 function matchesSql(scope: string, kind: 'paths' | 'names', text: string): string {
-  const patterns = `${scope}::text::jsonb -> '${kind}'`;
+  const patterns = `${scope} -> '${kind}'`;
   return `((${text}) COLLATE "C" ^@ ANY (ARRAY(SELECT jsonb_array_elements_text(${patterns} -> 'prefixes')))
            OR (SELECT ${patterns} -> 'exact') ? (${text}))`;
 }

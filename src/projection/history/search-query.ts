@@ -13,6 +13,7 @@ const SAMPLED_TRANSFERS = 1_000;
 const MAX_SAMPLED_KEYS = 32;
 
 const GROUP_PARAMETER = '$1::text::integer';
+const SCOPE_PARAMETER = '$4::text::jsonb';
 const LIMIT_SQL = 'LIMIT $3::text::bigint';
 
 const containsSql = (column: string): string => `strpos(lower(${column} COLLATE "C"), lower($2::text COLLATE "C")) > 0`;
@@ -54,7 +55,7 @@ UNION ALL
 
 /** A refused payment from another partition is the only transfer that has no row in its payee's partition. */
 const IS_REFUSED_TO_SCOPE_SQL = `${IS_REFUSED_BY_NAME_SQL} AND result <> 'credit_account_not_found'
-  AND ${accountInScopeSql('$4', 'ledger', 'unknown_credit')}`;
+  AND ${accountInScopeSql(SCOPE_PARAMETER, 'ledger', 'unknown_credit')}`;
 const IS_IN_SCOPE_SQL = `partition = ${GROUP_PARAMETER} AND (debit_account IN (SELECT handle FROM own)
   OR credit_account IN (SELECT handle FROM own) OR ${IS_REFUSED_TO_SCOPE_SQL})`;
 const TAIL_START_SQL = `(SELECT log_offset - ${2 * MAX_SEARCHED_RECORDS} FROM ledger.checkpoint WHERE partition = ${GROUP_PARAMETER})`;
@@ -87,7 +88,7 @@ const HAS_CANDIDATE_LABEL_SQL = `log_offset = ANY (ARRAY(
 
 /** The search within the scope $4. Every limit counts only rows of the scope, so other rows cannot displace a match. */
 const SCOPED_SEARCH_SQL = `
-WITH own AS MATERIALIZED (SELECT handle, name, labels FROM ${accountsInScopeSql('$4')}),
+WITH own AS MATERIALIZED (SELECT handle, name, labels FROM ${accountsInScopeSql(SCOPE_PARAMETER)}),
      recent AS MATERIALIZED (${RECENT_IN_SCOPE_SQL})
 (SELECT 'account' AS kind, name AS found FROM own WHERE ${containsSql('name')} OR ${HAS_LABEL_SQL}
   ORDER BY length(name), handle ${LIMIT_SQL})

@@ -16,6 +16,7 @@ import { approximateSql } from '../schema/migrations/amount-blocks';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { parseSafeInteger } from './number-parsing';
 import { accountsInScopeSql, rowsInScopeSql, scopeParameter } from './read-scope';
+import { asText, Parameters } from './sql-parameters';
 
 export type SparseIndex = 'scope' | 'datedScope' | 'datedAmounts' | 'datedRefused' | 'datedNotPlain';
 
@@ -28,13 +29,13 @@ export const MAX_SCOPE_WINDOW_ROWS = 256;
 const SIDES = ['debit', 'credit'] as const;
 const POSITION = 't.log_offset, t.effective_time';
 
-/** The value of the parameter whose placeholder is `key` in the functions below. */
+/** The value of the parameter `key` in the functions below. */
 export function sparseKey({ scope, ledger, minAmount, maxAmount = '1e38' }: PastTransfersQuery): string {
   return scope ? scopeParameter(scope) : JSON.stringify({ ledger, minAmount, maxAmount });
 }
 
 function datedAmountsSql(key: string): string {
-  const field = (name: string): string => `(${key}::text::jsonb ->> '${name}')`;
+  const field = (name: string): string => `(${key} ->> '${name}')`;
   const [min, max] = ['minAmount', 'maxAmount'].map((name) => `(SELECT ${approximateSql(`${field(name)}::numeric`)})`);
   return `SELECT t.* FROM (SELECT code FROM ledger.ledgers UNION ALL SELECT '') l,
     LATERAL (SELECT ${POSITION} FROM ledger.transfers t WHERE ${IS_DATED_SQL} AND coalesce(ledger, '') = l.code
@@ -73,7 +74,7 @@ function wholeScopeSql(key: string): string {
 }
 
 function partialIndexSql(condition: string): (key: string) => string {
-  return (key) => `SELECT ${POSITION} FROM ledger.transfers t WHERE ${key}::text IS NOT NULL AND ${condition}
+  return (key) => `SELECT ${POSITION} FROM ledger.transfers t WHERE ${asText(key)} IS NOT NULL AND ${condition}
     ORDER BY t.partition, t.log_offset`;
 }
 
@@ -86,21 +87,26 @@ const CANDIDATES_SQL: Record<SparseIndex, (key: string) => string> = {
   datedNotPlain: partialIndexSql(IS_NOT_PLAIN_SQL),
 };
 
-/**
- * Returns SQL for the offsets of a window. $2 is the key, and $7 is the number of rows.
- * @param range the condition for the rows `t` that the scan has yet to read
- * @param order the order of the rows `t` in the list
- */
-export function sparseWindowSql(index: SparseIndex, range: string, order: string): string {
-  const first = `ORDER BY ${order} LIMIT $7::text::bigint`;
+interface SparseWindow {
+  readonly key: string;
+  /** The condition for the rows `t` that the scan has yet to read. */
+  readonly range: string;
+  /** The order of the rows `t` in the list. */
+  readonly order: string;
+  readonly limit: string;
+}
+
+/** Returns SQL for the offsets of a window. */
+export function sparseWindowSql(index: SparseIndex, { key, range, order, limit }: SparseWindow): string {
+  const first = `ORDER BY ${order} LIMIT ${limit}`;
   // Only the accounts whose next rows come first can have a row in the window.
   const ofAccounts = (side: string): string => {
     const next = `SELECT ${POSITION} FROM ledger.transfers t WHERE t.${side}_account = a.handle AND ${range} ORDER BY ${order}`;
-    const accounts = `SELECT a.handle FROM (SELECT handle FROM ${accountsInScopeSql('$2')}) a, LATERAL (${next} LIMIT 1) t ${first}`;
-    return `(SELECT t.* FROM (${accounts}) a, LATERAL (${next} LIMIT $7::text::bigint) t ${first})`;
+    const accounts = `SELECT a.handle FROM (SELECT handle FROM ${accountsInScopeSql(key)}) a, LATERAL (${next} LIMIT 1) t ${first}`;
+    return `(SELECT t.* FROM (${accounts}) a, LATERAL (${next} LIMIT ${limit}) t ${first})`;
   };
   const sources = [
-    `SELECT DISTINCT t.* FROM (${CANDIDATES_SQL[index]('$2')} OFFSET 0) t WHERE ${range}`,
+    `SELECT DISTINCT t.* FROM (${CANDIDATES_SQL[index](key)} OFFSET 0) t WHERE ${range}`,
     ...(index === 'scope' ? SIDES.map(ofAccounts) : []),
   ];
   return `SELECT t.log_offset FROM (${sources.join(' UNION ')}) t ${first}`;
@@ -110,6 +116,9 @@ const PARTS_QUERY: HistoryStatement = {
   name: 'history parts',
   sql: `SELECT count(*)::text AS parts, bool_and(is_indexed)::text AS is_indexed FROM (${PARTS_SQL}) p`,
 };
+
+const COUNT = new Parameters<PastTransfersQuery>();
+const COUNT_KEY = COUNT.declare('key', 'jsonb', sparseKey);
 
 /** Returns how many rows and accounts each window would read, or Infinity if the index should not be used. */
 export async function sparseCost(
@@ -121,13 +130,13 @@ export async function sparseCost(
   // Indexes are missing after a bulk load, and while an older release writes the rows.
   if (table?.['is_indexed'] !== 'true') return Infinity;
   const count = async (name: string, rows: string): Promise<number> => {
-    const sql = `SELECT count(*)::text AS count FROM (${rows} LIMIT ${MAX_CANDIDATES}) c`;
-    const [row] = await database.rows({ name: `history count ${name}`, sql }, [sparseKey(query)]);
+    const { sql, valuesOf } = COUNT.build(`SELECT count(*)::text AS count FROM (${rows} LIMIT ${MAX_CANDIDATES}) c`);
+    const [row] = await database.rows({ name: `history count ${name}`, sql }, valuesOf(query));
     return parseSafeInteger(row?.['count']);
   };
-  const accounts = query.scope ? await count('accounts', `SELECT FROM ${accountsInScopeSql('$1')}`) : 0;
+  const accounts = query.scope ? await count('accounts', `SELECT FROM ${accountsInScopeSql(COUNT_KEY)}`) : 0;
   if (accounts >= MAX_CANDIDATES || accounts * parseSafeInteger(table['parts']) > MAX_ACCOUNT_LOOKUPS) return Infinity;
-  const cost = accounts + (await count(index, CANDIDATES_SQL[index]('$1')));
+  const cost = accounts + (await count(index, CANDIDATES_SQL[index](COUNT_KEY)));
   return cost < MAX_CANDIDATES ? cost : Infinity;
 }
 

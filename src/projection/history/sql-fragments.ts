@@ -11,9 +11,14 @@ export const INFINITE_TIME = 2 ** 53;
 
 /** Returns SQL that converts a parameter or column from microseconds since the Unix epoch to a timestamptz. */
 export function timestampSql(micros: string): string {
+  return timestampOfSql(`${micros}::text::bigint`);
+}
+
+/** Like {@link timestampSql}, for an expression of the type bigint. */
+export function timestampOfSql(micros: string): string {
   return (
-    `(CASE WHEN ${micros}::text::bigint >= ${INFINITE_TIME} THEN timestamptz 'infinity' ` +
-    `ELSE timestamptz 'epoch' + ${micros}::text::bigint * interval '1 microsecond' END)`
+    `(CASE WHEN ${micros} >= ${INFINITE_TIME} THEN timestamptz 'infinity' ` +
+    `ELSE timestamptz 'epoch' + ${micros} * interval '1 microsecond' END)`
   );
 }
 

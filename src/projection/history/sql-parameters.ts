@@ -4,15 +4,69 @@ import { timestampSql } from './sql-fragments';
 /** SQL for the number of separators in the column `name`. */
 export const SEPARATOR_COUNT_SQL = `octet_length(name) - octet_length(replace(name, '${SEPARATOR}', ''))`;
 
-/**
- * Collects the parameters of a statement whose text depends on the query. Values from callers never become part of the
- * SQL text.
- */
-export class Parameters {
-  readonly values: string[] = [];
+/** The value that a parameter of each SQL type takes. A string for `jsonb` is JSON text. */
+interface ValueTypes {
+  readonly text: string;
+  readonly numeric: string;
+  readonly integer: number;
+  readonly bigint: number;
+  readonly boolean: boolean;
+  readonly jsonb: object | string;
+}
 
+export interface NumberedSql<Input> {
+  readonly sql: string;
+  readonly valuesOf: (input: Input) => (string | null)[];
+}
+
+const PLACEHOLDER = /\$\[(\w+)\]::(\w+)/g;
+
+/** Returns the placeholder for a parameter's unparsed text, which is enough to test whether it has a value. */
+export function asText(placeholder: string): string {
+  return placeholder.replace(PLACEHOLDER, '$$[$1]::text');
+}
+
+/**
+ * Names the parameters of statements that are put together from fragments, and numbers those that a statement uses.
+ * Values from callers never become part of the SQL text.
+ */
+export class Parameters<Input = void> {
+  private readonly values = new Map<string, (input: Input) => string | null>();
+
+  /**
+   * Returns the placeholder of a new parameter. Postgres receives the value with this type, because it would otherwise
+   * set up a cast for every run, and parse the text again for every row.
+   * @param valueOf returns undefined for NULL
+   */
+  declare<Type extends keyof ValueTypes>(
+    name: string,
+    type: Type,
+    valueOf: (input: Input) => ValueTypes[Type] | undefined,
+  ): string {
+    if (this.values.has(name)) throw new Error(`The SQL parameter ${name} is declared twice.`);
+    this.values.set(name, (input) => {
+      const value = valueOf(input);
+      return value === undefined ? null : typeof value === 'string' ? value : JSON.stringify(value);
+    });
+    return `$[${name}]::${type}`;
+  }
+
+  /** Numbers the placeholders in the order of their first use. A parameter gets one number for each of its types. */
+  build(template: string): NumberedSql<Input> {
+    const numbers = new Map<string, number>();
+    const values: ((input: Input) => string | null)[] = [];
+    const sql = template.replaceAll(PLACEHOLDER, (use: string, name: string, type: string) => {
+      const valueOf = this.values.get(name);
+      if (!valueOf) throw new Error(`The SQL parameter ${name} belongs to another statement.`);
+      if (!numbers.has(use)) numbers.set(use, values.push(valueOf));
+      return `$${numbers.get(use)}::${type}`;
+    });
+    return { sql, valuesOf: (input) => values.map((valueOf) => valueOf(input)) };
+  }
+
+  /** Declares a parameter whose value is known already, for a statement that runs only once. */
   text(value: string): string {
-    return `$${this.values.push(value)}::text`;
+    return this.declare(`value${this.values.size}`, 'text', () => value);
   }
 
   integer(value: number): string {

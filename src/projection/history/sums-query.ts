@@ -43,7 +43,8 @@ export async function querySums(
   // The loop ends, because each retry disables one of two optimizations: name groups or index lookups.
   for (;;) {
     const values = new Parameters();
-    const rows = await database.scan(sumsSql(query, partition, plan, maxLookups, values), values.values);
+    const { sql, valuesOf } = values.build(sumsSql(query, partition, plan, maxLookups, values));
+    const rows = await database.scan(sql, valuesOf());
     const [first] = rows;
     if (!first) return undefined;
     const sums = rows.filter((row) => row['accounts'] !== null).map(sumRowOf);

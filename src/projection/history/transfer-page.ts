@@ -25,7 +25,8 @@ import { readRowDetails } from './row-details';
 import { countDated, MAX_SCOPE_WINDOW_ROWS, sparseCost, type SparseIndex } from './sparse-scans';
 import { INFINITE_TIME } from './sql-fragments';
 import { COLUMN, entryOf, type Mutable, type RowDetails, transferOf } from './transfer-row';
-import { canReadInOnePass, compareInList, type IndexScan, type ListedRow, readWindow } from './transfer-windows';
+import { canReadInOnePass, compareInList, type ListedRow, readWindow } from './transfer-windows';
+import { type IndexScan } from './window-parameters';
 
 /**
  * Number of rows that a scan reads per statement. The number starts small, and grows if the filters reject most rows.
@@ -114,7 +115,8 @@ class ScanCursor {
     const windowLimits = { scanLimit: scan.isOnePass ? resultLimit : this.scanLimit, resultLimit };
     this.rowsRead += windowLimits.scanLimit;
     const bounds = { until: this.bounds.until, visible: this.bounds.visible, after: this.scanPosition };
-    const window = await readWindow(this.database, this.group, scan, this.query, bounds, windowLimits);
+    const { database, group, query } = this;
+    const window = await readWindow(database, { group, scan, query, bounds, size: windowLimits });
     this.summary ??= window.summary;
     this.hasCommonLabels = window.hasCommonLabels === true;
     if (++this.windowCount === MAX_WINDOWS_FOR_LABELS && this.query.labels) this.switchToLabelIndex();

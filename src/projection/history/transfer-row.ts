@@ -29,11 +29,11 @@ function timeSql(column: string): string {
 }
 
 function postedSql(account: string): string {
-  return `CASE WHEN t.debit_account = ${account}::text::bigint THEN t.payer_credits - t.payer_debits
+  return `CASE WHEN t.debit_account = ${account} THEN t.payer_credits - t.payer_debits
                 ELSE t.payee_credits - t.payee_debits END`;
 }
 
-/** The SQL for each value of the row `t`. $9 is the account of the list, if it has one. */
+/** The SQL for each value of the row `t`. Only the list of an account has a posted balance. */
 const COLUMNS = {
   offset: 't.log_offset',
   time: timeSql('t.time'),
@@ -59,7 +59,7 @@ const COLUMNS = {
   force: 't.force',
   group: 't.group_id',
   refersTo: 't.refers_to',
-  posted: postedSql('$9'),
+  posted: 'NULL',
   subject: subjectSql('t'),
 };
 
@@ -71,8 +71,11 @@ export const COLUMN = Object.fromEntries([...Object.keys(COLUMNS), 'labels'].map
 
 const ATTRIBUTE_COLUMNS = TRANSFER_ATTRIBUTES.map(({ name }) => COLUMN[name]);
 
-/** Returns SQL for the {@link StoredRow} of `t`, as `parseRowLiterals` reads it. */
-export function storedRowSql(labels = 't.labels', account = '$9'): string {
+/**
+ * Returns SQL for the {@link StoredRow} of `t`, as `parseRowLiterals` reads it.
+ * @param account the parameter with the account of the list
+ */
+export function storedRowSql(account: string, labels = 't.labels'): string {
   return rowLiteralSql(Object.values({ ...COLUMNS, posted: postedSql(account) }), labels);
 }
 

@@ -6,49 +6,44 @@
 import { type ListCursor, type PastTransfersQuery } from '../../partitions/history';
 import { type TextRow } from '../database';
 import { IS_NOT_PLAIN_SQL, IS_REFUSED_SQL } from '../rows/transfer-parts';
-import { AMOUNT_SQL, approximateSql, BLOCKS_END_SQL, OFFSETS_PER_BLOCK } from '../schema/migrations/amount-blocks';
+import { approximateSql, BLOCKS_END_SQL, OFFSETS_PER_BLOCK } from '../schema/migrations/amount-blocks';
 import { batchTimeSql } from '../schema/migrations/shifted-records';
-import { CLOSING_BALANCE_SQL } from './balance-query';
+import { closingBalanceSql } from './balance-query';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { STATE_COLUMNS_SQL } from './query-range';
-import { scopeParameter, transferInScopeSql } from './read-scope';
+import { transferInScopeSql } from './read-scope';
 import { parseRowLiterals } from './row-literals';
-import { type SparseIndex, sparseKey, sparseWindowSql } from './sparse-scans';
-import { cutSql, microsSql, offsetBeforeSql, timestampSql } from './sql-fragments';
-import { COLUMN, KIND_SQL, type StoredRow, storedRowSql, timeIn } from './transfer-row';
-import { type TypedStatement, withTypedParameters } from './typed-statement';
-
-/**
- * Selects the index to scan. If `hasEffectiveTime` is true, the scan covers only transfers with an explicit effective
- * time, ordered by effective time. Otherwise the scan is in offset order.
- */
-export interface IndexScan {
-  readonly index:
-    | 'all'
-    | 'blocks'
-    | 'debit'
-    | 'credit'
-    | 'bothSides'
-    | 'ids'
-    | 'transactions'
-    | 'labels'
-    | 'refused'
-    | 'refusedPayee'
-    | 'notPlain';
-  /** Makes a window of the label index stop and report it if the labels are common. */
-  readonly countsLabels?: boolean;
-  /** Makes a window that begins with the account's newest row return the closing balance too. */
-  readonly readsClosing?: boolean;
-  /** See {@link canReadInOnePass}. */
-  readonly isOnePass?: boolean;
-  /** Takes the place of the index `all`. */
-  readonly sparse?: SparseIndex;
-  readonly hasEffectiveTime: boolean;
-  /** True if a scan in offset order returns its rows in order of time; see {@link sortedWindowSql}. */
-  readonly sortsShifted: boolean;
-  readonly newestFirst: boolean;
-}
+import { sparseWindowSql } from './sparse-scans';
+import { cutSql, microsSql, offsetBeforeSql, timestampOfSql } from './sql-fragments';
+import { asText, type NumberedSql } from './sql-parameters';
+import { COLUMN, type StoredRow, storedRowSql, timeIn } from './transfer-row';
+import {
+  ACCOUNT,
+  AFTER_OFFSET,
+  AFTER_TIME,
+  elementsSql,
+  FILTER_SETS,
+  type FilterSet,
+  filterSetOf,
+  hasRareFilters,
+  ifGiven,
+  type IndexScan,
+  KEYS,
+  LABELS_AT,
+  LEDGER,
+  MAX_AMOUNT,
+  MIN_AMOUNT,
+  PARTITION,
+  RESULT_LIMIT,
+  SCAN_LIMIT,
+  SCOPE,
+  UNTIL,
+  VISIBLE,
+  WINDOW,
+  type WindowRequest,
+  type WindowSize,
+} from './window-parameters';
 
 /** A transfer's row, with its position in the list. */
 export interface ListedRow {
@@ -57,81 +52,38 @@ export interface ListedRow {
   readonly position: ListCursor;
 }
 
+const AFTER_TIME_SQL = timestampOfSql(AFTER_TIME);
+const UNTIL_TIME_SQL = timestampOfSql(UNTIL);
+const CLOSING_BALANCE_SQL = closingBalanceSql(ACCOUNT, VISIBLE);
+
 const INDEX_CONDITIONS: Record<Exclude<IndexScan['index'], 'labels'>, string> = {
   all: 'true',
   blocks: 'true',
-  debit: 't.debit_account = $2::text::bigint',
-  credit: 't.credit_account = $2::text::bigint',
-  bothSides: '$2::text::bigint IN (t.debit_account, t.credit_account)',
-  ids: 't.id = ANY (ARRAY(SELECT jsonb_array_elements_text($2::text::jsonb)))',
-  transactions: 't.group_id = ANY (ARRAY(SELECT jsonb_array_elements_text($2::text::jsonb)))',
+  debit: `t.debit_account = ${KEYS.account}`,
+  credit: `t.credit_account = ${KEYS.account}`,
+  bothSides: `${KEYS.account} IN (t.debit_account, t.credit_account)`,
+  ids: `t.id = ANY (${elementsSql(KEYS.ids)})`,
+  transactions: `t.group_id = ANY (${elementsSql(KEYS.transactions)})`,
   refused: `t.${IS_REFUSED_SQL}`,
   // With one partition, a row with one of the excluded results names no payee's account either.
-  refusedPayee: `t.unknown_credit = $2::text::jsonb ->> 'name' AND t.${IS_REFUSED_SQL}
-    AND t.credit_account IS DISTINCT FROM ($2::text::jsonb ->> 'handle')::bigint
+  refusedPayee: `t.unknown_credit = ${KEYS.refusedPayee} ->> 'name' AND t.${IS_REFUSED_SQL}
+    AND t.credit_account IS DISTINCT FROM (${KEYS.refusedPayee} ->> 'handle')::bigint
     AND t.result NOT IN ('linked_transfer_failed', 'exists_with_different_transfers', 'credit_account_not_found')`,
   notPlain: `t.${IS_NOT_PLAIN_SQL}`,
 };
 
-/** Looks up each id of $2 on its own. Without statistics, Postgres would rather read the whole range of offsets. */
-function rowsOfIdsSql(column: 'id' | 'group_id'): string {
-  return `(SELECT t.* FROM (SELECT DISTINCT jsonb_array_elements_text($2::text::jsonb)) wanted (id),
+/** Looks up each id on its own. Without statistics, Postgres would rather read the whole range of offsets. */
+function rowsOfIdsSql(index: 'ids' | 'transactions'): string {
+  const column = index === 'ids' ? 'id' : 'group_id';
+  return `(SELECT t.* FROM (SELECT DISTINCT jsonb_array_elements_text(${KEYS[index]})) wanted (id),
     LATERAL (SELECT * FROM ledger.transfers t WHERE t.${column} = wanted.id OFFSET 0) t)`;
 }
 
-/** A post or reversal inherits labels, so its own match ends with its id; see `labelSuffix`. */
-const HAS_MATCH_SQL = `(t.labels ->> $20::text IS NOT NULL AND
-  (t.refers_to IS NULL OR right(t.labels ->> $20::text, length(t.id) + 5) = ' for ' || t.id))`;
-const IS_OPEN_HOLD_SQL = `(SELECT h.status = 'pending' FROM ledger.holds h WHERE h.partition = t.partition AND h.number = t.hold)`;
-
-/** The labels that the first change after offset $22 replaced. Null if there was no such change. */
-const EARLIER_LABELS_SQL = `CASE WHEN $22::text IS NOT NULL THEN (
+/** The labels that the first change after the offset `labelsAt` replaced. Null if there was no such change. */
+const EARLIER_LABELS_SQL = `CASE WHEN ${asText(LABELS_AT)} IS NOT NULL THEN (
   SELECT coalesce(c.labels_before, '{}')::text FROM ledger.label_changes c
-   WHERE c.kind = 'transfer' AND c.key = t.log_offset AND c.log_offset > $22::text::bigint
+   WHERE c.kind = 'transfer' AND c.key = t.log_offset AND c.log_offset > ${LABELS_AT}
    ORDER BY c.log_offset LIMIT 1) END`;
-
-/**
- * The query's filters, which use parameters $9 to $22. Parameters $1 to $8 select the index range and the window size.
- * An incoming cross-partition transfer appears only in lists for its payee.
- */
-const FILTERS_SQL = `
-       t.kind <> 'crossing' AND ($9::text IS NOT NULL OR NOT starts_with(t.kind, 'arrival_')) AND
-       ($9::text IS NULL OR t.debit_account = $9::text::bigint AND $10::text IS DISTINCT FROM 'credit'
-          OR t.credit_account = $9::text::bigint AND $10::text IS DISTINCT FROM 'debit')
-   AND ($13::text IS NULL OR (SELECT $13::text::jsonb) ? t.result)
-   AND ($17::text = 'all' OR t.effective_time IS NULL)
-   AND ($18::text IS NULL OR t.labels @> (SELECT $18::text::jsonb))`;
-/** Postgres sets up every expression of a plan for each run, so a list without these filters has a statement without them. */
-const RARE_FILTERS_SQL = `
-       ($11::text IS NULL OR t.ledger = $11::text)
-   AND ($12::text IS NULL OR ${KIND_SQL} = ANY (ARRAY(SELECT jsonb_array_elements_text($12::text::jsonb))))
-   AND ($14::text IS NULL OR t.code = ANY (ARRAY(SELECT jsonb_array_elements_text($14::text::jsonb)::bigint)))
-   AND (($15::text IS NULL OR ${AMOUNT_SQL} >= $15::text::numeric)
-          AND ($16::text IS NULL OR ${AMOUNT_SQL} <= $16::text::numeric)
-        OR $24::text::boolean AND t.id = t.group_id AND t.result <> 'ok')
-   AND ($19::text IS NULL OR t.id = ANY (ARRAY(SELECT jsonb_array_elements_text($19::text::jsonb))))
-   AND ($20::text IS NULL OR ${HAS_MATCH_SQL} = $21::text::boolean AND (t.amount_moved <> 0 OR ${IS_OPEN_HOLD_SQL}))`;
-
-const FILTER_SETS = {
-  ok: `t.kind <> 'crossing' AND t.result = 'ok'`,
-  common: FILTERS_SQL,
-  rare: `${FILTERS_SQL} AND ${RARE_FILTERS_SQL}`,
-};
-type FilterSet = keyof typeof FILTER_SETS;
-
-/** Returns the smallest set of conditions that has what the scan's index leaves to check. */
-function filterSetOf(scan: IndexScan, query: PastTransfersQuery): FilterSet {
-  if (hasRareFilters(scan, query)) return 'rare';
-  const { by, labels, results } = query;
-  const isOnlyOk = results?.length === 1 && results[0] === 'ok';
-  return scan.index === 'bothSides' && by === 'posting' && !labels && isOnlyOk ? 'ok' : 'common';
-}
-
-function hasRareFilters({ index }: IndexScan, query: PastTransfersQuery): boolean {
-  const { ledger, kinds, codes, minAmount, maxAmount, ids, reconciled, labelsAt } = query;
-  const filter = ledger ?? kinds ?? codes ?? minAmount ?? maxAmount ?? reconciled ?? labelsAt;
-  return filter !== undefined || (ids !== undefined && index !== 'ids');
-}
 
 /**
  * Whether one aggregate can count a window and return its rows, which halves the work of Postgres. The window then
@@ -143,26 +95,26 @@ export function canReadInOnePass(scan: IndexScan, query: PastTransfersQuery): bo
 
 const IDS_SQL = `array_agg(t.id) FILTER (WHERE t.result = 'ok') AS ids`;
 /**
- * The reversals of the transfers `ids` up to the offset $6, each as both ids and its offset. IS TRUE keeps the planner
+ * The reversals of the transfers `ids` up to the visible offset, each as both ids and its offset. IS TRUE keeps the planner
  * from using another index.
  */
 const REVERSALS_SQL = `array_to_json(ARRAY(
   SELECT ARRAY[t.refers_to, t.id, t.log_offset::text] FROM ledger.transfers t
    WHERE t.refers_to = ANY (ids) AND t.refers_to IS NOT NULL
-     AND (t.kind IN ('reversal', 'arrival_reversal') AND t.result = 'ok' AND t.log_offset <= $6::text::bigint) IS TRUE))`;
+     AND (t.kind IN ('reversal', 'arrival_reversal') AND t.result = 'ok' AND t.log_offset <= ${VISIBLE}) IS TRUE))`;
 
-/** Returns the condition for rows from the position ($3, $4) to the time $5, in the order of a column of times. */
+/** Returns the condition for rows within the scan's bounds, in the order of a column of times. */
 function timeRangeSql(time: string, newestFirst: boolean): string {
   return newestFirst
-    ? `${time} IS NOT NULL AND (${time}, t.log_offset) < (${timestampSql('$3')}, $4::text::bigint)
-       AND ${time} >= coalesce(${timestampSql('$5')}, timestamptz '-infinity') AND t.log_offset <= $6::text::bigint`
-    : `${time} IS NOT NULL AND (${time}, t.log_offset) > (${timestampSql('$3')}, $4::text::bigint)
-       AND (${time}, t.log_offset) < (coalesce(${timestampSql('$5')}, timestamptz 'infinity'),
-                                      CASE WHEN $5::text IS NULL THEN ${2n ** 63n - 1n} ELSE -1 END)
-       AND t.log_offset <= $6::text::bigint`;
+    ? `${time} IS NOT NULL AND (${time}, t.log_offset) < (${AFTER_TIME_SQL}, ${AFTER_OFFSET})
+       AND ${time} >= coalesce(${UNTIL_TIME_SQL}, timestamptz '-infinity') AND t.log_offset <= ${VISIBLE}`
+    : `${time} IS NOT NULL AND (${time}, t.log_offset) > (${AFTER_TIME_SQL}, ${AFTER_OFFSET})
+       AND (${time}, t.log_offset) < (coalesce(${UNTIL_TIME_SQL}, timestamptz 'infinity'),
+                                      CASE WHEN ${asText(UNTIL)} IS NULL THEN ${2n ** 63n - 1n} ELSE -1 END)
+       AND t.log_offset <= ${VISIBLE}`;
 }
 
-/** Returns the condition for the part of the index that lies between the position ($3, $4) and $5. */
+/** Returns the condition for the part of the index that lies within the scan's bounds. */
 function rangeSql(scan: IndexScan): string {
   if (scan.hasEffectiveTime) return timeRangeSql('t.effective_time', scan.newestFirst);
   const [low, high] = offsetBoundsSql(scan);
@@ -171,36 +123,35 @@ function rangeSql(scan: IndexScan): string {
 
 /** Returns the offset before that part, and its last offset. */
 function offsetBoundsSql({ sortsShifted, newestFirst }: IndexScan): readonly [string, string] {
-  const group = '$1::text::integer';
-  const offset = newestFirst ? '$4::text::bigint - 1' : '$4::text::bigint';
-  const from = sortsShifted ? `(SELECT ${cutSql(timestampSql('$3'), offset, group)})` : offset;
+  const offset = newestFirst ? `${AFTER_OFFSET} - 1` : AFTER_OFFSET;
+  const from = sortsShifted ? `(SELECT ${cutSql(AFTER_TIME_SQL, offset, PARTITION)})` : offset;
   const to = sortsShifted
-    ? `(SELECT ${offsetBeforeSql(timestampSql('$5'), group)} WHERE $5::text IS NOT NULL)`
-    : '$5::text::bigint';
+    ? `(SELECT ${offsetBeforeSql(UNTIL_TIME_SQL, PARTITION)} WHERE ${asText(UNTIL)} IS NOT NULL)`
+    : UNTIL;
   const [low, high] = newestFirst ? [`coalesce(${to}, -1)`, from] : [from, to];
-  return [low, `least(${high}, $6::text::bigint)`];
+  return [low, `least(${high}, ${VISIBLE})`];
 }
 
 /**
- * Returns SQL for a window that skips the blocks without the ledger $11 or an amount from $15 to $16. The limits keep
+ * Returns SQL for a window that skips the blocks without the wanted ledger or amounts. The limits keep
  * Postgres from reading the ranges in parallel, so they stay in order, and only as many are read as the window needs.
  */
 function blockWindowSql(scan: IndexScan): string {
   const [low, high] = offsetBoundsSql(scan);
   const direction = scan.newestFirst ? 'DESC' : 'ASC';
-  const [min, max] = ['$15::text::numeric', 'coalesce($16::text::numeric, 1e38)'].map(approximateSql);
+  const [min, max] = [MIN_AMOUNT, `coalesce(${MAX_AMOUNT}, 1e38)`].map(approximateSql);
   // Only the first block can lack rows within the bounds.
   const blocks = `(SELECT DISTINCT ON (first_offset) first_offset, first_offset + ${OFFSETS_PER_BLOCK - 1} FROM ledger.amount_blocks
-     WHERE first_offset > ${low} - ${OFFSETS_PER_BLOCK} AND first_offset <= ${high} AND ($11::text IS NULL OR ledger = $11::text)
+     WHERE first_offset > ${low} - ${OFFSETS_PER_BLOCK} AND first_offset <= ${high} AND ${ifGiven(LEDGER, `ledger = ${LEDGER}`)}
        AND amounts[width_bucket((SELECT ${max}), amounts)] >= (SELECT ${min})
-     ORDER BY first_offset ${direction} LIMIT $7::text::bigint + 1)`;
-  const newest = `(SELECT ${BLOCKS_END_SQL}, $6::text::bigint LIMIT 1)`;
+     ORDER BY first_offset ${direction} LIMIT ${SCAN_LIMIT} + 1)`;
+  const newest = `(SELECT ${BLOCKS_END_SQL}, ${VISIBLE} LIMIT 1)`;
   return `(${(scan.newestFirst ? [newest, blocks] : [blocks, newest]).join(' UNION ALL ')}) r (first_offset, last_offset),
     LATERAL (SELECT t.* FROM ledger.transfers t
-              WHERE t.partition = $1::text::integer AND t.log_offset > greatest(r.first_offset - 1, ${low})
+              WHERE t.partition = ${PARTITION} AND t.log_offset > greatest(r.first_offset - 1, ${low})
                 AND t.log_offset <= least(r.last_offset, ${high})
-              ORDER BY t.log_offset ${direction} LIMIT $7::text::bigint) t
-    LIMIT $7::text::bigint`;
+              ORDER BY t.log_offset ${direction} LIMIT ${SCAN_LIMIT}) t
+    LIMIT ${SCAN_LIMIT}`;
 }
 
 /**
@@ -210,8 +161,8 @@ function blockWindowSql(scan: IndexScan): string {
  * @param condition selects the rows that the scan's index covers
  */
 function sortedWindowSql(condition: string, newestFirst: boolean): string {
-  const isFullSql = 'e.seen = $7::text::bigint';
-  const [start, end] = [timestampSql('$3'), `(CASE WHEN ${isFullSql} THEN z.time ELSE ${timestampSql('$5')} END)`];
+  const isFullSql = `e.seen = ${SCAN_LIMIT}`;
+  const [start, end] = [AFTER_TIME_SQL, `(CASE WHEN ${isFullSql} THEN z.time ELSE ${UNTIL_TIME_SQL} END)`];
   const upTo = newestFirst ? '>=' : '<=';
   return `(
     SELECT t.* FROM (
@@ -227,7 +178,7 @@ function sortedWindowSql(condition: string, newestFirst: boolean): string {
 }
 
 /**
- * Limits a list to the transfers of one account ($9) or of a caller's scope ($23). The end of a window can become a page
+ * Limits a list to the transfers of one account or of a caller's scope. The end of a window can become a page
  * token. A window over the whole log ends at a mere log position, but the end of any other window would reveal the
  * labels, id or effective time of its last row. Such windows therefore count only the rows within the restriction.
  */
@@ -236,8 +187,8 @@ type Restriction = 'none' | 'account' | 'scope';
 const RESTRICTION_SQL: Record<Restriction, (row: string) => string> = {
   none: () => 'true',
   // IS TRUE keeps the planner from reading the whole account instead of using the scan's index.
-  account: (row) => `($9::text::bigint IN (${row}.debit_account, ${row}.credit_account)) IS TRUE`,
-  scope: (row) => transferInScopeSql('$23', row),
+  account: (row) => `(${ACCOUNT} IN (${row}.debit_account, ${row}.credit_account)) IS TRUE`,
+  scope: (row) => transferInScopeSql(SCOPE, row),
 };
 
 function restrictionOf({ index }: IndexScan, { account, scope }: PastTransfersQuery): Restriction {
@@ -252,38 +203,40 @@ function restrictionOf({ index }: IndexScan, { account, scope }: PastTransfersQu
  * matches for every window.
  */
 const MIN_ROWS_OF_COMMON_LABEL = 2_000;
-const LABEL_MATCHES_SQL = `m AS MATERIALIZED (SELECT * FROM ledger.transfers_with_labels($2::text::jsonb, ${MIN_ROWS_OF_COMMON_LABEL}))`;
+const LABEL_MATCHES_SQL = `m AS MATERIALIZED (SELECT * FROM ledger.transfers_with_labels(${KEYS.labels}, ${MIN_ROWS_OF_COMMON_LABEL}))`;
 
-function statementOf(name: string, scan: IndexScan, restriction: Restriction, filters: FilterSet): HistoryStatement {
+function statementSql(scan: IndexScan, restriction: Restriction, filters: FilterSet): string {
   const { index, sparse, hasEffectiveTime, sortsShifted, newestFirst, countsLabels } = scan;
   const range = rangeSql(scan);
   const columns = hasEffectiveTime ? ['effective_time', 'log_offset'] : ['log_offset'];
   const orderSql = (alias: string, backwards: boolean): string =>
     columns.map((column) => `${alias}.${column}${backwards ? ' DESC' : ''}`).join(', ');
-  const windowSql = `${range} ORDER BY ${orderSql('t', newestFirst)} LIMIT $7::text::bigint`;
+  const windowSql = `${range} ORDER BY ${orderSql('t', newestFirst)} LIMIT ${SCAN_LIMIT}`;
   const restrictionSql = RESTRICTION_SQL[restriction];
   const isWholeLog = index === 'all' && !hasEffectiveTime;
-  const labelledSql = countsLabels ? 'm t' : 'ledger.transfers_with_labels($2::text::jsonb, NULL) t';
+  const labelledSql = countsLabels ? 'm t' : `ledger.transfers_with_labels(${KEYS.labels}, NULL) t`;
   // The matches are sorted first, so that their rows are only looked up until the window is full.
   const labelWindowSql =
     restriction === 'none'
       ? `${labelledSql} WHERE ${windowSql}`
       : `(SELECT t.* FROM ${labelledSql} WHERE ${range} ORDER BY ${orderSql('t', newestFirst)} OFFSET 0) t
          WHERE (SELECT ${restrictionSql('u')} FROM ledger.transfers u
-                 WHERE u.partition = $1::text::integer AND u.log_offset = t.log_offset) AND ${windowSql}`;
+                 WHERE u.partition = ${PARTITION} AND u.log_offset = t.log_offset) AND ${windowSql}`;
   const offsetsSql = sparse
-    ? sparseWindowSql(sparse, range, orderSql('t', newestFirst))
+    ? sparseWindowSql(sparse, { key: KEYS.sparse, range, order: orderSql('t', newestFirst), limit: SCAN_LIMIT })
     : index === 'labels' && `SELECT t.log_offset FROM ${labelWindowSql}`;
   const indexSql = sparse || index === 'labels' ? 'true' : INDEX_CONDITIONS[index];
   const condition = offsetsSql
     ? `t.log_offset = ANY (ARRAY(${offsetsSql}))`
     : `${indexSql} AND ${isWholeLog ? 'true' : restrictionSql('t')} AND ${windowSql}`;
   // Without statistics, the partition looks selective, and Postgres would read every row through the primary key.
-  const partitionSql = `(t.partition = $1::text::integer)${hasEffectiveTime && !offsetsSql ? ' IS TRUE' : ''}`;
-  const tableSql =
-    index === 'ids' ? rowsOfIdsSql('id') : index === 'transactions' ? rowsOfIdsSql('group_id') : 'ledger.transfers';
+  const partitionSql = `(t.partition = ${PARTITION})${hasEffectiveTime && !offsetsSql ? ' IS TRUE' : ''}`;
+  const tableSql = index === 'ids' || index === 'transactions' ? rowsOfIdsSql(index) : 'ledger.transfers';
   const filtersSql = `${FILTER_SETS[filters]} AND ${isWholeLog || sparse ? restrictionSql('t') : 'true'}`;
-  const rowSql = storedRowSql(filters === 'rare' ? `coalesce(${EARLIER_LABELS_SQL}, t.labels::text)` : undefined);
+  const rowSql = storedRowSql(
+    ACCOUNT,
+    filters === 'rare' ? `coalesce(${EARLIER_LABELS_SQL}, t.labels::text)` : undefined,
+  );
   const coveredSql = `${indexSql} AND ${restrictionSql('t')}`;
   const rowsSql = sortsShifted ? sortedWindowSql(coveredSql, newestFirst) : 'w';
   const listOrderSql = `${sortsShifted ? `t.time${newestFirst ? ' DESC' : ''}, ` : ''}${orderSql('t', newestFirst)}`;
@@ -295,14 +248,13 @@ function statementOf(name: string, scan: IndexScan, restriction: Restriction, fi
     `(SELECT ${usedSql} FROM ledger.transfers t WHERE ${partitionSql} AND ${INDEX_CONDITIONS[side]} AND ${restrictionSql('t')} AND ${windowSql})`;
   const sourceSql =
     index === 'bothSides'
-      ? `(${sideSql('debit')} UNION ALL ${sideSql('credit')}) t ORDER BY ${orderSql('t', newestFirst)} LIMIT $7::text::bigint`
+      ? `(${sideSql('debit')} UNION ALL ${sideSql('credit')}) t ORDER BY ${orderSql('t', newestFirst)} LIMIT ${SCAN_LIMIT}`
       : `${tableSql} t WHERE ${partitionSql} AND ${condition}`;
   const scannedSql = `SELECT t.* FROM ${index === 'blocks' ? blockWindowSql(scan) : sourceSql}`;
-  const matchesSql = `SELECT t.* FROM ${rowsSql} t WHERE ${filtersSql} ORDER BY ${listOrderSql} LIMIT $8::text::bigint`;
+  const matchesSql = `SELECT t.* FROM ${rowsSql} t WHERE ${filtersSql} ORDER BY ${listOrderSql} LIMIT ${RESULT_LIMIT}`;
   const endSql = `SELECT w.log_offset, ${endTimeSql} AS time
     FROM (SELECT partition, log_offset, time, effective_time FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) w OFFSET 0`;
-  const sql = summarySql(scan, { scannedSql, filtersSql, rowSql, matchesSql, endSql });
-  return { name, readsCheckpoint: true, isShort: scan.isOnePass === true, sql };
+  return summarySql(scan, { scannedSql, filtersSql, rowSql, matchesSql, endSql });
 }
 
 /** Lists the columns of `t` in these expressions. With any other column, each branch of a union needs a further step. */
@@ -340,34 +292,27 @@ SELECT ${STATE_COLUMNS_SQL}, e.seen::text, rows::text, ${REVERSALS_SQL} AS rever
        ${isOnePass ? 'e.seen_offset::text' : `${microsSql('z.time')} AS seen_time, z.log_offset::text AS seen_offset`}
        ${countsLabels ? ', (SELECT count(*) FROM m)::text AS label_matches' : ''} ${closing ? `, ${closing.columns}` : ''}
   FROM ${windowSql}
-  LEFT JOIN ledger.checkpoint c ON c.partition = $1::text::integer`;
+  LEFT JOIN ledger.checkpoint c ON c.partition = ${PARTITION}`;
 }
 
-const STATEMENTS = new Map<string, TypedStatement>();
+type WindowStatement = HistoryStatement & NumberedSql<WindowRequest>;
+const STATEMENTS = new Map<string, WindowStatement>();
 
-function cachedStatementOf(scan: IndexScan, query: PastTransfersQuery): TypedStatement {
+function cachedStatementOf(scan: IndexScan, query: PastTransfersQuery): WindowStatement {
   const [restriction, filters] = [restrictionOf(scan, query), filterSetOf(scan, query)];
   // Postgres keeps only 63 bytes of a name.
   const name =
     `history ${scan.sparse ?? scan.index}${scan.countsLabels ? ' counted' : ''}${restriction === 'none' ? '' : ` of ${restriction}`}` +
     `${scan.hasEffectiveTime ? ' dated' : ''}${scan.sortsShifted ? ' sorted' : ''}${scan.newestFirst ? ' desc' : ''}` +
     ` ${filters}${scan.isOnePass ? ' once' : ''}${scan.readsClosing ? ' closing' : ''}`;
-  const statement = STATEMENTS.get(name) ?? withTypedParameters(statementOf(name, scan, restriction, filters));
+  const statement = STATEMENTS.get(name) ?? {
+    name,
+    readsCheckpoint: true,
+    isShort: scan.isOnePass === true,
+    ...WINDOW.build(statementSql(scan, restriction, filters)),
+  };
   STATEMENTS.set(name, statement);
   return statement;
-}
-
-/** The bounds of a scan, which starts after `after` and ends at `until`. */
-export interface Bounds {
-  readonly after: ListCursor;
-  /**
-   * The end of the scan, or undefined if it is unbounded.
-   * - Oldest first: the last offset of the range, or for a scan by time its exclusive end time.
-   * - Newest first: the last offset before the range, or for a scan by time its inclusive start time.
-   */
-  readonly until: number | undefined;
-  /** The last offset that is visible to the query. */
-  readonly visible: number;
 }
 
 export interface Window {
@@ -379,66 +324,10 @@ export interface Window {
   readonly hasCommonLabels?: boolean;
 }
 
-interface WindowSize {
-  readonly scanLimit: number;
-  readonly resultLimit: number;
-}
-
-export async function readWindow(
-  database: HistoryDatabase,
-  group: number,
-  scan: IndexScan,
-  query: PastTransfersQuery,
-  bounds: Bounds,
-  size: WindowSize,
-): Promise<Window> {
-  const { account, side, ledger, kinds, results, codes, minAmount, maxAmount, by } = query;
-  const jsonParameter = (values: object | undefined): string | null =>
-    values === undefined ? null : JSON.stringify(values);
-  const numberParameter = (value: number | undefined): string | null => (value === undefined ? null : String(value));
-  const { refusedPayee: payee } = query;
-  const keys = {
-    refusedPayee: jsonParameter(payee && { name: payee.name, handle: payee.partition === group ? payee.handle : 0 }),
-    all: scan.sparse ? sparseKey(query) : null,
-    blocks: null,
-    refused: null,
-    notPlain: null,
-    ids: jsonParameter(query.ids),
-    transactions: jsonParameter(query.transactions),
-    labels: jsonParameter(query.labels),
-    debit: numberParameter(account),
-    credit: numberParameter(account),
-    bothSides: numberParameter(account),
-  };
-  const values = [
-    String(group),
-    keys[scan.index],
-    String(bounds.after.time),
-    String(bounds.after.offset),
-    numberParameter(bounds.until),
-    String(bounds.visible),
-    String(size.scanLimit),
-    String(size.resultLimit),
-    numberParameter(account),
-    side ?? null,
-    ledger ?? null,
-    jsonParameter(kinds),
-    jsonParameter(results),
-    jsonParameter(codes?.map(String)),
-    minAmount ?? null,
-    maxAmount ?? null,
-    by === 'posting' || scan.hasEffectiveTime ? 'all' : 'undated',
-    keys.labels,
-    scan.index === 'ids' ? null : keys.ids,
-    query.reconciled?.key ?? null,
-    query.reconciled ? String(query.reconciled.isMatched) : null,
-    numberParameter(query.labelsAt?.[group]),
-    query.scope && scopeParameter(query.scope),
-    String(query.keepsRefusedSends === true),
-  ];
+export async function readWindow(database: HistoryDatabase, request: WindowRequest): Promise<Window> {
+  const { scan, query, size } = request;
   const statement = cachedStatementOf(scan, query);
-  const parameters = statement.sources.map((source) => values[source] ?? null);
-  const [summary] = await database.rows(statement, parameters);
+  const [summary] = await database.rows(statement, statement.valuesOf(request));
   if (!summary) throw new Error('The query for a window of transfers returned no row; expected one.');
   return windowOf(summary, scan, query, size);
 }

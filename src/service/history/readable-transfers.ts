@@ -74,8 +74,8 @@ export async function readableTransfers(query: PastTransfersQuery, scan: Readabl
 }
 
 /**
- * Whether a transfer matches the query. It applies the same filters as FILTERS in
- * projection/history/transfer-windows.ts.
+ * Whether a transfer matches the query. It applies the same filters as FILTER_SETS in
+ * projection/history/window-parameters.ts.
  */
 export function matchesFilters(transfer: PastTransfer, query: PastTransfersQuery): boolean {
   const { ledger, kinds, results, codes, minAmount, maxAmount } = query;

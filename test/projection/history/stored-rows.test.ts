@@ -3,8 +3,8 @@ import { type Database } from '../../../src/projection/database';
 import { formatAtScale } from '../../../src/projection/history/number-parsing';
 import { parseRowLiterals, rowLiteralSql } from '../../../src/projection/history/row-literals';
 import { INFINITE_TIME, timestampSql } from '../../../src/projection/history/sql-fragments';
+import { asText, Parameters } from '../../../src/projection/history/sql-parameters';
 import { timeIn } from '../../../src/projection/history/transfer-row';
-import { withTypedParameters } from '../../../src/projection/history/typed-statement';
 import { makeTestDatabase, type TestDatabase } from '../databases';
 
 let place: TestDatabase;
@@ -45,12 +45,15 @@ test.each([1, 946_684_799_999_999, 946_684_800_000_000, 1_798_815_295_123_457, I
 );
 
 test('a statement gets one parameter for each type of each value that it uses', () => {
-  const sql = 'SELECT $12::text::bigint, $2::text::bigint[], $12::text IS NULL, $12::text::bigint';
-  expect(withTypedParameters({ name: 'typed', sql })).toEqual({
-    name: 'typed',
-    sql: 'SELECT $1::bigint, $2::bigint[], $3::text IS NULL, $1::bigint',
-    sources: [11, 1, 11],
-  });
+  const parameters = new Parameters<{ count: number; ids?: string[] }>();
+  parameters.declare('unused', 'boolean', () => true);
+  const ids = parameters.declare('ids', 'jsonb', (input) => input.ids);
+  const count = parameters.declare('count', 'bigint', (input) => input.count);
+  const { sql, valuesOf } = parameters.build(`SELECT ${count}, ${ids}, ${asText(count)} IS NULL, ${count}`);
+  expect(sql).toBe('SELECT $1::bigint, $2::jsonb, $3::text IS NULL, $1::bigint');
+  expect(valuesOf({ count: 7, ids: ['a'] })).toEqual(['7', '["a"]', '7']);
+  expect(valuesOf({ count: 0 })).toEqual(['0', null, '0']);
+  expect(() => new Parameters().build(count)).toThrow('belongs to another statement');
 });
 
 test.each([
