@@ -4,11 +4,17 @@ import { type TransferId, formatId, normaliseId } from '../commands/identifiers'
 /** Locks a whole partition. */
 export const EVERYTHING_KEY = 'all';
 
+const ACCOUNT_PREFIX = 'account:';
 const ID_PREFIX = 'id:';
 const HOLD_PREFIX = 'hold:';
 
 export function accountLockKey(name: string): string {
-  return `account:${name}`;
+  return `${ACCOUNT_PREFIX}${name}`;
+}
+
+/** Returns the name of the account that a key locks, if it locks one. */
+export function accountOfLockKey(key: string): string | undefined {
+  return key.startsWith(ACCOUNT_PREFIX) ? key.slice(ACCOUNT_PREFIX.length) : undefined;
 }
 
 /** A transfer and a transaction with the same id share a lock. */
