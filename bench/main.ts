@@ -18,6 +18,7 @@ import { addBurstOptions, measureBurst } from './burst';
 import { CLIENT_LINES, measureClients } from './clients';
 import { runCluster } from './cluster-run';
 import { addComparisonOptions, compare, type ComparisonFlags, wantsComparison } from './comparison/command';
+import { addCostOptions, measureCosts } from './costs/command';
 import { catchUpText, measureCatchUp } from './faults/catch-up';
 import { failoverText, measureFailover } from './faults/failover';
 import { measureRestart, restartText } from './faults/restart';
@@ -87,6 +88,7 @@ function parse(argv: readonly string[]): (signal: AbortSignal) => Promise<string
   addBurstOptions(program.command('burst')).action(actionFor(measureBurst));
   addAuditOptions(program.command('audit')).action(actionFor(measureAudit));
   addPackedOptions(program.command('packed')).action(actionFor(measurePacked));
+  addCostOptions(program.command('costs')).action(actionFor(measureCosts));
   addImportOptions(program.command('import')).action(actionFor(measureImport));
   addRolloutOptions(program.command('rollout')).action(actionFor(measureRollouts));
   addCommands(program, actionFor);

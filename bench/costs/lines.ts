@@ -1,0 +1,130 @@
+/** The loads of `./scripts/bench costs`. Each starts a cluster of its own for each version. */
+import { ClusterProcess } from '../../src/bench/cluster-process';
+import { runClosedLoop } from '../../src/bench/load/closed-loop';
+import { runStep } from '../../src/bench/load/suite';
+import { Workload } from '../../src/bench/load/workload';
+import { type LedgerClient, partitionOfKey } from '../../src/client';
+import { expectOk } from '../load/client-calls';
+import { Shop } from '../orders/shop';
+
+export interface LineOptions {
+  readonly nodes: number;
+  /** The `ledger-node` program of another version. */
+  readonly program?: string;
+  readonly signal: AbortSignal;
+}
+
+export interface CostedLoad {
+  readonly title: string;
+  /** Runs before each round, and is not measured. */
+  readonly prepare?: (seconds: number) => Promise<unknown>;
+  readonly run: (seconds: number) => Promise<{ readonly items: number }>;
+}
+
+export interface StartedLine {
+  readonly cluster: ClusterProcess;
+  /** Each later load is also compared with the first. */
+  readonly loads: readonly CostedLoad[];
+  close(): Promise<void>;
+}
+
+const BUYERS = 2_000;
+const IN_FLIGHT = 256;
+const WALLETS = 10_000;
+const PARTITIONS = 4;
+const TIMEOUT_MS = 120_000;
+const ROWS_STEP = 'packed-8';
+
+export const COST_LINES = {
+  orders: (options) => withShop(options, (shop) => ({ title: 'an order', run: loopOf(options, () => shop.order()) })),
+  refunds: (options) =>
+    withOldOrders(options, 'a partial refund of an order', async (client, order, n) => {
+      const { result } = await client.reverseTransaction(order, { id: `refund-${n}`, amount: '1.00' });
+      return expectOk('refund', result);
+    }),
+  lookups: (options) =>
+    withOldOrders(options, 'a lookup of an order', async (client, order) =>
+      expectOk('order', (await client.getTransaction(order)).result),
+    ),
+  rows: (options) =>
+    withWallets(options, 1, (workload) =>
+      Promise.resolve([{ title: 'a packed row', run: (seconds) => runStep(workload, ROWS_STEP, seconds) }]),
+    ),
+  'locked-rows': (options) => withWallets(options, PARTITIONS, (workload) => rowsBesideLocks(workload, options)),
+} satisfies Record<string, (options: LineOptions) => Promise<StartedLine>>;
+
+export type CostLine = keyof typeof COST_LINES;
+
+function loopOf({ signal }: LineOptions, call: () => Promise<number>, inFlight = IN_FLIGHT): CostedLoad['run'] {
+  return (seconds) => runClosedLoop({ inFlight, seconds, signal, call });
+}
+
+async function withShop(options: LineOptions, loadOf: (shop: Shop) => CostedLoad): Promise<StartedLine> {
+  const shop = await Shop.start({ ...options, partitions: 1, buyers: BUYERS, database: 'off', isSecure: false });
+  return { cluster: shop.cluster, loads: [loadOf(shop)], close: () => shop.close() };
+}
+
+/** Makes calls that refer to earlier orders, each to the next one. */
+function withOldOrders(
+  options: LineOptions,
+  title: string,
+  call: (client: LedgerClient, order: string, n: number) => Promise<number>,
+): Promise<StartedLine> {
+  let calls = 0;
+  return withShop(options, (shop) => ({
+    title,
+    prepare: (seconds) => loopOf(options, () => shop.order())(seconds / 2),
+    run: loopOf(options, () => call(shop.client, `order-${calls % shop.orders}`, calls++)),
+  }));
+}
+
+async function withWallets(
+  { signal, ...shape }: LineOptions,
+  partitions: number,
+  loadsOf: (workload: Workload) => Promise<CostedLoad[]>,
+): Promise<StartedLine> {
+  // Nodes that share a few cores answer each other late, which must not cause elections.
+  const flags = ['--partitions', String(partitions), ...(shape.nodes > 1 ? ['--election-timeout', '5s-10s'] : [])];
+  const cluster = await ClusterProcess.start({ ...shape, flags });
+  let workload: Workload | undefined;
+  const close = async (): Promise<void> => {
+    await workload?.close();
+    await cluster.close();
+  };
+  try {
+    const { addresses } = cluster;
+    workload = await Workload.prepare({
+      addresses,
+      accounts: WALLETS,
+      hasLocalRows: true,
+      timeoutMs: TIMEOUT_MS,
+      signal,
+    });
+    return { cluster, loads: await loadsOf(workload), close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}
+
+/** The caller's sends lock one account in each partition, which no row uses. */
+async function rowsBesideLocks(workload: Workload, options: LineOptions): Promise<CostedLoad[]> {
+  const { client } = workload;
+  const names = Array.from({ length: PARTITIONS }, (_, partition) => nameIn(partition));
+  for (const { result } of await client.openAccounts(names.map((name) => ({ name, ledger: 'USD', minBalance: null }))))
+    expectOk('account', result);
+  const [from, ...to] = names.map((account) => ({ account, share: `1/${PARTITIONS - 1}` }));
+  const send = async (): Promise<number> =>
+    expectOk('send', (await client.send({ amount: '3.00', from: [{ account: from!.account }], to })).result);
+  const rows: CostedLoad['run'] = (seconds) => runStep(workload, ROWS_STEP, seconds);
+  const both: CostedLoad['run'] = async (seconds) =>
+    (await Promise.all([rows(seconds), loopOf(options, send, 1)(seconds)]))[0];
+  return [
+    { title: `a local packed row with ${PARTITIONS} partitions`, run: rows },
+    { title: 'the same beside one caller of the coordinator', run: both },
+  ];
+}
+
+function nameIn(partition: number): string {
+  for (let i = 0; ; i++) if (partitionOfKey(`locked-${i}`, PARTITIONS) === partition) return `locked-${i}`;
+}
