@@ -47,6 +47,7 @@ export function crossTransactionIdOf({ notes }: Tables, row: number): string | u
 
 /** Returns the labels that are common to all of the given sets. */
 export function commonLabels([first = {}, ...others]: readonly Labels[]): Labels {
+  if (others.every((labels) => labels === first)) return first;
   const isCommon = ([key, value]: [string, string]): boolean =>
     others.every((labels) => includesLabels(labels, { [key]: value }));
   return Object.fromEntries(Object.entries(first).filter(isCommon));
@@ -65,10 +66,9 @@ export function findTransaction(tables: Tables, id: TransferId): StoredTransacti
     return { id: formatId(id), result, labels: allLabels(note.labels), size: 0, members, offset, timestamp };
   }
   const extras = new TransferExtras();
-  const failed = members.find(({ transfer }) => transfers.result(transfer) !== 0);
   return {
     id: formatId(id),
-    result: failed === undefined ? ResultCode.OK : transfers.result(failed.transfer),
+    result: resultOfMembers(tables, members),
     labels: commonLabels(
       members.map(({ transfer }) => transactionLabelsOf(tables, transfer, transfers.readExtras(transfer, extras))),
     ),
@@ -77,6 +77,11 @@ export function findTransaction(tables: Tables, id: TransferId): StoredTransacti
     offset: transfers.offset(first.transfer),
     timestamp: transfers.timestamp(first.transfer),
   };
+}
+
+export function resultOfMembers({ transfers }: Tables, members: StoredTransaction<number>['members']): ResultCode {
+  const failed = members.find(({ transfer }) => transfers.result(transfer) !== 0);
+  return failed === undefined ? ResultCode.OK : transfers.result(failed.transfer);
 }
 
 export function membersOf(
@@ -96,5 +101,7 @@ export function membersOf(
   if (failed >= 0) return { size, members: [{ index: failed, transfer: firstRow }] };
   // Before rules version 4, the transfers of a cross-partition transaction were not recorded as its members.
   if (transfers.readExtras(firstRow, new TransferExtras()).group !== row + 1) return { size: 0, members: [] };
-  return { size, members: Array.from({ length: size }, (_, index) => ({ index, transfer: firstRow + index })) };
+  const members = [];
+  for (let index = 0; index < size; index++) members.push({ index, transfer: firstRow + index });
+  return { size, members };
 }

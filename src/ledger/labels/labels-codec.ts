@@ -28,6 +28,7 @@ const INHERITED_TAG = INHERITED_FIELD * 8 + WireType.BYTES;
 const scratch = { list: new WireReader(), pair: new WireReader(), writer: new WireWriter() };
 /** The transfers of a transaction usually have the same labels, which are then parsed only once. */
 const lastValid = { bytes: new Uint8Array(ENCODED_LABELS_MAX_BYTES), length: 0 };
+const lastDecoded = { bytes: new Uint8Array(ENCODED_LABELS_MAX_BYTES), length: 0, labels: NO_LABELS };
 const canonical = { reader: new CanonicalReader(), range: new ByteRange() };
 
 /** Encodes labels as a `ledger.v1.Labels`. The keys are sorted, so that equal labels have equal bytes. */
@@ -111,14 +112,22 @@ export function canonicalOwnLabels(bytes: Uint8Array, start: number, end: number
 
 /** Whether `decodeLabels` accepts the bytes. */
 export function areValidLabels(bytes: Uint8Array): boolean {
-  const { length } = bytes;
-  let same = 0;
-  while (same < length && bytes[same] === lastValid.bytes[same]) same++;
-  if (same === length && length === lastValid.length) return true;
-  if (!isCanonical(bytes, 0, length) && decodeLabels(bytes) === undefined) return false;
-  lastValid.bytes.set(bytes);
-  lastValid.length = length;
+  if (isRemembered(lastValid, bytes)) return true;
+  if (!isCanonical(bytes, 0, bytes.length) && decodeLabels(bytes) === undefined) return false;
+  remember(lastValid, bytes);
   return true;
+}
+
+function isRemembered(last: typeof lastValid, bytes: Uint8Array): boolean {
+  if (bytes.length !== last.length) return false;
+  let same = 0;
+  while (same < bytes.length && bytes[same] === last.bytes[same]) same++;
+  return same === bytes.length;
+}
+
+function remember(last: typeof lastValid, bytes: Uint8Array): void {
+  last.bytes.set(bytes);
+  last.length = bytes.length;
 }
 
 /** Whether the bytes are what `encodeLabels` writes for valid own labels. This decodes only the keys. */
@@ -140,10 +149,14 @@ function isCanonical(bytes: Uint8Array, start: number, end: number): boolean {
   return size <= LABELS_MAX_BYTES && end - start <= ENCODED_LABELS_MAX_BYTES;
 }
 
-/** Decodes the own and the inherited labels into one object. The bytes must be valid. */
+/** Decodes the own and the inherited labels into one object, which may be shared. The bytes must be valid. */
 export function allLabels(bytes: Uint8Array | undefined): Labels {
-  const labels = bytes === undefined || bytes.length === 0 ? undefined : decodeLabels(bytes);
-  return labels === undefined ? NO_LABELS : Object.assign(labels.inherited, labels.own);
+  if (bytes === undefined || bytes.length === 0) return NO_LABELS;
+  if (isRemembered(lastDecoded, bytes)) return lastDecoded.labels;
+  const labels = decodeLabels(bytes);
+  if (labels === undefined) return NO_LABELS;
+  remember(lastDecoded, bytes);
+  return (lastDecoded.labels = Object.freeze(Object.assign(labels.inherited, labels.own)));
 }
 
 /**

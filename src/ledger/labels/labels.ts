@@ -66,6 +66,7 @@ export function withChange(labels: Labels, change: LabelChange): Labels {
 
 /** Returns the labels of `referenced` that `own` does not override. */
 export function inheritedLabelsOf(referenced: Labels, own: Labels): Labels {
+  if (own === NO_LABELS) return referenced;
   return Object.fromEntries(Object.entries(referenced).filter(([key]) => !Object.hasOwn(own, key)));
 }
 

@@ -49,7 +49,10 @@ interface NoteSet {
 
 /** Returns the key for a handle, a row or a block. */
 export function noteKey(number: number): Uint32Array {
-  return Uint32Array.of(number, 0, 0, 0);
+  // This is several times faster than `Uint32Array.of`.
+  const key = new Uint32Array(4);
+  key[0] = number;
+  return key;
 }
 
 /**

@@ -133,13 +133,18 @@ export class TransferTable {
     const slots = this.ids.slotsOf(hash);
     const mask = (slots.length >>> 1) - 1;
     let rows = this.rows.first <= from ? NO_ROWS : this.candidates(hash, words, 0);
+    if (rows.length > 0) rows = rows.filter((row) => this.hasKey(row, words));
     for (let slot = hash & mask; slots[slot * 2 + 1] !== 0; slot = (slot + 1) & mask) {
-      const number = (slots[slot * 2 + 1] as number) >>> 0;
-      if (slots[slot * 2] === hash && number > this.rows.first) rows = [...rows, number - 1];
+      const row = ((slots[slot * 2 + 1] as number) >>> 0) - 1;
+      if (slots[slot * 2] === hash && row >= this.rows.first && this.hasKey(row, words))
+        rows = rows.length === 0 ? [row] : [...rows, row];
     }
-    return rows.length === 0
-      ? rows
-      : rows.filter((row) => words.every((part, i) => this.wordOf(row, Row.ID + i) === part));
+    return rows;
+  }
+
+  private hasKey(row: number, words: Uint32Array): boolean {
+    const [page, at] = [this.pageOf(row), this.startOf(row) + Row.ID];
+    return page[at] === words[0] && page[at + 1] === words[1] && page[at + 2] === words[2] && page[at + 3] === words[3];
   }
 
   /**
