@@ -35,7 +35,10 @@ CREATE TABLE ledger.accounts (
   opened_at timestamp with time zone NOT NULL,
   opened_offset bigint NOT NULL,
   imported_time timestamp with time zone,
-  labels jsonb
+  labels jsonb,
+  grant_of text COLLATE "C",
+  grant_expires_at timestamp with time zone,
+  grant_priority integer
 );
 
 CREATE TABLE ledger.amount_blocks (
@@ -266,6 +269,8 @@ CREATE INDEX account_controls_account ON ledger.account_controls USING btree (ac
 
 CREATE UNIQUE INDEX account_controls_pkey ON ledger.account_controls USING btree (log_offset);
 
+CREATE INDEX accounts_grant_of ON ledger.accounts USING btree (grant_of) WHERE (grant_of IS NOT NULL);
+
 CREATE INDEX accounts_labels ON ledger.accounts USING gin (labels jsonb_path_ops) WHERE (labels IS NOT NULL);
 
 CREATE UNIQUE INDEX accounts_name_key ON ledger.accounts USING btree (name);
@@ -357,7 +362,10 @@ CREATE VIEW ledger.account_balances AS
            FROM ledger.account_controls s
           WHERE s.account = a.handle AND s.spending_limits IS NOT NULL
           ORDER BY s.log_offset DESC
-         LIMIT 1), 'null'::jsonb) AS spending_limits
+         LIMIT 1), 'null'::jsonb) AS spending_limits,
+    a.grant_of,
+    a.grant_expires_at,
+    a.grant_priority
    FROM ledger.accounts a
      JOIN ledger.balances b ON b.account = a.handle;
 

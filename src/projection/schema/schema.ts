@@ -16,6 +16,7 @@ import {
 import { DATED_TOTALS_BY_SIDE_MIGRATION } from './migrations/dated-totals-by-side';
 import { EFFECTIVE_BALANCES_MIGRATION } from './migrations/effective-balances';
 import { FIRST_EVENTS_VIEW_MIGRATION } from './migrations/first-events-view';
+import { GRANTS_MIGRATION } from './migrations/grants';
 import { TRANSFER_KIND_TABLES_SQL } from './migrations/transfer-kind-tables';
 import { TRANSFER_KIND_VIEWS_SQL } from './migrations/transfer-kind-views';
 import { TRANSFER_PARTS_MIGRATION } from './migrations/transfer-parts-tables';
@@ -214,6 +215,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'waiting for an offset that is given as text', sql: OFFSETS_AS_TEXT_MIGRATION },
     { name: 'waiting on a read replica', sql: WAITS_ON_REPLICAS_MIGRATION },
     { name: 'local times', sql: LOCAL_TIMES_MIGRATION },
+    { name: 'the terms of grants', sql: GRANTS_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: withUnloggedTables(sql) }));
