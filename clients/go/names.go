@@ -42,6 +42,7 @@ const (
 	ResultExistsWithDifferentDebitAccount      Result = "exists_with_different_debit_account"
 	ResultExistsWithDifferentEffectiveTime     Result = "exists_with_different_effective_time"
 	ResultExistsWithDifferentFlags             Result = "exists_with_different_flags"
+	ResultExistsWithDifferentGrant             Result = "exists_with_different_grant"
 	ResultExistsWithDifferentImportedTime      Result = "exists_with_different_imported_time"
 	ResultExistsWithDifferentLabels            Result = "exists_with_different_labels"
 	ResultExistsWithDifferentLedger            Result = "exists_with_different_ledger"
@@ -56,6 +57,8 @@ const (
 	ResultExistsWithDifferentUserData          Result = "exists_with_different_user_data"
 	ResultFlagsInvalid                         Result = "flags_invalid"
 	ResultFromRequired                         Result = "from_required"
+	ResultGrantInvalid                         Result = "grant_invalid"
+	ResultGrantsChanged                        Result = "grants_changed"
 	ResultGroupInvalid                         Result = "group_invalid"
 	ResultIDAmbiguous                          Result = "id_ambiguous"
 	ResultIDExpired                            Result = "id_expired"
@@ -105,6 +108,7 @@ const (
 	ResultTimeoutInvalid                       Result = "timeout_invalid"
 	ResultToRequired                           Result = "to_required"
 	ResultTooManyClosedPeriods                 Result = "too_many_closed_periods"
+	ResultTooManyGrants                        Result = "too_many_grants"
 	ResultTransferUnderWay                     Result = "transfer_under_way"
 )
 

@@ -54,6 +54,11 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
       'reserved names, deliveries that are applied whole, corrected captures, refunds and locks, updates of webhooks',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
+  {
+    version: 8,
+    description: 'destinations that are filled up to a balance, grants, an amount in one ledger of a transaction',
+    apply: (state, batch, payload) => state.apply(batch, payload),
+  },
 ];
 
 export const NEWEST_RULES_VERSION = RULES_VERSIONS.length;

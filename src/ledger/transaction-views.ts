@@ -5,7 +5,7 @@ import { idFieldsOf } from './codecs/transfer-fields';
 import { includesLabels, type Labels } from './labels/labels';
 import { allLabels } from './labels/labels-codec';
 import { transactionLabelsOf } from './labels/stored-labels';
-import { decodeSplitNote } from './splits/split-note';
+import { decodeSplitNote, type SplitNote } from './splits/split-note';
 import { noteKey, NoteKind } from './tables/note-table';
 import { type Tables } from './tables/tables';
 import { TransferExtras } from './tables/transfer-extras';
@@ -53,14 +53,18 @@ export function commonLabels([first = {}, ...others]: readonly Labels[]): Labels
   return Object.fromEntries(Object.entries(first).filter(isCommon));
 }
 
+export function findSplitNote({ notes }: Tables, id: TransferId): SplitNote | undefined {
+  const bytes = notes.find(NoteKind.SPLIT, idFieldsOf(id).id.words);
+  return bytes && decodeSplitNote(bytes);
+}
+
 /** Returns the transaction with the rows of its transfers. */
 export function findTransaction(tables: Tables, id: TransferId): StoredTransaction<number> | undefined {
-  const { notes, transfers } = tables;
+  const { transfers } = tables;
   const { size, members } = membersOf(tables, id);
   const [first] = members;
   if (first === undefined) {
-    const bytes = notes.find(NoteKind.SPLIT, idFieldsOf(id).id.words);
-    const note = bytes && decodeSplitNote(bytes);
+    const note = findSplitNote(tables, id);
     if (note === undefined || note.legs.length > 0) return undefined;
     const { result, offset, time: timestamp } = note;
     return { id: formatId(id), result, labels: allLabels(note.labels), size: 0, members, offset, timestamp };

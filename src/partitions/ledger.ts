@@ -23,6 +23,7 @@ import { type AsOf, type HistoryQuery, type HistoryResultOf } from './history';
 import { type GrowthRefusals } from './growth-check';
 import { type TransferId } from '../ledger/commands/identifiers';
 import { type Deadline } from '../platform/deadline';
+import { type Timeouts } from '../platform/timers';
 import { type WriteWindow } from './write-window';
 
 /**
@@ -95,7 +96,7 @@ export interface PackedResult extends Pick<CommandResults, 'token' | 'baseOffset
 export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' | 'position'> {
   readonly partitionCount: number;
   /** The clock of deadlines. */
-  readonly time: { now(): number };
+  readonly time: Timeouts;
   /** Histogram of write latencies, which the service layer records. */
   readonly writeTimes: WriteTimes;
   /** These stay zero with one partition, which needs no routing. */
@@ -119,6 +120,8 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
    * @param names normalized account names, at least one
    */
   ofAccounts(names: readonly string[]): WatchPort;
+  /** Like `ofAccounts`, for an account and its unexpired grants. */
+  ofGrants(owner: string): ReadPort;
   /**
    * Returns a port for reading the transfer or transaction with this id, its parts and its accounts, but no balances.
    * The port's callback may be called twice. An invalid id is left to the callback.

@@ -361,7 +361,9 @@ type EventBalance struct {
 	Ledger  string                 `protobuf:"bytes,2,opt,name=ledger,proto3" json:"ledger,omitempty"`
 	Posted  string                 `protobuf:"bytes,3,opt,name=posted,proto3" json:"posted,omitempty"`
 	// Not set if the account has no minimum balance.
-	Available     *string `protobuf:"bytes,4,opt,name=available,proto3,oneof" json:"available,omitempty"`
+	Available *string `protobuf:"bytes,4,opt,name=available,proto3,oneof" json:"available,omitempty"`
+	// Set for the owner in a send with `grants`, if the reader may read the owner and its grants; see Balance.
+	Spendable     *string `protobuf:"bytes,5,opt,name=spendable,proto3,oneof" json:"spendable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -420,6 +422,13 @@ func (x *EventBalance) GetPosted() string {
 func (x *EventBalance) GetAvailable() string {
 	if x != nil && x.Available != nil {
 		return *x.Available
+	}
+	return ""
+}
+
+func (x *EventBalance) GetSpendable() string {
+	if x != nil && x.Spendable != nil {
+		return *x.Spendable
 	}
 	return ""
 }
@@ -927,8 +936,9 @@ type EventAccount struct {
 	ImportedTime   *uint64           `protobuf:"varint,12,opt,name=imported_time,json=importedTime,proto3,oneof" json:"imported_time,omitempty"`
 	Subject        string            `protobuf:"bytes,13,opt,name=subject,proto3" json:"subject,omitempty"`
 	// Whether only an administrator may change the freeze, or the limits.
-	FreezeLocked  *bool `protobuf:"varint,14,opt,name=freeze_locked,json=freezeLocked,proto3,oneof" json:"freeze_locked,omitempty"`
-	LimitsLocked  *bool `protobuf:"varint,15,opt,name=limits_locked,json=limitsLocked,proto3,oneof" json:"limits_locked,omitempty"`
+	FreezeLocked  *bool       `protobuf:"varint,14,opt,name=freeze_locked,json=freezeLocked,proto3,oneof" json:"freeze_locked,omitempty"`
+	LimitsLocked  *bool       `protobuf:"varint,15,opt,name=limits_locked,json=limitsLocked,proto3,oneof" json:"limits_locked,omitempty"`
+	Grant         *GrantTerms `protobuf:"bytes,16,opt,name=grant,proto3,oneof" json:"grant,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1068,6 +1078,13 @@ func (x *EventAccount) GetLimitsLocked() bool {
 	return false
 }
 
+func (x *EventAccount) GetGrant() *GrantTerms {
+	if x != nil {
+		return x.Grant
+	}
+	return nil
+}
+
 type EventPeriod struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Ledger string                 `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
@@ -1161,14 +1178,17 @@ const file_ledger_v1_events_proto_rawDesc = "" +
 	"\vtransaction\x18\x06 \x01(\v2\x1b.ledger.v1.EventTransactionR\vtransaction\x121\n" +
 	"\aaccount\x18\a \x01(\v2\x17.ledger.v1.EventAccountR\aaccount\x12.\n" +
 	"\x06period\x18\b \x01(\v2\x16.ledger.v1.EventPeriodR\x06period\x123\n" +
-	"\bbalances\x18\t \x03(\v2\x17.ledger.v1.EventBalanceR\bbalances\"\x89\x01\n" +
+	"\bbalances\x18\t \x03(\v2\x17.ledger.v1.EventBalanceR\bbalances\"\xba\x01\n" +
 	"\fEventBalance\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06posted\x18\x03 \x01(\tR\x06posted\x12!\n" +
-	"\tavailable\x18\x04 \x01(\tH\x00R\tavailable\x88\x01\x01B\f\n" +
+	"\tavailable\x18\x04 \x01(\tH\x00R\tavailable\x88\x01\x01\x12!\n" +
+	"\tspendable\x18\x05 \x01(\tH\x01R\tspendable\x88\x01\x01B\f\n" +
 	"\n" +
-	"_available\"\xb7\x06\n" +
+	"_availableB\f\n" +
+	"\n" +
+	"_spendable\"\xb7\x06\n" +
 	"\rEventTransfer\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12#\n" +
 	"\rdebit_account\x18\x02 \x01(\tR\fdebitAccount\x12%\n" +
@@ -1218,7 +1238,7 @@ const file_ledger_v1_events_proto_rawDesc = "" +
 	"\x0fcredit_accounts\x18\x04 \x03(\tR\x0ecreditAccounts\"P\n" +
 	"\x10EventLabelChange\x12\"\n" +
 	"\x03set\x18\x01 \x03(\v2\x10.ledger.v1.LabelR\x03set\x12\x18\n" +
-	"\adeleted\x18\x02 \x03(\tR\adeleted\"\xd0\x05\n" +
+	"\adeleted\x18\x02 \x03(\tR\adeleted\"\x8c\x06\n" +
 	"\fEventAccount\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12$\n" +
@@ -1237,7 +1257,8 @@ const file_ledger_v1_events_proto_rawDesc = "" +
 	"\rimported_time\x18\f \x01(\x04H\x06R\fimportedTime\x88\x01\x01\x12\x18\n" +
 	"\asubject\x18\r \x01(\tR\asubject\x12(\n" +
 	"\rfreeze_locked\x18\x0e \x01(\bH\aR\ffreezeLocked\x88\x01\x01\x12(\n" +
-	"\rlimits_locked\x18\x0f \x01(\bH\bR\flimitsLocked\x88\x01\x01B\x0e\n" +
+	"\rlimits_locked\x18\x0f \x01(\bH\bR\flimitsLocked\x88\x01\x01\x120\n" +
+	"\x05grant\x18\x10 \x01(\v2\x15.ledger.v1.GrantTermsH\tR\x05grant\x88\x01\x01B\x0e\n" +
 	"\f_min_balanceB\x0e\n" +
 	"\f_max_balanceB\t\n" +
 	"\a_closedB\t\n" +
@@ -1247,7 +1268,8 @@ const file_ledger_v1_events_proto_rawDesc = "" +
 	"\t_metadataB\x10\n" +
 	"\x0e_imported_timeB\x10\n" +
 	"\x0e_freeze_lockedB\x10\n" +
-	"\x0e_limits_locked\"W\n" +
+	"\x0e_limits_lockedB\b\n" +
+	"\x06_grant\"W\n" +
 	"\vEventPeriod\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\x04R\x06before\x12\x18\n" +
@@ -1285,6 +1307,7 @@ var file_ledger_v1_events_proto_goTypes = []any{
 	(*EventPeriod)(nil),      // 10: ledger.v1.EventPeriod
 	(*Label)(nil),            // 11: ledger.v1.Label
 	(*SpendingLimits)(nil),   // 12: ledger.v1.SpendingLimits
+	(*GrantTerms)(nil),       // 13: ledger.v1.GrantTerms
 }
 var file_ledger_v1_events_proto_depIdxs = []int32{
 	3,  // 0: ledger.v1.EventsResponse.events:type_name -> ledger.v1.Event
@@ -1304,15 +1327,16 @@ var file_ledger_v1_events_proto_depIdxs = []int32{
 	12, // 14: ledger.v1.EventAccount.spending_limits:type_name -> ledger.v1.SpendingLimits
 	11, // 15: ledger.v1.EventAccount.labels:type_name -> ledger.v1.Label
 	8,  // 16: ledger.v1.EventAccount.label_change:type_name -> ledger.v1.EventLabelChange
-	0,  // 17: ledger.v1.Events.ListEvents:input_type -> ledger.v1.EventsRequest
-	0,  // 18: ledger.v1.Events.WatchEvents:input_type -> ledger.v1.EventsRequest
-	1,  // 19: ledger.v1.Events.ListEvents:output_type -> ledger.v1.EventsResponse
-	1,  // 20: ledger.v1.Events.WatchEvents:output_type -> ledger.v1.EventsResponse
-	19, // [19:21] is the sub-list for method output_type
-	17, // [17:19] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	13, // 17: ledger.v1.EventAccount.grant:type_name -> ledger.v1.GrantTerms
+	0,  // 18: ledger.v1.Events.ListEvents:input_type -> ledger.v1.EventsRequest
+	0,  // 19: ledger.v1.Events.WatchEvents:input_type -> ledger.v1.EventsRequest
+	1,  // 20: ledger.v1.Events.ListEvents:output_type -> ledger.v1.EventsResponse
+	1,  // 21: ledger.v1.Events.WatchEvents:output_type -> ledger.v1.EventsResponse
+	20, // [20:22] is the sub-list for method output_type
+	18, // [18:20] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_events_proto_init() }

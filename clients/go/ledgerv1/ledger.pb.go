@@ -731,8 +731,10 @@ type AccountSpec struct {
 	Labels []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
 	// If not set, the account has the spending limits of its chart entry.
 	SpendingLimits *SpendingLimits `protobuf:"bytes,41,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"` // rules: 5
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Makes the account a grant. The caller also needs the permission to open its owner.
+	Grant         *GrantTerms `protobuf:"bytes,42,opt,name=grant,proto3,oneof" json:"grant,omitempty"` // rules: 8
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *AccountSpec) Reset() {
@@ -835,6 +837,79 @@ func (x *AccountSpec) GetSpendingLimits() *SpendingLimits {
 	return nil
 }
 
+func (x *AccountSpec) GetGrant() *GrantTerms {
+	if x != nil {
+		return x.Grant
+	}
+	return nil
+}
+
+// A grant is an account that a send can spend through its owner; see SendSource.grants. Its terms never change, and an
+// owner has at most 100 unexpired grants.
+type GrantTerms struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The owner, which is in the same ledger and partition and is not a grant. The grant's name begins with the owner's
+	// name and a colon.
+	Of string `protobuf:"bytes,1,opt,name=of,proto3" json:"of,omitempty"`
+	// When the grant stops being spent through its owner, in microseconds since the Unix epoch. 0 means never.
+	ExpiresAt uint64 `protobuf:"varint,2,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	// From 0 to 100, and 50 by default. Grants are spent by lowest priority, then earliest expiry, then earliest opening.
+	Priority      *uint32 `protobuf:"varint,3,opt,name=priority,proto3,oneof" json:"priority,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GrantTerms) Reset() {
+	*x = GrantTerms{}
+	mi := &file_ledger_v1_ledger_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GrantTerms) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GrantTerms) ProtoMessage() {}
+
+func (x *GrantTerms) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_ledger_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GrantTerms.ProtoReflect.Descriptor instead.
+func (*GrantTerms) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *GrantTerms) GetOf() string {
+	if x != nil {
+		return x.Of
+	}
+	return ""
+}
+
+func (x *GrantTerms) GetExpiresAt() uint64 {
+	if x != nil {
+		return x.ExpiresAt
+	}
+	return 0
+}
+
+func (x *GrantTerms) GetPriority() uint32 {
+	if x != nil && x.Priority != nil {
+		return *x.Priority
+	}
+	return 0
+}
+
 type SpendingLimits struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// At most 8. An empty list means that the account has none, whatever the chart says.
@@ -847,7 +922,7 @@ type SpendingLimits struct {
 
 func (x *SpendingLimits) Reset() {
 	*x = SpendingLimits{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[6]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -859,7 +934,7 @@ func (x *SpendingLimits) String() string {
 func (*SpendingLimits) ProtoMessage() {}
 
 func (x *SpendingLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[6]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -872,7 +947,7 @@ func (x *SpendingLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpendingLimits.ProtoReflect.Descriptor instead.
 func (*SpendingLimits) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{6}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SpendingLimits) GetLimits() []*SpendingLimit {
@@ -908,7 +983,7 @@ type SpendingLimit struct {
 
 func (x *SpendingLimit) Reset() {
 	*x = SpendingLimit{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[7]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -920,7 +995,7 @@ func (x *SpendingLimit) String() string {
 func (*SpendingLimit) ProtoMessage() {}
 
 func (x *SpendingLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[7]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -933,7 +1008,7 @@ func (x *SpendingLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SpendingLimit.ProtoReflect.Descriptor instead.
 func (*SpendingLimit) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{7}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *SpendingLimit) GetAmount() string {
@@ -994,7 +1069,7 @@ type OpenAccountsRequest struct {
 
 func (x *OpenAccountsRequest) Reset() {
 	*x = OpenAccountsRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[8]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1006,7 +1081,7 @@ func (x *OpenAccountsRequest) String() string {
 func (*OpenAccountsRequest) ProtoMessage() {}
 
 func (x *OpenAccountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[8]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1019,7 +1094,7 @@ func (x *OpenAccountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenAccountsRequest.ProtoReflect.Descriptor instead.
 func (*OpenAccountsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{8}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *OpenAccountsRequest) GetAccounts() []*AccountSpec {
@@ -1039,7 +1114,7 @@ type OpenAccountsResponse struct {
 
 func (x *OpenAccountsResponse) Reset() {
 	*x = OpenAccountsResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[9]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1051,7 +1126,7 @@ func (x *OpenAccountsResponse) String() string {
 func (*OpenAccountsResponse) ProtoMessage() {}
 
 func (x *OpenAccountsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[9]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1064,7 +1139,7 @@ func (x *OpenAccountsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenAccountsResponse.ProtoReflect.Descriptor instead.
 func (*OpenAccountsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{9}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *OpenAccountsResponse) GetResults() []*OpenAccountResult {
@@ -1092,7 +1167,7 @@ type OpenAccountResult struct {
 
 func (x *OpenAccountResult) Reset() {
 	*x = OpenAccountResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[10]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1104,7 +1179,7 @@ func (x *OpenAccountResult) String() string {
 func (*OpenAccountResult) ProtoMessage() {}
 
 func (x *OpenAccountResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[10]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1117,7 +1192,7 @@ func (x *OpenAccountResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenAccountResult.ProtoReflect.Descriptor instead.
 func (*OpenAccountResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{10}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *OpenAccountResult) GetResult() *ItemResult {
@@ -1165,7 +1240,7 @@ type AccountUpdate struct {
 
 func (x *AccountUpdate) Reset() {
 	*x = AccountUpdate{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[11]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1177,7 +1252,7 @@ func (x *AccountUpdate) String() string {
 func (*AccountUpdate) ProtoMessage() {}
 
 func (x *AccountUpdate) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[11]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1190,7 +1265,7 @@ func (x *AccountUpdate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountUpdate.ProtoReflect.Descriptor instead.
 func (*AccountUpdate) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{11}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *AccountUpdate) GetAccount() string {
@@ -1286,7 +1361,7 @@ type UpdateAccountsRequest struct {
 
 func (x *UpdateAccountsRequest) Reset() {
 	*x = UpdateAccountsRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[12]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1298,7 +1373,7 @@ func (x *UpdateAccountsRequest) String() string {
 func (*UpdateAccountsRequest) ProtoMessage() {}
 
 func (x *UpdateAccountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[12]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1311,7 +1386,7 @@ func (x *UpdateAccountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateAccountsRequest.ProtoReflect.Descriptor instead.
 func (*UpdateAccountsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{12}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *UpdateAccountsRequest) GetAccounts() []*AccountUpdate {
@@ -1331,7 +1406,7 @@ type UpdateAccountsResponse struct {
 
 func (x *UpdateAccountsResponse) Reset() {
 	*x = UpdateAccountsResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[13]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1343,7 +1418,7 @@ func (x *UpdateAccountsResponse) String() string {
 func (*UpdateAccountsResponse) ProtoMessage() {}
 
 func (x *UpdateAccountsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[13]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1356,7 +1431,7 @@ func (x *UpdateAccountsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateAccountsResponse.ProtoReflect.Descriptor instead.
 func (*UpdateAccountsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{13}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *UpdateAccountsResponse) GetResults() []*ItemResult {
@@ -1394,7 +1469,7 @@ type ItemResult struct {
 
 func (x *ItemResult) Reset() {
 	*x = ItemResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[14]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1406,7 +1481,7 @@ func (x *ItemResult) String() string {
 func (*ItemResult) ProtoMessage() {}
 
 func (x *ItemResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[14]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1419,7 +1494,7 @@ func (x *ItemResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ItemResult.ProtoReflect.Descriptor instead.
 func (*ItemResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{14}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ItemResult) GetResult() string {
@@ -1520,7 +1595,7 @@ type Transfer struct {
 
 func (x *Transfer) Reset() {
 	*x = Transfer{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[15]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1532,7 +1607,7 @@ func (x *Transfer) String() string {
 func (*Transfer) ProtoMessage() {}
 
 func (x *Transfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[15]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1545,7 +1620,7 @@ func (x *Transfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Transfer.ProtoReflect.Descriptor instead.
 func (*Transfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{15}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Transfer) GetId() string {
@@ -1732,7 +1807,7 @@ type CreateTransfersRequest struct {
 
 func (x *CreateTransfersRequest) Reset() {
 	*x = CreateTransfersRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[16]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1744,7 +1819,7 @@ func (x *CreateTransfersRequest) String() string {
 func (*CreateTransfersRequest) ProtoMessage() {}
 
 func (x *CreateTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[16]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1757,7 +1832,7 @@ func (x *CreateTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTransfersRequest.ProtoReflect.Descriptor instead.
 func (*CreateTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{16}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CreateTransfersRequest) GetTransfers() []*Transfer {
@@ -1787,7 +1862,7 @@ type TransferResult struct {
 
 func (x *TransferResult) Reset() {
 	*x = TransferResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[17]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1799,7 +1874,7 @@ func (x *TransferResult) String() string {
 func (*TransferResult) ProtoMessage() {}
 
 func (x *TransferResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[17]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1812,7 +1887,7 @@ func (x *TransferResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferResult.ProtoReflect.Descriptor instead.
 func (*TransferResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{17}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *TransferResult) GetResult() *ItemResult {
@@ -1869,7 +1944,7 @@ type GroupResult struct {
 
 func (x *GroupResult) Reset() {
 	*x = GroupResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[18]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1881,7 +1956,7 @@ func (x *GroupResult) String() string {
 func (*GroupResult) ProtoMessage() {}
 
 func (x *GroupResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[18]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1894,7 +1969,7 @@ func (x *GroupResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupResult.ProtoReflect.Descriptor instead.
 func (*GroupResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{18}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GroupResult) GetGroup() string {
@@ -1944,7 +2019,7 @@ type CreateTransfersResponse struct {
 
 func (x *CreateTransfersResponse) Reset() {
 	*x = CreateTransfersResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[19]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1956,7 +2031,7 @@ func (x *CreateTransfersResponse) String() string {
 func (*CreateTransfersResponse) ProtoMessage() {}
 
 func (x *CreateTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[19]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1969,7 +2044,7 @@ func (x *CreateTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateTransfersResponse.ProtoReflect.Descriptor instead.
 func (*CreateTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{19}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CreateTransfersResponse) GetResults() []*TransferResult {
@@ -2008,7 +2083,7 @@ type DryRunRequest struct {
 
 func (x *DryRunRequest) Reset() {
 	*x = DryRunRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[20]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2020,7 +2095,7 @@ func (x *DryRunRequest) String() string {
 func (*DryRunRequest) ProtoMessage() {}
 
 func (x *DryRunRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[20]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2033,7 +2108,7 @@ func (x *DryRunRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DryRunRequest.ProtoReflect.Descriptor instead.
 func (*DryRunRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{20}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DryRunRequest) GetAccounts() []*AccountSpec {
@@ -2079,7 +2154,7 @@ type DryRunResponse struct {
 
 func (x *DryRunResponse) Reset() {
 	*x = DryRunResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[21]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2091,7 +2166,7 @@ func (x *DryRunResponse) String() string {
 func (*DryRunResponse) ProtoMessage() {}
 
 func (x *DryRunResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[21]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2104,7 +2179,7 @@ func (x *DryRunResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DryRunResponse.ProtoReflect.Descriptor instead.
 func (*DryRunResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{21}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DryRunResponse) GetAccounts() []*OpenAccountResult {
@@ -2171,15 +2246,19 @@ type Account struct {
 	// Not set if neither the account nor its chart entry states any.
 	SpendingLimits *SpendingLimits `protobuf:"bytes,42,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
 	// Set if only an administrator can change the freeze, or the limits. The chart can lock the limits as well.
-	FreezeLocked  *bool `protobuf:"varint,43,opt,name=freeze_locked,json=freezeLocked,proto3,oneof" json:"freeze_locked,omitempty"`
-	LimitsLocked  *bool `protobuf:"varint,44,opt,name=limits_locked,json=limitsLocked,proto3,oneof" json:"limits_locked,omitempty"`
+	FreezeLocked *bool `protobuf:"varint,43,opt,name=freeze_locked,json=freezeLocked,proto3,oneof" json:"freeze_locked,omitempty"`
+	LimitsLocked *bool `protobuf:"varint,44,opt,name=limits_locked,json=limitsLocked,proto3,oneof" json:"limits_locked,omitempty"`
+	// Set if the account is a grant.
+	Grant *GrantTerms `protobuf:"bytes,45,opt,name=grant,proto3,oneof" json:"grant,omitempty"`
+	// Set if the grant has expired by the clock of the node that answers.
+	GrantExpired  *bool `protobuf:"varint,46,opt,name=grant_expired,json=grantExpired,proto3,oneof" json:"grant_expired,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Account) Reset() {
 	*x = Account{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[22]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2191,7 +2270,7 @@ func (x *Account) String() string {
 func (*Account) ProtoMessage() {}
 
 func (x *Account) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[22]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2204,7 +2283,7 @@ func (x *Account) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Account.ProtoReflect.Descriptor instead.
 func (*Account) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{22}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Account) GetName() string {
@@ -2312,6 +2391,20 @@ func (x *Account) GetLimitsLocked() bool {
 	return false
 }
 
+func (x *Account) GetGrant() *GrantTerms {
+	if x != nil {
+		return x.Grant
+	}
+	return nil
+}
+
+func (x *Account) GetGrantExpired() bool {
+	if x != nil && x.GrantExpired != nil {
+		return *x.GrantExpired
+	}
+	return false
+}
+
 type Balance struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	Account        string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
@@ -2327,14 +2420,17 @@ type Balance struct {
 	// Incremented on every change to this balance.
 	Version uint64 `protobuf:"varint,9,opt,name=version,proto3" json:"version,omitempty"`
 	// The account's handle, which identifies it in packed rows. 0 if the account does not exist.
-	Handle        uint64 `protobuf:"varint,10,opt,name=handle,proto3" json:"handle,omitempty"`
+	Handle uint64 `protobuf:"varint,10,opt,name=handle,proto3" json:"handle,omitempty"`
+	// What a send with `grants` can take from the account and its unexpired grants. Set only if GetBalance asks for
+	// `grants`, and for the owner in the returned balances of such a send. Not set if there is no limit.
+	Spendable     *string `protobuf:"bytes,11,opt,name=spendable,proto3,oneof" json:"spendable,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Balance) Reset() {
 	*x = Balance{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[23]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2346,7 +2442,7 @@ func (x *Balance) String() string {
 func (*Balance) ProtoMessage() {}
 
 func (x *Balance) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[23]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2359,7 +2455,7 @@ func (x *Balance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Balance.ProtoReflect.Descriptor instead.
 func (*Balance) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{23}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Balance) GetAccount() string {
@@ -2432,6 +2528,13 @@ func (x *Balance) GetHandle() uint64 {
 	return 0
 }
 
+func (x *Balance) GetSpendable() string {
+	if x != nil && x.Spendable != nil {
+		return *x.Spendable
+	}
+	return ""
+}
+
 type GetAccountRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -2442,7 +2545,7 @@ type GetAccountRequest struct {
 
 func (x *GetAccountRequest) Reset() {
 	*x = GetAccountRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[24]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2454,7 +2557,7 @@ func (x *GetAccountRequest) String() string {
 func (*GetAccountRequest) ProtoMessage() {}
 
 func (x *GetAccountRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[24]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2467,7 +2570,7 @@ func (x *GetAccountRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAccountRequest.ProtoReflect.Descriptor instead.
 func (*GetAccountRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{24}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GetAccountRequest) GetName() string {
@@ -2495,7 +2598,7 @@ type GetAccountResponse struct {
 
 func (x *GetAccountResponse) Reset() {
 	*x = GetAccountResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[25]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2507,7 +2610,7 @@ func (x *GetAccountResponse) String() string {
 func (*GetAccountResponse) ProtoMessage() {}
 
 func (x *GetAccountResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[25]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2520,7 +2623,7 @@ func (x *GetAccountResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAccountResponse.ProtoReflect.Descriptor instead.
 func (*GetAccountResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{25}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GetAccountResponse) GetAccount() *Account {
@@ -2561,7 +2664,7 @@ type PointInTime struct {
 
 func (x *PointInTime) Reset() {
 	*x = PointInTime{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[26]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2573,7 +2676,7 @@ func (x *PointInTime) String() string {
 func (*PointInTime) ProtoMessage() {}
 
 func (x *PointInTime) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[26]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2586,7 +2689,7 @@ func (x *PointInTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PointInTime.ProtoReflect.Descriptor instead.
 func (*PointInTime) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{26}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *PointInTime) GetOffset() int64 {
@@ -2624,14 +2727,16 @@ type GetBalanceRequest struct {
 	// If set, the call returns the historical balance at this point, from the node's projection (see ListTransfers). In
 	// the response, `position.offset` is the offset that `at` resolved to, and `version` is 0. With BY_EFFECT, the
 	// pending totals are empty and `available` is not set.
-	At            *PointInTime `protobuf:"bytes,3,opt,name=at,proto3" json:"at,omitempty"`
+	At *PointInTime `protobuf:"bytes,3,opt,name=at,proto3" json:"at,omitempty"`
+	// Also returns the account's unexpired grants, and `spendable`. It cannot be combined with `at`.
+	Grants        *bool `protobuf:"varint,4,opt,name=grants,proto3,oneof" json:"grants,omitempty"` // rules: 8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetBalanceRequest) Reset() {
 	*x = GetBalanceRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[27]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2643,7 +2748,7 @@ func (x *GetBalanceRequest) String() string {
 func (*GetBalanceRequest) ProtoMessage() {}
 
 func (x *GetBalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[27]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2656,7 +2761,7 @@ func (x *GetBalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalanceRequest.ProtoReflect.Descriptor instead.
 func (*GetBalanceRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{27}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GetBalanceRequest) GetAccount() string {
@@ -2680,17 +2785,26 @@ func (x *GetBalanceRequest) GetAt() *PointInTime {
 	return nil
 }
 
+func (x *GetBalanceRequest) GetGrants() bool {
+	if x != nil && x.Grants != nil {
+		return *x.Grants
+	}
+	return false
+}
+
 type GetBalanceResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Balance       *Balance               `protobuf:"bytes,1,opt,name=balance,proto3" json:"balance,omitempty"`
-	Position      *ReadPosition          `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Balance  *Balance               `protobuf:"bytes,1,opt,name=balance,proto3" json:"balance,omitempty"`
+	Position *ReadPosition          `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
+	// With `grants`: the account's unexpired grants, in the order in which they are spent.
+	Grants        []*GrantBalance `protobuf:"bytes,3,rep,name=grants,proto3" json:"grants,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetBalanceResponse) Reset() {
 	*x = GetBalanceResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[28]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2702,7 +2816,7 @@ func (x *GetBalanceResponse) String() string {
 func (*GetBalanceResponse) ProtoMessage() {}
 
 func (x *GetBalanceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[28]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2715,7 +2829,7 @@ func (x *GetBalanceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalanceResponse.ProtoReflect.Descriptor instead.
 func (*GetBalanceResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{28}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *GetBalanceResponse) GetBalance() *Balance {
@@ -2732,6 +2846,91 @@ func (x *GetBalanceResponse) GetPosition() *ReadPosition {
 	return nil
 }
 
+func (x *GetBalanceResponse) GetGrants() []*GrantBalance {
+	if x != nil {
+		return x.Grants
+	}
+	return nil
+}
+
+type GrantBalance struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	// These two are as in GrantTerms.
+	ExpiresAt uint64 `protobuf:"varint,2,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	Priority  uint32 `protobuf:"varint,3,opt,name=priority,proto3" json:"priority,omitempty"`
+	Posted    string `protobuf:"bytes,4,opt,name=posted,proto3" json:"posted,omitempty"`
+	// The posted balance less holds, but at least zero. It is zero if the grant is closed or its debits are frozen.
+	Spendable     string `protobuf:"bytes,5,opt,name=spendable,proto3" json:"spendable,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GrantBalance) Reset() {
+	*x = GrantBalance{}
+	mi := &file_ledger_v1_ledger_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GrantBalance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GrantBalance) ProtoMessage() {}
+
+func (x *GrantBalance) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_ledger_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GrantBalance.ProtoReflect.Descriptor instead.
+func (*GrantBalance) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{30}
+}
+
+func (x *GrantBalance) GetAccount() string {
+	if x != nil {
+		return x.Account
+	}
+	return ""
+}
+
+func (x *GrantBalance) GetExpiresAt() uint64 {
+	if x != nil {
+		return x.ExpiresAt
+	}
+	return 0
+}
+
+func (x *GrantBalance) GetPriority() uint32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
+}
+
+func (x *GrantBalance) GetPosted() string {
+	if x != nil {
+		return x.Posted
+	}
+	return ""
+}
+
+func (x *GrantBalance) GetSpendable() string {
+	if x != nil {
+		return x.Spendable
+	}
+	return ""
+}
+
 type GetBalancesRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Accounts      []string               `protobuf:"bytes,1,rep,name=accounts,proto3" json:"accounts,omitempty"`
@@ -2742,7 +2941,7 @@ type GetBalancesRequest struct {
 
 func (x *GetBalancesRequest) Reset() {
 	*x = GetBalancesRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[29]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2754,7 +2953,7 @@ func (x *GetBalancesRequest) String() string {
 func (*GetBalancesRequest) ProtoMessage() {}
 
 func (x *GetBalancesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[29]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2767,7 +2966,7 @@ func (x *GetBalancesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalancesRequest.ProtoReflect.Descriptor instead.
 func (*GetBalancesRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{29}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetBalancesRequest) GetAccounts() []string {
@@ -2795,7 +2994,7 @@ type GetBalancesResponse struct {
 
 func (x *GetBalancesResponse) Reset() {
 	*x = GetBalancesResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[30]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2807,7 +3006,7 @@ func (x *GetBalancesResponse) String() string {
 func (*GetBalancesResponse) ProtoMessage() {}
 
 func (x *GetBalancesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[30]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2820,7 +3019,7 @@ func (x *GetBalancesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalancesResponse.ProtoReflect.Descriptor instead.
 func (*GetBalancesResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{30}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetBalancesResponse) GetBalances() []*Balance {
@@ -2847,7 +3046,7 @@ type GetProofRequest struct {
 
 func (x *GetProofRequest) Reset() {
 	*x = GetProofRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[31]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2859,7 +3058,7 @@ func (x *GetProofRequest) String() string {
 func (*GetProofRequest) ProtoMessage() {}
 
 func (x *GetProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[31]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2872,7 +3071,7 @@ func (x *GetProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetProofRequest.ProtoReflect.Descriptor instead.
 func (*GetProofRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{31}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GetProofRequest) GetId() string {
@@ -2911,7 +3110,7 @@ type GetProofResponse struct {
 
 func (x *GetProofResponse) Reset() {
 	*x = GetProofResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[32]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2923,7 +3122,7 @@ func (x *GetProofResponse) String() string {
 func (*GetProofResponse) ProtoMessage() {}
 
 func (x *GetProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[32]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2936,7 +3135,7 @@ func (x *GetProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetProofResponse.ProtoReflect.Descriptor instead.
 func (*GetProofResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{32}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetProofResponse) GetId() string {
@@ -2993,7 +3192,7 @@ type GetHeadRequest struct {
 
 func (x *GetHeadRequest) Reset() {
 	*x = GetHeadRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[33]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3005,7 +3204,7 @@ func (x *GetHeadRequest) String() string {
 func (*GetHeadRequest) ProtoMessage() {}
 
 func (x *GetHeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[33]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3018,7 +3217,7 @@ func (x *GetHeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHeadRequest.ProtoReflect.Descriptor instead.
 func (*GetHeadRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{33}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetHeadRequest) GetPartition() uint32 {
@@ -3057,7 +3256,7 @@ type SignedHead struct {
 
 func (x *SignedHead) Reset() {
 	*x = SignedHead{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[34]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3069,7 +3268,7 @@ func (x *SignedHead) String() string {
 func (*SignedHead) ProtoMessage() {}
 
 func (x *SignedHead) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[34]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3082,7 +3281,7 @@ func (x *SignedHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedHead.ProtoReflect.Descriptor instead.
 func (*SignedHead) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{34}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SignedHead) GetClusterId() string {
@@ -3159,7 +3358,7 @@ type GetCheckpointRequest struct {
 
 func (x *GetCheckpointRequest) Reset() {
 	*x = GetCheckpointRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[35]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3171,7 +3370,7 @@ func (x *GetCheckpointRequest) String() string {
 func (*GetCheckpointRequest) ProtoMessage() {}
 
 func (x *GetCheckpointRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[35]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3184,7 +3383,7 @@ func (x *GetCheckpointRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCheckpointRequest.ProtoReflect.Descriptor instead.
 func (*GetCheckpointRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{35}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *GetCheckpointRequest) GetPartition() uint32 {
@@ -3211,7 +3410,7 @@ type GetCheckpointResponse struct {
 
 func (x *GetCheckpointResponse) Reset() {
 	*x = GetCheckpointResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[36]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3223,7 +3422,7 @@ func (x *GetCheckpointResponse) String() string {
 func (*GetCheckpointResponse) ProtoMessage() {}
 
 func (x *GetCheckpointResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[36]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3236,7 +3435,7 @@ func (x *GetCheckpointResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCheckpointResponse.ProtoReflect.Descriptor instead.
 func (*GetCheckpointResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{36}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *GetCheckpointResponse) GetCheckpoint() string {
@@ -3260,7 +3459,7 @@ type GetConsistencyProofRequest struct {
 
 func (x *GetConsistencyProofRequest) Reset() {
 	*x = GetConsistencyProofRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[37]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3272,7 +3471,7 @@ func (x *GetConsistencyProofRequest) String() string {
 func (*GetConsistencyProofRequest) ProtoMessage() {}
 
 func (x *GetConsistencyProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[37]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3285,7 +3484,7 @@ func (x *GetConsistencyProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetConsistencyProofRequest.ProtoReflect.Descriptor instead.
 func (*GetConsistencyProofRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{37}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *GetConsistencyProofRequest) GetFromSize() uint64 {
@@ -3329,7 +3528,7 @@ type GetConsistencyProofResponse struct {
 
 func (x *GetConsistencyProofResponse) Reset() {
 	*x = GetConsistencyProofResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[38]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3341,7 +3540,7 @@ func (x *GetConsistencyProofResponse) String() string {
 func (*GetConsistencyProofResponse) ProtoMessage() {}
 
 func (x *GetConsistencyProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[38]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3354,7 +3553,7 @@ func (x *GetConsistencyProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetConsistencyProofResponse.ProtoReflect.Descriptor instead.
 func (*GetConsistencyProofResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{38}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *GetConsistencyProofResponse) GetPath() [][]byte {
@@ -3384,7 +3583,7 @@ type WatchBalancesRequest struct {
 
 func (x *WatchBalancesRequest) Reset() {
 	*x = WatchBalancesRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[39]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3396,7 +3595,7 @@ func (x *WatchBalancesRequest) String() string {
 func (*WatchBalancesRequest) ProtoMessage() {}
 
 func (x *WatchBalancesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[39]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3409,7 +3608,7 @@ func (x *WatchBalancesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchBalancesRequest.ProtoReflect.Descriptor instead.
 func (*WatchBalancesRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{39}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *WatchBalancesRequest) GetAccounts() []string {
@@ -3439,7 +3638,7 @@ type WatchBalancesResponse struct {
 
 func (x *WatchBalancesResponse) Reset() {
 	*x = WatchBalancesResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[40]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3451,7 +3650,7 @@ func (x *WatchBalancesResponse) String() string {
 func (*WatchBalancesResponse) ProtoMessage() {}
 
 func (x *WatchBalancesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[40]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3464,7 +3663,7 @@ func (x *WatchBalancesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchBalancesResponse.ProtoReflect.Descriptor instead.
 func (*WatchBalancesResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{40}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *WatchBalancesResponse) GetBalances() []*Balance {
@@ -3493,7 +3692,7 @@ type ListSagasRequest struct {
 
 func (x *ListSagasRequest) Reset() {
 	*x = ListSagasRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[41]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3505,7 +3704,7 @@ func (x *ListSagasRequest) String() string {
 func (*ListSagasRequest) ProtoMessage() {}
 
 func (x *ListSagasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[41]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3518,7 +3717,7 @@ func (x *ListSagasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSagasRequest.ProtoReflect.Descriptor instead.
 func (*ListSagasRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{41}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ListSagasRequest) GetPartition() uint32 {
@@ -3553,7 +3752,7 @@ type ListSagasResponse struct {
 
 func (x *ListSagasResponse) Reset() {
 	*x = ListSagasResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[42]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3565,7 +3764,7 @@ func (x *ListSagasResponse) String() string {
 func (*ListSagasResponse) ProtoMessage() {}
 
 func (x *ListSagasResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[42]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3578,7 +3777,7 @@ func (x *ListSagasResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSagasResponse.ProtoReflect.Descriptor instead.
 func (*ListSagasResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{42}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ListSagasResponse) GetSagas() []*Saga {
@@ -3630,7 +3829,7 @@ type Saga struct {
 
 func (x *Saga) Reset() {
 	*x = Saga{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[43]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3642,7 +3841,7 @@ func (x *Saga) String() string {
 func (*Saga) ProtoMessage() {}
 
 func (x *Saga) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[43]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3655,7 +3854,7 @@ func (x *Saga) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Saga.ProtoReflect.Descriptor instead.
 func (*Saga) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{43}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *Saga) GetSide() string {
@@ -3778,7 +3977,7 @@ type ListAccountsRequest struct {
 
 func (x *ListAccountsRequest) Reset() {
 	*x = ListAccountsRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[44]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3790,7 +3989,7 @@ func (x *ListAccountsRequest) String() string {
 func (*ListAccountsRequest) ProtoMessage() {}
 
 func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[44]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3803,7 +4002,7 @@ func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsRequest.ProtoReflect.Descriptor instead.
 func (*ListAccountsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{44}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListAccountsRequest) GetPageSize() uint32 {
@@ -3867,7 +4066,7 @@ type ListAccountsResponse struct {
 
 func (x *ListAccountsResponse) Reset() {
 	*x = ListAccountsResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[45]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3879,7 +4078,7 @@ func (x *ListAccountsResponse) String() string {
 func (*ListAccountsResponse) ProtoMessage() {}
 
 func (x *ListAccountsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[45]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3892,7 +4091,7 @@ func (x *ListAccountsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsResponse.ProtoReflect.Descriptor instead.
 func (*ListAccountsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{45}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ListAccountsResponse) GetAccounts() []*GetAccountResponse {
@@ -3961,7 +4160,7 @@ type ListTransfersRequest struct {
 
 func (x *ListTransfersRequest) Reset() {
 	*x = ListTransfersRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[46]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3973,7 +4172,7 @@ func (x *ListTransfersRequest) String() string {
 func (*ListTransfersRequest) ProtoMessage() {}
 
 func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[46]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3986,7 +4185,7 @@ func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersRequest.ProtoReflect.Descriptor instead.
 func (*ListTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{46}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListTransfersRequest) GetAccount() string {
@@ -4146,7 +4345,7 @@ type ListTransfersResponse struct {
 
 func (x *ListTransfersResponse) Reset() {
 	*x = ListTransfersResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4158,7 +4357,7 @@ func (x *ListTransfersResponse) String() string {
 func (*ListTransfersResponse) ProtoMessage() {}
 
 func (x *ListTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4171,7 +4370,7 @@ func (x *ListTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersResponse.ProtoReflect.Descriptor instead.
 func (*ListTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{47}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ListTransfersResponse) GetTransfers() []*ListedTransfer {
@@ -4230,7 +4429,7 @@ type ListedTransfer struct {
 
 func (x *ListedTransfer) Reset() {
 	*x = ListedTransfer{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4242,7 +4441,7 @@ func (x *ListedTransfer) String() string {
 func (*ListedTransfer) ProtoMessage() {}
 
 func (x *ListedTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4255,7 +4454,7 @@ func (x *ListedTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedTransfer.ProtoReflect.Descriptor instead.
 func (*ListedTransfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{48}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ListedTransfer) GetTransfer() *TransferView {
@@ -4327,7 +4526,7 @@ type StatementEntry struct {
 
 func (x *StatementEntry) Reset() {
 	*x = StatementEntry{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4339,7 +4538,7 @@ func (x *StatementEntry) String() string {
 func (*StatementEntry) ProtoMessage() {}
 
 func (x *StatementEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4352,7 +4551,7 @@ func (x *StatementEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementEntry.ProtoReflect.Descriptor instead.
 func (*StatementEntry) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{49}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *StatementEntry) GetSide() Side {
@@ -4412,7 +4611,7 @@ type GetTransferRequest struct {
 
 func (x *GetTransferRequest) Reset() {
 	*x = GetTransferRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4424,7 +4623,7 @@ func (x *GetTransferRequest) String() string {
 func (*GetTransferRequest) ProtoMessage() {}
 
 func (x *GetTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4437,7 +4636,7 @@ func (x *GetTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransferRequest.ProtoReflect.Descriptor instead.
 func (*GetTransferRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{50}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *GetTransferRequest) GetId() string {
@@ -4511,7 +4710,7 @@ type TransferView struct {
 
 func (x *TransferView) Reset() {
 	*x = TransferView{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4523,7 +4722,7 @@ func (x *TransferView) String() string {
 func (*TransferView) ProtoMessage() {}
 
 func (x *TransferView) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4536,7 +4735,7 @@ func (x *TransferView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferView.ProtoReflect.Descriptor instead.
 func (*TransferView) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{51}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *TransferView) GetId() string {
@@ -4740,7 +4939,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4752,7 +4951,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4765,7 +4964,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{52}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *Hold) GetNumber() uint64 {
@@ -4820,7 +5019,7 @@ type GetTransferResponse struct {
 
 func (x *GetTransferResponse) Reset() {
 	*x = GetTransferResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4832,7 +5031,7 @@ func (x *GetTransferResponse) String() string {
 func (*GetTransferResponse) ProtoMessage() {}
 
 func (x *GetTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4845,7 +5044,7 @@ func (x *GetTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransferResponse.ProtoReflect.Descriptor instead.
 func (*GetTransferResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{53}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *GetTransferResponse) GetTransfer() *TransferView {
@@ -4881,7 +5080,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4893,7 +5092,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4906,7 +5105,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{54}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SubmitBatchRequest) GetSequence() uint64 {
@@ -4968,7 +5167,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4980,7 +5179,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4993,7 +5192,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{55}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *SubmitBatchResponse) GetSequence() uint64 {
@@ -5078,7 +5277,7 @@ type RowAmount struct {
 
 func (x *RowAmount) Reset() {
 	*x = RowAmount{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5090,7 +5289,7 @@ func (x *RowAmount) String() string {
 func (*RowAmount) ProtoMessage() {}
 
 func (x *RowAmount) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5103,7 +5302,7 @@ func (x *RowAmount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowAmount.ProtoReflect.Descriptor instead.
 func (*RowAmount) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{56}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RowAmount) GetRow() uint32 {
@@ -5136,7 +5335,7 @@ type RowResult struct {
 
 func (x *RowResult) Reset() {
 	*x = RowResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5148,7 +5347,7 @@ func (x *RowResult) String() string {
 func (*RowResult) ProtoMessage() {}
 
 func (x *RowResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5161,7 +5360,7 @@ func (x *RowResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowResult.ProtoReflect.Descriptor instead.
 func (*RowResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{57}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *RowResult) GetRow() uint32 {
@@ -5202,7 +5401,7 @@ type BatchCallsRequest struct {
 
 func (x *BatchCallsRequest) Reset() {
 	*x = BatchCallsRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5214,7 +5413,7 @@ func (x *BatchCallsRequest) String() string {
 func (*BatchCallsRequest) ProtoMessage() {}
 
 func (x *BatchCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5227,7 +5426,7 @@ func (x *BatchCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchCallsRequest.ProtoReflect.Descriptor instead.
 func (*BatchCallsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{58}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *BatchCallsRequest) GetCalls() []*BatchedCall {
@@ -5258,7 +5457,7 @@ type BatchedCall struct {
 
 func (x *BatchedCall) Reset() {
 	*x = BatchedCall{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5270,7 +5469,7 @@ func (x *BatchedCall) String() string {
 func (*BatchedCall) ProtoMessage() {}
 
 func (x *BatchedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5283,7 +5482,7 @@ func (x *BatchedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchedCall.ProtoReflect.Descriptor instead.
 func (*BatchedCall) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{59}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *BatchedCall) GetId() uint32 {
@@ -5336,7 +5535,7 @@ type BatchCallsResponse struct {
 
 func (x *BatchCallsResponse) Reset() {
 	*x = BatchCallsResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5348,7 +5547,7 @@ func (x *BatchCallsResponse) String() string {
 func (*BatchCallsResponse) ProtoMessage() {}
 
 func (x *BatchCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5361,7 +5560,7 @@ func (x *BatchCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchCallsResponse.ProtoReflect.Descriptor instead.
 func (*BatchCallsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{60}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *BatchCallsResponse) GetResults() []*BatchedResult {
@@ -5398,7 +5597,7 @@ type BatchedResult struct {
 
 func (x *BatchedResult) Reset() {
 	*x = BatchedResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5410,7 +5609,7 @@ func (x *BatchedResult) String() string {
 func (*BatchedResult) ProtoMessage() {}
 
 func (x *BatchedResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5423,7 +5622,7 @@ func (x *BatchedResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchedResult.ProtoReflect.Descriptor instead.
 func (*BatchedResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{61}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *BatchedResult) GetId() uint32 {
@@ -5462,7 +5661,7 @@ type BatchError struct {
 
 func (x *BatchError) Reset() {
 	*x = BatchError{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5474,7 +5673,7 @@ func (x *BatchError) String() string {
 func (*BatchError) ProtoMessage() {}
 
 func (x *BatchError) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5487,7 +5686,7 @@ func (x *BatchError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchError.ProtoReflect.Descriptor instead.
 func (*BatchError) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{62}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *BatchError) GetCode() uint32 {
@@ -5537,7 +5736,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5549,7 +5748,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5562,7 +5761,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{63}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *Condition) GetAccount() string {
@@ -5642,7 +5841,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5654,7 +5853,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5667,7 +5866,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{64}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *SendRequest) GetId() string {
@@ -5788,14 +5987,17 @@ type SendSource struct {
 	// The most that this source gives.
 	Max *string `protobuf:"bytes,2,opt,name=max,proto3,oneof" json:"max,omitempty"`
 	// The source offers only what it has above this balance, after its holds. It may be negative.
-	Keep          *string `protobuf:"bytes,3,opt,name=keep,proto3,oneof" json:"keep,omitempty"` // rules: 5
+	Keep *string `protobuf:"bytes,3,opt,name=keep,proto3,oneof" json:"keep,omitempty"` // rules: 5
+	// The account's unexpired grants pay first, each down to zero, and then the account itself. Only one source can have
+	// this, and it has no `max` or `keep`.
+	Grants        *bool `protobuf:"varint,4,opt,name=grants,proto3,oneof" json:"grants,omitempty"` // rules: 8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SendSource) Reset() {
 	*x = SendSource{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5807,7 +6009,7 @@ func (x *SendSource) String() string {
 func (*SendSource) ProtoMessage() {}
 
 func (x *SendSource) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5820,7 +6022,7 @@ func (x *SendSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSource.ProtoReflect.Descriptor instead.
 func (*SendSource) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{65}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *SendSource) GetAccount() string {
@@ -5844,7 +6046,14 @@ func (x *SendSource) GetKeep() string {
 	return ""
 }
 
-// Has an amount, a share or only a max. The only destination of a send needs none of them.
+func (x *SendSource) GetGrants() bool {
+	if x != nil && x.Grants != nil {
+		return *x.Grants
+	}
+	return false
+}
+
+// Has an amount, a share, or only `max` or `up_to`. The only destination of a send needs none of them.
 type SendDestination struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
@@ -5854,14 +6063,18 @@ type SendDestination struct {
 	Share *string `protobuf:"bytes,3,opt,name=share,proto3,oneof" json:"share,omitempty"`
 	// The most that this destination gets. The excess goes to the `remaining` destination. A destination that has only a
 	// max is served before the shares.
-	Max           *string `protobuf:"bytes,4,opt,name=max,proto3,oneof" json:"max,omitempty"` // rules: 5
+	Max *string `protobuf:"bytes,4,opt,name=max,proto3,oneof" json:"max,omitempty"` // rules: 5
+	// Like `max`, but gives the balance that the destination may reach, including its incoming holds. It may be negative.
+	// The caller needs the permission to read the account. If the amount is `all` and no destination has an amount or a
+	// share, all need `up_to`, and the send moves only what they take.
+	UpTo          *string `protobuf:"bytes,5,opt,name=up_to,json=upTo,proto3,oneof" json:"up_to,omitempty"` // rules: 8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SendDestination) Reset() {
 	*x = SendDestination{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5873,7 +6086,7 @@ func (x *SendDestination) String() string {
 func (*SendDestination) ProtoMessage() {}
 
 func (x *SendDestination) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5886,7 +6099,7 @@ func (x *SendDestination) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendDestination.ProtoReflect.Descriptor instead.
 func (*SendDestination) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{66}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SendDestination) GetAccount() string {
@@ -5917,6 +6130,13 @@ func (x *SendDestination) GetMax() string {
 	return ""
 }
 
+func (x *SendDestination) GetUpTo() string {
+	if x != nil && x.UpTo != nil {
+		return *x.UpTo
+	}
+	return ""
+}
+
 // Posts, voids or reverses a whole transaction. This makes a new transaction.
 type FollowUpRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5931,9 +6151,11 @@ type FollowUpRequest struct {
 	// In place of an amount: a part of what is left in each ledger, such as `50%` or `1/3`. This field and the next
 	// require rules version 6. Older nodes ignore them, so check `rules_version` in GetServers first.
 	Share *string `protobuf:"bytes,5,opt,name=share,proto3,oneof" json:"share,omitempty"` // rules: 6
-	// `proportional`, which is the default, or `in_order`. With that, a post uses up the payers from first to last, and
-	// a void or reversal from last to first.
+	// `proportional` or `in_order`. With the latter, a post uses up the payers from first to last, and a void or reversal
+	// from last to first. The default is `in_order` if a grant has paid, and otherwise `proportional`.
 	Divide *string `protobuf:"bytes,6,opt,name=divide,proto3,oneof" json:"divide,omitempty"` // rules: 6, unless "proportional"
+	// The ledger of `amount`, for a transaction in several ledgers. The others move by the same share of what is left.
+	Ledger *string `protobuf:"bytes,7,opt,name=ledger,proto3,oneof" json:"ledger,omitempty"` // rules: 8
 	// These four are copied to every transfer that the request makes.
 	Code          uint32 `protobuf:"varint,10,opt,name=code,proto3" json:"code,omitempty"`
 	UserData      uint64 `protobuf:"varint,11,opt,name=user_data,json=userData,proto3" json:"user_data,omitempty"`
@@ -5954,7 +6176,7 @@ type FollowUpRequest struct {
 
 func (x *FollowUpRequest) Reset() {
 	*x = FollowUpRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5966,7 +6188,7 @@ func (x *FollowUpRequest) String() string {
 func (*FollowUpRequest) ProtoMessage() {}
 
 func (x *FollowUpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5979,7 +6201,7 @@ func (x *FollowUpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUpRequest.ProtoReflect.Descriptor instead.
 func (*FollowUpRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{67}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *FollowUpRequest) GetTransaction() string {
@@ -6020,6 +6242,13 @@ func (x *FollowUpRequest) GetShare() string {
 func (x *FollowUpRequest) GetDivide() string {
 	if x != nil && x.Divide != nil {
 		return *x.Divide
+	}
+	return ""
+}
+
+func (x *FollowUpRequest) GetLedger() string {
+	if x != nil && x.Ledger != nil {
+		return *x.Ledger
 	}
 	return ""
 }
@@ -6102,7 +6331,7 @@ type TransactionResponse struct {
 
 func (x *TransactionResponse) Reset() {
 	*x = TransactionResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6114,7 +6343,7 @@ func (x *TransactionResponse) String() string {
 func (*TransactionResponse) ProtoMessage() {}
 
 func (x *TransactionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6127,7 +6356,7 @@ func (x *TransactionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionResponse.ProtoReflect.Descriptor instead.
 func (*TransactionResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{68}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *TransactionResponse) GetId() string {
@@ -6177,7 +6406,7 @@ type TransactionLeg struct {
 
 func (x *TransactionLeg) Reset() {
 	*x = TransactionLeg{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6189,7 +6418,7 @@ func (x *TransactionLeg) String() string {
 func (*TransactionLeg) ProtoMessage() {}
 
 func (x *TransactionLeg) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6202,7 +6431,7 @@ func (x *TransactionLeg) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionLeg.ProtoReflect.Descriptor instead.
 func (*TransactionLeg) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{69}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *TransactionLeg) GetId() string {
@@ -6245,7 +6474,7 @@ type GetTransactionRequest struct {
 
 func (x *GetTransactionRequest) Reset() {
 	*x = GetTransactionRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6257,7 +6486,7 @@ func (x *GetTransactionRequest) String() string {
 func (*GetTransactionRequest) ProtoMessage() {}
 
 func (x *GetTransactionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6270,7 +6499,7 @@ func (x *GetTransactionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransactionRequest.ProtoReflect.Descriptor instead.
 func (*GetTransactionRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{70}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *GetTransactionRequest) GetId() string {
@@ -6315,7 +6544,7 @@ type GetTransactionResponse struct {
 
 func (x *GetTransactionResponse) Reset() {
 	*x = GetTransactionResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6327,7 +6556,7 @@ func (x *GetTransactionResponse) String() string {
 func (*GetTransactionResponse) ProtoMessage() {}
 
 func (x *GetTransactionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6340,7 +6569,7 @@ func (x *GetTransactionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransactionResponse.ProtoReflect.Descriptor instead.
 func (*GetTransactionResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{71}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *GetTransactionResponse) GetId() string {
@@ -6416,7 +6645,7 @@ type TransactionMember struct {
 
 func (x *TransactionMember) Reset() {
 	*x = TransactionMember{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6428,7 +6657,7 @@ func (x *TransactionMember) String() string {
 func (*TransactionMember) ProtoMessage() {}
 
 func (x *TransactionMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6441,7 +6670,7 @@ func (x *TransactionMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionMember.ProtoReflect.Descriptor instead.
 func (*TransactionMember) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{72}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *TransactionMember) GetTransfer() *TransferView {
@@ -6471,7 +6700,7 @@ type TransactionTotals struct {
 
 func (x *TransactionTotals) Reset() {
 	*x = TransactionTotals{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[73]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6483,7 +6712,7 @@ func (x *TransactionTotals) String() string {
 func (*TransactionTotals) ProtoMessage() {}
 
 func (x *TransactionTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[73]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6496,7 +6725,7 @@ func (x *TransactionTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionTotals.ProtoReflect.Descriptor instead.
 func (*TransactionTotals) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{73}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *TransactionTotals) GetHeld() string {
@@ -6534,7 +6763,7 @@ type ListHoldsRequest struct {
 
 func (x *ListHoldsRequest) Reset() {
 	*x = ListHoldsRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[74]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6546,7 +6775,7 @@ func (x *ListHoldsRequest) String() string {
 func (*ListHoldsRequest) ProtoMessage() {}
 
 func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[74]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6559,7 +6788,7 @@ func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsRequest.ProtoReflect.Descriptor instead.
 func (*ListHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{74}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *ListHoldsRequest) GetAccount() string {
@@ -6610,7 +6839,7 @@ type ListHoldsResponse struct {
 
 func (x *ListHoldsResponse) Reset() {
 	*x = ListHoldsResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[75]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6622,7 +6851,7 @@ func (x *ListHoldsResponse) String() string {
 func (*ListHoldsResponse) ProtoMessage() {}
 
 func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[75]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6635,7 +6864,7 @@ func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsResponse.ProtoReflect.Descriptor instead.
 func (*ListHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{75}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *ListHoldsResponse) GetTransfers() []*TransferView {
@@ -6672,7 +6901,7 @@ type LabelTransferRequest struct {
 
 func (x *LabelTransferRequest) Reset() {
 	*x = LabelTransferRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[76]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6684,7 +6913,7 @@ func (x *LabelTransferRequest) String() string {
 func (*LabelTransferRequest) ProtoMessage() {}
 
 func (x *LabelTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[76]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6697,7 +6926,7 @@ func (x *LabelTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabelTransferRequest.ProtoReflect.Descriptor instead.
 func (*LabelTransferRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{76}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *LabelTransferRequest) GetId() string {
@@ -6748,7 +6977,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\aledgers\x18\x01 \x03(\v2\x15.ledger.v1.LedgerSpecR\aledgers\"}\n" +
 	"\x15CreateLedgersResponse\x12/\n" +
 	"\aresults\x18\x01 \x03(\v2\x15.ledger.v1.ItemResultR\aresults\x123\n" +
-	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\x97\x03\n" +
+	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xd3\x03\n" +
 	"\vAccountSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12$\n" +
@@ -6761,9 +6990,18 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\bmetadata\x18\a \x01(\fR\bmetadata\x12#\n" +
 	"\rimported_time\x18\b \x01(\x04R\fimportedTime\x12(\n" +
 	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12B\n" +
-	"\x0fspending_limits\x18) \x01(\v2\x19.ledger.v1.SpendingLimitsR\x0espendingLimitsB\x0e\n" +
+	"\x0fspending_limits\x18) \x01(\v2\x19.ledger.v1.SpendingLimitsR\x0espendingLimits\x120\n" +
+	"\x05grant\x18* \x01(\v2\x15.ledger.v1.GrantTermsH\x02R\x05grant\x88\x01\x01B\x0e\n" +
 	"\f_min_balanceB\x0e\n" +
-	"\f_max_balance\"a\n" +
+	"\f_max_balanceB\b\n" +
+	"\x06_grant\"i\n" +
+	"\n" +
+	"GrantTerms\x12\x0e\n" +
+	"\x02of\x18\x01 \x01(\tR\x02of\x12\x1d\n" +
+	"\n" +
+	"expires_at\x18\x02 \x01(\x04R\texpiresAt\x12\x1f\n" +
+	"\bpriority\x18\x03 \x01(\rH\x00R\bpriority\x88\x01\x01B\v\n" +
+	"\t_priority\"a\n" +
 	"\x0eSpendingLimits\x120\n" +
 	"\x06limits\x18\x01 \x03(\v2\x18.ledger.v1.SpendingLimitR\x06limits\x12\x1d\n" +
 	"\n" +
@@ -6887,7 +7125,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x06groups\x18\x03 \x03(\v2\x16.ledger.v1.GroupResultR\x06groups\x12.\n" +
 	"\bbalances\x18\x04 \x03(\v2\x12.ledger.v1.BalanceR\bbalances\x123\n" +
 	"\bposition\x18\x05 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12+\n" +
-	"\x05error\x18\x06 \x01(\v2\x15.ledger.v1.BatchErrorR\x05error\"\xda\x04\n" +
+	"\x05error\x18\x06 \x01(\v2\x15.ledger.v1.BatchErrorR\x05error\"\xd2\x05\n" +
 	"\aAccount\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06handle\x18\x02 \x01(\x04R\x06handle\x12\x16\n" +
@@ -6906,12 +7144,16 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x06frozen\x18) \x01(\tH\x02R\x06frozen\x88\x01\x01\x12B\n" +
 	"\x0fspending_limits\x18* \x01(\v2\x19.ledger.v1.SpendingLimitsR\x0espendingLimits\x12(\n" +
 	"\rfreeze_locked\x18+ \x01(\bH\x03R\ffreezeLocked\x88\x01\x01\x12(\n" +
-	"\rlimits_locked\x18, \x01(\bH\x04R\flimitsLocked\x88\x01\x01B\x0e\n" +
+	"\rlimits_locked\x18, \x01(\bH\x04R\flimitsLocked\x88\x01\x01\x120\n" +
+	"\x05grant\x18- \x01(\v2\x15.ledger.v1.GrantTermsH\x05R\x05grant\x88\x01\x01\x12(\n" +
+	"\rgrant_expired\x18. \x01(\bH\x06R\fgrantExpired\x88\x01\x01B\x0e\n" +
 	"\f_min_balanceB\x0e\n" +
 	"\f_max_balanceB\t\n" +
 	"\a_frozenB\x10\n" +
 	"\x0e_freeze_lockedB\x10\n" +
-	"\x0e_limits_locked\"\xd2\x02\n" +
+	"\x0e_limits_lockedB\b\n" +
+	"\x06_grantB\x10\n" +
+	"\x0e_grant_expired\"\x83\x03\n" +
 	"\aBalance\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12#\n" +
@@ -6923,9 +7165,12 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\tavailable\x18\b \x01(\tH\x00R\tavailable\x88\x01\x01\x12\x18\n" +
 	"\aversion\x18\t \x01(\x04R\aversion\x12\x16\n" +
 	"\x06handle\x18\n" +
-	" \x01(\x04R\x06handleB\f\n" +
+	" \x01(\x04R\x06handle\x12!\n" +
+	"\tspendable\x18\v \x01(\tH\x01R\tspendable\x88\x01\x01B\f\n" +
 	"\n" +
-	"_available\"a\n" +
+	"_availableB\f\n" +
+	"\n" +
+	"_spendable\"a\n" +
 	"\x11GetAccountRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x128\n" +
 	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"\xa5\x01\n" +
@@ -6940,14 +7185,24 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x06before\x18\x04 \x01(\x04H\x02R\x06before\x88\x01\x01B\t\n" +
 	"\a_offsetB\a\n" +
 	"\x05_timeB\t\n" +
-	"\a_before\"\x8f\x01\n" +
+	"\a_before\"\xb7\x01\n" +
 	"\x11GetBalanceRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x128\n" +
 	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12&\n" +
-	"\x02at\x18\x03 \x01(\v2\x16.ledger.v1.PointInTimeR\x02at\"w\n" +
+	"\x02at\x18\x03 \x01(\v2\x16.ledger.v1.PointInTimeR\x02at\x12\x1b\n" +
+	"\x06grants\x18\x04 \x01(\bH\x00R\x06grants\x88\x01\x01B\t\n" +
+	"\a_grants\"\xa8\x01\n" +
 	"\x12GetBalanceResponse\x12,\n" +
 	"\abalance\x18\x01 \x01(\v2\x12.ledger.v1.BalanceR\abalance\x123\n" +
-	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"j\n" +
+	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12/\n" +
+	"\x06grants\x18\x03 \x03(\v2\x17.ledger.v1.GrantBalanceR\x06grants\"\x99\x01\n" +
+	"\fGrantBalance\x12\x18\n" +
+	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x1d\n" +
+	"\n" +
+	"expires_at\x18\x02 \x01(\x04R\texpiresAt\x12\x1a\n" +
+	"\bpriority\x18\x03 \x01(\rR\bpriority\x12\x16\n" +
+	"\x06posted\x18\x04 \x01(\tR\x06posted\x12\x1c\n" +
+	"\tspendable\x18\x05 \x01(\tR\tspendable\"j\n" +
 	"\x12GetBalancesRequest\x12\x1a\n" +
 	"\baccounts\x18\x01 \x03(\tR\baccounts\x128\n" +
 	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"z\n" +
@@ -7239,29 +7494,34 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"conditions\x12\x17\n" +
 	"\adry_run\x18\x10 \x01(\bR\x06dryRun\x12\x14\n" +
 	"\x05force\x18\x11 \x01(\bR\x05force\x12'\n" +
-	"\x0freturn_balances\x18\x12 \x01(\bR\x0ereturnBalances\"g\n" +
+	"\x0freturn_balances\x18\x12 \x01(\bR\x0ereturnBalances\"\x8f\x01\n" +
 	"\n" +
 	"SendSource\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x15\n" +
 	"\x03max\x18\x02 \x01(\tH\x00R\x03max\x88\x01\x01\x12\x17\n" +
-	"\x04keep\x18\x03 \x01(\tH\x01R\x04keep\x88\x01\x01B\x06\n" +
+	"\x04keep\x18\x03 \x01(\tH\x01R\x04keep\x88\x01\x01\x12\x1b\n" +
+	"\x06grants\x18\x04 \x01(\bH\x02R\x06grants\x88\x01\x01B\x06\n" +
 	"\x04_maxB\a\n" +
-	"\x05_keep\"\x97\x01\n" +
+	"\x05_keepB\t\n" +
+	"\a_grants\"\xbb\x01\n" +
 	"\x0fSendDestination\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x1b\n" +
 	"\x06amount\x18\x02 \x01(\tH\x00R\x06amount\x88\x01\x01\x12\x19\n" +
 	"\x05share\x18\x03 \x01(\tH\x01R\x05share\x88\x01\x01\x12\x15\n" +
-	"\x03max\x18\x04 \x01(\tH\x02R\x03max\x88\x01\x01B\t\n" +
+	"\x03max\x18\x04 \x01(\tH\x02R\x03max\x88\x01\x01\x12\x18\n" +
+	"\x05up_to\x18\x05 \x01(\tH\x03R\x04upTo\x88\x01\x01B\t\n" +
 	"\a_amountB\b\n" +
 	"\x06_shareB\x06\n" +
-	"\x04_max\"\x81\x04\n" +
+	"\x04_maxB\b\n" +
+	"\x06_up_to\"\xa9\x04\n" +
 	"\x0fFollowUpRequest\x12 \n" +
 	"\vtransaction\x18\x01 \x01(\tR\vtransaction\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1b\n" +
 	"\x06amount\x18\x03 \x01(\tH\x00R\x06amount\x88\x01\x01\x12\x1b\n" +
 	"\tkeep_rest\x18\x04 \x01(\bR\bkeepRest\x12\x19\n" +
 	"\x05share\x18\x05 \x01(\tH\x01R\x05share\x88\x01\x01\x12\x1b\n" +
-	"\x06divide\x18\x06 \x01(\tH\x02R\x06divide\x88\x01\x01\x12\x12\n" +
+	"\x06divide\x18\x06 \x01(\tH\x02R\x06divide\x88\x01\x01\x12\x1b\n" +
+	"\x06ledger\x18\a \x01(\tH\x03R\x06ledger\x88\x01\x01\x12\x12\n" +
 	"\x04code\x18\n" +
 	" \x01(\rR\x04code\x12\x1b\n" +
 	"\tuser_data\x18\v \x01(\x04R\buserData\x12\x1a\n" +
@@ -7276,7 +7536,8 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x0freturn_balances\x18\x12 \x01(\bR\x0ereturnBalancesB\t\n" +
 	"\a_amountB\b\n" +
 	"\x06_shareB\t\n" +
-	"\a_divide\"\xf2\x01\n" +
+	"\a_divideB\t\n" +
+	"\a_ledger\"\xf2\x01\n" +
 	"\x13TransactionResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12-\n" +
 	"\x06result\x18\x02 \x01(\v2\x15.ledger.v1.ItemResultR\x06result\x127\n" +
@@ -7410,7 +7671,7 @@ func file_ledger_v1_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_ledger_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 77)
+var file_ledger_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 79)
 var file_ledger_v1_ledger_proto_goTypes = []any{
 	(Rounding)(0),                       // 0: ledger.v1.Rounding
 	(ConsistencyLevel)(0),               // 1: ledger.v1.ConsistencyLevel
@@ -7425,261 +7686,266 @@ var file_ledger_v1_ledger_proto_goTypes = []any{
 	(*CreateLedgersRequest)(nil),        // 10: ledger.v1.CreateLedgersRequest
 	(*CreateLedgersResponse)(nil),       // 11: ledger.v1.CreateLedgersResponse
 	(*AccountSpec)(nil),                 // 12: ledger.v1.AccountSpec
-	(*SpendingLimits)(nil),              // 13: ledger.v1.SpendingLimits
-	(*SpendingLimit)(nil),               // 14: ledger.v1.SpendingLimit
-	(*OpenAccountsRequest)(nil),         // 15: ledger.v1.OpenAccountsRequest
-	(*OpenAccountsResponse)(nil),        // 16: ledger.v1.OpenAccountsResponse
-	(*OpenAccountResult)(nil),           // 17: ledger.v1.OpenAccountResult
-	(*AccountUpdate)(nil),               // 18: ledger.v1.AccountUpdate
-	(*UpdateAccountsRequest)(nil),       // 19: ledger.v1.UpdateAccountsRequest
-	(*UpdateAccountsResponse)(nil),      // 20: ledger.v1.UpdateAccountsResponse
-	(*ItemResult)(nil),                  // 21: ledger.v1.ItemResult
-	(*Transfer)(nil),                    // 22: ledger.v1.Transfer
-	(*CreateTransfersRequest)(nil),      // 23: ledger.v1.CreateTransfersRequest
-	(*TransferResult)(nil),              // 24: ledger.v1.TransferResult
-	(*GroupResult)(nil),                 // 25: ledger.v1.GroupResult
-	(*CreateTransfersResponse)(nil),     // 26: ledger.v1.CreateTransfersResponse
-	(*DryRunRequest)(nil),               // 27: ledger.v1.DryRunRequest
-	(*DryRunResponse)(nil),              // 28: ledger.v1.DryRunResponse
-	(*Account)(nil),                     // 29: ledger.v1.Account
-	(*Balance)(nil),                     // 30: ledger.v1.Balance
-	(*GetAccountRequest)(nil),           // 31: ledger.v1.GetAccountRequest
-	(*GetAccountResponse)(nil),          // 32: ledger.v1.GetAccountResponse
-	(*PointInTime)(nil),                 // 33: ledger.v1.PointInTime
-	(*GetBalanceRequest)(nil),           // 34: ledger.v1.GetBalanceRequest
-	(*GetBalanceResponse)(nil),          // 35: ledger.v1.GetBalanceResponse
-	(*GetBalancesRequest)(nil),          // 36: ledger.v1.GetBalancesRequest
-	(*GetBalancesResponse)(nil),         // 37: ledger.v1.GetBalancesResponse
-	(*GetProofRequest)(nil),             // 38: ledger.v1.GetProofRequest
-	(*GetProofResponse)(nil),            // 39: ledger.v1.GetProofResponse
-	(*GetHeadRequest)(nil),              // 40: ledger.v1.GetHeadRequest
-	(*SignedHead)(nil),                  // 41: ledger.v1.SignedHead
-	(*GetCheckpointRequest)(nil),        // 42: ledger.v1.GetCheckpointRequest
-	(*GetCheckpointResponse)(nil),       // 43: ledger.v1.GetCheckpointResponse
-	(*GetConsistencyProofRequest)(nil),  // 44: ledger.v1.GetConsistencyProofRequest
-	(*GetConsistencyProofResponse)(nil), // 45: ledger.v1.GetConsistencyProofResponse
-	(*WatchBalancesRequest)(nil),        // 46: ledger.v1.WatchBalancesRequest
-	(*WatchBalancesResponse)(nil),       // 47: ledger.v1.WatchBalancesResponse
-	(*ListSagasRequest)(nil),            // 48: ledger.v1.ListSagasRequest
-	(*ListSagasResponse)(nil),           // 49: ledger.v1.ListSagasResponse
-	(*Saga)(nil),                        // 50: ledger.v1.Saga
-	(*ListAccountsRequest)(nil),         // 51: ledger.v1.ListAccountsRequest
-	(*ListAccountsResponse)(nil),        // 52: ledger.v1.ListAccountsResponse
-	(*ListTransfersRequest)(nil),        // 53: ledger.v1.ListTransfersRequest
-	(*ListTransfersResponse)(nil),       // 54: ledger.v1.ListTransfersResponse
-	(*ListedTransfer)(nil),              // 55: ledger.v1.ListedTransfer
-	(*StatementEntry)(nil),              // 56: ledger.v1.StatementEntry
-	(*GetTransferRequest)(nil),          // 57: ledger.v1.GetTransferRequest
-	(*TransferView)(nil),                // 58: ledger.v1.TransferView
-	(*Hold)(nil),                        // 59: ledger.v1.Hold
-	(*GetTransferResponse)(nil),         // 60: ledger.v1.GetTransferResponse
-	(*SubmitBatchRequest)(nil),          // 61: ledger.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),         // 62: ledger.v1.SubmitBatchResponse
-	(*RowAmount)(nil),                   // 63: ledger.v1.RowAmount
-	(*RowResult)(nil),                   // 64: ledger.v1.RowResult
-	(*BatchCallsRequest)(nil),           // 65: ledger.v1.BatchCallsRequest
-	(*BatchedCall)(nil),                 // 66: ledger.v1.BatchedCall
-	(*BatchCallsResponse)(nil),          // 67: ledger.v1.BatchCallsResponse
-	(*BatchedResult)(nil),               // 68: ledger.v1.BatchedResult
-	(*BatchError)(nil),                  // 69: ledger.v1.BatchError
-	(*Condition)(nil),                   // 70: ledger.v1.Condition
-	(*SendRequest)(nil),                 // 71: ledger.v1.SendRequest
-	(*SendSource)(nil),                  // 72: ledger.v1.SendSource
-	(*SendDestination)(nil),             // 73: ledger.v1.SendDestination
-	(*FollowUpRequest)(nil),             // 74: ledger.v1.FollowUpRequest
-	(*TransactionResponse)(nil),         // 75: ledger.v1.TransactionResponse
-	(*TransactionLeg)(nil),              // 76: ledger.v1.TransactionLeg
-	(*GetTransactionRequest)(nil),       // 77: ledger.v1.GetTransactionRequest
-	(*GetTransactionResponse)(nil),      // 78: ledger.v1.GetTransactionResponse
-	(*TransactionMember)(nil),           // 79: ledger.v1.TransactionMember
-	(*TransactionTotals)(nil),           // 80: ledger.v1.TransactionTotals
-	(*ListHoldsRequest)(nil),            // 81: ledger.v1.ListHoldsRequest
-	(*ListHoldsResponse)(nil),           // 82: ledger.v1.ListHoldsResponse
-	(*LabelTransferRequest)(nil),        // 83: ledger.v1.LabelTransferRequest
-	(*Label)(nil),                       // 84: ledger.v1.Label
-	(ResultCode)(0),                     // 85: ledger.v1.ResultCode
+	(*GrantTerms)(nil),                  // 13: ledger.v1.GrantTerms
+	(*SpendingLimits)(nil),              // 14: ledger.v1.SpendingLimits
+	(*SpendingLimit)(nil),               // 15: ledger.v1.SpendingLimit
+	(*OpenAccountsRequest)(nil),         // 16: ledger.v1.OpenAccountsRequest
+	(*OpenAccountsResponse)(nil),        // 17: ledger.v1.OpenAccountsResponse
+	(*OpenAccountResult)(nil),           // 18: ledger.v1.OpenAccountResult
+	(*AccountUpdate)(nil),               // 19: ledger.v1.AccountUpdate
+	(*UpdateAccountsRequest)(nil),       // 20: ledger.v1.UpdateAccountsRequest
+	(*UpdateAccountsResponse)(nil),      // 21: ledger.v1.UpdateAccountsResponse
+	(*ItemResult)(nil),                  // 22: ledger.v1.ItemResult
+	(*Transfer)(nil),                    // 23: ledger.v1.Transfer
+	(*CreateTransfersRequest)(nil),      // 24: ledger.v1.CreateTransfersRequest
+	(*TransferResult)(nil),              // 25: ledger.v1.TransferResult
+	(*GroupResult)(nil),                 // 26: ledger.v1.GroupResult
+	(*CreateTransfersResponse)(nil),     // 27: ledger.v1.CreateTransfersResponse
+	(*DryRunRequest)(nil),               // 28: ledger.v1.DryRunRequest
+	(*DryRunResponse)(nil),              // 29: ledger.v1.DryRunResponse
+	(*Account)(nil),                     // 30: ledger.v1.Account
+	(*Balance)(nil),                     // 31: ledger.v1.Balance
+	(*GetAccountRequest)(nil),           // 32: ledger.v1.GetAccountRequest
+	(*GetAccountResponse)(nil),          // 33: ledger.v1.GetAccountResponse
+	(*PointInTime)(nil),                 // 34: ledger.v1.PointInTime
+	(*GetBalanceRequest)(nil),           // 35: ledger.v1.GetBalanceRequest
+	(*GetBalanceResponse)(nil),          // 36: ledger.v1.GetBalanceResponse
+	(*GrantBalance)(nil),                // 37: ledger.v1.GrantBalance
+	(*GetBalancesRequest)(nil),          // 38: ledger.v1.GetBalancesRequest
+	(*GetBalancesResponse)(nil),         // 39: ledger.v1.GetBalancesResponse
+	(*GetProofRequest)(nil),             // 40: ledger.v1.GetProofRequest
+	(*GetProofResponse)(nil),            // 41: ledger.v1.GetProofResponse
+	(*GetHeadRequest)(nil),              // 42: ledger.v1.GetHeadRequest
+	(*SignedHead)(nil),                  // 43: ledger.v1.SignedHead
+	(*GetCheckpointRequest)(nil),        // 44: ledger.v1.GetCheckpointRequest
+	(*GetCheckpointResponse)(nil),       // 45: ledger.v1.GetCheckpointResponse
+	(*GetConsistencyProofRequest)(nil),  // 46: ledger.v1.GetConsistencyProofRequest
+	(*GetConsistencyProofResponse)(nil), // 47: ledger.v1.GetConsistencyProofResponse
+	(*WatchBalancesRequest)(nil),        // 48: ledger.v1.WatchBalancesRequest
+	(*WatchBalancesResponse)(nil),       // 49: ledger.v1.WatchBalancesResponse
+	(*ListSagasRequest)(nil),            // 50: ledger.v1.ListSagasRequest
+	(*ListSagasResponse)(nil),           // 51: ledger.v1.ListSagasResponse
+	(*Saga)(nil),                        // 52: ledger.v1.Saga
+	(*ListAccountsRequest)(nil),         // 53: ledger.v1.ListAccountsRequest
+	(*ListAccountsResponse)(nil),        // 54: ledger.v1.ListAccountsResponse
+	(*ListTransfersRequest)(nil),        // 55: ledger.v1.ListTransfersRequest
+	(*ListTransfersResponse)(nil),       // 56: ledger.v1.ListTransfersResponse
+	(*ListedTransfer)(nil),              // 57: ledger.v1.ListedTransfer
+	(*StatementEntry)(nil),              // 58: ledger.v1.StatementEntry
+	(*GetTransferRequest)(nil),          // 59: ledger.v1.GetTransferRequest
+	(*TransferView)(nil),                // 60: ledger.v1.TransferView
+	(*Hold)(nil),                        // 61: ledger.v1.Hold
+	(*GetTransferResponse)(nil),         // 62: ledger.v1.GetTransferResponse
+	(*SubmitBatchRequest)(nil),          // 63: ledger.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),         // 64: ledger.v1.SubmitBatchResponse
+	(*RowAmount)(nil),                   // 65: ledger.v1.RowAmount
+	(*RowResult)(nil),                   // 66: ledger.v1.RowResult
+	(*BatchCallsRequest)(nil),           // 67: ledger.v1.BatchCallsRequest
+	(*BatchedCall)(nil),                 // 68: ledger.v1.BatchedCall
+	(*BatchCallsResponse)(nil),          // 69: ledger.v1.BatchCallsResponse
+	(*BatchedResult)(nil),               // 70: ledger.v1.BatchedResult
+	(*BatchError)(nil),                  // 71: ledger.v1.BatchError
+	(*Condition)(nil),                   // 72: ledger.v1.Condition
+	(*SendRequest)(nil),                 // 73: ledger.v1.SendRequest
+	(*SendSource)(nil),                  // 74: ledger.v1.SendSource
+	(*SendDestination)(nil),             // 75: ledger.v1.SendDestination
+	(*FollowUpRequest)(nil),             // 76: ledger.v1.FollowUpRequest
+	(*TransactionResponse)(nil),         // 77: ledger.v1.TransactionResponse
+	(*TransactionLeg)(nil),              // 78: ledger.v1.TransactionLeg
+	(*GetTransactionRequest)(nil),       // 79: ledger.v1.GetTransactionRequest
+	(*GetTransactionResponse)(nil),      // 80: ledger.v1.GetTransactionResponse
+	(*TransactionMember)(nil),           // 81: ledger.v1.TransactionMember
+	(*TransactionTotals)(nil),           // 82: ledger.v1.TransactionTotals
+	(*ListHoldsRequest)(nil),            // 83: ledger.v1.ListHoldsRequest
+	(*ListHoldsResponse)(nil),           // 84: ledger.v1.ListHoldsResponse
+	(*LabelTransferRequest)(nil),        // 85: ledger.v1.LabelTransferRequest
+	(*Label)(nil),                       // 86: ledger.v1.Label
+	(ResultCode)(0),                     // 87: ledger.v1.ResultCode
 }
 var file_ledger_v1_ledger_proto_depIdxs = []int32{
 	1,   // 0: ledger.v1.Consistency.level:type_name -> ledger.v1.ConsistencyLevel
 	0,   // 1: ledger.v1.LedgerSpec.rounding:type_name -> ledger.v1.Rounding
 	9,   // 2: ledger.v1.CreateLedgersRequest.ledgers:type_name -> ledger.v1.LedgerSpec
-	21,  // 3: ledger.v1.CreateLedgersResponse.results:type_name -> ledger.v1.ItemResult
+	22,  // 3: ledger.v1.CreateLedgersResponse.results:type_name -> ledger.v1.ItemResult
 	8,   // 4: ledger.v1.CreateLedgersResponse.position:type_name -> ledger.v1.ReadPosition
-	84,  // 5: ledger.v1.AccountSpec.labels:type_name -> ledger.v1.Label
-	13,  // 6: ledger.v1.AccountSpec.spending_limits:type_name -> ledger.v1.SpendingLimits
-	14,  // 7: ledger.v1.SpendingLimits.limits:type_name -> ledger.v1.SpendingLimit
-	12,  // 8: ledger.v1.OpenAccountsRequest.accounts:type_name -> ledger.v1.AccountSpec
-	17,  // 9: ledger.v1.OpenAccountsResponse.results:type_name -> ledger.v1.OpenAccountResult
-	8,   // 10: ledger.v1.OpenAccountsResponse.position:type_name -> ledger.v1.ReadPosition
-	21,  // 11: ledger.v1.OpenAccountResult.result:type_name -> ledger.v1.ItemResult
-	2,   // 12: ledger.v1.AccountUpdate.min_change:type_name -> ledger.v1.LimitChange
-	2,   // 13: ledger.v1.AccountUpdate.max_change:type_name -> ledger.v1.LimitChange
-	84,  // 14: ledger.v1.AccountUpdate.labels:type_name -> ledger.v1.Label
-	13,  // 15: ledger.v1.AccountUpdate.spending_limits:type_name -> ledger.v1.SpendingLimits
-	18,  // 16: ledger.v1.UpdateAccountsRequest.accounts:type_name -> ledger.v1.AccountUpdate
-	21,  // 17: ledger.v1.UpdateAccountsResponse.results:type_name -> ledger.v1.ItemResult
-	8,   // 18: ledger.v1.UpdateAccountsResponse.position:type_name -> ledger.v1.ReadPosition
-	3,   // 19: ledger.v1.Transfer.kind:type_name -> ledger.v1.TransferKind
-	84,  // 20: ledger.v1.Transfer.labels:type_name -> ledger.v1.Label
-	70,  // 21: ledger.v1.Transfer.conditions:type_name -> ledger.v1.Condition
-	70,  // 22: ledger.v1.Transfer.group_conditions:type_name -> ledger.v1.Condition
-	22,  // 23: ledger.v1.CreateTransfersRequest.transfers:type_name -> ledger.v1.Transfer
-	21,  // 24: ledger.v1.TransferResult.result:type_name -> ledger.v1.ItemResult
-	30,  // 25: ledger.v1.TransferResult.balances:type_name -> ledger.v1.Balance
-	21,  // 26: ledger.v1.GroupResult.result:type_name -> ledger.v1.ItemResult
-	24,  // 27: ledger.v1.CreateTransfersResponse.results:type_name -> ledger.v1.TransferResult
-	8,   // 28: ledger.v1.CreateTransfersResponse.position:type_name -> ledger.v1.ReadPosition
-	25,  // 29: ledger.v1.CreateTransfersResponse.groups:type_name -> ledger.v1.GroupResult
-	12,  // 30: ledger.v1.DryRunRequest.accounts:type_name -> ledger.v1.AccountSpec
-	22,  // 31: ledger.v1.DryRunRequest.transfers:type_name -> ledger.v1.Transfer
-	7,   // 32: ledger.v1.DryRunRequest.consistency:type_name -> ledger.v1.Consistency
-	17,  // 33: ledger.v1.DryRunResponse.accounts:type_name -> ledger.v1.OpenAccountResult
-	24,  // 34: ledger.v1.DryRunResponse.transfers:type_name -> ledger.v1.TransferResult
-	25,  // 35: ledger.v1.DryRunResponse.groups:type_name -> ledger.v1.GroupResult
-	30,  // 36: ledger.v1.DryRunResponse.balances:type_name -> ledger.v1.Balance
-	8,   // 37: ledger.v1.DryRunResponse.position:type_name -> ledger.v1.ReadPosition
-	69,  // 38: ledger.v1.DryRunResponse.error:type_name -> ledger.v1.BatchError
-	84,  // 39: ledger.v1.Account.labels:type_name -> ledger.v1.Label
-	13,  // 40: ledger.v1.Account.spending_limits:type_name -> ledger.v1.SpendingLimits
-	7,   // 41: ledger.v1.GetAccountRequest.consistency:type_name -> ledger.v1.Consistency
-	29,  // 42: ledger.v1.GetAccountResponse.account:type_name -> ledger.v1.Account
-	30,  // 43: ledger.v1.GetAccountResponse.balance:type_name -> ledger.v1.Balance
-	8,   // 44: ledger.v1.GetAccountResponse.position:type_name -> ledger.v1.ReadPosition
-	4,   // 45: ledger.v1.PointInTime.by:type_name -> ledger.v1.TimeBasis
-	7,   // 46: ledger.v1.GetBalanceRequest.consistency:type_name -> ledger.v1.Consistency
-	33,  // 47: ledger.v1.GetBalanceRequest.at:type_name -> ledger.v1.PointInTime
-	30,  // 48: ledger.v1.GetBalanceResponse.balance:type_name -> ledger.v1.Balance
-	8,   // 49: ledger.v1.GetBalanceResponse.position:type_name -> ledger.v1.ReadPosition
-	7,   // 50: ledger.v1.GetBalancesRequest.consistency:type_name -> ledger.v1.Consistency
-	30,  // 51: ledger.v1.GetBalancesResponse.balances:type_name -> ledger.v1.Balance
-	8,   // 52: ledger.v1.GetBalancesResponse.position:type_name -> ledger.v1.ReadPosition
-	7,   // 53: ledger.v1.GetProofRequest.consistency:type_name -> ledger.v1.Consistency
-	41,  // 54: ledger.v1.GetProofResponse.head:type_name -> ledger.v1.SignedHead
-	7,   // 55: ledger.v1.GetConsistencyProofRequest.consistency:type_name -> ledger.v1.Consistency
-	41,  // 56: ledger.v1.GetConsistencyProofResponse.head:type_name -> ledger.v1.SignedHead
-	7,   // 57: ledger.v1.WatchBalancesRequest.consistency:type_name -> ledger.v1.Consistency
-	30,  // 58: ledger.v1.WatchBalancesResponse.balances:type_name -> ledger.v1.Balance
-	8,   // 59: ledger.v1.WatchBalancesResponse.position:type_name -> ledger.v1.ReadPosition
-	7,   // 60: ledger.v1.ListSagasRequest.consistency:type_name -> ledger.v1.Consistency
-	50,  // 61: ledger.v1.ListSagasResponse.sagas:type_name -> ledger.v1.Saga
-	8,   // 62: ledger.v1.ListSagasResponse.position:type_name -> ledger.v1.ReadPosition
-	7,   // 63: ledger.v1.ListAccountsRequest.consistency:type_name -> ledger.v1.Consistency
-	84,  // 64: ledger.v1.ListAccountsRequest.labels:type_name -> ledger.v1.Label
-	32,  // 65: ledger.v1.ListAccountsResponse.accounts:type_name -> ledger.v1.GetAccountResponse
-	8,   // 66: ledger.v1.ListAccountsResponse.position:type_name -> ledger.v1.ReadPosition
-	5,   // 67: ledger.v1.ListTransfersRequest.side:type_name -> ledger.v1.Side
-	4,   // 68: ledger.v1.ListTransfersRequest.by:type_name -> ledger.v1.TimeBasis
-	7,   // 69: ledger.v1.ListTransfersRequest.consistency:type_name -> ledger.v1.Consistency
-	84,  // 70: ledger.v1.ListTransfersRequest.labels:type_name -> ledger.v1.Label
-	55,  // 71: ledger.v1.ListTransfersResponse.transfers:type_name -> ledger.v1.ListedTransfer
-	8,   // 72: ledger.v1.ListTransfersResponse.position:type_name -> ledger.v1.ReadPosition
-	30,  // 73: ledger.v1.ListTransfersResponse.opening:type_name -> ledger.v1.Balance
-	30,  // 74: ledger.v1.ListTransfersResponse.closing:type_name -> ledger.v1.Balance
-	58,  // 75: ledger.v1.ListedTransfer.transfer:type_name -> ledger.v1.TransferView
-	56,  // 76: ledger.v1.ListedTransfer.entry:type_name -> ledger.v1.StatementEntry
-	59,  // 77: ledger.v1.ListedTransfer.changed_hold:type_name -> ledger.v1.Hold
-	5,   // 78: ledger.v1.StatementEntry.side:type_name -> ledger.v1.Side
-	7,   // 79: ledger.v1.GetTransferRequest.consistency:type_name -> ledger.v1.Consistency
-	3,   // 80: ledger.v1.TransferView.kind:type_name -> ledger.v1.TransferKind
-	59,  // 81: ledger.v1.TransferView.hold:type_name -> ledger.v1.Hold
-	84,  // 82: ledger.v1.TransferView.labels:type_name -> ledger.v1.Label
-	6,   // 83: ledger.v1.Hold.status:type_name -> ledger.v1.HoldStatus
-	58,  // 84: ledger.v1.GetTransferResponse.transfer:type_name -> ledger.v1.TransferView
-	8,   // 85: ledger.v1.GetTransferResponse.position:type_name -> ledger.v1.ReadPosition
-	22,  // 86: ledger.v1.SubmitBatchRequest.transfers:type_name -> ledger.v1.Transfer
-	64,  // 87: ledger.v1.SubmitBatchResponse.refused:type_name -> ledger.v1.RowResult
-	24,  // 88: ledger.v1.SubmitBatchResponse.results:type_name -> ledger.v1.TransferResult
-	69,  // 89: ledger.v1.SubmitBatchResponse.error:type_name -> ledger.v1.BatchError
-	64,  // 90: ledger.v1.SubmitBatchResponse.repeats:type_name -> ledger.v1.RowResult
-	63,  // 91: ledger.v1.SubmitBatchResponse.amounts:type_name -> ledger.v1.RowAmount
-	85,  // 92: ledger.v1.RowResult.result:type_name -> ledger.v1.ResultCode
-	66,  // 93: ledger.v1.BatchCallsRequest.calls:type_name -> ledger.v1.BatchedCall
-	68,  // 94: ledger.v1.BatchCallsResponse.results:type_name -> ledger.v1.BatchedResult
-	72,  // 95: ledger.v1.SendRequest.from:type_name -> ledger.v1.SendSource
-	73,  // 96: ledger.v1.SendRequest.to:type_name -> ledger.v1.SendDestination
-	84,  // 97: ledger.v1.SendRequest.labels:type_name -> ledger.v1.Label
-	70,  // 98: ledger.v1.SendRequest.conditions:type_name -> ledger.v1.Condition
-	84,  // 99: ledger.v1.FollowUpRequest.labels:type_name -> ledger.v1.Label
-	70,  // 100: ledger.v1.FollowUpRequest.conditions:type_name -> ledger.v1.Condition
-	21,  // 101: ledger.v1.TransactionResponse.result:type_name -> ledger.v1.ItemResult
-	76,  // 102: ledger.v1.TransactionResponse.transfers:type_name -> ledger.v1.TransactionLeg
-	30,  // 103: ledger.v1.TransactionResponse.balances:type_name -> ledger.v1.Balance
-	8,   // 104: ledger.v1.TransactionResponse.position:type_name -> ledger.v1.ReadPosition
-	24,  // 105: ledger.v1.TransactionLeg.result:type_name -> ledger.v1.TransferResult
-	7,   // 106: ledger.v1.GetTransactionRequest.consistency:type_name -> ledger.v1.Consistency
-	84,  // 107: ledger.v1.GetTransactionResponse.labels:type_name -> ledger.v1.Label
-	79,  // 108: ledger.v1.GetTransactionResponse.transfers:type_name -> ledger.v1.TransactionMember
-	80,  // 109: ledger.v1.GetTransactionResponse.totals:type_name -> ledger.v1.TransactionTotals
-	8,   // 110: ledger.v1.GetTransactionResponse.position:type_name -> ledger.v1.ReadPosition
-	80,  // 111: ledger.v1.GetTransactionResponse.net_totals:type_name -> ledger.v1.TransactionTotals
-	58,  // 112: ledger.v1.TransactionMember.transfer:type_name -> ledger.v1.TransferView
-	80,  // 113: ledger.v1.TransactionMember.totals:type_name -> ledger.v1.TransactionTotals
-	5,   // 114: ledger.v1.ListHoldsRequest.side:type_name -> ledger.v1.Side
-	7,   // 115: ledger.v1.ListHoldsRequest.consistency:type_name -> ledger.v1.Consistency
-	58,  // 116: ledger.v1.ListHoldsResponse.transfers:type_name -> ledger.v1.TransferView
-	8,   // 117: ledger.v1.ListHoldsResponse.position:type_name -> ledger.v1.ReadPosition
-	84,  // 118: ledger.v1.LabelTransferRequest.labels:type_name -> ledger.v1.Label
-	10,  // 119: ledger.v1.Ledger.CreateLedgers:input_type -> ledger.v1.CreateLedgersRequest
-	15,  // 120: ledger.v1.Ledger.OpenAccounts:input_type -> ledger.v1.OpenAccountsRequest
-	19,  // 121: ledger.v1.Ledger.UpdateAccounts:input_type -> ledger.v1.UpdateAccountsRequest
-	23,  // 122: ledger.v1.Ledger.CreateTransfers:input_type -> ledger.v1.CreateTransfersRequest
-	27,  // 123: ledger.v1.Ledger.DryRun:input_type -> ledger.v1.DryRunRequest
-	27,  // 124: ledger.v1.Ledger.DryRunStream:input_type -> ledger.v1.DryRunRequest
-	31,  // 125: ledger.v1.Ledger.GetAccount:input_type -> ledger.v1.GetAccountRequest
-	34,  // 126: ledger.v1.Ledger.GetBalance:input_type -> ledger.v1.GetBalanceRequest
-	36,  // 127: ledger.v1.Ledger.GetBalances:input_type -> ledger.v1.GetBalancesRequest
-	57,  // 128: ledger.v1.Ledger.GetTransfer:input_type -> ledger.v1.GetTransferRequest
-	51,  // 129: ledger.v1.Ledger.ListAccounts:input_type -> ledger.v1.ListAccountsRequest
-	38,  // 130: ledger.v1.Ledger.GetProof:input_type -> ledger.v1.GetProofRequest
-	40,  // 131: ledger.v1.Ledger.GetHead:input_type -> ledger.v1.GetHeadRequest
-	42,  // 132: ledger.v1.Ledger.GetCheckpoint:input_type -> ledger.v1.GetCheckpointRequest
-	44,  // 133: ledger.v1.Ledger.GetConsistencyProof:input_type -> ledger.v1.GetConsistencyProofRequest
-	53,  // 134: ledger.v1.Ledger.ListTransfers:input_type -> ledger.v1.ListTransfersRequest
-	48,  // 135: ledger.v1.Ledger.ListSagas:input_type -> ledger.v1.ListSagasRequest
-	46,  // 136: ledger.v1.Ledger.WatchBalances:input_type -> ledger.v1.WatchBalancesRequest
-	61,  // 137: ledger.v1.Ledger.SubmitBatches:input_type -> ledger.v1.SubmitBatchRequest
-	65,  // 138: ledger.v1.Ledger.BatchCalls:input_type -> ledger.v1.BatchCallsRequest
-	71,  // 139: ledger.v1.Ledger.Send:input_type -> ledger.v1.SendRequest
-	74,  // 140: ledger.v1.Ledger.PostTransaction:input_type -> ledger.v1.FollowUpRequest
-	74,  // 141: ledger.v1.Ledger.VoidTransaction:input_type -> ledger.v1.FollowUpRequest
-	74,  // 142: ledger.v1.Ledger.ReverseTransaction:input_type -> ledger.v1.FollowUpRequest
-	77,  // 143: ledger.v1.Ledger.GetTransaction:input_type -> ledger.v1.GetTransactionRequest
-	83,  // 144: ledger.v1.Ledger.LabelTransfer:input_type -> ledger.v1.LabelTransferRequest
-	83,  // 145: ledger.v1.Ledger.LabelTransaction:input_type -> ledger.v1.LabelTransferRequest
-	81,  // 146: ledger.v1.Ledger.ListHolds:input_type -> ledger.v1.ListHoldsRequest
-	11,  // 147: ledger.v1.Ledger.CreateLedgers:output_type -> ledger.v1.CreateLedgersResponse
-	16,  // 148: ledger.v1.Ledger.OpenAccounts:output_type -> ledger.v1.OpenAccountsResponse
-	20,  // 149: ledger.v1.Ledger.UpdateAccounts:output_type -> ledger.v1.UpdateAccountsResponse
-	26,  // 150: ledger.v1.Ledger.CreateTransfers:output_type -> ledger.v1.CreateTransfersResponse
-	28,  // 151: ledger.v1.Ledger.DryRun:output_type -> ledger.v1.DryRunResponse
-	28,  // 152: ledger.v1.Ledger.DryRunStream:output_type -> ledger.v1.DryRunResponse
-	32,  // 153: ledger.v1.Ledger.GetAccount:output_type -> ledger.v1.GetAccountResponse
-	35,  // 154: ledger.v1.Ledger.GetBalance:output_type -> ledger.v1.GetBalanceResponse
-	37,  // 155: ledger.v1.Ledger.GetBalances:output_type -> ledger.v1.GetBalancesResponse
-	60,  // 156: ledger.v1.Ledger.GetTransfer:output_type -> ledger.v1.GetTransferResponse
-	52,  // 157: ledger.v1.Ledger.ListAccounts:output_type -> ledger.v1.ListAccountsResponse
-	39,  // 158: ledger.v1.Ledger.GetProof:output_type -> ledger.v1.GetProofResponse
-	41,  // 159: ledger.v1.Ledger.GetHead:output_type -> ledger.v1.SignedHead
-	43,  // 160: ledger.v1.Ledger.GetCheckpoint:output_type -> ledger.v1.GetCheckpointResponse
-	45,  // 161: ledger.v1.Ledger.GetConsistencyProof:output_type -> ledger.v1.GetConsistencyProofResponse
-	54,  // 162: ledger.v1.Ledger.ListTransfers:output_type -> ledger.v1.ListTransfersResponse
-	49,  // 163: ledger.v1.Ledger.ListSagas:output_type -> ledger.v1.ListSagasResponse
-	47,  // 164: ledger.v1.Ledger.WatchBalances:output_type -> ledger.v1.WatchBalancesResponse
-	62,  // 165: ledger.v1.Ledger.SubmitBatches:output_type -> ledger.v1.SubmitBatchResponse
-	67,  // 166: ledger.v1.Ledger.BatchCalls:output_type -> ledger.v1.BatchCallsResponse
-	75,  // 167: ledger.v1.Ledger.Send:output_type -> ledger.v1.TransactionResponse
-	75,  // 168: ledger.v1.Ledger.PostTransaction:output_type -> ledger.v1.TransactionResponse
-	75,  // 169: ledger.v1.Ledger.VoidTransaction:output_type -> ledger.v1.TransactionResponse
-	75,  // 170: ledger.v1.Ledger.ReverseTransaction:output_type -> ledger.v1.TransactionResponse
-	78,  // 171: ledger.v1.Ledger.GetTransaction:output_type -> ledger.v1.GetTransactionResponse
-	60,  // 172: ledger.v1.Ledger.LabelTransfer:output_type -> ledger.v1.GetTransferResponse
-	78,  // 173: ledger.v1.Ledger.LabelTransaction:output_type -> ledger.v1.GetTransactionResponse
-	82,  // 174: ledger.v1.Ledger.ListHolds:output_type -> ledger.v1.ListHoldsResponse
-	147, // [147:175] is the sub-list for method output_type
-	119, // [119:147] is the sub-list for method input_type
-	119, // [119:119] is the sub-list for extension type_name
-	119, // [119:119] is the sub-list for extension extendee
-	0,   // [0:119] is the sub-list for field type_name
+	86,  // 5: ledger.v1.AccountSpec.labels:type_name -> ledger.v1.Label
+	14,  // 6: ledger.v1.AccountSpec.spending_limits:type_name -> ledger.v1.SpendingLimits
+	13,  // 7: ledger.v1.AccountSpec.grant:type_name -> ledger.v1.GrantTerms
+	15,  // 8: ledger.v1.SpendingLimits.limits:type_name -> ledger.v1.SpendingLimit
+	12,  // 9: ledger.v1.OpenAccountsRequest.accounts:type_name -> ledger.v1.AccountSpec
+	18,  // 10: ledger.v1.OpenAccountsResponse.results:type_name -> ledger.v1.OpenAccountResult
+	8,   // 11: ledger.v1.OpenAccountsResponse.position:type_name -> ledger.v1.ReadPosition
+	22,  // 12: ledger.v1.OpenAccountResult.result:type_name -> ledger.v1.ItemResult
+	2,   // 13: ledger.v1.AccountUpdate.min_change:type_name -> ledger.v1.LimitChange
+	2,   // 14: ledger.v1.AccountUpdate.max_change:type_name -> ledger.v1.LimitChange
+	86,  // 15: ledger.v1.AccountUpdate.labels:type_name -> ledger.v1.Label
+	14,  // 16: ledger.v1.AccountUpdate.spending_limits:type_name -> ledger.v1.SpendingLimits
+	19,  // 17: ledger.v1.UpdateAccountsRequest.accounts:type_name -> ledger.v1.AccountUpdate
+	22,  // 18: ledger.v1.UpdateAccountsResponse.results:type_name -> ledger.v1.ItemResult
+	8,   // 19: ledger.v1.UpdateAccountsResponse.position:type_name -> ledger.v1.ReadPosition
+	3,   // 20: ledger.v1.Transfer.kind:type_name -> ledger.v1.TransferKind
+	86,  // 21: ledger.v1.Transfer.labels:type_name -> ledger.v1.Label
+	72,  // 22: ledger.v1.Transfer.conditions:type_name -> ledger.v1.Condition
+	72,  // 23: ledger.v1.Transfer.group_conditions:type_name -> ledger.v1.Condition
+	23,  // 24: ledger.v1.CreateTransfersRequest.transfers:type_name -> ledger.v1.Transfer
+	22,  // 25: ledger.v1.TransferResult.result:type_name -> ledger.v1.ItemResult
+	31,  // 26: ledger.v1.TransferResult.balances:type_name -> ledger.v1.Balance
+	22,  // 27: ledger.v1.GroupResult.result:type_name -> ledger.v1.ItemResult
+	25,  // 28: ledger.v1.CreateTransfersResponse.results:type_name -> ledger.v1.TransferResult
+	8,   // 29: ledger.v1.CreateTransfersResponse.position:type_name -> ledger.v1.ReadPosition
+	26,  // 30: ledger.v1.CreateTransfersResponse.groups:type_name -> ledger.v1.GroupResult
+	12,  // 31: ledger.v1.DryRunRequest.accounts:type_name -> ledger.v1.AccountSpec
+	23,  // 32: ledger.v1.DryRunRequest.transfers:type_name -> ledger.v1.Transfer
+	7,   // 33: ledger.v1.DryRunRequest.consistency:type_name -> ledger.v1.Consistency
+	18,  // 34: ledger.v1.DryRunResponse.accounts:type_name -> ledger.v1.OpenAccountResult
+	25,  // 35: ledger.v1.DryRunResponse.transfers:type_name -> ledger.v1.TransferResult
+	26,  // 36: ledger.v1.DryRunResponse.groups:type_name -> ledger.v1.GroupResult
+	31,  // 37: ledger.v1.DryRunResponse.balances:type_name -> ledger.v1.Balance
+	8,   // 38: ledger.v1.DryRunResponse.position:type_name -> ledger.v1.ReadPosition
+	71,  // 39: ledger.v1.DryRunResponse.error:type_name -> ledger.v1.BatchError
+	86,  // 40: ledger.v1.Account.labels:type_name -> ledger.v1.Label
+	14,  // 41: ledger.v1.Account.spending_limits:type_name -> ledger.v1.SpendingLimits
+	13,  // 42: ledger.v1.Account.grant:type_name -> ledger.v1.GrantTerms
+	7,   // 43: ledger.v1.GetAccountRequest.consistency:type_name -> ledger.v1.Consistency
+	30,  // 44: ledger.v1.GetAccountResponse.account:type_name -> ledger.v1.Account
+	31,  // 45: ledger.v1.GetAccountResponse.balance:type_name -> ledger.v1.Balance
+	8,   // 46: ledger.v1.GetAccountResponse.position:type_name -> ledger.v1.ReadPosition
+	4,   // 47: ledger.v1.PointInTime.by:type_name -> ledger.v1.TimeBasis
+	7,   // 48: ledger.v1.GetBalanceRequest.consistency:type_name -> ledger.v1.Consistency
+	34,  // 49: ledger.v1.GetBalanceRequest.at:type_name -> ledger.v1.PointInTime
+	31,  // 50: ledger.v1.GetBalanceResponse.balance:type_name -> ledger.v1.Balance
+	8,   // 51: ledger.v1.GetBalanceResponse.position:type_name -> ledger.v1.ReadPosition
+	37,  // 52: ledger.v1.GetBalanceResponse.grants:type_name -> ledger.v1.GrantBalance
+	7,   // 53: ledger.v1.GetBalancesRequest.consistency:type_name -> ledger.v1.Consistency
+	31,  // 54: ledger.v1.GetBalancesResponse.balances:type_name -> ledger.v1.Balance
+	8,   // 55: ledger.v1.GetBalancesResponse.position:type_name -> ledger.v1.ReadPosition
+	7,   // 56: ledger.v1.GetProofRequest.consistency:type_name -> ledger.v1.Consistency
+	43,  // 57: ledger.v1.GetProofResponse.head:type_name -> ledger.v1.SignedHead
+	7,   // 58: ledger.v1.GetConsistencyProofRequest.consistency:type_name -> ledger.v1.Consistency
+	43,  // 59: ledger.v1.GetConsistencyProofResponse.head:type_name -> ledger.v1.SignedHead
+	7,   // 60: ledger.v1.WatchBalancesRequest.consistency:type_name -> ledger.v1.Consistency
+	31,  // 61: ledger.v1.WatchBalancesResponse.balances:type_name -> ledger.v1.Balance
+	8,   // 62: ledger.v1.WatchBalancesResponse.position:type_name -> ledger.v1.ReadPosition
+	7,   // 63: ledger.v1.ListSagasRequest.consistency:type_name -> ledger.v1.Consistency
+	52,  // 64: ledger.v1.ListSagasResponse.sagas:type_name -> ledger.v1.Saga
+	8,   // 65: ledger.v1.ListSagasResponse.position:type_name -> ledger.v1.ReadPosition
+	7,   // 66: ledger.v1.ListAccountsRequest.consistency:type_name -> ledger.v1.Consistency
+	86,  // 67: ledger.v1.ListAccountsRequest.labels:type_name -> ledger.v1.Label
+	33,  // 68: ledger.v1.ListAccountsResponse.accounts:type_name -> ledger.v1.GetAccountResponse
+	8,   // 69: ledger.v1.ListAccountsResponse.position:type_name -> ledger.v1.ReadPosition
+	5,   // 70: ledger.v1.ListTransfersRequest.side:type_name -> ledger.v1.Side
+	4,   // 71: ledger.v1.ListTransfersRequest.by:type_name -> ledger.v1.TimeBasis
+	7,   // 72: ledger.v1.ListTransfersRequest.consistency:type_name -> ledger.v1.Consistency
+	86,  // 73: ledger.v1.ListTransfersRequest.labels:type_name -> ledger.v1.Label
+	57,  // 74: ledger.v1.ListTransfersResponse.transfers:type_name -> ledger.v1.ListedTransfer
+	8,   // 75: ledger.v1.ListTransfersResponse.position:type_name -> ledger.v1.ReadPosition
+	31,  // 76: ledger.v1.ListTransfersResponse.opening:type_name -> ledger.v1.Balance
+	31,  // 77: ledger.v1.ListTransfersResponse.closing:type_name -> ledger.v1.Balance
+	60,  // 78: ledger.v1.ListedTransfer.transfer:type_name -> ledger.v1.TransferView
+	58,  // 79: ledger.v1.ListedTransfer.entry:type_name -> ledger.v1.StatementEntry
+	61,  // 80: ledger.v1.ListedTransfer.changed_hold:type_name -> ledger.v1.Hold
+	5,   // 81: ledger.v1.StatementEntry.side:type_name -> ledger.v1.Side
+	7,   // 82: ledger.v1.GetTransferRequest.consistency:type_name -> ledger.v1.Consistency
+	3,   // 83: ledger.v1.TransferView.kind:type_name -> ledger.v1.TransferKind
+	61,  // 84: ledger.v1.TransferView.hold:type_name -> ledger.v1.Hold
+	86,  // 85: ledger.v1.TransferView.labels:type_name -> ledger.v1.Label
+	6,   // 86: ledger.v1.Hold.status:type_name -> ledger.v1.HoldStatus
+	60,  // 87: ledger.v1.GetTransferResponse.transfer:type_name -> ledger.v1.TransferView
+	8,   // 88: ledger.v1.GetTransferResponse.position:type_name -> ledger.v1.ReadPosition
+	23,  // 89: ledger.v1.SubmitBatchRequest.transfers:type_name -> ledger.v1.Transfer
+	66,  // 90: ledger.v1.SubmitBatchResponse.refused:type_name -> ledger.v1.RowResult
+	25,  // 91: ledger.v1.SubmitBatchResponse.results:type_name -> ledger.v1.TransferResult
+	71,  // 92: ledger.v1.SubmitBatchResponse.error:type_name -> ledger.v1.BatchError
+	66,  // 93: ledger.v1.SubmitBatchResponse.repeats:type_name -> ledger.v1.RowResult
+	65,  // 94: ledger.v1.SubmitBatchResponse.amounts:type_name -> ledger.v1.RowAmount
+	87,  // 95: ledger.v1.RowResult.result:type_name -> ledger.v1.ResultCode
+	68,  // 96: ledger.v1.BatchCallsRequest.calls:type_name -> ledger.v1.BatchedCall
+	70,  // 97: ledger.v1.BatchCallsResponse.results:type_name -> ledger.v1.BatchedResult
+	74,  // 98: ledger.v1.SendRequest.from:type_name -> ledger.v1.SendSource
+	75,  // 99: ledger.v1.SendRequest.to:type_name -> ledger.v1.SendDestination
+	86,  // 100: ledger.v1.SendRequest.labels:type_name -> ledger.v1.Label
+	72,  // 101: ledger.v1.SendRequest.conditions:type_name -> ledger.v1.Condition
+	86,  // 102: ledger.v1.FollowUpRequest.labels:type_name -> ledger.v1.Label
+	72,  // 103: ledger.v1.FollowUpRequest.conditions:type_name -> ledger.v1.Condition
+	22,  // 104: ledger.v1.TransactionResponse.result:type_name -> ledger.v1.ItemResult
+	78,  // 105: ledger.v1.TransactionResponse.transfers:type_name -> ledger.v1.TransactionLeg
+	31,  // 106: ledger.v1.TransactionResponse.balances:type_name -> ledger.v1.Balance
+	8,   // 107: ledger.v1.TransactionResponse.position:type_name -> ledger.v1.ReadPosition
+	25,  // 108: ledger.v1.TransactionLeg.result:type_name -> ledger.v1.TransferResult
+	7,   // 109: ledger.v1.GetTransactionRequest.consistency:type_name -> ledger.v1.Consistency
+	86,  // 110: ledger.v1.GetTransactionResponse.labels:type_name -> ledger.v1.Label
+	81,  // 111: ledger.v1.GetTransactionResponse.transfers:type_name -> ledger.v1.TransactionMember
+	82,  // 112: ledger.v1.GetTransactionResponse.totals:type_name -> ledger.v1.TransactionTotals
+	8,   // 113: ledger.v1.GetTransactionResponse.position:type_name -> ledger.v1.ReadPosition
+	82,  // 114: ledger.v1.GetTransactionResponse.net_totals:type_name -> ledger.v1.TransactionTotals
+	60,  // 115: ledger.v1.TransactionMember.transfer:type_name -> ledger.v1.TransferView
+	82,  // 116: ledger.v1.TransactionMember.totals:type_name -> ledger.v1.TransactionTotals
+	5,   // 117: ledger.v1.ListHoldsRequest.side:type_name -> ledger.v1.Side
+	7,   // 118: ledger.v1.ListHoldsRequest.consistency:type_name -> ledger.v1.Consistency
+	60,  // 119: ledger.v1.ListHoldsResponse.transfers:type_name -> ledger.v1.TransferView
+	8,   // 120: ledger.v1.ListHoldsResponse.position:type_name -> ledger.v1.ReadPosition
+	86,  // 121: ledger.v1.LabelTransferRequest.labels:type_name -> ledger.v1.Label
+	10,  // 122: ledger.v1.Ledger.CreateLedgers:input_type -> ledger.v1.CreateLedgersRequest
+	16,  // 123: ledger.v1.Ledger.OpenAccounts:input_type -> ledger.v1.OpenAccountsRequest
+	20,  // 124: ledger.v1.Ledger.UpdateAccounts:input_type -> ledger.v1.UpdateAccountsRequest
+	24,  // 125: ledger.v1.Ledger.CreateTransfers:input_type -> ledger.v1.CreateTransfersRequest
+	28,  // 126: ledger.v1.Ledger.DryRun:input_type -> ledger.v1.DryRunRequest
+	28,  // 127: ledger.v1.Ledger.DryRunStream:input_type -> ledger.v1.DryRunRequest
+	32,  // 128: ledger.v1.Ledger.GetAccount:input_type -> ledger.v1.GetAccountRequest
+	35,  // 129: ledger.v1.Ledger.GetBalance:input_type -> ledger.v1.GetBalanceRequest
+	38,  // 130: ledger.v1.Ledger.GetBalances:input_type -> ledger.v1.GetBalancesRequest
+	59,  // 131: ledger.v1.Ledger.GetTransfer:input_type -> ledger.v1.GetTransferRequest
+	53,  // 132: ledger.v1.Ledger.ListAccounts:input_type -> ledger.v1.ListAccountsRequest
+	40,  // 133: ledger.v1.Ledger.GetProof:input_type -> ledger.v1.GetProofRequest
+	42,  // 134: ledger.v1.Ledger.GetHead:input_type -> ledger.v1.GetHeadRequest
+	44,  // 135: ledger.v1.Ledger.GetCheckpoint:input_type -> ledger.v1.GetCheckpointRequest
+	46,  // 136: ledger.v1.Ledger.GetConsistencyProof:input_type -> ledger.v1.GetConsistencyProofRequest
+	55,  // 137: ledger.v1.Ledger.ListTransfers:input_type -> ledger.v1.ListTransfersRequest
+	50,  // 138: ledger.v1.Ledger.ListSagas:input_type -> ledger.v1.ListSagasRequest
+	48,  // 139: ledger.v1.Ledger.WatchBalances:input_type -> ledger.v1.WatchBalancesRequest
+	63,  // 140: ledger.v1.Ledger.SubmitBatches:input_type -> ledger.v1.SubmitBatchRequest
+	67,  // 141: ledger.v1.Ledger.BatchCalls:input_type -> ledger.v1.BatchCallsRequest
+	73,  // 142: ledger.v1.Ledger.Send:input_type -> ledger.v1.SendRequest
+	76,  // 143: ledger.v1.Ledger.PostTransaction:input_type -> ledger.v1.FollowUpRequest
+	76,  // 144: ledger.v1.Ledger.VoidTransaction:input_type -> ledger.v1.FollowUpRequest
+	76,  // 145: ledger.v1.Ledger.ReverseTransaction:input_type -> ledger.v1.FollowUpRequest
+	79,  // 146: ledger.v1.Ledger.GetTransaction:input_type -> ledger.v1.GetTransactionRequest
+	85,  // 147: ledger.v1.Ledger.LabelTransfer:input_type -> ledger.v1.LabelTransferRequest
+	85,  // 148: ledger.v1.Ledger.LabelTransaction:input_type -> ledger.v1.LabelTransferRequest
+	83,  // 149: ledger.v1.Ledger.ListHolds:input_type -> ledger.v1.ListHoldsRequest
+	11,  // 150: ledger.v1.Ledger.CreateLedgers:output_type -> ledger.v1.CreateLedgersResponse
+	17,  // 151: ledger.v1.Ledger.OpenAccounts:output_type -> ledger.v1.OpenAccountsResponse
+	21,  // 152: ledger.v1.Ledger.UpdateAccounts:output_type -> ledger.v1.UpdateAccountsResponse
+	27,  // 153: ledger.v1.Ledger.CreateTransfers:output_type -> ledger.v1.CreateTransfersResponse
+	29,  // 154: ledger.v1.Ledger.DryRun:output_type -> ledger.v1.DryRunResponse
+	29,  // 155: ledger.v1.Ledger.DryRunStream:output_type -> ledger.v1.DryRunResponse
+	33,  // 156: ledger.v1.Ledger.GetAccount:output_type -> ledger.v1.GetAccountResponse
+	36,  // 157: ledger.v1.Ledger.GetBalance:output_type -> ledger.v1.GetBalanceResponse
+	39,  // 158: ledger.v1.Ledger.GetBalances:output_type -> ledger.v1.GetBalancesResponse
+	62,  // 159: ledger.v1.Ledger.GetTransfer:output_type -> ledger.v1.GetTransferResponse
+	54,  // 160: ledger.v1.Ledger.ListAccounts:output_type -> ledger.v1.ListAccountsResponse
+	41,  // 161: ledger.v1.Ledger.GetProof:output_type -> ledger.v1.GetProofResponse
+	43,  // 162: ledger.v1.Ledger.GetHead:output_type -> ledger.v1.SignedHead
+	45,  // 163: ledger.v1.Ledger.GetCheckpoint:output_type -> ledger.v1.GetCheckpointResponse
+	47,  // 164: ledger.v1.Ledger.GetConsistencyProof:output_type -> ledger.v1.GetConsistencyProofResponse
+	56,  // 165: ledger.v1.Ledger.ListTransfers:output_type -> ledger.v1.ListTransfersResponse
+	51,  // 166: ledger.v1.Ledger.ListSagas:output_type -> ledger.v1.ListSagasResponse
+	49,  // 167: ledger.v1.Ledger.WatchBalances:output_type -> ledger.v1.WatchBalancesResponse
+	64,  // 168: ledger.v1.Ledger.SubmitBatches:output_type -> ledger.v1.SubmitBatchResponse
+	69,  // 169: ledger.v1.Ledger.BatchCalls:output_type -> ledger.v1.BatchCallsResponse
+	77,  // 170: ledger.v1.Ledger.Send:output_type -> ledger.v1.TransactionResponse
+	77,  // 171: ledger.v1.Ledger.PostTransaction:output_type -> ledger.v1.TransactionResponse
+	77,  // 172: ledger.v1.Ledger.VoidTransaction:output_type -> ledger.v1.TransactionResponse
+	77,  // 173: ledger.v1.Ledger.ReverseTransaction:output_type -> ledger.v1.TransactionResponse
+	80,  // 174: ledger.v1.Ledger.GetTransaction:output_type -> ledger.v1.GetTransactionResponse
+	62,  // 175: ledger.v1.Ledger.LabelTransfer:output_type -> ledger.v1.GetTransferResponse
+	80,  // 176: ledger.v1.Ledger.LabelTransaction:output_type -> ledger.v1.GetTransactionResponse
+	84,  // 177: ledger.v1.Ledger.ListHolds:output_type -> ledger.v1.ListHoldsResponse
+	150, // [150:178] is the sub-list for method output_type
+	122, // [122:150] is the sub-list for method input_type
+	122, // [122:122] is the sub-list for extension type_name
+	122, // [122:122] is the sub-list for extension extendee
+	0,   // [0:122] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_ledger_proto_init() }
@@ -7690,27 +7956,29 @@ func file_ledger_v1_ledger_proto_init() {
 	file_ledger_v1_record_proto_init()
 	file_ledger_v1_ledger_proto_msgTypes[2].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[5].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[7].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[11].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[15].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[17].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[22].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[6].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[8].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[12].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[16].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[18].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[23].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[26].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[46].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[24].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[27].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[28].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[48].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[49].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[63].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[50].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[51].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[65].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[66].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[67].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[68].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[69].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_ledger_proto_rawDesc), len(file_ledger_v1_ledger_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   77,
+			NumMessages:   79,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

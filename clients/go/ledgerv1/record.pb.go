@@ -124,6 +124,13 @@ const (
 	ResultCode_SETTING_LOCKED ResultCode = 84
 	// The idempotency key was used for another change.
 	ResultCode_EXISTS_WITH_DIFFERENT_CHANGE ResultCode = 85
+	// This code and the next two are results of opening a grant.
+	ResultCode_GRANT_INVALID               ResultCode = 86
+	ResultCode_TOO_MANY_GRANTS             ResultCode = 87
+	ResultCode_EXISTS_WITH_DIFFERENT_GRANT ResultCode = 88
+	// The send's `listed_grants` lacks a grant. The record has no effect and is marked `replayed`, and the node lists the
+	// grants again.
+	ResultCode_GRANTS_CHANGED ResultCode = 89
 )
 
 // Enum value maps for ResultCode.
@@ -197,6 +204,10 @@ var (
 		83: "AMOUNT_NOT_DIVISIBLE",
 		84: "SETTING_LOCKED",
 		85: "EXISTS_WITH_DIFFERENT_CHANGE",
+		86: "GRANT_INVALID",
+		87: "TOO_MANY_GRANTS",
+		88: "EXISTS_WITH_DIFFERENT_GRANT",
+		89: "GRANTS_CHANGED",
 	}
 	ResultCode_value = map[string]int32{
 		"OK":                                       0,
@@ -267,6 +278,10 @@ var (
 		"AMOUNT_NOT_DIVISIBLE":                     83,
 		"SETTING_LOCKED":                           84,
 		"EXISTS_WITH_DIFFERENT_CHANGE":             85,
+		"GRANT_INVALID":                            86,
+		"TOO_MANY_GRANTS":                          87,
+		"EXISTS_WITH_DIFFERENT_GRANT":              88,
+		"GRANTS_CHANGED":                           89,
 	}
 )
 
@@ -1188,10 +1203,12 @@ type OpenAccount struct {
 	ImportedTime uint64 `protobuf:"varint,9,opt,name=imported_time,json=importedTime,proto3" json:"imported_time,omitempty"`
 	// If absent, the account has the spending limits of its chart entry.
 	SpendingLimits *LoggedSpendingLimits `protobuf:"bytes,10,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
-	Labels         *Labels               `protobuf:"bytes,40,opt,name=labels,proto3" json:"labels,omitempty"`
-	Guard          *ChangeGuard          `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Set if the account is a grant. It requires rules version 8.
+	Grant         *LoggedGrant `protobuf:"bytes,11,opt,name=grant,proto3,oneof" json:"grant,omitempty"`
+	Labels        *Labels      `protobuf:"bytes,40,opt,name=labels,proto3" json:"labels,omitempty"`
+	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *OpenAccount) Reset() {
@@ -1294,6 +1311,13 @@ func (x *OpenAccount) GetSpendingLimits() *LoggedSpendingLimits {
 	return nil
 }
 
+func (x *OpenAccount) GetGrant() *LoggedGrant {
+	if x != nil {
+		return x.Grant
+	}
+	return nil
+}
+
 func (x *OpenAccount) GetLabels() *Labels {
 	if x != nil {
 		return x.Labels
@@ -1306,6 +1330,67 @@ func (x *OpenAccount) GetGuard() *ChangeGuard {
 		return x.Guard
 	}
 	return nil
+}
+
+type LoggedGrant struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Owner string                 `protobuf:"bytes,1,opt,name=owner,proto3" json:"owner,omitempty"`
+	// Microseconds since the Unix epoch, or 0 if the grant never expires.
+	ExpiresAt     uint64 `protobuf:"varint,2,opt,name=expires_at,json=expiresAt,proto3" json:"expires_at,omitempty"`
+	Priority      uint32 `protobuf:"varint,3,opt,name=priority,proto3" json:"priority,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LoggedGrant) Reset() {
+	*x = LoggedGrant{}
+	mi := &file_ledger_v1_record_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LoggedGrant) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LoggedGrant) ProtoMessage() {}
+
+func (x *LoggedGrant) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LoggedGrant.ProtoReflect.Descriptor instead.
+func (*LoggedGrant) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *LoggedGrant) GetOwner() string {
+	if x != nil {
+		return x.Owner
+	}
+	return ""
+}
+
+func (x *LoggedGrant) GetExpiresAt() uint64 {
+	if x != nil {
+		return x.ExpiresAt
+	}
+	return 0
+}
+
+func (x *LoggedGrant) GetPriority() uint32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
 }
 
 // Closes or reopens an account, or changes its limits. The update is atomic.
@@ -1337,7 +1422,7 @@ type UpdateAccount struct {
 
 func (x *UpdateAccount) Reset() {
 	*x = UpdateAccount{}
-	mi := &file_ledger_v1_record_proto_msgTypes[4]
+	mi := &file_ledger_v1_record_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1349,7 +1434,7 @@ func (x *UpdateAccount) String() string {
 func (*UpdateAccount) ProtoMessage() {}
 
 func (x *UpdateAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[4]
+	mi := &file_ledger_v1_record_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1362,7 +1447,7 @@ func (x *UpdateAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateAccount.ProtoReflect.Descriptor instead.
 func (*UpdateAccount) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{4}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *UpdateAccount) GetAccount() string {
@@ -1467,7 +1552,7 @@ type LoggedSpendingLimits struct {
 
 func (x *LoggedSpendingLimits) Reset() {
 	*x = LoggedSpendingLimits{}
-	mi := &file_ledger_v1_record_proto_msgTypes[5]
+	mi := &file_ledger_v1_record_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1479,7 +1564,7 @@ func (x *LoggedSpendingLimits) String() string {
 func (*LoggedSpendingLimits) ProtoMessage() {}
 
 func (x *LoggedSpendingLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[5]
+	mi := &file_ledger_v1_record_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1492,7 +1577,7 @@ func (x *LoggedSpendingLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedSpendingLimits.ProtoReflect.Descriptor instead.
 func (*LoggedSpendingLimits) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{5}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *LoggedSpendingLimits) GetLimits() []*LoggedSpendingLimit {
@@ -1524,7 +1609,7 @@ type LoggedSpendingLimit struct {
 
 func (x *LoggedSpendingLimit) Reset() {
 	*x = LoggedSpendingLimit{}
-	mi := &file_ledger_v1_record_proto_msgTypes[6]
+	mi := &file_ledger_v1_record_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1536,7 +1621,7 @@ func (x *LoggedSpendingLimit) String() string {
 func (*LoggedSpendingLimit) ProtoMessage() {}
 
 func (x *LoggedSpendingLimit) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[6]
+	mi := &file_ledger_v1_record_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1549,7 +1634,7 @@ func (x *LoggedSpendingLimit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedSpendingLimit.ProtoReflect.Descriptor instead.
 func (*LoggedSpendingLimit) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{6}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *LoggedSpendingLimit) GetAmount() string {
@@ -1593,7 +1678,7 @@ type LoggedTimeZone struct {
 
 func (x *LoggedTimeZone) Reset() {
 	*x = LoggedTimeZone{}
-	mi := &file_ledger_v1_record_proto_msgTypes[7]
+	mi := &file_ledger_v1_record_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1605,7 +1690,7 @@ func (x *LoggedTimeZone) String() string {
 func (*LoggedTimeZone) ProtoMessage() {}
 
 func (x *LoggedTimeZone) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[7]
+	mi := &file_ledger_v1_record_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1618,7 +1703,7 @@ func (x *LoggedTimeZone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedTimeZone.ProtoReflect.Descriptor instead.
 func (*LoggedTimeZone) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{7}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *LoggedTimeZone) GetName() string {
@@ -1657,7 +1742,7 @@ type LoggedOffsetChange struct {
 
 func (x *LoggedOffsetChange) Reset() {
 	*x = LoggedOffsetChange{}
-	mi := &file_ledger_v1_record_proto_msgTypes[8]
+	mi := &file_ledger_v1_record_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1669,7 +1754,7 @@ func (x *LoggedOffsetChange) String() string {
 func (*LoggedOffsetChange) ProtoMessage() {}
 
 func (x *LoggedOffsetChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[8]
+	mi := &file_ledger_v1_record_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1682,7 +1767,7 @@ func (x *LoggedOffsetChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedOffsetChange.ProtoReflect.Descriptor instead.
 func (*LoggedOffsetChange) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{8}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *LoggedOffsetChange) GetFirstYear() uint32 {
@@ -1731,7 +1816,7 @@ type ExpireHold struct {
 
 func (x *ExpireHold) Reset() {
 	*x = ExpireHold{}
-	mi := &file_ledger_v1_record_proto_msgTypes[9]
+	mi := &file_ledger_v1_record_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1743,7 +1828,7 @@ func (x *ExpireHold) String() string {
 func (*ExpireHold) ProtoMessage() {}
 
 func (x *ExpireHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[9]
+	mi := &file_ledger_v1_record_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1756,7 +1841,7 @@ func (x *ExpireHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExpireHold.ProtoReflect.Descriptor instead.
 func (*ExpireHold) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{9}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{10}
 }
 
 // Places accounts by the key in braces in their names (docs/partitions.md). The system writes this record when a
@@ -1771,7 +1856,7 @@ type UsePlacementKeys struct {
 
 func (x *UsePlacementKeys) Reset() {
 	*x = UsePlacementKeys{}
-	mi := &file_ledger_v1_record_proto_msgTypes[10]
+	mi := &file_ledger_v1_record_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1783,7 +1868,7 @@ func (x *UsePlacementKeys) String() string {
 func (*UsePlacementKeys) ProtoMessage() {}
 
 func (x *UsePlacementKeys) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[10]
+	mi := &file_ledger_v1_record_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1796,7 +1881,7 @@ func (x *UsePlacementKeys) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsePlacementKeys.ProtoReflect.Descriptor instead.
 func (*UsePlacementKeys) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{10}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *UsePlacementKeys) GetPlacesIds() bool {
@@ -1821,7 +1906,7 @@ type SetReplication struct {
 
 func (x *SetReplication) Reset() {
 	*x = SetReplication{}
-	mi := &file_ledger_v1_record_proto_msgTypes[11]
+	mi := &file_ledger_v1_record_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1833,7 +1918,7 @@ func (x *SetReplication) String() string {
 func (*SetReplication) ProtoMessage() {}
 
 func (x *SetReplication) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[11]
+	mi := &file_ledger_v1_record_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1846,7 +1931,7 @@ func (x *SetReplication) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetReplication.ProtoReflect.Descriptor instead.
 func (*SetReplication) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{11}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetReplication) GetReplicas() uint32 {
@@ -1881,7 +1966,7 @@ type SetDedupAge struct {
 
 func (x *SetDedupAge) Reset() {
 	*x = SetDedupAge{}
-	mi := &file_ledger_v1_record_proto_msgTypes[12]
+	mi := &file_ledger_v1_record_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1893,7 +1978,7 @@ func (x *SetDedupAge) String() string {
 func (*SetDedupAge) ProtoMessage() {}
 
 func (x *SetDedupAge) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[12]
+	mi := &file_ledger_v1_record_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1906,7 +1991,7 @@ func (x *SetDedupAge) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetDedupAge.ProtoReflect.Descriptor instead.
 func (*SetDedupAge) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{12}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SetDedupAge) GetAgeMs() uint64 {
@@ -1931,7 +2016,7 @@ type CreateAccessKey struct {
 
 func (x *CreateAccessKey) Reset() {
 	*x = CreateAccessKey{}
-	mi := &file_ledger_v1_record_proto_msgTypes[13]
+	mi := &file_ledger_v1_record_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1943,7 +2028,7 @@ func (x *CreateAccessKey) String() string {
 func (*CreateAccessKey) ProtoMessage() {}
 
 func (x *CreateAccessKey) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[13]
+	mi := &file_ledger_v1_record_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1956,7 +2041,7 @@ func (x *CreateAccessKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateAccessKey.ProtoReflect.Descriptor instead.
 func (*CreateAccessKey) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{13}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CreateAccessKey) GetName() string {
@@ -1997,7 +2082,7 @@ type RevokeAccessKey struct {
 
 func (x *RevokeAccessKey) Reset() {
 	*x = RevokeAccessKey{}
-	mi := &file_ledger_v1_record_proto_msgTypes[14]
+	mi := &file_ledger_v1_record_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2009,7 +2094,7 @@ func (x *RevokeAccessKey) String() string {
 func (*RevokeAccessKey) ProtoMessage() {}
 
 func (x *RevokeAccessKey) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[14]
+	mi := &file_ledger_v1_record_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2022,7 +2107,7 @@ func (x *RevokeAccessKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeAccessKey.ProtoReflect.Descriptor instead.
 func (*RevokeAccessKey) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{14}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *RevokeAccessKey) GetName() string {
@@ -2049,7 +2134,7 @@ type SetAccessPolicy struct {
 
 func (x *SetAccessPolicy) Reset() {
 	*x = SetAccessPolicy{}
-	mi := &file_ledger_v1_record_proto_msgTypes[15]
+	mi := &file_ledger_v1_record_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2061,7 +2146,7 @@ func (x *SetAccessPolicy) String() string {
 func (*SetAccessPolicy) ProtoMessage() {}
 
 func (x *SetAccessPolicy) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[15]
+	mi := &file_ledger_v1_record_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2074,7 +2159,7 @@ func (x *SetAccessPolicy) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetAccessPolicy.ProtoReflect.Descriptor instead.
 func (*SetAccessPolicy) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{15}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *SetAccessPolicy) GetPolicy() string {
@@ -2109,7 +2194,7 @@ type CreateStream struct {
 
 func (x *CreateStream) Reset() {
 	*x = CreateStream{}
-	mi := &file_ledger_v1_record_proto_msgTypes[16]
+	mi := &file_ledger_v1_record_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2121,7 +2206,7 @@ func (x *CreateStream) String() string {
 func (*CreateStream) ProtoMessage() {}
 
 func (x *CreateStream) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[16]
+	mi := &file_ledger_v1_record_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2134,7 +2219,7 @@ func (x *CreateStream) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateStream.ProtoReflect.Descriptor instead.
 func (*CreateStream) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{16}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *CreateStream) GetName() string {
@@ -2189,7 +2274,7 @@ type DeleteStream struct {
 
 func (x *DeleteStream) Reset() {
 	*x = DeleteStream{}
-	mi := &file_ledger_v1_record_proto_msgTypes[17]
+	mi := &file_ledger_v1_record_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2201,7 +2286,7 @@ func (x *DeleteStream) String() string {
 func (*DeleteStream) ProtoMessage() {}
 
 func (x *DeleteStream) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[17]
+	mi := &file_ledger_v1_record_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2214,7 +2299,7 @@ func (x *DeleteStream) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteStream.ProtoReflect.Descriptor instead.
 func (*DeleteStream) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{17}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *DeleteStream) GetName() string {
@@ -2243,7 +2328,7 @@ type PlaceGroup struct {
 
 func (x *PlaceGroup) Reset() {
 	*x = PlaceGroup{}
-	mi := &file_ledger_v1_record_proto_msgTypes[18]
+	mi := &file_ledger_v1_record_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2255,7 +2340,7 @@ func (x *PlaceGroup) String() string {
 func (*PlaceGroup) ProtoMessage() {}
 
 func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[18]
+	mi := &file_ledger_v1_record_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2268,7 +2353,7 @@ func (x *PlaceGroup) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PlaceGroup.ProtoReflect.Descriptor instead.
 func (*PlaceGroup) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{18}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *PlaceGroup) GetGroup() uint32 {
@@ -2299,7 +2384,7 @@ type CommitPositions struct {
 
 func (x *CommitPositions) Reset() {
 	*x = CommitPositions{}
-	mi := &file_ledger_v1_record_proto_msgTypes[19]
+	mi := &file_ledger_v1_record_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2311,7 +2396,7 @@ func (x *CommitPositions) String() string {
 func (*CommitPositions) ProtoMessage() {}
 
 func (x *CommitPositions) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[19]
+	mi := &file_ledger_v1_record_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2324,7 +2409,7 @@ func (x *CommitPositions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitPositions.ProtoReflect.Descriptor instead.
 func (*CommitPositions) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{19}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CommitPositions) GetConsumer() string {
@@ -2369,7 +2454,7 @@ type ConsumerPosition struct {
 
 func (x *ConsumerPosition) Reset() {
 	*x = ConsumerPosition{}
-	mi := &file_ledger_v1_record_proto_msgTypes[20]
+	mi := &file_ledger_v1_record_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2381,7 +2466,7 @@ func (x *ConsumerPosition) String() string {
 func (*ConsumerPosition) ProtoMessage() {}
 
 func (x *ConsumerPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[20]
+	mi := &file_ledger_v1_record_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2394,7 +2479,7 @@ func (x *ConsumerPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumerPosition.ProtoReflect.Descriptor instead.
 func (*ConsumerPosition) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{20}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ConsumerPosition) GetPartition() uint32 {
@@ -2431,7 +2516,7 @@ type DeleteConsumer struct {
 
 func (x *DeleteConsumer) Reset() {
 	*x = DeleteConsumer{}
-	mi := &file_ledger_v1_record_proto_msgTypes[21]
+	mi := &file_ledger_v1_record_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2443,7 +2528,7 @@ func (x *DeleteConsumer) String() string {
 func (*DeleteConsumer) ProtoMessage() {}
 
 func (x *DeleteConsumer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[21]
+	mi := &file_ledger_v1_record_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2456,7 +2541,7 @@ func (x *DeleteConsumer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteConsumer.ProtoReflect.Descriptor instead.
 func (*DeleteConsumer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{21}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DeleteConsumer) GetConsumer() string {
@@ -2502,7 +2587,7 @@ type CreateWebhook struct {
 
 func (x *CreateWebhook) Reset() {
 	*x = CreateWebhook{}
-	mi := &file_ledger_v1_record_proto_msgTypes[22]
+	mi := &file_ledger_v1_record_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2514,7 +2599,7 @@ func (x *CreateWebhook) String() string {
 func (*CreateWebhook) ProtoMessage() {}
 
 func (x *CreateWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[22]
+	mi := &file_ledger_v1_record_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2527,7 +2612,7 @@ func (x *CreateWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateWebhook.ProtoReflect.Descriptor instead.
 func (*CreateWebhook) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{22}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CreateWebhook) GetName() string {
@@ -2604,7 +2689,7 @@ type UpdateWebhook struct {
 
 func (x *UpdateWebhook) Reset() {
 	*x = UpdateWebhook{}
-	mi := &file_ledger_v1_record_proto_msgTypes[23]
+	mi := &file_ledger_v1_record_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2616,7 +2701,7 @@ func (x *UpdateWebhook) String() string {
 func (*UpdateWebhook) ProtoMessage() {}
 
 func (x *UpdateWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[23]
+	mi := &file_ledger_v1_record_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2629,7 +2714,7 @@ func (x *UpdateWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateWebhook.ProtoReflect.Descriptor instead.
 func (*UpdateWebhook) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{23}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *UpdateWebhook) GetName() string {
@@ -2691,7 +2776,7 @@ type DeleteWebhook struct {
 
 func (x *DeleteWebhook) Reset() {
 	*x = DeleteWebhook{}
-	mi := &file_ledger_v1_record_proto_msgTypes[24]
+	mi := &file_ledger_v1_record_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2703,7 +2788,7 @@ func (x *DeleteWebhook) String() string {
 func (*DeleteWebhook) ProtoMessage() {}
 
 func (x *DeleteWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[24]
+	mi := &file_ledger_v1_record_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2716,7 +2801,7 @@ func (x *DeleteWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteWebhook.ProtoReflect.Descriptor instead.
 func (*DeleteWebhook) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{24}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *DeleteWebhook) GetName() string {
@@ -2746,7 +2831,7 @@ type ReportWebhook struct {
 
 func (x *ReportWebhook) Reset() {
 	*x = ReportWebhook{}
-	mi := &file_ledger_v1_record_proto_msgTypes[25]
+	mi := &file_ledger_v1_record_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2758,7 +2843,7 @@ func (x *ReportWebhook) String() string {
 func (*ReportWebhook) ProtoMessage() {}
 
 func (x *ReportWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[25]
+	mi := &file_ledger_v1_record_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2771,7 +2856,7 @@ func (x *ReportWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportWebhook.ProtoReflect.Descriptor instead.
 func (*ReportWebhook) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{25}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ReportWebhook) GetName() string {
@@ -2816,7 +2901,7 @@ type RotateWebhookSecret struct {
 
 func (x *RotateWebhookSecret) Reset() {
 	*x = RotateWebhookSecret{}
-	mi := &file_ledger_v1_record_proto_msgTypes[26]
+	mi := &file_ledger_v1_record_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2828,7 +2913,7 @@ func (x *RotateWebhookSecret) String() string {
 func (*RotateWebhookSecret) ProtoMessage() {}
 
 func (x *RotateWebhookSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[26]
+	mi := &file_ledger_v1_record_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2841,7 +2926,7 @@ func (x *RotateWebhookSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateWebhookSecret.ProtoReflect.Descriptor instead.
 func (*RotateWebhookSecret) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{26}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *RotateWebhookSecret) GetName() string {
@@ -2931,7 +3016,7 @@ type StartCrossing struct {
 
 func (x *StartCrossing) Reset() {
 	*x = StartCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[27]
+	mi := &file_ledger_v1_record_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2943,7 +3028,7 @@ func (x *StartCrossing) String() string {
 func (*StartCrossing) ProtoMessage() {}
 
 func (x *StartCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[27]
+	mi := &file_ledger_v1_record_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2956,7 +3041,7 @@ func (x *StartCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartCrossing.ProtoReflect.Descriptor instead.
 func (*StartCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{27}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *StartCrossing) GetTransfer() *TransferCommand {
@@ -3126,7 +3211,7 @@ type CheckCrossing struct {
 
 func (x *CheckCrossing) Reset() {
 	*x = CheckCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[28]
+	mi := &file_ledger_v1_record_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3138,7 +3223,7 @@ func (x *CheckCrossing) String() string {
 func (*CheckCrossing) ProtoMessage() {}
 
 func (x *CheckCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[28]
+	mi := &file_ledger_v1_record_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3151,7 +3236,7 @@ func (x *CheckCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckCrossing.ProtoReflect.Descriptor instead.
 func (*CheckCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{28}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CheckCrossing) GetCondition() *Conditions {
@@ -3215,7 +3300,7 @@ type ClaimId struct {
 
 func (x *ClaimId) Reset() {
 	*x = ClaimId{}
-	mi := &file_ledger_v1_record_proto_msgTypes[29]
+	mi := &file_ledger_v1_record_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3227,7 +3312,7 @@ func (x *ClaimId) String() string {
 func (*ClaimId) ProtoMessage() {}
 
 func (x *ClaimId) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[29]
+	mi := &file_ledger_v1_record_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3240,7 +3325,7 @@ func (x *ClaimId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimId.ProtoReflect.Descriptor instead.
 func (*ClaimId) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{29}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ClaimId) GetId() []byte {
@@ -3301,7 +3386,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_ledger_v1_record_proto_msgTypes[30]
+	mi := &file_ledger_v1_record_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3313,7 +3398,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[30]
+	mi := &file_ledger_v1_record_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3326,7 +3411,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{30}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Proposal) GetPartition() uint32 {
@@ -3386,7 +3471,7 @@ type ReserveCrossing struct {
 
 func (x *ReserveCrossing) Reset() {
 	*x = ReserveCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[31]
+	mi := &file_ledger_v1_record_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3398,7 +3483,7 @@ func (x *ReserveCrossing) String() string {
 func (*ReserveCrossing) ProtoMessage() {}
 
 func (x *ReserveCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[31]
+	mi := &file_ledger_v1_record_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3411,7 +3496,7 @@ func (x *ReserveCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveCrossing.ProtoReflect.Descriptor instead.
 func (*ReserveCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{31}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReserveCrossing) GetFrom() uint32 {
@@ -3521,7 +3606,7 @@ type DecideCrossing struct {
 
 func (x *DecideCrossing) Reset() {
 	*x = DecideCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[32]
+	mi := &file_ledger_v1_record_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3533,7 +3618,7 @@ func (x *DecideCrossing) String() string {
 func (*DecideCrossing) ProtoMessage() {}
 
 func (x *DecideCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[32]
+	mi := &file_ledger_v1_record_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3546,7 +3631,7 @@ func (x *DecideCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCrossing.ProtoReflect.Descriptor instead.
 func (*DecideCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{32}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *DecideCrossing) GetStart() uint64 {
@@ -3616,7 +3701,7 @@ type SettleCrossing struct {
 
 func (x *SettleCrossing) Reset() {
 	*x = SettleCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[33]
+	mi := &file_ledger_v1_record_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3628,7 +3713,7 @@ func (x *SettleCrossing) String() string {
 func (*SettleCrossing) ProtoMessage() {}
 
 func (x *SettleCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[33]
+	mi := &file_ledger_v1_record_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3641,7 +3726,7 @@ func (x *SettleCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleCrossing.ProtoReflect.Descriptor instead.
 func (*SettleCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{33}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *SettleCrossing) GetFrom() uint32 {
@@ -3708,7 +3793,7 @@ type ResolveCrossing struct {
 
 func (x *ResolveCrossing) Reset() {
 	*x = ResolveCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[34]
+	mi := &file_ledger_v1_record_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3720,7 +3805,7 @@ func (x *ResolveCrossing) String() string {
 func (*ResolveCrossing) ProtoMessage() {}
 
 func (x *ResolveCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[34]
+	mi := &file_ledger_v1_record_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3733,7 +3818,7 @@ func (x *ResolveCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveCrossing.ProtoReflect.Descriptor instead.
 func (*ResolveCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{34}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ResolveCrossing) GetFrom() uint32 {
@@ -3802,7 +3887,7 @@ type FinishCrossings struct {
 
 func (x *FinishCrossings) Reset() {
 	*x = FinishCrossings{}
-	mi := &file_ledger_v1_record_proto_msgTypes[35]
+	mi := &file_ledger_v1_record_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3814,7 +3899,7 @@ func (x *FinishCrossings) String() string {
 func (*FinishCrossings) ProtoMessage() {}
 
 func (x *FinishCrossings) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[35]
+	mi := &file_ledger_v1_record_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3827,7 +3912,7 @@ func (x *FinishCrossings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishCrossings.ProtoReflect.Descriptor instead.
 func (*FinishCrossings) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{35}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *FinishCrossings) GetStarts() []uint64 {
@@ -3897,7 +3982,7 @@ type TransferCommand struct {
 
 func (x *TransferCommand) Reset() {
 	*x = TransferCommand{}
-	mi := &file_ledger_v1_record_proto_msgTypes[36]
+	mi := &file_ledger_v1_record_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3909,7 +3994,7 @@ func (x *TransferCommand) String() string {
 func (*TransferCommand) ProtoMessage() {}
 
 func (x *TransferCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[36]
+	mi := &file_ledger_v1_record_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3922,7 +4007,7 @@ func (x *TransferCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferCommand.ProtoReflect.Descriptor instead.
 func (*TransferCommand) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{36}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *TransferCommand) GetId() []byte {
@@ -4139,7 +4224,7 @@ type Label struct {
 
 func (x *Label) Reset() {
 	*x = Label{}
-	mi := &file_ledger_v1_record_proto_msgTypes[37]
+	mi := &file_ledger_v1_record_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4151,7 +4236,7 @@ func (x *Label) String() string {
 func (*Label) ProtoMessage() {}
 
 func (x *Label) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[37]
+	mi := &file_ledger_v1_record_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4164,7 +4249,7 @@ func (x *Label) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Label.ProtoReflect.Descriptor instead.
 func (*Label) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{37}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Label) GetKey() string {
@@ -4193,7 +4278,7 @@ type Labels struct {
 
 func (x *Labels) Reset() {
 	*x = Labels{}
-	mi := &file_ledger_v1_record_proto_msgTypes[38]
+	mi := &file_ledger_v1_record_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4205,7 +4290,7 @@ func (x *Labels) String() string {
 func (*Labels) ProtoMessage() {}
 
 func (x *Labels) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[38]
+	mi := &file_ledger_v1_record_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4218,7 +4303,7 @@ func (x *Labels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Labels.ProtoReflect.Descriptor instead.
 func (*Labels) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{38}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Labels) GetOwn() []*Label {
@@ -4246,7 +4331,7 @@ type LabelChange struct {
 
 func (x *LabelChange) Reset() {
 	*x = LabelChange{}
-	mi := &file_ledger_v1_record_proto_msgTypes[39]
+	mi := &file_ledger_v1_record_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4258,7 +4343,7 @@ func (x *LabelChange) String() string {
 func (*LabelChange) ProtoMessage() {}
 
 func (x *LabelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[39]
+	mi := &file_ledger_v1_record_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4271,7 +4356,7 @@ func (x *LabelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabelChange.ProtoReflect.Descriptor instead.
 func (*LabelChange) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{39}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *LabelChange) GetSet() []*Label {
@@ -4312,7 +4397,7 @@ type LabelTransfer struct {
 
 func (x *LabelTransfer) Reset() {
 	*x = LabelTransfer{}
-	mi := &file_ledger_v1_record_proto_msgTypes[40]
+	mi := &file_ledger_v1_record_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4324,7 +4409,7 @@ func (x *LabelTransfer) String() string {
 func (*LabelTransfer) ProtoMessage() {}
 
 func (x *LabelTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[40]
+	mi := &file_ledger_v1_record_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4337,7 +4422,7 @@ func (x *LabelTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabelTransfer.ProtoReflect.Descriptor instead.
 func (*LabelTransfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{40}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *LabelTransfer) GetId() string {
@@ -4426,7 +4511,7 @@ type Conditions struct {
 
 func (x *Conditions) Reset() {
 	*x = Conditions{}
-	mi := &file_ledger_v1_record_proto_msgTypes[41]
+	mi := &file_ledger_v1_record_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4438,7 +4523,7 @@ func (x *Conditions) String() string {
 func (*Conditions) ProtoMessage() {}
 
 func (x *Conditions) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[41]
+	mi := &file_ledger_v1_record_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4451,7 +4536,7 @@ func (x *Conditions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conditions.ProtoReflect.Descriptor instead.
 func (*Conditions) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{41}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Conditions) GetConditions() []*LoggedCondition {
@@ -4478,7 +4563,7 @@ type LoggedCondition struct {
 
 func (x *LoggedCondition) Reset() {
 	*x = LoggedCondition{}
-	mi := &file_ledger_v1_record_proto_msgTypes[42]
+	mi := &file_ledger_v1_record_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4490,7 +4575,7 @@ func (x *LoggedCondition) String() string {
 func (*LoggedCondition) ProtoMessage() {}
 
 func (x *LoggedCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[42]
+	mi := &file_ledger_v1_record_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4503,7 +4588,7 @@ func (x *LoggedCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedCondition.ProtoReflect.Descriptor instead.
 func (*LoggedCondition) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{42}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *LoggedCondition) GetAccount() string {
@@ -4558,7 +4643,7 @@ type Split struct {
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_ledger_v1_record_proto_msgTypes[43]
+	mi := &file_ledger_v1_record_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4570,7 +4655,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[43]
+	mi := &file_ledger_v1_record_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4583,7 +4668,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{43}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Split) GetId() []byte {
@@ -4656,6 +4741,11 @@ type SplitRequest struct {
 	InOrder bool `protobuf:"varint,24,opt,name=in_order,json=inOrder,proto3" json:"in_order,omitempty"`
 	// Replaces open_holds: all holds of the transaction. The record has no effect if one has had another post.
 	ListedHolds []*SplitListedHold `protobuf:"bytes,25,rep,name=listed_holds,json=listedHolds,proto3" json:"listed_holds,omitempty"`
+	// For a post, void or reversal: the ledger of `amount`, which then stands for a share of the transaction. This field
+	// and the next belong to rules version 8.
+	AmountLedger *string `protobuf:"bytes,26,opt,name=amount_ledger,json=amountLedger,proto3,oneof" json:"amount_ledger,omitempty"`
+	// The grants of the source that has `grants`, as the node has read them. A retry need not repeat this list.
+	ListedGrants []string `protobuf:"bytes,27,rep,name=listed_grants,json=listedGrants,proto3" json:"listed_grants,omitempty"`
 	// If true, the request is postponed with PARTITION_UNAVAILABLE while transfers in flight may change its legs.
 	MayWait bool `protobuf:"varint,100,opt,name=may_wait,json=mayWait,proto3" json:"may_wait,omitempty"`
 	// If true, a send that is refused as a whole is counted and listed like a refused transfer, and its outcome has accounts.
@@ -4669,7 +4759,7 @@ type SplitRequest struct {
 
 func (x *SplitRequest) Reset() {
 	*x = SplitRequest{}
-	mi := &file_ledger_v1_record_proto_msgTypes[44]
+	mi := &file_ledger_v1_record_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4681,7 +4771,7 @@ func (x *SplitRequest) String() string {
 func (*SplitRequest) ProtoMessage() {}
 
 func (x *SplitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[44]
+	mi := &file_ledger_v1_record_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4694,7 +4784,7 @@ func (x *SplitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitRequest.ProtoReflect.Descriptor instead.
 func (*SplitRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{44}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SplitRequest) GetId() string {
@@ -4872,6 +4962,20 @@ func (x *SplitRequest) GetListedHolds() []*SplitListedHold {
 	return nil
 }
 
+func (x *SplitRequest) GetAmountLedger() string {
+	if x != nil && x.AmountLedger != nil {
+		return *x.AmountLedger
+	}
+	return ""
+}
+
+func (x *SplitRequest) GetListedGrants() []string {
+	if x != nil {
+		return x.ListedGrants
+	}
+	return nil
+}
+
 func (x *SplitRequest) GetMayWait() bool {
 	if x != nil {
 		return x.MayWait
@@ -4904,7 +5008,7 @@ type SplitOpenHold struct {
 
 func (x *SplitOpenHold) Reset() {
 	*x = SplitOpenHold{}
-	mi := &file_ledger_v1_record_proto_msgTypes[45]
+	mi := &file_ledger_v1_record_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4916,7 +5020,7 @@ func (x *SplitOpenHold) String() string {
 func (*SplitOpenHold) ProtoMessage() {}
 
 func (x *SplitOpenHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[45]
+	mi := &file_ledger_v1_record_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4929,7 +5033,7 @@ func (x *SplitOpenHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitOpenHold.ProtoReflect.Descriptor instead.
 func (*SplitOpenHold) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{45}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SplitOpenHold) GetId() string {
@@ -4957,7 +5061,7 @@ type SplitListedHold struct {
 
 func (x *SplitListedHold) Reset() {
 	*x = SplitListedHold{}
-	mi := &file_ledger_v1_record_proto_msgTypes[46]
+	mi := &file_ledger_v1_record_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4969,7 +5073,7 @@ func (x *SplitListedHold) String() string {
 func (*SplitListedHold) ProtoMessage() {}
 
 func (x *SplitListedHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[46]
+	mi := &file_ledger_v1_record_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4982,7 +5086,7 @@ func (x *SplitListedHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitListedHold.ProtoReflect.Descriptor instead.
 func (*SplitListedHold) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{46}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SplitListedHold) GetId() string {
@@ -5004,14 +5108,16 @@ type SplitSource struct {
 	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	Max     string                 `protobuf:"bytes,2,opt,name=max,proto3" json:"max,omitempty"`
 	// The posted balance less holds that the source keeps. It may be negative.
-	Keep          string `protobuf:"bytes,3,opt,name=keep,proto3" json:"keep,omitempty"`
+	Keep string `protobuf:"bytes,3,opt,name=keep,proto3" json:"keep,omitempty"`
+	// The account's unexpired grants pay before it does.
+	Grants        *bool `protobuf:"varint,4,opt,name=grants,proto3,oneof" json:"grants,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SplitSource) Reset() {
 	*x = SplitSource{}
-	mi := &file_ledger_v1_record_proto_msgTypes[47]
+	mi := &file_ledger_v1_record_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5023,7 +5129,7 @@ func (x *SplitSource) String() string {
 func (*SplitSource) ProtoMessage() {}
 
 func (x *SplitSource) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[47]
+	mi := &file_ledger_v1_record_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5036,7 +5142,7 @@ func (x *SplitSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitSource.ProtoReflect.Descriptor instead.
 func (*SplitSource) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{47}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SplitSource) GetAccount() string {
@@ -5060,6 +5166,13 @@ func (x *SplitSource) GetKeep() string {
 	return ""
 }
 
+func (x *SplitSource) GetGrants() bool {
+	if x != nil && x.Grants != nil {
+		return *x.Grants
+	}
+	return false
+}
+
 type SplitDestination struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
@@ -5067,14 +5180,16 @@ type SplitDestination struct {
 	// A ratio such as `17/20`, or `remaining`.
 	Share string `protobuf:"bytes,3,opt,name=share,proto3" json:"share,omitempty"`
 	// The most that the destination gets. The excess goes to the `remaining` destination.
-	Max           string `protobuf:"bytes,4,opt,name=max,proto3" json:"max,omitempty"`
+	Max string `protobuf:"bytes,4,opt,name=max,proto3" json:"max,omitempty"`
+	// The posted balance plus incoming holds that the destination is filled up to. It may be negative.
+	UpTo          *string `protobuf:"bytes,5,opt,name=up_to,json=upTo,proto3,oneof" json:"up_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SplitDestination) Reset() {
 	*x = SplitDestination{}
-	mi := &file_ledger_v1_record_proto_msgTypes[48]
+	mi := &file_ledger_v1_record_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5086,7 +5201,7 @@ func (x *SplitDestination) String() string {
 func (*SplitDestination) ProtoMessage() {}
 
 func (x *SplitDestination) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[48]
+	mi := &file_ledger_v1_record_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5099,7 +5214,7 @@ func (x *SplitDestination) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitDestination.ProtoReflect.Descriptor instead.
 func (*SplitDestination) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{48}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SplitDestination) GetAccount() string {
@@ -5130,6 +5245,13 @@ func (x *SplitDestination) GetMax() string {
 	return ""
 }
 
+func (x *SplitDestination) GetUpTo() string {
+	if x != nil && x.UpTo != nil {
+		return *x.UpTo
+	}
+	return ""
+}
+
 // A transfer to post, void or reverse, with the accounts of the new transfer.
 type SplitTarget struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -5144,7 +5266,7 @@ type SplitTarget struct {
 
 func (x *SplitTarget) Reset() {
 	*x = SplitTarget{}
-	mi := &file_ledger_v1_record_proto_msgTypes[49]
+	mi := &file_ledger_v1_record_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5156,7 +5278,7 @@ func (x *SplitTarget) String() string {
 func (*SplitTarget) ProtoMessage() {}
 
 func (x *SplitTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[49]
+	mi := &file_ledger_v1_record_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5169,7 +5291,7 @@ func (x *SplitTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitTarget.ProtoReflect.Descriptor instead.
 func (*SplitTarget) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{49}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SplitTarget) GetId() string {
@@ -5245,7 +5367,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_ledger_v1_record_proto_msgTypes[50]
+	mi := &file_ledger_v1_record_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5257,7 +5379,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[50]
+	mi := &file_ledger_v1_record_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5270,7 +5392,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{50}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Outcome) GetResult() ResultCode {
@@ -5421,7 +5543,7 @@ type SetChart struct {
 
 func (x *SetChart) Reset() {
 	*x = SetChart{}
-	mi := &file_ledger_v1_record_proto_msgTypes[51]
+	mi := &file_ledger_v1_record_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5433,7 +5555,7 @@ func (x *SetChart) String() string {
 func (*SetChart) ProtoMessage() {}
 
 func (x *SetChart) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[51]
+	mi := &file_ledger_v1_record_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5446,7 +5568,7 @@ func (x *SetChart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChart.ProtoReflect.Descriptor instead.
 func (*SetChart) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{51}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SetChart) GetLedger() string {
@@ -5500,7 +5622,7 @@ type ChartEntry struct {
 
 func (x *ChartEntry) Reset() {
 	*x = ChartEntry{}
-	mi := &file_ledger_v1_record_proto_msgTypes[52]
+	mi := &file_ledger_v1_record_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5512,7 +5634,7 @@ func (x *ChartEntry) String() string {
 func (*ChartEntry) ProtoMessage() {}
 
 func (x *ChartEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[52]
+	mi := &file_ledger_v1_record_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5525,7 +5647,7 @@ func (x *ChartEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChartEntry.ProtoReflect.Descriptor instead.
 func (*ChartEntry) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{52}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ChartEntry) GetPattern() string {
@@ -5591,7 +5713,7 @@ type ClosePeriod struct {
 
 func (x *ClosePeriod) Reset() {
 	*x = ClosePeriod{}
-	mi := &file_ledger_v1_record_proto_msgTypes[53]
+	mi := &file_ledger_v1_record_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5603,7 +5725,7 @@ func (x *ClosePeriod) String() string {
 func (*ClosePeriod) ProtoMessage() {}
 
 func (x *ClosePeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[53]
+	mi := &file_ledger_v1_record_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5616,7 +5738,7 @@ func (x *ClosePeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePeriod.ProtoReflect.Descriptor instead.
 func (*ClosePeriod) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{53}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ClosePeriod) GetLedger() string {
@@ -5655,7 +5777,7 @@ type SealPeriod struct {
 
 func (x *SealPeriod) Reset() {
 	*x = SealPeriod{}
-	mi := &file_ledger_v1_record_proto_msgTypes[54]
+	mi := &file_ledger_v1_record_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5667,7 +5789,7 @@ func (x *SealPeriod) String() string {
 func (*SealPeriod) ProtoMessage() {}
 
 func (x *SealPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[54]
+	mi := &file_ledger_v1_record_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5680,7 +5802,7 @@ func (x *SealPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealPeriod.ProtoReflect.Descriptor instead.
 func (*SealPeriod) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{54}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *SealPeriod) GetLedger() string {
@@ -5733,7 +5855,7 @@ type LockRows struct {
 
 func (x *LockRows) Reset() {
 	*x = LockRows{}
-	mi := &file_ledger_v1_record_proto_msgTypes[55]
+	mi := &file_ledger_v1_record_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5745,7 +5867,7 @@ func (x *LockRows) String() string {
 func (*LockRows) ProtoMessage() {}
 
 func (x *LockRows) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[55]
+	mi := &file_ledger_v1_record_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5758,7 +5880,7 @@ func (x *LockRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LockRows.ProtoReflect.Descriptor instead.
 func (*LockRows) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{55}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *LockRows) GetEpoch() uint64 {
@@ -5800,7 +5922,7 @@ type CommitRound struct {
 
 func (x *CommitRound) Reset() {
 	*x = CommitRound{}
-	mi := &file_ledger_v1_record_proto_msgTypes[56]
+	mi := &file_ledger_v1_record_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5812,7 +5934,7 @@ func (x *CommitRound) String() string {
 func (*CommitRound) ProtoMessage() {}
 
 func (x *CommitRound) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[56]
+	mi := &file_ledger_v1_record_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5825,7 +5947,7 @@ func (x *CommitRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRound.ProtoReflect.Descriptor instead.
 func (*CommitRound) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{56}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *CommitRound) GetEpoch() uint64 {
@@ -5855,7 +5977,7 @@ type RoundDelivery struct {
 
 func (x *RoundDelivery) Reset() {
 	*x = RoundDelivery{}
-	mi := &file_ledger_v1_record_proto_msgTypes[57]
+	mi := &file_ledger_v1_record_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5867,7 +5989,7 @@ func (x *RoundDelivery) String() string {
 func (*RoundDelivery) ProtoMessage() {}
 
 func (x *RoundDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[57]
+	mi := &file_ledger_v1_record_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5880,7 +6002,7 @@ func (x *RoundDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundDelivery.ProtoReflect.Descriptor instead.
 func (*RoundDelivery) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{57}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *RoundDelivery) GetPartition() uint32 {
@@ -5927,7 +6049,7 @@ type ApplyRound struct {
 
 func (x *ApplyRound) Reset() {
 	*x = ApplyRound{}
-	mi := &file_ledger_v1_record_proto_msgTypes[58]
+	mi := &file_ledger_v1_record_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5939,7 +6061,7 @@ func (x *ApplyRound) String() string {
 func (*ApplyRound) ProtoMessage() {}
 
 func (x *ApplyRound) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[58]
+	mi := &file_ledger_v1_record_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5952,7 +6074,7 @@ func (x *ApplyRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRound.ProtoReflect.Descriptor instead.
 func (*ApplyRound) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{58}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *ApplyRound) GetNumber() uint64 {
@@ -6013,7 +6135,7 @@ type RoundEffect struct {
 
 func (x *RoundEffect) Reset() {
 	*x = RoundEffect{}
-	mi := &file_ledger_v1_record_proto_msgTypes[59]
+	mi := &file_ledger_v1_record_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6025,7 +6147,7 @@ func (x *RoundEffect) String() string {
 func (*RoundEffect) ProtoMessage() {}
 
 func (x *RoundEffect) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[59]
+	mi := &file_ledger_v1_record_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6038,7 +6160,7 @@ func (x *RoundEffect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundEffect.ProtoReflect.Descriptor instead.
 func (*RoundEffect) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{59}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RoundEffect) GetResult() ResultCode {
@@ -6137,7 +6259,7 @@ type MovedId struct {
 
 func (x *MovedId) Reset() {
 	*x = MovedId{}
-	mi := &file_ledger_v1_record_proto_msgTypes[60]
+	mi := &file_ledger_v1_record_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6149,7 +6271,7 @@ func (x *MovedId) String() string {
 func (*MovedId) ProtoMessage() {}
 
 func (x *MovedId) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[60]
+	mi := &file_ledger_v1_record_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6162,7 +6284,7 @@ func (x *MovedId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovedId.ProtoReflect.Descriptor instead.
 func (*MovedId) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{60}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *MovedId) GetId() string {
@@ -6199,7 +6321,7 @@ type ChangeGuard struct {
 
 func (x *ChangeGuard) Reset() {
 	*x = ChangeGuard{}
-	mi := &file_ledger_v1_record_proto_msgTypes[61]
+	mi := &file_ledger_v1_record_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6211,7 +6333,7 @@ func (x *ChangeGuard) String() string {
 func (*ChangeGuard) ProtoMessage() {}
 
 func (x *ChangeGuard) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[61]
+	mi := &file_ledger_v1_record_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6224,7 +6346,7 @@ func (x *ChangeGuard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeGuard.ProtoReflect.Descriptor instead.
 func (*ChangeGuard) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{61}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *ChangeGuard) GetKey() []byte {
@@ -6304,7 +6426,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\tauto_open\x18\x03 \x01(\bR\bautoOpen\x12\x1a\n" +
 	"\brounding\x18\x04 \x01(\rR\brounding\x12.\n" +
 	"\x13default_min_balance\x18\x05 \x01(\fR\x11defaultMinBalance\x12.\n" +
-	"\x13default_max_balance\x18\x06 \x01(\fR\x11defaultMaxBalance\"\xb2\x03\n" +
+	"\x13default_max_balance\x18\x06 \x01(\fR\x11defaultMaxBalance\"\xef\x03\n" +
 	"\vOpenAccount\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x19\n" +
@@ -6318,9 +6440,16 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\bmetadata\x18\b \x01(\fR\bmetadata\x12#\n" +
 	"\rimported_time\x18\t \x01(\x04R\fimportedTime\x12H\n" +
 	"\x0fspending_limits\x18\n" +
-	" \x01(\v2\x1f.ledger.v1.LoggedSpendingLimitsR\x0espendingLimits\x12)\n" +
+	" \x01(\v2\x1f.ledger.v1.LoggedSpendingLimitsR\x0espendingLimits\x121\n" +
+	"\x05grant\x18\v \x01(\v2\x16.ledger.v1.LoggedGrantH\x00R\x05grant\x88\x01\x01\x12)\n" +
 	"\x06labels\x18( \x01(\v2\x11.ledger.v1.LabelsR\x06labels\x12,\n" +
-	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\xdb\x03\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guardB\b\n" +
+	"\x06_grant\"^\n" +
+	"\vLoggedGrant\x12\x14\n" +
+	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x1d\n" +
+	"\n" +
+	"expires_at\x18\x02 \x01(\x04R\texpiresAt\x12\x1a\n" +
+	"\bpriority\x18\x03 \x01(\rR\bpriority\"\xdb\x03\n" +
 	"\rUpdateAccount\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06handle\x18\x02 \x01(\x04R\x06handle\x12\x19\n" +
@@ -6608,7 +6737,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\rR\x05index\x12\x12\n" +
 	"\x04size\x18\x03 \x01(\rR\x04size\x121\n" +
-	"\arequest\x18\x04 \x01(\v2\x17.ledger.v1.SplitRequestR\arequest\"\x84\b\n" +
+	"\arequest\x18\x04 \x01(\v2\x17.ledger.v1.SplitRequestR\arequest\"\xe5\b\n" +
 	"\fSplitRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\rR\x06action\x12\x16\n" +
@@ -6641,26 +6770,33 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x11unforced_accounts\x18\x16 \x03(\tR\x10unforcedAccounts\x12\x14\n" +
 	"\x05share\x18\x17 \x01(\tR\x05share\x12\x19\n" +
 	"\bin_order\x18\x18 \x01(\bR\ainOrder\x12=\n" +
-	"\flisted_holds\x18\x19 \x03(\v2\x1a.ledger.v1.SplitListedHoldR\vlistedHolds\x12\x19\n" +
+	"\flisted_holds\x18\x19 \x03(\v2\x1a.ledger.v1.SplitListedHoldR\vlistedHolds\x12(\n" +
+	"\ramount_ledger\x18\x1a \x01(\tH\x00R\famountLedger\x88\x01\x01\x12#\n" +
+	"\rlisted_grants\x18\x1b \x03(\tR\flistedGrants\x12\x19\n" +
 	"\bmay_wait\x18d \x01(\bR\amayWait\x12#\n" +
 	"\rlists_refusal\x18i \x01(\bR\flistsRefusal\x12.\n" +
-	"\x13result_without_legs\x18k \x01(\rR\x11resultWithoutLegsJ\x04\bj\x10k\"7\n" +
+	"\x13result_without_legs\x18k \x01(\rR\x11resultWithoutLegsB\x10\n" +
+	"\x0e_amount_ledgerJ\x04\bj\x10k\"7\n" +
 	"\rSplitOpenHold\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\"@\n" +
 	"\x0fSplitListedHold\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1d\n" +
 	"\n" +
-	"post_count\x18\x02 \x01(\x04R\tpostCount\"M\n" +
+	"post_count\x18\x02 \x01(\x04R\tpostCount\"u\n" +
 	"\vSplitSource\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x10\n" +
 	"\x03max\x18\x02 \x01(\tR\x03max\x12\x12\n" +
-	"\x04keep\x18\x03 \x01(\tR\x04keep\"l\n" +
+	"\x04keep\x18\x03 \x01(\tR\x04keep\x12\x1b\n" +
+	"\x06grants\x18\x04 \x01(\bH\x00R\x06grants\x88\x01\x01B\t\n" +
+	"\a_grants\"\x90\x01\n" +
 	"\x10SplitDestination\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\x12\x14\n" +
 	"\x05share\x18\x03 \x01(\tR\x05share\x12\x10\n" +
-	"\x03max\x18\x04 \x01(\tR\x03max\"{\n" +
+	"\x03max\x18\x04 \x01(\tR\x03max\x12\x18\n" +
+	"\x05up_to\x18\x05 \x01(\tH\x00R\x04upTo\x88\x01\x01B\b\n" +
+	"\x06_up_to\"{\n" +
 	"\vSplitTarget\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12#\n" +
 	"\rdebit_account\x18\x02 \x01(\tR\fdebitAccount\x12%\n" +
@@ -6763,7 +6899,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\vChangeGuard\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x1f\n" +
 	"\vobeys_locks\x18\x02 \x01(\bR\n" +
-	"obeysLocks*\xe4\x0f\n" +
+	"obeysLocks*\xc1\x10\n" +
 	"\n" +
 	"ResultCode\x12\x06\n" +
 	"\x02OK\x10\x00\x12\x1b\n" +
@@ -6836,7 +6972,11 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x17SPENDING_LIMIT_EXCEEDED\x10R\x12\x18\n" +
 	"\x14AMOUNT_NOT_DIVISIBLE\x10S\x12\x12\n" +
 	"\x0eSETTING_LOCKED\x10T\x12 \n" +
-	"\x1cEXISTS_WITH_DIFFERENT_CHANGE\x10U*j\n" +
+	"\x1cEXISTS_WITH_DIFFERENT_CHANGE\x10U\x12\x11\n" +
+	"\rGRANT_INVALID\x10V\x12\x13\n" +
+	"\x0fTOO_MANY_GRANTS\x10W\x12\x1f\n" +
+	"\x1bEXISTS_WITH_DIFFERENT_GRANT\x10X\x12\x12\n" +
+	"\x0eGRANTS_CHANGED\x10Y*j\n" +
 	"\vAccountType\x12\x1c\n" +
 	"\x18ACCOUNT_TYPE_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05ASSET\x10\x01\x12\r\n" +
@@ -6861,7 +7001,7 @@ func file_ledger_v1_record_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_record_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 62)
+var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 63)
 var file_ledger_v1_record_proto_goTypes = []any{
 	(ResultCode)(0),              // 0: ledger.v1.ResultCode
 	(AccountType)(0),             // 1: ledger.v1.AccountType
@@ -6869,167 +7009,169 @@ var file_ledger_v1_record_proto_goTypes = []any{
 	(*SeenOffset)(nil),           // 3: ledger.v1.SeenOffset
 	(*CreateLedger)(nil),         // 4: ledger.v1.CreateLedger
 	(*OpenAccount)(nil),          // 5: ledger.v1.OpenAccount
-	(*UpdateAccount)(nil),        // 6: ledger.v1.UpdateAccount
-	(*LoggedSpendingLimits)(nil), // 7: ledger.v1.LoggedSpendingLimits
-	(*LoggedSpendingLimit)(nil),  // 8: ledger.v1.LoggedSpendingLimit
-	(*LoggedTimeZone)(nil),       // 9: ledger.v1.LoggedTimeZone
-	(*LoggedOffsetChange)(nil),   // 10: ledger.v1.LoggedOffsetChange
-	(*ExpireHold)(nil),           // 11: ledger.v1.ExpireHold
-	(*UsePlacementKeys)(nil),     // 12: ledger.v1.UsePlacementKeys
-	(*SetReplication)(nil),       // 13: ledger.v1.SetReplication
-	(*SetDedupAge)(nil),          // 14: ledger.v1.SetDedupAge
-	(*CreateAccessKey)(nil),      // 15: ledger.v1.CreateAccessKey
-	(*RevokeAccessKey)(nil),      // 16: ledger.v1.RevokeAccessKey
-	(*SetAccessPolicy)(nil),      // 17: ledger.v1.SetAccessPolicy
-	(*CreateStream)(nil),         // 18: ledger.v1.CreateStream
-	(*DeleteStream)(nil),         // 19: ledger.v1.DeleteStream
-	(*PlaceGroup)(nil),           // 20: ledger.v1.PlaceGroup
-	(*CommitPositions)(nil),      // 21: ledger.v1.CommitPositions
-	(*ConsumerPosition)(nil),     // 22: ledger.v1.ConsumerPosition
-	(*DeleteConsumer)(nil),       // 23: ledger.v1.DeleteConsumer
-	(*CreateWebhook)(nil),        // 24: ledger.v1.CreateWebhook
-	(*UpdateWebhook)(nil),        // 25: ledger.v1.UpdateWebhook
-	(*DeleteWebhook)(nil),        // 26: ledger.v1.DeleteWebhook
-	(*ReportWebhook)(nil),        // 27: ledger.v1.ReportWebhook
-	(*RotateWebhookSecret)(nil),  // 28: ledger.v1.RotateWebhookSecret
-	(*StartCrossing)(nil),        // 29: ledger.v1.StartCrossing
-	(*CheckCrossing)(nil),        // 30: ledger.v1.CheckCrossing
-	(*ClaimId)(nil),              // 31: ledger.v1.ClaimId
-	(*Proposal)(nil),             // 32: ledger.v1.Proposal
-	(*ReserveCrossing)(nil),      // 33: ledger.v1.ReserveCrossing
-	(*DecideCrossing)(nil),       // 34: ledger.v1.DecideCrossing
-	(*SettleCrossing)(nil),       // 35: ledger.v1.SettleCrossing
-	(*ResolveCrossing)(nil),      // 36: ledger.v1.ResolveCrossing
-	(*FinishCrossings)(nil),      // 37: ledger.v1.FinishCrossings
-	(*TransferCommand)(nil),      // 38: ledger.v1.TransferCommand
-	(*Label)(nil),                // 39: ledger.v1.Label
-	(*Labels)(nil),               // 40: ledger.v1.Labels
-	(*LabelChange)(nil),          // 41: ledger.v1.LabelChange
-	(*LabelTransfer)(nil),        // 42: ledger.v1.LabelTransfer
-	(*Conditions)(nil),           // 43: ledger.v1.Conditions
-	(*LoggedCondition)(nil),      // 44: ledger.v1.LoggedCondition
-	(*Split)(nil),                // 45: ledger.v1.Split
-	(*SplitRequest)(nil),         // 46: ledger.v1.SplitRequest
-	(*SplitOpenHold)(nil),        // 47: ledger.v1.SplitOpenHold
-	(*SplitListedHold)(nil),      // 48: ledger.v1.SplitListedHold
-	(*SplitSource)(nil),          // 49: ledger.v1.SplitSource
-	(*SplitDestination)(nil),     // 50: ledger.v1.SplitDestination
-	(*SplitTarget)(nil),          // 51: ledger.v1.SplitTarget
-	(*Outcome)(nil),              // 52: ledger.v1.Outcome
-	(*SetChart)(nil),             // 53: ledger.v1.SetChart
-	(*ChartEntry)(nil),           // 54: ledger.v1.ChartEntry
-	(*ClosePeriod)(nil),          // 55: ledger.v1.ClosePeriod
-	(*SealPeriod)(nil),           // 56: ledger.v1.SealPeriod
-	(*LockRows)(nil),             // 57: ledger.v1.LockRows
-	(*CommitRound)(nil),          // 58: ledger.v1.CommitRound
-	(*RoundDelivery)(nil),        // 59: ledger.v1.RoundDelivery
-	(*ApplyRound)(nil),           // 60: ledger.v1.ApplyRound
-	(*RoundEffect)(nil),          // 61: ledger.v1.RoundEffect
-	(*MovedId)(nil),              // 62: ledger.v1.MovedId
-	(*ChangeGuard)(nil),          // 63: ledger.v1.ChangeGuard
+	(*LoggedGrant)(nil),          // 6: ledger.v1.LoggedGrant
+	(*UpdateAccount)(nil),        // 7: ledger.v1.UpdateAccount
+	(*LoggedSpendingLimits)(nil), // 8: ledger.v1.LoggedSpendingLimits
+	(*LoggedSpendingLimit)(nil),  // 9: ledger.v1.LoggedSpendingLimit
+	(*LoggedTimeZone)(nil),       // 10: ledger.v1.LoggedTimeZone
+	(*LoggedOffsetChange)(nil),   // 11: ledger.v1.LoggedOffsetChange
+	(*ExpireHold)(nil),           // 12: ledger.v1.ExpireHold
+	(*UsePlacementKeys)(nil),     // 13: ledger.v1.UsePlacementKeys
+	(*SetReplication)(nil),       // 14: ledger.v1.SetReplication
+	(*SetDedupAge)(nil),          // 15: ledger.v1.SetDedupAge
+	(*CreateAccessKey)(nil),      // 16: ledger.v1.CreateAccessKey
+	(*RevokeAccessKey)(nil),      // 17: ledger.v1.RevokeAccessKey
+	(*SetAccessPolicy)(nil),      // 18: ledger.v1.SetAccessPolicy
+	(*CreateStream)(nil),         // 19: ledger.v1.CreateStream
+	(*DeleteStream)(nil),         // 20: ledger.v1.DeleteStream
+	(*PlaceGroup)(nil),           // 21: ledger.v1.PlaceGroup
+	(*CommitPositions)(nil),      // 22: ledger.v1.CommitPositions
+	(*ConsumerPosition)(nil),     // 23: ledger.v1.ConsumerPosition
+	(*DeleteConsumer)(nil),       // 24: ledger.v1.DeleteConsumer
+	(*CreateWebhook)(nil),        // 25: ledger.v1.CreateWebhook
+	(*UpdateWebhook)(nil),        // 26: ledger.v1.UpdateWebhook
+	(*DeleteWebhook)(nil),        // 27: ledger.v1.DeleteWebhook
+	(*ReportWebhook)(nil),        // 28: ledger.v1.ReportWebhook
+	(*RotateWebhookSecret)(nil),  // 29: ledger.v1.RotateWebhookSecret
+	(*StartCrossing)(nil),        // 30: ledger.v1.StartCrossing
+	(*CheckCrossing)(nil),        // 31: ledger.v1.CheckCrossing
+	(*ClaimId)(nil),              // 32: ledger.v1.ClaimId
+	(*Proposal)(nil),             // 33: ledger.v1.Proposal
+	(*ReserveCrossing)(nil),      // 34: ledger.v1.ReserveCrossing
+	(*DecideCrossing)(nil),       // 35: ledger.v1.DecideCrossing
+	(*SettleCrossing)(nil),       // 36: ledger.v1.SettleCrossing
+	(*ResolveCrossing)(nil),      // 37: ledger.v1.ResolveCrossing
+	(*FinishCrossings)(nil),      // 38: ledger.v1.FinishCrossings
+	(*TransferCommand)(nil),      // 39: ledger.v1.TransferCommand
+	(*Label)(nil),                // 40: ledger.v1.Label
+	(*Labels)(nil),               // 41: ledger.v1.Labels
+	(*LabelChange)(nil),          // 42: ledger.v1.LabelChange
+	(*LabelTransfer)(nil),        // 43: ledger.v1.LabelTransfer
+	(*Conditions)(nil),           // 44: ledger.v1.Conditions
+	(*LoggedCondition)(nil),      // 45: ledger.v1.LoggedCondition
+	(*Split)(nil),                // 46: ledger.v1.Split
+	(*SplitRequest)(nil),         // 47: ledger.v1.SplitRequest
+	(*SplitOpenHold)(nil),        // 48: ledger.v1.SplitOpenHold
+	(*SplitListedHold)(nil),      // 49: ledger.v1.SplitListedHold
+	(*SplitSource)(nil),          // 50: ledger.v1.SplitSource
+	(*SplitDestination)(nil),     // 51: ledger.v1.SplitDestination
+	(*SplitTarget)(nil),          // 52: ledger.v1.SplitTarget
+	(*Outcome)(nil),              // 53: ledger.v1.Outcome
+	(*SetChart)(nil),             // 54: ledger.v1.SetChart
+	(*ChartEntry)(nil),           // 55: ledger.v1.ChartEntry
+	(*ClosePeriod)(nil),          // 56: ledger.v1.ClosePeriod
+	(*SealPeriod)(nil),           // 57: ledger.v1.SealPeriod
+	(*LockRows)(nil),             // 58: ledger.v1.LockRows
+	(*CommitRound)(nil),          // 59: ledger.v1.CommitRound
+	(*RoundDelivery)(nil),        // 60: ledger.v1.RoundDelivery
+	(*ApplyRound)(nil),           // 61: ledger.v1.ApplyRound
+	(*RoundEffect)(nil),          // 62: ledger.v1.RoundEffect
+	(*MovedId)(nil),              // 63: ledger.v1.MovedId
+	(*ChangeGuard)(nil),          // 64: ledger.v1.ChangeGuard
 }
 var file_ledger_v1_record_proto_depIdxs = []int32{
 	4,  // 0: ledger.v1.LogRecord.create_ledger:type_name -> ledger.v1.CreateLedger
 	5,  // 1: ledger.v1.LogRecord.open_account:type_name -> ledger.v1.OpenAccount
-	38, // 2: ledger.v1.LogRecord.transfer:type_name -> ledger.v1.TransferCommand
-	11, // 3: ledger.v1.LogRecord.expire_hold:type_name -> ledger.v1.ExpireHold
-	6,  // 4: ledger.v1.LogRecord.update_account:type_name -> ledger.v1.UpdateAccount
-	14, // 5: ledger.v1.LogRecord.set_dedup_age:type_name -> ledger.v1.SetDedupAge
-	15, // 6: ledger.v1.LogRecord.create_access_key:type_name -> ledger.v1.CreateAccessKey
-	16, // 7: ledger.v1.LogRecord.revoke_access_key:type_name -> ledger.v1.RevokeAccessKey
-	17, // 8: ledger.v1.LogRecord.set_access_policy:type_name -> ledger.v1.SetAccessPolicy
-	18, // 9: ledger.v1.LogRecord.create_stream:type_name -> ledger.v1.CreateStream
-	19, // 10: ledger.v1.LogRecord.delete_stream:type_name -> ledger.v1.DeleteStream
-	20, // 11: ledger.v1.LogRecord.place_group:type_name -> ledger.v1.PlaceGroup
-	21, // 12: ledger.v1.LogRecord.commit_positions:type_name -> ledger.v1.CommitPositions
-	24, // 13: ledger.v1.LogRecord.create_webhook:type_name -> ledger.v1.CreateWebhook
-	26, // 14: ledger.v1.LogRecord.delete_webhook:type_name -> ledger.v1.DeleteWebhook
-	27, // 15: ledger.v1.LogRecord.report_webhook:type_name -> ledger.v1.ReportWebhook
-	28, // 16: ledger.v1.LogRecord.rotate_webhook_secret:type_name -> ledger.v1.RotateWebhookSecret
-	23, // 17: ledger.v1.LogRecord.delete_consumer:type_name -> ledger.v1.DeleteConsumer
-	25, // 18: ledger.v1.LogRecord.update_webhook:type_name -> ledger.v1.UpdateWebhook
-	29, // 19: ledger.v1.LogRecord.start_crossing:type_name -> ledger.v1.StartCrossing
-	33, // 20: ledger.v1.LogRecord.reserve_crossing:type_name -> ledger.v1.ReserveCrossing
-	34, // 21: ledger.v1.LogRecord.decide_crossing:type_name -> ledger.v1.DecideCrossing
-	35, // 22: ledger.v1.LogRecord.settle_crossing:type_name -> ledger.v1.SettleCrossing
-	37, // 23: ledger.v1.LogRecord.finish_crossings:type_name -> ledger.v1.FinishCrossings
-	36, // 24: ledger.v1.LogRecord.resolve_crossing:type_name -> ledger.v1.ResolveCrossing
-	53, // 25: ledger.v1.LogRecord.set_chart:type_name -> ledger.v1.SetChart
-	55, // 26: ledger.v1.LogRecord.close_period:type_name -> ledger.v1.ClosePeriod
-	56, // 27: ledger.v1.LogRecord.seal_period:type_name -> ledger.v1.SealPeriod
-	31, // 28: ledger.v1.LogRecord.claim_id:type_name -> ledger.v1.ClaimId
-	30, // 29: ledger.v1.LogRecord.check_crossing:type_name -> ledger.v1.CheckCrossing
-	45, // 30: ledger.v1.LogRecord.split:type_name -> ledger.v1.Split
-	42, // 31: ledger.v1.LogRecord.label_transfer:type_name -> ledger.v1.LabelTransfer
-	57, // 32: ledger.v1.LogRecord.lock_rows:type_name -> ledger.v1.LockRows
-	58, // 33: ledger.v1.LogRecord.commit_round:type_name -> ledger.v1.CommitRound
-	60, // 34: ledger.v1.LogRecord.apply_round:type_name -> ledger.v1.ApplyRound
-	12, // 35: ledger.v1.LogRecord.use_placement_keys:type_name -> ledger.v1.UsePlacementKeys
-	13, // 36: ledger.v1.LogRecord.set_replication:type_name -> ledger.v1.SetReplication
-	52, // 37: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
+	39, // 2: ledger.v1.LogRecord.transfer:type_name -> ledger.v1.TransferCommand
+	12, // 3: ledger.v1.LogRecord.expire_hold:type_name -> ledger.v1.ExpireHold
+	7,  // 4: ledger.v1.LogRecord.update_account:type_name -> ledger.v1.UpdateAccount
+	15, // 5: ledger.v1.LogRecord.set_dedup_age:type_name -> ledger.v1.SetDedupAge
+	16, // 6: ledger.v1.LogRecord.create_access_key:type_name -> ledger.v1.CreateAccessKey
+	17, // 7: ledger.v1.LogRecord.revoke_access_key:type_name -> ledger.v1.RevokeAccessKey
+	18, // 8: ledger.v1.LogRecord.set_access_policy:type_name -> ledger.v1.SetAccessPolicy
+	19, // 9: ledger.v1.LogRecord.create_stream:type_name -> ledger.v1.CreateStream
+	20, // 10: ledger.v1.LogRecord.delete_stream:type_name -> ledger.v1.DeleteStream
+	21, // 11: ledger.v1.LogRecord.place_group:type_name -> ledger.v1.PlaceGroup
+	22, // 12: ledger.v1.LogRecord.commit_positions:type_name -> ledger.v1.CommitPositions
+	25, // 13: ledger.v1.LogRecord.create_webhook:type_name -> ledger.v1.CreateWebhook
+	27, // 14: ledger.v1.LogRecord.delete_webhook:type_name -> ledger.v1.DeleteWebhook
+	28, // 15: ledger.v1.LogRecord.report_webhook:type_name -> ledger.v1.ReportWebhook
+	29, // 16: ledger.v1.LogRecord.rotate_webhook_secret:type_name -> ledger.v1.RotateWebhookSecret
+	24, // 17: ledger.v1.LogRecord.delete_consumer:type_name -> ledger.v1.DeleteConsumer
+	26, // 18: ledger.v1.LogRecord.update_webhook:type_name -> ledger.v1.UpdateWebhook
+	30, // 19: ledger.v1.LogRecord.start_crossing:type_name -> ledger.v1.StartCrossing
+	34, // 20: ledger.v1.LogRecord.reserve_crossing:type_name -> ledger.v1.ReserveCrossing
+	35, // 21: ledger.v1.LogRecord.decide_crossing:type_name -> ledger.v1.DecideCrossing
+	36, // 22: ledger.v1.LogRecord.settle_crossing:type_name -> ledger.v1.SettleCrossing
+	38, // 23: ledger.v1.LogRecord.finish_crossings:type_name -> ledger.v1.FinishCrossings
+	37, // 24: ledger.v1.LogRecord.resolve_crossing:type_name -> ledger.v1.ResolveCrossing
+	54, // 25: ledger.v1.LogRecord.set_chart:type_name -> ledger.v1.SetChart
+	56, // 26: ledger.v1.LogRecord.close_period:type_name -> ledger.v1.ClosePeriod
+	57, // 27: ledger.v1.LogRecord.seal_period:type_name -> ledger.v1.SealPeriod
+	32, // 28: ledger.v1.LogRecord.claim_id:type_name -> ledger.v1.ClaimId
+	31, // 29: ledger.v1.LogRecord.check_crossing:type_name -> ledger.v1.CheckCrossing
+	46, // 30: ledger.v1.LogRecord.split:type_name -> ledger.v1.Split
+	43, // 31: ledger.v1.LogRecord.label_transfer:type_name -> ledger.v1.LabelTransfer
+	58, // 32: ledger.v1.LogRecord.lock_rows:type_name -> ledger.v1.LockRows
+	59, // 33: ledger.v1.LogRecord.commit_round:type_name -> ledger.v1.CommitRound
+	61, // 34: ledger.v1.LogRecord.apply_round:type_name -> ledger.v1.ApplyRound
+	13, // 35: ledger.v1.LogRecord.use_placement_keys:type_name -> ledger.v1.UsePlacementKeys
+	14, // 36: ledger.v1.LogRecord.set_replication:type_name -> ledger.v1.SetReplication
+	53, // 37: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
 	3,  // 38: ledger.v1.LogRecord.seen:type_name -> ledger.v1.SeenOffset
-	7,  // 39: ledger.v1.OpenAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
-	40, // 40: ledger.v1.OpenAccount.labels:type_name -> ledger.v1.Labels
-	63, // 41: ledger.v1.OpenAccount.guard:type_name -> ledger.v1.ChangeGuard
-	7,  // 42: ledger.v1.UpdateAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
-	41, // 43: ledger.v1.UpdateAccount.labels:type_name -> ledger.v1.LabelChange
-	63, // 44: ledger.v1.UpdateAccount.guard:type_name -> ledger.v1.ChangeGuard
-	8,  // 45: ledger.v1.LoggedSpendingLimits.limits:type_name -> ledger.v1.LoggedSpendingLimit
-	9,  // 46: ledger.v1.LoggedSpendingLimit.zone:type_name -> ledger.v1.LoggedTimeZone
-	10, // 47: ledger.v1.LoggedTimeZone.changes:type_name -> ledger.v1.LoggedOffsetChange
-	63, // 48: ledger.v1.SetReplication.guard:type_name -> ledger.v1.ChangeGuard
-	63, // 49: ledger.v1.CreateAccessKey.guard:type_name -> ledger.v1.ChangeGuard
-	63, // 50: ledger.v1.RevokeAccessKey.guard:type_name -> ledger.v1.ChangeGuard
-	63, // 51: ledger.v1.SetAccessPolicy.guard:type_name -> ledger.v1.ChangeGuard
-	63, // 52: ledger.v1.CreateStream.guard:type_name -> ledger.v1.ChangeGuard
-	63, // 53: ledger.v1.DeleteStream.guard:type_name -> ledger.v1.ChangeGuard
-	22, // 54: ledger.v1.CommitPositions.positions:type_name -> ledger.v1.ConsumerPosition
-	63, // 55: ledger.v1.CommitPositions.guard:type_name -> ledger.v1.ChangeGuard
-	63, // 56: ledger.v1.DeleteConsumer.guard:type_name -> ledger.v1.ChangeGuard
-	63, // 57: ledger.v1.CreateWebhook.guard:type_name -> ledger.v1.ChangeGuard
-	63, // 58: ledger.v1.UpdateWebhook.guard:type_name -> ledger.v1.ChangeGuard
-	63, // 59: ledger.v1.DeleteWebhook.guard:type_name -> ledger.v1.ChangeGuard
-	63, // 60: ledger.v1.ReportWebhook.guard:type_name -> ledger.v1.ChangeGuard
-	63, // 61: ledger.v1.RotateWebhookSecret.guard:type_name -> ledger.v1.ChangeGuard
-	38, // 62: ledger.v1.StartCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	32, // 63: ledger.v1.StartCrossing.proposal:type_name -> ledger.v1.Proposal
-	0,  // 64: ledger.v1.StartCrossing.payee_refusal:type_name -> ledger.v1.ResultCode
-	43, // 65: ledger.v1.CheckCrossing.condition:type_name -> ledger.v1.Conditions
-	38, // 66: ledger.v1.ReserveCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	0,  // 67: ledger.v1.DecideCrossing.result:type_name -> ledger.v1.ResultCode
-	38, // 68: ledger.v1.ResolveCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	40, // 69: ledger.v1.TransferCommand.labels:type_name -> ledger.v1.Labels
-	43, // 70: ledger.v1.TransferCommand.conditions:type_name -> ledger.v1.Conditions
-	39, // 71: ledger.v1.Labels.own:type_name -> ledger.v1.Label
-	39, // 72: ledger.v1.Labels.inherited:type_name -> ledger.v1.Label
-	39, // 73: ledger.v1.LabelChange.set:type_name -> ledger.v1.Label
-	39, // 74: ledger.v1.LabelChange.deleted:type_name -> ledger.v1.Label
-	41, // 75: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
-	40, // 76: ledger.v1.LabelTransfer.seen:type_name -> ledger.v1.Labels
-	63, // 77: ledger.v1.LabelTransfer.guard:type_name -> ledger.v1.ChangeGuard
-	44, // 78: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
-	46, // 79: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
-	49, // 80: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
-	50, // 81: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
-	51, // 82: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
-	40, // 83: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
-	43, // 84: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
-	47, // 85: ledger.v1.SplitRequest.open_holds:type_name -> ledger.v1.SplitOpenHold
-	48, // 86: ledger.v1.SplitRequest.listed_holds:type_name -> ledger.v1.SplitListedHold
-	0,  // 87: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
-	54, // 88: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
-	63, // 89: ledger.v1.SetChart.guard:type_name -> ledger.v1.ChangeGuard
-	1,  // 90: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
-	8,  // 91: ledger.v1.ChartEntry.spending_limits:type_name -> ledger.v1.LoggedSpendingLimit
-	59, // 92: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
-	61, // 93: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
-	62, // 94: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
-	0,  // 95: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
-	96, // [96:96] is the sub-list for method output_type
-	96, // [96:96] is the sub-list for method input_type
-	96, // [96:96] is the sub-list for extension type_name
-	96, // [96:96] is the sub-list for extension extendee
-	0,  // [0:96] is the sub-list for field type_name
+	8,  // 39: ledger.v1.OpenAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
+	6,  // 40: ledger.v1.OpenAccount.grant:type_name -> ledger.v1.LoggedGrant
+	41, // 41: ledger.v1.OpenAccount.labels:type_name -> ledger.v1.Labels
+	64, // 42: ledger.v1.OpenAccount.guard:type_name -> ledger.v1.ChangeGuard
+	8,  // 43: ledger.v1.UpdateAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
+	42, // 44: ledger.v1.UpdateAccount.labels:type_name -> ledger.v1.LabelChange
+	64, // 45: ledger.v1.UpdateAccount.guard:type_name -> ledger.v1.ChangeGuard
+	9,  // 46: ledger.v1.LoggedSpendingLimits.limits:type_name -> ledger.v1.LoggedSpendingLimit
+	10, // 47: ledger.v1.LoggedSpendingLimit.zone:type_name -> ledger.v1.LoggedTimeZone
+	11, // 48: ledger.v1.LoggedTimeZone.changes:type_name -> ledger.v1.LoggedOffsetChange
+	64, // 49: ledger.v1.SetReplication.guard:type_name -> ledger.v1.ChangeGuard
+	64, // 50: ledger.v1.CreateAccessKey.guard:type_name -> ledger.v1.ChangeGuard
+	64, // 51: ledger.v1.RevokeAccessKey.guard:type_name -> ledger.v1.ChangeGuard
+	64, // 52: ledger.v1.SetAccessPolicy.guard:type_name -> ledger.v1.ChangeGuard
+	64, // 53: ledger.v1.CreateStream.guard:type_name -> ledger.v1.ChangeGuard
+	64, // 54: ledger.v1.DeleteStream.guard:type_name -> ledger.v1.ChangeGuard
+	23, // 55: ledger.v1.CommitPositions.positions:type_name -> ledger.v1.ConsumerPosition
+	64, // 56: ledger.v1.CommitPositions.guard:type_name -> ledger.v1.ChangeGuard
+	64, // 57: ledger.v1.DeleteConsumer.guard:type_name -> ledger.v1.ChangeGuard
+	64, // 58: ledger.v1.CreateWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	64, // 59: ledger.v1.UpdateWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	64, // 60: ledger.v1.DeleteWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	64, // 61: ledger.v1.ReportWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	64, // 62: ledger.v1.RotateWebhookSecret.guard:type_name -> ledger.v1.ChangeGuard
+	39, // 63: ledger.v1.StartCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	33, // 64: ledger.v1.StartCrossing.proposal:type_name -> ledger.v1.Proposal
+	0,  // 65: ledger.v1.StartCrossing.payee_refusal:type_name -> ledger.v1.ResultCode
+	44, // 66: ledger.v1.CheckCrossing.condition:type_name -> ledger.v1.Conditions
+	39, // 67: ledger.v1.ReserveCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	0,  // 68: ledger.v1.DecideCrossing.result:type_name -> ledger.v1.ResultCode
+	39, // 69: ledger.v1.ResolveCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	41, // 70: ledger.v1.TransferCommand.labels:type_name -> ledger.v1.Labels
+	44, // 71: ledger.v1.TransferCommand.conditions:type_name -> ledger.v1.Conditions
+	40, // 72: ledger.v1.Labels.own:type_name -> ledger.v1.Label
+	40, // 73: ledger.v1.Labels.inherited:type_name -> ledger.v1.Label
+	40, // 74: ledger.v1.LabelChange.set:type_name -> ledger.v1.Label
+	40, // 75: ledger.v1.LabelChange.deleted:type_name -> ledger.v1.Label
+	42, // 76: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
+	41, // 77: ledger.v1.LabelTransfer.seen:type_name -> ledger.v1.Labels
+	64, // 78: ledger.v1.LabelTransfer.guard:type_name -> ledger.v1.ChangeGuard
+	45, // 79: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
+	47, // 80: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
+	50, // 81: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
+	51, // 82: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
+	52, // 83: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
+	41, // 84: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
+	44, // 85: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
+	48, // 86: ledger.v1.SplitRequest.open_holds:type_name -> ledger.v1.SplitOpenHold
+	49, // 87: ledger.v1.SplitRequest.listed_holds:type_name -> ledger.v1.SplitListedHold
+	0,  // 88: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
+	55, // 89: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
+	64, // 90: ledger.v1.SetChart.guard:type_name -> ledger.v1.ChangeGuard
+	1,  // 91: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
+	9,  // 92: ledger.v1.ChartEntry.spending_limits:type_name -> ledger.v1.LoggedSpendingLimit
+	60, // 93: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
+	62, // 94: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
+	63, // 95: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
+	0,  // 96: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
+	97, // [97:97] is the sub-list for method output_type
+	97, // [97:97] is the sub-list for method input_type
+	97, // [97:97] is the sub-list for extension type_name
+	97, // [97:97] is the sub-list for extension extendee
+	0,  // [0:97] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_record_proto_init() }
@@ -7077,15 +7219,19 @@ func file_ledger_v1_record_proto_init() {
 		(*LogRecord_UsePlacementKeys)(nil),
 		(*LogRecord_SetReplication)(nil),
 	}
-	file_ledger_v1_record_proto_msgTypes[36].OneofWrappers = []any{}
-	file_ledger_v1_record_proto_msgTypes[50].OneofWrappers = []any{}
+	file_ledger_v1_record_proto_msgTypes[3].OneofWrappers = []any{}
+	file_ledger_v1_record_proto_msgTypes[37].OneofWrappers = []any{}
+	file_ledger_v1_record_proto_msgTypes[45].OneofWrappers = []any{}
+	file_ledger_v1_record_proto_msgTypes[48].OneofWrappers = []any{}
+	file_ledger_v1_record_proto_msgTypes[49].OneofWrappers = []any{}
+	file_ledger_v1_record_proto_msgTypes[51].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_record_proto_rawDesc), len(file_ledger_v1_record_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   62,
+			NumMessages:   63,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

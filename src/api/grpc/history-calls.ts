@@ -54,7 +54,7 @@ export async function getPastBalance(
 ): Promise<GetBalanceResponse<Int64>> {
   const query = { name: request.account, field: 'account', at: parsePoint(at) };
   const past = await readPastBalance(api.node.ledger, query, decodeConsistency(request.consistency), context);
-  return { balance: pastBalanceToWire(past.account, past.balance), position: past.position };
+  return { balance: pastBalanceToWire(past.account, past.balance), grants: [], position: past.position };
 }
 
 export async function listTransfers(

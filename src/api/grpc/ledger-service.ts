@@ -137,7 +137,7 @@ function accountReadHandlers(api: GrpcApi): UnaryHandlers {
       const { value, position } = await readAt(node, decodeConsistency(request.consistency), context.budget, (reader) =>
         readableAccount(reader, context.access, request.account, 'account'),
       );
-      return { balance: balanceToWire(value), position };
+      return { balance: balanceToWire(value), grants: [], position };
     },
 
     async GetBalances(request, context) {

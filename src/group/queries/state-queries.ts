@@ -20,6 +20,8 @@ const QUERIES = {
   searchAccounts: (reader, handle: number, limit: number, filter: AccountFilter) =>
     reader.searchAccounts(handle, limit, filter),
   balance: (reader, handle: number) => reader.balance(handle),
+  grantsOf: (reader, owner: string, time?: number | null) => reader.grantsOf(owner, time ?? undefined),
+  grantsOfSend: (reader, id: string) => reader.grantsOfSend(idOf(id)),
   transferById: (reader, id: string, parts?: PartsPage | null) => reader.transferById(idOf(id), parts ?? undefined),
   transactionById: (reader, id: string, parts?: PartsPage | OldestPosts | null) =>
     reader.transactionById(idOf(id), parts ?? undefined),

@@ -1,5 +1,11 @@
 /** The log format of the commands that open and update accounts. */
-import { LogRecordField, OpenAccountField, UpdateAccountField } from '../../proto/generated/fields-v1';
+import {
+  LoggedGrantField,
+  LogRecordField,
+  OpenAccountField,
+  UpdateAccountField,
+} from '../../proto/generated/fields-v1';
+import { type GrantTerms, MAX_GRANT_PRIORITY } from '../grants/grant-terms';
 import { hasLabels, type LabelChange } from '../labels/labels';
 import { decodeLabelChange, decodeLabels, encodeLabelChange, encodeLabels } from '../labels/labels-codec';
 import { decodeSpendingSetting, encodeSpendingSetting } from '../spending/spending-codec';
@@ -19,6 +25,7 @@ import {
   safeUint,
   text,
   uint,
+  validatedField,
 } from './message-codec';
 
 /** The log stores each balance limit in two fields, and an account as either a name or a handle. */
@@ -32,6 +39,12 @@ const initialLimit = choice(['default', 'none', 'given']);
 const changedLimit = choice([undefined, 'none', 'given', 'default']);
 const spendingSetting = optionalMessage({ encode: encodeSpendingSetting, decode: decodeSpendingSetting });
 
+const GRANT = recordCodec<GrantTerms>(LoggedGrantField, {
+  owner: text,
+  expiresAt: optional(safeUint, 0),
+  priority: validatedField(uint, (priority) => priority <= MAX_GRANT_PRIORITY),
+});
+
 const OPENING = recordCodec<Stored<OpenAccountCommand>>(OpenAccountField, {
   name: text,
   ledger: text,
@@ -43,6 +56,7 @@ const OPENING = recordCodec<Stored<OpenAccountCommand>>(OpenAccountField, {
   metadata: blob,
   importedTime: optional(safeUint, 0),
   spendingLimits: spendingSetting,
+  grant: optionalMessage(GRANT),
   labels: optionalBytes(encodeLabels, (bytes) => unlessEmpty(decodeLabels(bytes)?.own)),
 });
 

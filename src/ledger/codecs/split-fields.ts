@@ -25,8 +25,11 @@ const UUID_BYTES = 16;
 export class PartyFields implements Source, Destination {
   max: string | undefined = undefined;
   keep: string | undefined = undefined;
+  grants: true | undefined = undefined;
+  isListed: true | undefined = undefined;
   amount: string | undefined = undefined;
   share: string | undefined = undefined;
+  upTo: string | undefined = undefined;
   /** The account's handle if it has been looked up, otherwise 0. This field is not part of the command. */
   handle = 0;
 
@@ -117,8 +120,20 @@ function copyOfOrder(order: Send | FollowUp): Send | FollowUp {
     return { ...order, targets: order.targets.map(({ id, debit, credit, leg }) => ({ id, debit, credit, leg })) };
   return {
     ...order,
-    sources: order.sources.map(({ account, max, keep }) => ({ account, max, keep })),
-    destinations: order.destinations.map(({ account, amount, share, max }) => ({ account, amount, share, max })),
+    sources: order.sources.map(({ account, max, keep, grants, isListed }) => ({
+      account,
+      max,
+      keep,
+      grants,
+      isListed,
+    })),
+    destinations: order.destinations.map(({ account, amount, share, max, upTo }) => ({
+      account,
+      amount,
+      share,
+      max,
+      upTo,
+    })),
   };
 }
 

@@ -2,6 +2,7 @@
 import {
   type AccountRef,
   type AmountSpec,
+  type OpenAccountCommand,
   type ReferringCommand,
   type TransferCommand,
   type TransferControls,
@@ -9,7 +10,7 @@ import {
 } from './commands';
 import { type Condition } from './conditions';
 import { type TransferId } from './identifiers';
-import { type SplitCommand } from './split-command';
+import { type Send, type SplitCommand } from './split-command';
 
 /** How the result of a request depends on an account. The values are flags. */
 export const Use = {
@@ -97,22 +98,19 @@ export class AccessSet {
     const amount = request.amount === undefined ? undefined : { text: request.amount };
     this.transaction = request.id;
     this.noteAmount(amount);
-    if (order.action === 'send') {
-      for (const { account: name, max, keep } of order.sources) {
-        const most = amount ?? (max === undefined ? undefined : { text: max });
-        this.noteAmount(most);
-        this.addAccount({ name }, request.returnBalances || keep !== undefined ? Use.EXCLUSIVE : Use.DEBIT, most);
-      }
-      for (const { account: name } of order.destinations) {
-        this.addAccount({ name }, request.returnBalances ? Use.EXCLUSIVE : Use.CREDIT);
-        this.creditChecks.push({ account: { name }, amount });
-      }
-    } else {
+    if (order.action === 'send') this.addSend(order, request, amount);
+    else {
       for (const { id: target, debit, credit } of order.targets)
         this.addChange({ action: order.action, debit: { name: debit }, credit: { name: credit } }, request, target);
       for (const hold of [...(order.openHolds ?? []), ...(order.listedHolds ?? [])]) this.addReference('post', hold.id);
     }
     this.addConditions(request.conditions);
+  }
+
+  /** Opening a grant changes its owner's list of grants. */
+  addOpening({ name, grant }: OpenAccountCommand): void {
+    this.addAccount({ name }, Use.EXCLUSIVE);
+    if (grant) this.addAccount({ name: grant.owner }, Use.EXCLUSIVE);
   }
 
   addUpdate({ account, max }: UpdateAccountCommand): void {
@@ -123,6 +121,22 @@ export class AccessSet {
   addReference(action: keyof typeof REFERENCE_USES, id: TransferId): void {
     const [payerUse, payeeUse] = REFERENCE_USES[action];
     this.references.push({ id, payerUse, payeeUse });
+  }
+
+  private addSend(send: Send, { returnBalances }: TransferControls, amount: AmountSpec | undefined): void {
+    for (const { account: name, max, keep, grants, isListed } of send.sources) {
+      const most = amount ?? (max === undefined ? undefined : { text: max });
+      const isExact = returnBalances === true || (keep ?? grants ?? isListed) !== undefined;
+      this.noteAmount(most);
+      this.addAccount({ name }, isExact ? Use.EXCLUSIVE : Use.DEBIT, most);
+    }
+    for (const { account: name, upTo } of send.destinations) {
+      const account = { name };
+      this.addAccount(account, returnBalances || upTo !== undefined ? Use.EXCLUSIVE : Use.CREDIT);
+      this.creditChecks.push(upTo === undefined ? { account, amount } : { account, amount, isExact: true });
+      // An unlimited source can pay this much, even if the send states no amount.
+      if (upTo !== undefined) this.noteAmount({ text: upTo });
+    }
   }
 
   private addChange(

@@ -3,6 +3,7 @@
  * `ledger.v1.LogRecord`.
  */
 import { type AccountingCommand } from '../accounting/accounting-commands';
+import { type GrantTerms } from '../grants/grant-terms';
 import { type SpendingLimit, type SpendingSetting } from '../spending/spending-limits';
 import { type Freeze } from './freezes';
 import { type TransferId } from './identifiers';
@@ -59,6 +60,7 @@ export interface OpenAccountCommand extends Guarded {
   readonly importedTime?: number | undefined;
   /** If undefined, the account has the spending limits of its chart entry. */
   readonly spendingLimits?: readonly SpendingLimit[] | undefined;
+  readonly grant?: GrantTerms | undefined;
   readonly labels?: Labels | undefined;
 }
 

@@ -142,8 +142,8 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
     'any',
     ({ id }, set) => set.addReference('label', id),
   ),
-  open_account: define(guarded(generic(OPEN_ACCOUNT_CODEC)), [1, versionOfOpening], 'any', ({ name }, set) =>
-    set.addAccount({ name }, Use.EXCLUSIVE),
+  open_account: define(guarded(generic(OPEN_ACCOUNT_CODEC)), [1, versionOfOpening], 'any', (opening, set) =>
+    set.addOpening(opening),
   ),
   update_account: define(guarded(generic(UPDATE_ACCOUNT_CODEC)), [1, versionOfUpdate], 'any', (update, set) =>
     set.addUpdate(update),

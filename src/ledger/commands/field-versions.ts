@@ -16,11 +16,14 @@ import {
 import { usesControls } from './controls';
 import { type SplitCommand } from './split-command';
 import {
+  AMOUNT_LEDGER_VERSION,
   CONTROLS_VERSION,
+  GRANTS_VERSION,
   LOCKED_SETTINGS_VERSION,
   MONEY_FLOWS_VERSION,
   NET_AMOUNTS_VERSION,
   POST_COUNTS_VERSION,
+  UP_TO_VERSION,
 } from './versions';
 
 export function versionOfTransfer(command: TransferCommand | ReferringCommand): number {
@@ -35,7 +38,11 @@ function versionOfFlowFields(command: TransferCommand | ReferringCommand): numbe
 
 export function versionOfSplit(command: SplitCommand): number {
   const order = command.request?.order;
-  if (order !== undefined && order.action !== 'send') {
+  if (order?.action === 'send') {
+    if (order.sources.some(({ grants }) => grants)) return GRANTS_VERSION;
+    if (order.destinations.some(({ upTo }) => upTo !== undefined)) return UP_TO_VERSION;
+  } else if (order !== undefined) {
+    if (order.amountLedger !== undefined) return AMOUNT_LEDGER_VERSION;
     if ((order.share ?? order.inOrder) !== undefined) return NET_AMOUNTS_VERSION;
     if (order.listedHolds !== undefined) return POST_COUNTS_VERSION;
   }
@@ -46,7 +53,8 @@ export function versionOfLabelChange({ group, seen }: LabelTransferCommand): num
   return (group ?? seen) === undefined ? 0 : CONTROLS_VERSION;
 }
 
-export function versionOfOpening({ spendingLimits, labels }: OpenAccountCommand): number {
+export function versionOfOpening({ grant, spendingLimits, labels }: OpenAccountCommand): number {
+  if (grant !== undefined) return GRANTS_VERSION;
   if (spendingLimits !== undefined) return CONTROLS_VERSION;
   return labels === undefined ? 0 : MONEY_FLOWS_VERSION;
 }

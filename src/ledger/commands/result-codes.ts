@@ -180,6 +180,10 @@ export enum ResultCode {
   AMOUNT_NOT_DIVISIBLE = 83,
   SETTING_LOCKED = 84,
   EXISTS_WITH_DIFFERENT_CHANGE = 85,
+  GRANT_INVALID = 86,
+  TOO_MANY_GRANTS = 87,
+  EXISTS_WITH_DIFFERENT_GRANT = 88,
+  GRANTS_CHANGED = 89,
 }
 
 /**
@@ -297,6 +301,16 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
     ...conflictDetails(''),
     message: 'The idempotency key was used for another change; nothing was changed.',
   },
+  [ResultCode.GRANT_INVALID]: refusalDetails(
+    "The owner of a grant must exist in the same ledger and partition and must not be a grant, and the grant's name must begin with the owner's name and a colon.",
+  ),
+  [ResultCode.TOO_MANY_GRANTS]: refusalDetails(
+    'The owner already has 100 unexpired grants. Add the credits to one of those, or wait until one expires.',
+  ),
+  [ResultCode.EXISTS_WITH_DIFFERENT_GRANT]: conflictDetails('other terms of a grant'),
+  [ResultCode.GRANTS_CHANGED]: unavailable(
+    "The owner's grants changed while the send was on its way. Nothing was done; try again.",
+  ),
 };
 
 const INFO_BY_CODE = Object.fromEntries(

@@ -16,6 +16,10 @@ export interface Source {
   readonly max: string | undefined;
   /** The posted balance less holds that the source keeps, as a normalised decimal, which may be negative. */
   readonly keep?: string | undefined;
+  /** Whether the account's unexpired grants pay before it does. Only one source has this, without `max` or `keep`. */
+  readonly grants?: true | undefined;
+  /** Marks a grant that the node has listed; see grants/grant-listing.ts. Such sources follow all others. */
+  readonly isListed?: true | undefined;
 }
 
 /** A destination has an amount, a share, or only a maximum. The last kind is served after amounts and before shares. */
@@ -27,6 +31,8 @@ export interface Destination {
   readonly share: string | undefined;
   /** A normalised decimal. The excess goes to the `remaining` destination. */
   readonly max?: string | undefined;
+  /** A further maximum: the posted balance plus incoming holds to reach, as a normalised decimal, which may be negative. */
+  readonly upTo?: string | undefined;
 }
 
 export interface Send {
@@ -79,6 +85,8 @@ export interface FollowUp {
   readonly share?: string;
   /** Whether the payers are used up one after the other, and not in proportion. */
   readonly inOrder?: true;
+  /** The code of the amount's ledger. The amount then stands for its share of what is left in that ledger. */
+  readonly amountLedger?: string;
 }
 
 export interface SplitRequest {

@@ -82,3 +82,10 @@ export const STEADY_LEGS_VERSION = 7;
 export const LOCKED_CHART_LIMITS_VERSION = 7;
 /** The idempotency key of a label change counts for the transfer or for its transaction, not for both. */
 export const LABEL_KEY_SCOPES_VERSION = 7;
+
+/** A destination of a send can be filled up to a balance. */
+export const UP_TO_VERSION = 8;
+/** An account can be a grant, which a send spends through its owner. */
+export const GRANTS_VERSION = 8;
+/** The amount of a capture, void or refund of a transaction can name one of its ledgers. */
+export const AMOUNT_LEDGER_VERSION = 8;

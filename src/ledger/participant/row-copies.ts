@@ -37,6 +37,9 @@ export interface AccountCopy extends Sharing {
   /** The encoded note SPENDING_LIMITS, and the account's own rows of SpendingTable. */
   readonly spendingLimits: Buffer | undefined;
   readonly spending: readonly KeyedUsage[];
+  /** The encoded notes GRANT_TERMS and OWNED_GRANTS. Older releases omit them. */
+  readonly grantTerms?: Buffer | undefined;
+  readonly ownedGrants?: Buffer | undefined;
 }
 
 export interface TransferCopy extends Decision {
@@ -100,6 +103,8 @@ export function copyAccount(tables: Tables, handle: number, name = tables.accoun
     labels: notes.find(NoteKind.ACCOUNT_LABELS, key),
     spendingLimits: notes.find(NoteKind.SPENDING_LIMITS, key),
     spending: tables.spending.all(handle, 0),
+    grantTerms: notes.find(NoteKind.GRANT_TERMS, key),
+    ownedGrants: notes.find(NoteKind.OWNED_GRANTS, key),
   };
 }
 
@@ -113,6 +118,8 @@ export function restoreAccount({ accounts, arena, limits, notes, spending }: Tab
   if (copy.firstLabels) notes.add(NoteKind.FIRST_ACCOUNT_LABELS, noteKey(handle), copy.firstLabels);
   if (copy.labels) notes.add(NoteKind.ACCOUNT_LABELS, noteKey(handle), copy.labels);
   if (copy.spendingLimits) notes.add(NoteKind.SPENDING_LIMITS, noteKey(handle), copy.spendingLimits);
+  if (copy.grantTerms) notes.add(NoteKind.GRANT_TERMS, noteKey(handle), copy.grantTerms);
+  if (copy.ownedGrants) notes.add(NoteKind.OWNED_GRANTS, noteKey(handle), copy.ownedGrants);
   for (const usage of copy.spending) spending.set(handle, 0, usage.key, usage);
   return handle;
 }

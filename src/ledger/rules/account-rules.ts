@@ -8,6 +8,8 @@ import {
   type UpdateAccountCommand,
 } from '../commands/commands';
 import { isLedgerCode, NAME_MAX_BYTES } from '../commands/identifiers';
+import { type GrantTerms, isSameGrant, MAX_GRANTS } from '../grants/grant-terms';
+import { isUnexpired, storeGrant, termsOfGrant, unexpiredGrants } from '../grants/stored-grants';
 import { OutcomeFlag } from '../records/outcome-row';
 import { ResultCode } from '../commands/result-codes';
 import { checkSpendingScale, isSameSpendingSetting } from '../spending/spending-limits';
@@ -99,11 +101,26 @@ export class AccountRules {
     const hasOwnLimits = command.spendingLimits !== undefined || !this.equalsRow(limits, policy.limits);
     if (hasOwnLimits && command.guard?.obeysLocks && isLockedByChart(this.tables, ledger.code, command.name))
       return context.write(ResultCode.SETTING_LOCKED, 0, 0, 0, ledger);
+    const grantResult = command.grant
+      ? this.checkGrant(command.name, command.grant, ledger, context.time)
+      : ResultCode.OK;
+    if (grantResult !== ResultCode.OK) return context.write(grantResult, 0, 0, 0, ledger);
     const opened = this.open(name, 0, name.length, ledger, this.limitRow(limits, defaults), context, command);
     if (command.spendingLimits) this.tables.spendingPolicies.set(opened, command.spendingLimits);
     if (command.labels)
       this.tables.notes.add(NoteKind.FIRST_ACCOUNT_LABELS, noteKey(opened), encodeLabels(command.labels));
+    if (command.grant) storeGrant(this.tables, opened, command.grant, context.time);
     context.write(ResultCode.OK, 0, 0, opened, ledger);
+  }
+
+  private checkGrant(name: string, terms: GrantTerms, ledger: LedgerEntry, time: number): ResultCode {
+    const { tables } = this;
+    const { accounts } = tables;
+    const owner = name.startsWith(`${terms.owner}:`) ? accounts.findText(terms.owner) : 0;
+    if (owner === 0 || accounts.ledgerOf(owner) !== ledger.number || termsOfGrant(tables, owner))
+      return ResultCode.GRANT_INVALID;
+    const isFull = isUnexpired(terms, time) && unexpiredGrants(tables, owner, time).length >= MAX_GRANTS;
+    return isFull ? ResultCode.TOO_MANY_GRANTS : ResultCode.OK;
   }
 
   /**
@@ -261,7 +278,7 @@ export class AccountRules {
 
   /**
    * Writes the outcome of an attempt to open an account that already exists. The fields are compared in a fixed order
-   * (ledger, limits, user data, metadata, imported time, labels), and the first difference determines the result.
+   * (ledger, limits, user data, metadata, imported time, labels, grant), and the first difference determines the result.
    */
   private writeExistingAccountOutcome(
     handle: number,
@@ -300,6 +317,8 @@ export class AccountRules {
       else if ((command.importedTime ?? 0) !== accounts.importedAt(handle)) {
         result = ResultCode.EXISTS_WITH_DIFFERENT_IMPORTED_TIME;
       } else if (!this.matchesOpeningLabels(handle, command)) result = ResultCode.EXISTS_WITH_DIFFERENT_LABELS;
+      else if (!isSameGrant(command.grant, termsOfGrant(this.tables, handle)))
+        result = ResultCode.EXISTS_WITH_DIFFERENT_GRANT;
     }
     context.write(result, result === ResultCode.OK ? OutcomeFlag.REPLAYED : 0, 0, handle, ledger);
     if (result === ResultCode.OK) context.setOffsetAndTime(accounts.offset(handle), accounts.openedAt(handle));

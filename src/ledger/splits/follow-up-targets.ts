@@ -99,7 +99,7 @@ function hasExpiredRest(tables: Tables, { row, refusal }: Target): boolean {
 
 function forcedRemainders(
   tables: Tables,
-  { amount, keepRest }: FollowUpRequest,
+  { amount, amountLedger, keepRest }: FollowUpRequest,
   targets: readonly Target[],
   time: number,
 ): NetRemainder[] | ResultCode {
@@ -107,7 +107,9 @@ function forcedRemainders(
   const held = targets.filter(({ row }) => holdCreatedBy(tables, row) !== 0);
   const histories = held.map(({ row }) => holdHistory(tables, row, time));
   const decide = forcedPostRuleFor(tables, rows);
-  const decision = decide(histories, { namesHold: false, hasAmount: amount !== undefined, keepRest });
+  // An amount with a ledger stands for a share.
+  const hasAmount = amount !== undefined && amountLedger === undefined;
+  const decision = decide(histories, { namesHold: false, hasAmount, keepRest });
   if (typeof decision === 'number') return decision;
   const bases = new Map(held.map((target, i) => [target, decision[i]]));
   return targets.map((target) => ({ ...target, ...bases.get(target) }));

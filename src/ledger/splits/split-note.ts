@@ -5,15 +5,20 @@
  *  0 16 bytes of the request's digest   16 u48 offset   22 u64 time in µs   30 u8 result   31 u8 failed condition
  * 32 u16 number of legs   34 for each leg: u16 selector, u128 amount; then the encoded labels
  * ```
+ *
+ * For a send with grants, the highest bit of the number of legs is set, and a u16 length and a GrantNote precede the labels.
  */
 import { u128FromBytes } from '../commands/amounts';
 import { type ResultCode } from '../commands/result-codes';
 import { fromBigInt128, highWord, lowWord, word } from '../codecs/words';
+import { GRANT_NOTE_CODEC, type GrantNote } from '../grants/grant-note';
 import { type Leg } from './split';
 
 const NOTE_DIGEST_BYTES = 16;
 const HEADER_BYTES = 34;
 const LEG_BYTES = 18;
+const HAS_GRANTS = 0x8000;
+const GRANTS_LENGTH_BYTES = 2;
 const amountWords = new Uint32Array(4);
 
 export interface SplitNote {
@@ -30,10 +35,14 @@ export interface SplitNote {
   readonly result: ResultCode;
   /** Number of the condition that failed, or 0. */
   readonly condition: number;
+  /** In `legs`, the sources that follow the named ones are those of `grants.names`. */
+  readonly grants?: GrantNote | undefined;
 }
 
-export function encodeSplitNote({ digest, labels, offset, time, legs, result, condition }: SplitNote): Buffer {
-  const bytes = Buffer.allocUnsafe(HEADER_BYTES + legs.length * LEG_BYTES + labels.length);
+export function encodeSplitNote({ digest, labels, offset, time, legs, result, condition, grants }: SplitNote): Buffer {
+  const encodedGrants = grants && GRANT_NOTE_CODEC.encode(grants);
+  const grantBytes = encodedGrants ? GRANTS_LENGTH_BYTES + encodedGrants.length : 0;
+  const bytes = Buffer.allocUnsafe(HEADER_BYTES + legs.length * LEG_BYTES + grantBytes + labels.length);
   for (let i = 0; i < NOTE_DIGEST_BYTES; i++) bytes[i] = digest.charCodeAt(i);
   writeLittleEndian(bytes, 16, lowWord(offset), 4);
   writeLittleEndian(bytes, 20, highWord(offset), 2);
@@ -41,7 +50,7 @@ export function encodeSplitNote({ digest, labels, offset, time, legs, result, co
   writeLittleEndian(bytes, 26, highWord(time), 4);
   bytes[30] = result;
   bytes[31] = condition;
-  writeLittleEndian(bytes, 32, legs.length, 2);
+  writeLittleEndian(bytes, 32, legs.length | (grants ? HAS_GRANTS : 0), 2);
   let at = HEADER_BYTES;
   for (const { selector, amount } of legs) {
     writeLittleEndian(bytes, at, selector, 2);
@@ -49,13 +58,14 @@ export function encodeSplitNote({ digest, labels, offset, time, legs, result, co
     for (let i = 0; i < 4; i++) writeLittleEndian(bytes, at + 2 + 4 * i, word(amountWords, i), 4);
     at += LEG_BYTES;
   }
-  if (labels.length > 0) bytes.set(labels, at);
+  if (encodedGrants) bytes.set(encodedGrants, bytes.writeUInt16LE(encodedGrants.length, at));
+  if (labels.length > 0) bytes.set(labels, at + grantBytes);
   return bytes;
 }
 
 /** Returns a copy of an encoded note with another offset and time, or undefined if the bytes are not a note. */
 export function placedSplitNote(bytes: Buffer, offset: number, time: number): Buffer | undefined {
-  if (bytes.length < HEADER_BYTES || bytes.length < HEADER_BYTES + bytes.readUInt16LE(32) * LEG_BYTES) return undefined;
+  if (bytes.length < HEADER_BYTES || bytes.length < HEADER_BYTES + legCountOf(bytes) * LEG_BYTES) return undefined;
   const copy = Buffer.from(bytes);
   copy.writeUIntLE(offset, 16, 6);
   copy.writeBigUInt64LE(BigInt(time), 22);
@@ -71,18 +81,26 @@ function writeLittleEndian(bytes: Uint8Array, at: number, value: number, length:
   bytes[at + 3] = value >>> 24;
 }
 
+function legCountOf(bytes: Buffer): number {
+  return bytes.readUInt16LE(32) & ~HAS_GRANTS;
+}
+
 export function decodeSplitNote(bytes: Buffer): SplitNote {
-  const legs = Array.from({ length: bytes.readUInt16LE(32) }, (_, i) => {
+  const legs = Array.from({ length: legCountOf(bytes) }, (_, i) => {
     const at = HEADER_BYTES + i * LEG_BYTES;
     return { selector: bytes.readUInt16LE(at), amount: u128FromBytes(bytes, at + 2) };
   });
+  const legsEnd = HEADER_BYTES + legs.length * LEG_BYTES;
+  const hasGrants = (bytes.readUInt16LE(32) & HAS_GRANTS) !== 0;
+  const grantsEnd = hasGrants ? legsEnd + GRANTS_LENGTH_BYTES + bytes.readUInt16LE(legsEnd) : legsEnd;
   return {
     digest: bytes.toString('latin1', 0, NOTE_DIGEST_BYTES),
-    labels: bytes.subarray(HEADER_BYTES + legs.length * LEG_BYTES),
+    labels: bytes.subarray(grantsEnd),
     offset: bytes.readUIntLE(16, 6),
     time: Number(bytes.readBigUInt64LE(22)),
     legs,
     result: bytes.readUInt8(30),
     condition: bytes.readUInt8(31),
+    grants: hasGrants ? GRANT_NOTE_CODEC.decode(bytes.subarray(legsEnd + GRANTS_LENGTH_BYTES, grantsEnd)) : undefined,
   };
 }

@@ -55,6 +55,13 @@ export function payersOf(order: Send | FollowUp): readonly string[] {
     : order.targets.map(({ debit }) => debit);
 }
 
+/** Like `payersOf`, but without the grants that the node has listed. */
+export function namedPayersOf(order: Send | FollowUp): readonly string[] {
+  return order.action === 'send'
+    ? order.sources.filter(({ isListed }) => !isListed).map(({ account }) => account)
+    : payersOf(order);
+}
+
 /** Returns the names of the accounts that may be paid. */
 export function payeesOf(order: Send | FollowUp): readonly string[] {
   return order.action === 'send'

@@ -30,6 +30,9 @@ export const NoteKind = {
   OLD_END: 11,
   /** Present for a forced post that old-refusals.ts describes. The key is its id. */
   OLD_REFUSAL: 12,
+  /** The terms of a grant, and the grants of an owner; see grants/stored-grants.ts. The key is the account's handle. */
+  GRANT_TERMS: 13,
+  OWNED_GRANTS: 14,
   /** How the ledger's partitions are replicated, see metadata/replication.ts. The key is 0. */
   REPLICATION: 20,
   /** See `hasOnlyClaimedIds` in metadata/replication.ts. The key is 0, and the value is a cluster id or empty. */
@@ -64,6 +67,8 @@ const OWNERS: Readonly<Record<NoteKind, NoteOwner | undefined>> = {
   [NoteKind.SPENDING_LIMITS]: undefined,
   [NoteKind.OLD_END]: undefined,
   [NoteKind.OLD_REFUSAL]: undefined,
+  [NoteKind.GRANT_TERMS]: undefined,
+  [NoteKind.OWNED_GRANTS]: undefined,
   [NoteKind.REPLICATION]: undefined,
   [NoteKind.ONLY_CLAIMED_IDS]: undefined,
   [NoteKind.PLACEMENT_KEYS]: undefined,

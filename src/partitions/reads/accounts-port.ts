@@ -21,12 +21,12 @@ export class AccountsPort implements WatchPort {
   /**
    * Creates a port for the given partitions.
    * @param partitions in ascending order; at least one
-   * @param names the accounts that are read. Set only if `partitions` was chosen for just these accounts.
+   * @param names returns the accounts that are read. Set only if `partitions` was chosen for just these accounts.
    */
   constructor(
     private readonly set: PartitionSet,
     private readonly partitions: readonly number[],
-    private readonly names: readonly string[] = [],
+    private readonly names: () => readonly string[] = () => [],
     private readonly newView = () => new CommittedView(set.states),
   ) {}
 
@@ -145,7 +145,7 @@ export class AccountsPort implements WatchPort {
     const { set, partitions } = this;
     if (partitions.length === set.count) return partitions;
     const involved = new Set(partitions);
-    for (const name of this.names) {
+    for (const name of this.names()) {
       const reader = set.reader(set.combinedReader.partitionOf(name));
       // Partition 0 has the commit points of the coordinator's rounds.
       if (reader.rounds.isLocked(name)) involved.add(0);

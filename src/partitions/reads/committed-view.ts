@@ -7,10 +7,17 @@
 import { type AccountFilter, type SearchStep } from '../../ledger/account-search';
 import { type TransferId, formatId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
+import { type ListedGrant } from '../../ledger/grants/grant-terms';
 import { type HeldAmount } from '../../ledger/in-flight-reader';
 import { type DeliveredChanges, inTransitKey } from '../../ledger/participant/delivered-changes';
 import { type RoundStatus } from '../../ledger/participant/round-reader';
-import { type AccountView, type BalanceView, type TransferView, type TransactionView } from '../../ledger/reader';
+import {
+  type AccountView,
+  type BalanceView,
+  type SendGrants,
+  type TransferView,
+  type TransactionView,
+} from '../../ledger/reader';
 import {
   changesExistingHold,
   type IncomingCrossTransfer,
@@ -55,6 +62,17 @@ export class CommittedView extends PartitionedReader {
     this.noteIfUndelivered(formatId(id));
     for (const { transfer } of found?.members ?? []) this.noteIfUndelivered(transfer.id);
     return found ?? this.noteIfInFlight(id, true);
+  }
+
+  override grantsOfSend(id: TransferId, partitions?: number[]): SendGrants | undefined {
+    this.noteIfUndelivered(formatId(id));
+    return super.grantsOfSend(id, partitions);
+  }
+
+  /** A round that opens a grant counts as an update of its owner. */
+  override grantsOf(owner: string, time?: number): readonly ListedGrant[] {
+    this.mustWait ||= this.isChanging(owner, false);
+    return super.grantsOf(owner, time);
   }
 
   override account(name: string): AccountView | undefined {

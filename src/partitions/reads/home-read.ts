@@ -2,8 +2,8 @@
 import { type ReadPort } from '../../group/node-port';
 import { homeOfId } from '../../ledger/commands/id-placement';
 import { type TransferId } from '../../ledger/commands/identifiers';
-import { type LedgerReader, type TransactionView, type TransferView } from '../../ledger/reader';
-import { type OldestPosts, type PartsPage } from '../../ledger/transfer-parts';
+import { type LedgerReader, type SendGrants, type TransactionView, type TransferView } from '../../ledger/reader';
+import { NO_PARTS, type OldestPosts, type PartsPage } from '../../ledger/transfer-parts';
 import { type PartitionStates } from '../ledger-reader';
 import { type PartitionSet } from '../partition-set';
 import { AccountsPort } from './accounts-port';
@@ -15,7 +15,7 @@ import { CommittedView } from './committed-view';
  */
 export function homeFirstPort(set: PartitionSet, id: TransferId): ReadPort {
   const home = homeOfId(id, set.combinedReader.placement);
-  const homePort = new AccountsPort(set, home === 0 ? [0] : [0, home], [], () => new HomeView(set.states, home));
+  const homePort = new AccountsPort(set, home === 0 ? [0] : [0, home], undefined, () => new HomeView(set.states, home));
   return {
     async read(consistency, timeoutMs, read, caller) {
       const deadline = set.time.now() + timeoutMs;
@@ -64,6 +64,10 @@ class HomeView extends CommittedView {
     if (found?.members.every(({ transfer }) => this.isLocal(transfer))) return found;
     this.needsOthers = true;
     return undefined;
+  }
+
+  override grantsOfSend(id: TransferId): SendGrants | undefined {
+    return this.transactionById(id, NO_PARTS) && super.grantsOfSend(id, [this.home]);
   }
 
   protected override likelyPartitionOf(): number {

@@ -12,6 +12,7 @@ export interface FieldRule {
 }
 
 export const FIELD_RULES: readonly FieldRule[] = [
+  {"message":"AccountSpec","field":"grant","version":8,"hasPresence":true},
   {"message":"AccountSpec","field":"spending_limits","version":5,"hasPresence":false},
   {"message":"AccountUpdate","field":"frozen","version":5,"hasPresence":true},
   {"message":"AccountUpdate","field":"locked","version":6,"hasPresence":true},
@@ -21,12 +22,16 @@ export const FIELD_RULES: readonly FieldRule[] = [
   {"message":"Condition","field":"posted_less_holds_gte","version":5,"hasPresence":true},
   {"message":"FollowUpRequest","field":"divide","version":6,"unless":"proportional","hasPresence":true},
   {"message":"FollowUpRequest","field":"force","version":5,"hasPresence":false},
+  {"message":"FollowUpRequest","field":"ledger","version":8,"hasPresence":true},
   {"message":"FollowUpRequest","field":"return_balances","version":5,"hasPresence":false},
   {"message":"FollowUpRequest","field":"share","version":6,"hasPresence":true},
+  {"message":"GetBalanceRequest","field":"grants","version":8,"hasPresence":true},
   {"message":"ListAccountsRequest","field":"overdrawn","version":5,"hasPresence":false},
   {"message":"SendDestination","field":"max","version":5,"hasPresence":true},
+  {"message":"SendDestination","field":"up_to","version":8,"hasPresence":true},
   {"message":"SendRequest","field":"force","version":5,"hasPresence":false},
   {"message":"SendRequest","field":"return_balances","version":5,"hasPresence":false},
+  {"message":"SendSource","field":"grants","version":8,"hasPresence":true},
   {"message":"SendSource","field":"keep","version":5,"hasPresence":true},
   {"message":"Transfer","field":"force","version":5,"hasPresence":false},
   {"message":"Transfer","field":"return_balances","version":5,"hasPresence":false},

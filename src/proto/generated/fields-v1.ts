@@ -108,7 +108,14 @@ export const OpenAccountField = {
   METADATA: 8,
   IMPORTED_TIME: 9,
   SPENDING_LIMITS: 10,
+  GRANT: 11,
   LABELS: 40,
+} as const;
+
+export const LoggedGrantField = {
+  OWNER: 1,
+  EXPIRES_AT: 2,
+  PRIORITY: 3,
 } as const;
 
 export const UpdateAccountField = {
@@ -454,6 +461,8 @@ export const SplitRequestField = {
   SHARE: 23,
   IN_ORDER: 24,
   LISTED_HOLDS: 25,
+  AMOUNT_LEDGER: 26,
+  LISTED_GRANTS: 27,
   MAY_WAIT: 100,
   LISTS_REFUSAL: 105,
   RESULT_WITHOUT_LEGS: 107,
@@ -473,6 +482,7 @@ export const SplitSourceField = {
   ACCOUNT: 1,
   MAX: 2,
   KEEP: 3,
+  GRANTS: 4,
 } as const;
 
 export const SplitDestinationField = {
@@ -480,6 +490,7 @@ export const SplitDestinationField = {
   AMOUNT: 2,
   SHARE: 3,
   MAX: 4,
+  UP_TO: 5,
 } as const;
 
 export const SplitTargetField = {
@@ -643,7 +654,8 @@ export const WIRE_TYPES = {
   LogRecord: 'bbbbbbbbbb----bb---bbbbbbbbbbbbbbbbbb--bb--------bbb-------bbb-------b---------------------------------------b',
   SeenOffset: 'nn',
   CreateLedger: 'bnnnbb',
-  OpenAccount: 'bbnnbbnbnb-----------------------------b',
+  OpenAccount: 'bbnnbbnbnbb----------------------------b',
+  LoggedGrant: 'bnn',
   UpdateAccount: 'bnnnbbnnbnn----------------------------b',
   LoggedSpendingLimits: 'bn',
   LoggedSpendingLimit: 'bnnb',
@@ -684,11 +696,11 @@ export const WIRE_TYPES = {
   Conditions: 'b',
   LoggedCondition: 'bnbnn',
   Split: 'bnnb',
-  SplitRequest: 'bnbnnbnbbnnbnbbbbbbnnbbnb--------------------------------------------------------------------------n----n-n',
+  SplitRequest: 'bnbnnbnbbnnbnbbbbbbnnbbnbbb------------------------------------------------------------------------n----n-n',
   SplitOpenHold: 'bb',
   SplitListedHold: 'bn',
-  SplitSource: 'bbb',
-  SplitDestination: 'bbbb',
+  SplitSource: 'bbbn',
+  SplitDestination: 'bbbbb',
   SplitTarget: 'bbbn',
   Outcome: 'nnnnbbnnnnnbbnbbbbn',
   SetChart: 'bnbn',

@@ -113,6 +113,10 @@ export const ResultCode = {
   AMOUNT_NOT_DIVISIBLE: 83,
   SETTING_LOCKED: 84,
   EXISTS_WITH_DIFFERENT_CHANGE: 85,
+  GRANT_INVALID: 86,
+  TOO_MANY_GRANTS: 87,
+  EXISTS_WITH_DIFFERENT_GRANT: 88,
+  GRANTS_CHANGED: 89,
 } as const;
 
 export const Rounding = {
@@ -156,6 +160,8 @@ export interface Account<N = string> {
   spending_limits: SpendingLimits<N> | null;
   freeze_locked?: boolean;
   limits_locked?: boolean;
+  grant?: GrantTerms<N> | null;
+  grant_expired?: boolean;
 }
 
 export interface AccountOut {
@@ -174,6 +180,8 @@ export interface AccountOut {
   spending_limits?: SpendingLimitsOut | null;
   freeze_locked?: boolean;
   limits_locked?: boolean;
+  grant?: GrantTermsOut | null;
+  grant_expired?: boolean;
 }
 
 export interface AccountSpec<N = string> {
@@ -187,6 +195,7 @@ export interface AccountSpec<N = string> {
   imported_time: N;
   labels: Label[];
   spending_limits: SpendingLimits<N> | null;
+  grant?: GrantTerms<N> | null;
 }
 
 export interface AccountSpecOut {
@@ -200,6 +209,7 @@ export interface AccountSpecOut {
   imported_time?: Int64;
   labels?: LabelOut[];
   spending_limits?: SpendingLimitsOut | null;
+  grant?: GrantTermsOut | null;
 }
 
 export interface AccountUpdate<N = string> {
@@ -269,6 +279,7 @@ export interface Balance<N = string> {
   available?: string;
   version: N;
   handle: N;
+  spendable?: string;
 }
 
 export interface BalanceOut {
@@ -282,6 +293,7 @@ export interface BalanceOut {
   available?: string;
   version?: Int64;
   handle?: Int64;
+  spendable?: string;
 }
 
 export interface BatchCallsRequest {
@@ -844,6 +856,7 @@ export interface EventAccount<N = string> {
   subject: string;
   freeze_locked?: boolean;
   limits_locked?: boolean;
+  grant?: GrantTerms<N> | null;
 }
 
 export interface EventAccountOut {
@@ -862,6 +875,7 @@ export interface EventAccountOut {
   subject?: string;
   freeze_locked?: boolean;
   limits_locked?: boolean;
+  grant?: GrantTermsOut | null;
 }
 
 export interface EventBalance {
@@ -869,6 +883,7 @@ export interface EventBalance {
   ledger: string;
   posted: string;
   available?: string;
+  spendable?: string;
 }
 
 export interface EventBalanceOut {
@@ -876,6 +891,7 @@ export interface EventBalanceOut {
   ledger?: string;
   posted?: string;
   available?: string;
+  spendable?: string;
 }
 
 export interface EventLabelChange {
@@ -1077,6 +1093,7 @@ export interface FollowUpRequest<N = string> {
   keep_rest: boolean;
   share?: string;
   divide?: string;
+  ledger?: string;
   code: number;
   user_data: N;
   metadata: Buffer;
@@ -1095,6 +1112,7 @@ export interface FollowUpRequestOut {
   keep_rest?: boolean;
   share?: string;
   divide?: string;
+  ledger?: string;
   code?: number;
   user_data?: Int64;
   metadata?: Buffer;
@@ -1160,22 +1178,26 @@ export interface GetBalanceRequest<N = string> {
   account: string;
   consistency: Consistency<N> | null;
   at: PointInTime<N> | null;
+  grants?: boolean;
 }
 
 export interface GetBalanceRequestOut {
   account?: string;
   consistency?: ConsistencyOut | null;
   at?: PointInTimeOut | null;
+  grants?: boolean;
 }
 
 export interface GetBalanceResponse<N = string> {
   balance: Balance<N> | null;
   position: ReadPosition<N> | null;
+  grants: GrantBalance<N>[];
 }
 
 export interface GetBalanceResponseOut {
   balance?: BalanceOut | null;
   position?: ReadPositionOut | null;
+  grants?: GrantBalanceOut[];
 }
 
 export interface GetBalancesRequest<N = string> {
@@ -1512,6 +1534,34 @@ export interface GetTransferResponse<N = string> {
 export interface GetTransferResponseOut {
   transfer?: TransferViewOut | null;
   position?: ReadPositionOut | null;
+}
+
+export interface GrantBalance<N = string> {
+  account: string;
+  expires_at: N;
+  priority: number;
+  posted: string;
+  spendable: string;
+}
+
+export interface GrantBalanceOut {
+  account?: string;
+  expires_at?: Int64;
+  priority?: number;
+  posted?: string;
+  spendable?: string;
+}
+
+export interface GrantTerms<N = string> {
+  of: string;
+  expires_at: N;
+  priority?: number;
+}
+
+export interface GrantTermsOut {
+  of?: string;
+  expires_at?: Int64;
+  priority?: number;
 }
 
 export interface GroupResult<N = string> {
@@ -2004,6 +2054,18 @@ export interface LoggedConditionOut {
   partition?: number;
 }
 
+export interface LoggedGrant<N = string> {
+  owner: string;
+  expires_at: N;
+  priority: number;
+}
+
+export interface LoggedGrantOut {
+  owner?: string;
+  expires_at?: Int64;
+  priority?: number;
+}
+
 export interface LoggedOffsetChange {
   first_year: number;
   last_year: number;
@@ -2109,6 +2171,7 @@ export interface OpenAccount<N = string> {
   metadata: Buffer;
   imported_time: N;
   spending_limits: LoggedSpendingLimits<N> | null;
+  grant?: LoggedGrant<N> | null;
   labels: Labels | null;
   guard: ChangeGuard | null;
 }
@@ -2124,6 +2187,7 @@ export interface OpenAccountOut {
   metadata?: Buffer;
   imported_time?: Int64;
   spending_limits?: LoggedSpendingLimitsOut | null;
+  grant?: LoggedGrantOut | null;
   labels?: LabelsOut | null;
   guard?: ChangeGuardOut | null;
 }
@@ -2615,6 +2679,7 @@ export interface SendDestination {
   amount?: string;
   share?: string;
   max?: string;
+  up_to?: string;
 }
 
 export interface SendDestinationOut {
@@ -2622,6 +2687,7 @@ export interface SendDestinationOut {
   amount?: string;
   share?: string;
   max?: string;
+  up_to?: string;
 }
 
 export interface SendRequest<N = string> {
@@ -2666,12 +2732,14 @@ export interface SendSource {
   account: string;
   max?: string;
   keep?: string;
+  grants?: boolean;
 }
 
 export interface SendSourceOut {
   account?: string;
   max?: string;
   keep?: string;
+  grants?: boolean;
 }
 
 export interface SetAccessPolicy {
@@ -2847,6 +2915,7 @@ export interface SplitDestination {
   amount: string;
   share: string;
   max: string;
+  up_to?: string;
 }
 
 export interface SplitDestinationOut {
@@ -2854,6 +2923,7 @@ export interface SplitDestinationOut {
   amount?: string;
   share?: string;
   max?: string;
+  up_to?: string;
 }
 
 export interface SplitListedHold<N = string> {
@@ -2902,6 +2972,8 @@ export interface SplitRequest<N = string> {
   share: string;
   in_order: boolean;
   listed_holds: SplitListedHold<N>[];
+  amount_ledger?: string;
+  listed_grants: string[];
   may_wait: boolean;
   lists_refusal: boolean;
   result_without_legs: number;
@@ -2933,6 +3005,8 @@ export interface SplitRequestOut {
   share?: string;
   in_order?: boolean;
   listed_holds?: SplitListedHoldOut[];
+  amount_ledger?: string;
+  listed_grants?: string[];
   may_wait?: boolean;
   lists_refusal?: boolean;
   result_without_legs?: number;
@@ -2942,12 +3016,14 @@ export interface SplitSource {
   account: string;
   max: string;
   keep: string;
+  grants?: boolean;
 }
 
 export interface SplitSourceOut {
   account?: string;
   max?: string;
   keep?: string;
+  grants?: boolean;
 }
 
 export interface SplitTarget {
@@ -3637,6 +3713,8 @@ export interface Messages {
   'ledger.v1.GetTransactionResponse': MessageTypeDefinition<GetTransactionResponseOut, GetTransactionResponse>;
   'ledger.v1.GetTransferRequest': MessageTypeDefinition<GetTransferRequestOut, GetTransferRequest>;
   'ledger.v1.GetTransferResponse': MessageTypeDefinition<GetTransferResponseOut, GetTransferResponse>;
+  'ledger.v1.GrantBalance': MessageTypeDefinition<GrantBalanceOut, GrantBalance>;
+  'ledger.v1.GrantTerms': MessageTypeDefinition<GrantTermsOut, GrantTerms>;
   'ledger.v1.GroupResult': MessageTypeDefinition<GroupResultOut, GroupResult>;
   'ledger.v1.Hold': MessageTypeDefinition<HoldOut, Hold>;
   'ledger.v1.ItemResult': MessageTypeDefinition<ItemResultOut, ItemResult>;
@@ -3664,6 +3742,7 @@ export interface Messages {
   'ledger.v1.LockRows': MessageTypeDefinition<LockRowsOut, LockRows>;
   'ledger.v1.LogRecord': MessageTypeDefinition<LogRecordOut, LogRecord>;
   'ledger.v1.LoggedCondition': MessageTypeDefinition<LoggedConditionOut, LoggedCondition>;
+  'ledger.v1.LoggedGrant': MessageTypeDefinition<LoggedGrantOut, LoggedGrant>;
   'ledger.v1.LoggedOffsetChange': MessageTypeDefinition<LoggedOffsetChangeOut, LoggedOffsetChange>;
   'ledger.v1.LoggedSpendingLimit': MessageTypeDefinition<LoggedSpendingLimitOut, LoggedSpendingLimit>;
   'ledger.v1.LoggedSpendingLimits': MessageTypeDefinition<LoggedSpendingLimitsOut, LoggedSpendingLimits>;

@@ -526,6 +526,9 @@ export const SCHEMA: object = {
                 _max_balance: {
                   oneof: ["max_balance"],
                 },
+                _grant: {
+                  oneof: ["grant"],
+                },
               },
               fields: {
                 name: {"type":"string","id":1},
@@ -538,6 +541,19 @@ export const SCHEMA: object = {
                 imported_time: {"type":"uint64","id":8},
                 labels: {"rule":"repeated","type":"Label","id":40},
                 spending_limits: {"type":"SpendingLimits","id":41},
+                grant: {"type":"GrantTerms","id":42,"options":{"proto3_optional":true}},
+              },
+            },
+            GrantTerms: {
+              oneofs: {
+                _priority: {
+                  oneof: ["priority"],
+                },
+              },
+              fields: {
+                of: {"type":"string","id":1},
+                expires_at: {"type":"uint64","id":2},
+                priority: {"type":"uint32","id":3,"options":{"proto3_optional":true}},
               },
             },
             SpendingLimits: {
@@ -759,6 +775,12 @@ export const SCHEMA: object = {
                 _limits_locked: {
                   oneof: ["limits_locked"],
                 },
+                _grant: {
+                  oneof: ["grant"],
+                },
+                _grant_expired: {
+                  oneof: ["grant_expired"],
+                },
               },
               fields: {
                 name: {"type":"string","id":1},
@@ -776,12 +798,17 @@ export const SCHEMA: object = {
                 spending_limits: {"type":"SpendingLimits","id":42},
                 freeze_locked: {"type":"bool","id":43,"options":{"proto3_optional":true}},
                 limits_locked: {"type":"bool","id":44,"options":{"proto3_optional":true}},
+                grant: {"type":"GrantTerms","id":45,"options":{"proto3_optional":true}},
+                grant_expired: {"type":"bool","id":46,"options":{"proto3_optional":true}},
               },
             },
             Balance: {
               oneofs: {
                 _available: {
                   oneof: ["available"],
+                },
+                _spendable: {
+                  oneof: ["spendable"],
                 },
               },
               fields: {
@@ -795,6 +822,7 @@ export const SCHEMA: object = {
                 available: {"type":"string","id":8,"options":{"proto3_optional":true}},
                 version: {"type":"uint64","id":9},
                 handle: {"type":"uint64","id":10},
+                spendable: {"type":"string","id":11,"options":{"proto3_optional":true}},
               },
             },
             GetAccountRequest: {
@@ -836,16 +864,32 @@ export const SCHEMA: object = {
               },
             },
             GetBalanceRequest: {
+              oneofs: {
+                _grants: {
+                  oneof: ["grants"],
+                },
+              },
               fields: {
                 account: {"type":"string","id":1},
                 consistency: {"type":"Consistency","id":2},
                 at: {"type":"PointInTime","id":3},
+                grants: {"type":"bool","id":4,"options":{"proto3_optional":true}},
               },
             },
             GetBalanceResponse: {
               fields: {
                 balance: {"type":"Balance","id":1},
                 position: {"type":"ReadPosition","id":2},
+                grants: {"rule":"repeated","type":"GrantBalance","id":3},
+              },
+            },
+            GrantBalance: {
+              fields: {
+                account: {"type":"string","id":1},
+                expires_at: {"type":"uint64","id":2},
+                priority: {"type":"uint32","id":3},
+                posted: {"type":"string","id":4},
+                spendable: {"type":"string","id":5},
               },
             },
             GetBalancesRequest: {
@@ -1270,11 +1314,15 @@ export const SCHEMA: object = {
                 _keep: {
                   oneof: ["keep"],
                 },
+                _grants: {
+                  oneof: ["grants"],
+                },
               },
               fields: {
                 account: {"type":"string","id":1},
                 max: {"type":"string","id":2,"options":{"proto3_optional":true}},
                 keep: {"type":"string","id":3,"options":{"proto3_optional":true}},
+                grants: {"type":"bool","id":4,"options":{"proto3_optional":true}},
               },
             },
             SendDestination: {
@@ -1288,12 +1336,16 @@ export const SCHEMA: object = {
                 _max: {
                   oneof: ["max"],
                 },
+                _up_to: {
+                  oneof: ["up_to"],
+                },
               },
               fields: {
                 account: {"type":"string","id":1},
                 amount: {"type":"string","id":2,"options":{"proto3_optional":true}},
                 share: {"type":"string","id":3,"options":{"proto3_optional":true}},
                 max: {"type":"string","id":4,"options":{"proto3_optional":true}},
+                up_to: {"type":"string","id":5,"options":{"proto3_optional":true}},
               },
             },
             FollowUpRequest: {
@@ -1307,6 +1359,9 @@ export const SCHEMA: object = {
                 _divide: {
                   oneof: ["divide"],
                 },
+                _ledger: {
+                  oneof: ["ledger"],
+                },
               },
               fields: {
                 transaction: {"type":"string","id":1},
@@ -1315,6 +1370,7 @@ export const SCHEMA: object = {
                 keep_rest: {"type":"bool","id":4},
                 share: {"type":"string","id":5,"options":{"proto3_optional":true}},
                 divide: {"type":"string","id":6,"options":{"proto3_optional":true}},
+                ledger: {"type":"string","id":7,"options":{"proto3_optional":true}},
                 code: {"type":"uint32","id":10},
                 user_data: {"type":"uint64","id":11},
                 metadata: {"type":"bytes","id":12},
@@ -1469,6 +1525,10 @@ export const SCHEMA: object = {
                 AMOUNT_NOT_DIVISIBLE: 83,
                 SETTING_LOCKED: 84,
                 EXISTS_WITH_DIFFERENT_CHANGE: 85,
+                GRANT_INVALID: 86,
+                TOO_MANY_GRANTS: 87,
+                EXISTS_WITH_DIFFERENT_GRANT: 88,
+                GRANTS_CHANGED: 89,
               },
             },
             LogRecord: {
@@ -1537,6 +1597,11 @@ export const SCHEMA: object = {
               },
             },
             OpenAccount: {
+              oneofs: {
+                _grant: {
+                  oneof: ["grant"],
+                },
+              },
               fields: {
                 name: {"type":"string","id":1},
                 ledger: {"type":"string","id":2},
@@ -1548,8 +1613,16 @@ export const SCHEMA: object = {
                 metadata: {"type":"bytes","id":8},
                 imported_time: {"type":"uint64","id":9},
                 spending_limits: {"type":"LoggedSpendingLimits","id":10},
+                grant: {"type":"LoggedGrant","id":11,"options":{"proto3_optional":true}},
                 labels: {"type":"Labels","id":40},
                 guard: {"type":"ChangeGuard","id":99},
+              },
+            },
+            LoggedGrant: {
+              fields: {
+                owner: {"type":"string","id":1},
+                expires_at: {"type":"uint64","id":2},
+                priority: {"type":"uint32","id":3},
               },
             },
             UpdateAccount: {
@@ -1932,6 +2005,11 @@ export const SCHEMA: object = {
               },
             },
             SplitRequest: {
+              oneofs: {
+                _amount_ledger: {
+                  oneof: ["amount_ledger"],
+                },
+              },
               fields: {
                 id: {"type":"string","id":1},
                 action: {"type":"uint32","id":2},
@@ -1958,6 +2036,8 @@ export const SCHEMA: object = {
                 share: {"type":"string","id":23},
                 in_order: {"type":"bool","id":24},
                 listed_holds: {"rule":"repeated","type":"SplitListedHold","id":25},
+                amount_ledger: {"type":"string","id":26,"options":{"proto3_optional":true}},
+                listed_grants: {"rule":"repeated","type":"string","id":27},
                 may_wait: {"type":"bool","id":100},
                 lists_refusal: {"type":"bool","id":105},
                 result_without_legs: {"type":"uint32","id":107},
@@ -1977,18 +2057,30 @@ export const SCHEMA: object = {
               },
             },
             SplitSource: {
+              oneofs: {
+                _grants: {
+                  oneof: ["grants"],
+                },
+              },
               fields: {
                 account: {"type":"string","id":1},
                 max: {"type":"string","id":2},
                 keep: {"type":"string","id":3},
+                grants: {"type":"bool","id":4,"options":{"proto3_optional":true}},
               },
             },
             SplitDestination: {
+              oneofs: {
+                _up_to: {
+                  oneof: ["up_to"],
+                },
+              },
               fields: {
                 account: {"type":"string","id":1},
                 amount: {"type":"string","id":2},
                 share: {"type":"string","id":3},
                 max: {"type":"string","id":4},
+                up_to: {"type":"string","id":5,"options":{"proto3_optional":true}},
               },
             },
             SplitTarget: {
@@ -2711,12 +2803,16 @@ export const SCHEMA: object = {
                 _available: {
                   oneof: ["available"],
                 },
+                _spendable: {
+                  oneof: ["spendable"],
+                },
               },
               fields: {
                 account: {"type":"string","id":1},
                 ledger: {"type":"string","id":2},
                 posted: {"type":"string","id":3},
                 available: {"type":"string","id":4,"options":{"proto3_optional":true}},
+                spendable: {"type":"string","id":5,"options":{"proto3_optional":true}},
               },
             },
             EventTransfer: {
@@ -2805,6 +2901,9 @@ export const SCHEMA: object = {
                 _limits_locked: {
                   oneof: ["limits_locked"],
                 },
+                _grant: {
+                  oneof: ["grant"],
+                },
               },
               fields: {
                 name: {"type":"string","id":1},
@@ -2822,6 +2921,7 @@ export const SCHEMA: object = {
                 subject: {"type":"string","id":13},
                 freeze_locked: {"type":"bool","id":14,"options":{"proto3_optional":true}},
                 limits_locked: {"type":"bool","id":15,"options":{"proto3_optional":true}},
+                grant: {"type":"GrantTerms","id":16,"options":{"proto3_optional":true}},
               },
             },
             EventPeriod: {
@@ -3206,6 +3306,7 @@ export const FILES = [
       "CreateLedgersRequest",
       "CreateLedgersResponse",
       "AccountSpec",
+      "GrantTerms",
       "SpendingLimits",
       "SpendingLimit",
       "OpenAccountsRequest",
@@ -3232,6 +3333,7 @@ export const FILES = [
       "PointInTime",
       "GetBalanceRequest",
       "GetBalanceResponse",
+      "GrantBalance",
       "GetBalancesRequest",
       "GetBalancesResponse",
       "GetProofRequest",
@@ -3421,6 +3523,7 @@ export const FILES = [
       "SeenOffset",
       "CreateLedger",
       "OpenAccount",
+      "LoggedGrant",
       "UpdateAccount",
       "LoggedSpendingLimits",
       "LoggedSpendingLimit",

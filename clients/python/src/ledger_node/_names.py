@@ -40,6 +40,7 @@ Result = Literal[
     "exists_with_different_debit_account",
     "exists_with_different_effective_time",
     "exists_with_different_flags",
+    "exists_with_different_grant",
     "exists_with_different_imported_time",
     "exists_with_different_labels",
     "exists_with_different_ledger",
@@ -54,6 +55,8 @@ Result = Literal[
     "exists_with_different_user_data",
     "flags_invalid",
     "from_required",
+    "grant_invalid",
+    "grants_changed",
     "group_invalid",
     "id_ambiguous",
     "id_expired",
@@ -103,6 +106,7 @@ Result = Literal[
     "timeout_invalid",
     "to_required",
     "too_many_closed_periods",
+    "too_many_grants",
     "transfer_under_way",
 ]
 
@@ -330,6 +334,7 @@ Reason = Literal[
     "EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT",
     "EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME",
     "EXISTS_WITH_DIFFERENT_FLAGS",
+    "EXISTS_WITH_DIFFERENT_GRANT",
     "EXISTS_WITH_DIFFERENT_IMPORTED_TIME",
     "EXISTS_WITH_DIFFERENT_LABELS",
     "EXISTS_WITH_DIFFERENT_LEDGER",
@@ -344,6 +349,8 @@ Reason = Literal[
     "EXISTS_WITH_DIFFERENT_USER_DATA",
     "FLAGS_INVALID",
     "FROM_REQUIRED",
+    "GRANT_INVALID",
+    "GRANTS_CHANGED",
     "GROUP_INVALID",
     "ID_AMBIGUOUS",
     "ID_EXPIRED",
@@ -393,5 +400,6 @@ Reason = Literal[
     "TIMEOUT_INVALID",
     "TO_REQUIRED",
     "TOO_MANY_CLOSED_PERIODS",
+    "TOO_MANY_GRANTS",
     "TRANSFER_UNDER_WAY",
 ]

@@ -107,6 +107,6 @@ function remainderOf({ action }: FollowUp, target: TransferView, reader: LedgerR
 }
 
 function precisionOf(ledger: LedgerView | undefined): Remainder['ledger'] {
-  const { number = 0, scale = 0, rounding = 'reject' } = ledger ?? {};
-  return { number, scale, halfUp: rounding === 'half_up' };
+  const { code = '', number = 0, scale = 0, rounding = 'reject' } = ledger ?? {};
+  return { code, number, scale, halfUp: rounding === 'half_up' };
 }

@@ -67,16 +67,18 @@ class Event(_message.Message):
     def __init__(self, id: _Optional[str] = ..., type: _Optional[str] = ..., time: _Optional[int] = ..., cursor: _Optional[str] = ..., transfer: _Optional[_Union[EventTransfer, _Mapping]] = ..., transaction: _Optional[_Union[EventTransaction, _Mapping]] = ..., account: _Optional[_Union[EventAccount, _Mapping]] = ..., period: _Optional[_Union[EventPeriod, _Mapping]] = ..., balances: _Optional[_Iterable[_Union[EventBalance, _Mapping]]] = ...) -> None: ...
 
 class EventBalance(_message.Message):
-    __slots__ = ("account", "ledger", "posted", "available")
+    __slots__ = ("account", "ledger", "posted", "available", "spendable")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     POSTED_FIELD_NUMBER: _ClassVar[int]
     AVAILABLE_FIELD_NUMBER: _ClassVar[int]
+    SPENDABLE_FIELD_NUMBER: _ClassVar[int]
     account: str
     ledger: str
     posted: str
     available: str
-    def __init__(self, account: _Optional[str] = ..., ledger: _Optional[str] = ..., posted: _Optional[str] = ..., available: _Optional[str] = ...) -> None: ...
+    spendable: str
+    def __init__(self, account: _Optional[str] = ..., ledger: _Optional[str] = ..., posted: _Optional[str] = ..., available: _Optional[str] = ..., spendable: _Optional[str] = ...) -> None: ...
 
 class EventTransfer(_message.Message):
     __slots__ = ("id", "debit_account", "credit_account", "ledger", "amount", "amount_moved", "amount_held", "amount_released", "kind", "result", "balancing", "force", "code", "user_data", "metadata", "labels", "label_change", "offset", "timestamp", "effective_time", "imported_time", "timeout_ms", "pending_id", "reverses", "transaction", "subject")
@@ -177,7 +179,7 @@ class EventLabelChange(_message.Message):
     def __init__(self, set: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., deleted: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class EventAccount(_message.Message):
-    __slots__ = ("name", "ledger", "min_balance", "max_balance", "closed", "frozen", "spending_limits", "labels", "label_change", "user_data", "metadata", "imported_time", "subject", "freeze_locked", "limits_locked")
+    __slots__ = ("name", "ledger", "min_balance", "max_balance", "closed", "frozen", "spending_limits", "labels", "label_change", "user_data", "metadata", "imported_time", "subject", "freeze_locked", "limits_locked", "grant")
     NAME_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
@@ -193,6 +195,7 @@ class EventAccount(_message.Message):
     SUBJECT_FIELD_NUMBER: _ClassVar[int]
     FREEZE_LOCKED_FIELD_NUMBER: _ClassVar[int]
     LIMITS_LOCKED_FIELD_NUMBER: _ClassVar[int]
+    GRANT_FIELD_NUMBER: _ClassVar[int]
     name: str
     ledger: str
     min_balance: str
@@ -208,7 +211,8 @@ class EventAccount(_message.Message):
     subject: str
     freeze_locked: bool
     limits_locked: bool
-    def __init__(self, name: _Optional[str] = ..., ledger: _Optional[str] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., closed: bool = ..., frozen: _Optional[str] = ..., spending_limits: _Optional[_Union[_ledger_pb2.SpendingLimits, _Mapping]] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., label_change: _Optional[_Union[EventLabelChange, _Mapping]] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., imported_time: _Optional[int] = ..., subject: _Optional[str] = ..., freeze_locked: bool = ..., limits_locked: bool = ...) -> None: ...
+    grant: _ledger_pb2.GrantTerms
+    def __init__(self, name: _Optional[str] = ..., ledger: _Optional[str] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., closed: bool = ..., frozen: _Optional[str] = ..., spending_limits: _Optional[_Union[_ledger_pb2.SpendingLimits, _Mapping]] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., label_change: _Optional[_Union[EventLabelChange, _Mapping]] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., imported_time: _Optional[int] = ..., subject: _Optional[str] = ..., freeze_locked: bool = ..., limits_locked: bool = ..., grant: _Optional[_Union[_ledger_pb2.GrantTerms, _Mapping]] = ...) -> None: ...
 
 class EventPeriod(_message.Message):
     __slots__ = ("ledger", "before", "subject")

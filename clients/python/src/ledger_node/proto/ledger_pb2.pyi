@@ -128,7 +128,7 @@ class CreateLedgersResponse(_message.Message):
     def __init__(self, results: _Optional[_Iterable[_Union[ItemResult, _Mapping]]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ...) -> None: ...
 
 class AccountSpec(_message.Message):
-    __slots__ = ("name", "ledger", "min_balance", "no_min_balance", "max_balance", "user_data", "metadata", "imported_time", "labels", "spending_limits")
+    __slots__ = ("name", "ledger", "min_balance", "no_min_balance", "max_balance", "user_data", "metadata", "imported_time", "labels", "spending_limits", "grant")
     NAME_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
@@ -139,6 +139,7 @@ class AccountSpec(_message.Message):
     IMPORTED_TIME_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
+    GRANT_FIELD_NUMBER: _ClassVar[int]
     name: str
     ledger: str
     min_balance: str
@@ -149,7 +150,18 @@ class AccountSpec(_message.Message):
     imported_time: int
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
     spending_limits: SpendingLimits
-    def __init__(self, name: _Optional[str] = ..., ledger: _Optional[str] = ..., min_balance: _Optional[str] = ..., no_min_balance: bool = ..., max_balance: _Optional[str] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., imported_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., spending_limits: _Optional[_Union[SpendingLimits, _Mapping]] = ...) -> None: ...
+    grant: GrantTerms
+    def __init__(self, name: _Optional[str] = ..., ledger: _Optional[str] = ..., min_balance: _Optional[str] = ..., no_min_balance: bool = ..., max_balance: _Optional[str] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., imported_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., spending_limits: _Optional[_Union[SpendingLimits, _Mapping]] = ..., grant: _Optional[_Union[GrantTerms, _Mapping]] = ...) -> None: ...
+
+class GrantTerms(_message.Message):
+    __slots__ = ("of", "expires_at", "priority")
+    OF_FIELD_NUMBER: _ClassVar[int]
+    EXPIRES_AT_FIELD_NUMBER: _ClassVar[int]
+    PRIORITY_FIELD_NUMBER: _ClassVar[int]
+    of: str
+    expires_at: int
+    priority: int
+    def __init__(self, of: _Optional[str] = ..., expires_at: _Optional[int] = ..., priority: _Optional[int] = ...) -> None: ...
 
 class SpendingLimits(_message.Message):
     __slots__ = ("limits", "from_chart")
@@ -380,7 +392,7 @@ class DryRunResponse(_message.Message):
     def __init__(self, accounts: _Optional[_Iterable[_Union[OpenAccountResult, _Mapping]]] = ..., transfers: _Optional[_Iterable[_Union[TransferResult, _Mapping]]] = ..., groups: _Optional[_Iterable[_Union[GroupResult, _Mapping]]] = ..., balances: _Optional[_Iterable[_Union[Balance, _Mapping]]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ..., error: _Optional[_Union[BatchError, _Mapping]] = ...) -> None: ...
 
 class Account(_message.Message):
-    __slots__ = ("name", "handle", "ledger", "min_balance", "max_balance", "closed", "user_data", "metadata", "opened_at", "imported_time", "labels", "frozen", "spending_limits", "freeze_locked", "limits_locked")
+    __slots__ = ("name", "handle", "ledger", "min_balance", "max_balance", "closed", "user_data", "metadata", "opened_at", "imported_time", "labels", "frozen", "spending_limits", "freeze_locked", "limits_locked", "grant", "grant_expired")
     NAME_FIELD_NUMBER: _ClassVar[int]
     HANDLE_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
@@ -396,6 +408,8 @@ class Account(_message.Message):
     SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
     FREEZE_LOCKED_FIELD_NUMBER: _ClassVar[int]
     LIMITS_LOCKED_FIELD_NUMBER: _ClassVar[int]
+    GRANT_FIELD_NUMBER: _ClassVar[int]
+    GRANT_EXPIRED_FIELD_NUMBER: _ClassVar[int]
     name: str
     handle: int
     ledger: str
@@ -411,10 +425,12 @@ class Account(_message.Message):
     spending_limits: SpendingLimits
     freeze_locked: bool
     limits_locked: bool
-    def __init__(self, name: _Optional[str] = ..., handle: _Optional[int] = ..., ledger: _Optional[str] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., closed: bool = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., opened_at: _Optional[int] = ..., imported_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., frozen: _Optional[str] = ..., spending_limits: _Optional[_Union[SpendingLimits, _Mapping]] = ..., freeze_locked: bool = ..., limits_locked: bool = ...) -> None: ...
+    grant: GrantTerms
+    grant_expired: bool
+    def __init__(self, name: _Optional[str] = ..., handle: _Optional[int] = ..., ledger: _Optional[str] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., closed: bool = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., opened_at: _Optional[int] = ..., imported_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., frozen: _Optional[str] = ..., spending_limits: _Optional[_Union[SpendingLimits, _Mapping]] = ..., freeze_locked: bool = ..., limits_locked: bool = ..., grant: _Optional[_Union[GrantTerms, _Mapping]] = ..., grant_expired: bool = ...) -> None: ...
 
 class Balance(_message.Message):
-    __slots__ = ("account", "ledger", "debits_posted", "credits_posted", "debits_pending", "credits_pending", "posted", "available", "version", "handle")
+    __slots__ = ("account", "ledger", "debits_posted", "credits_posted", "debits_pending", "credits_pending", "posted", "available", "version", "handle", "spendable")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     DEBITS_POSTED_FIELD_NUMBER: _ClassVar[int]
@@ -425,6 +441,7 @@ class Balance(_message.Message):
     AVAILABLE_FIELD_NUMBER: _ClassVar[int]
     VERSION_FIELD_NUMBER: _ClassVar[int]
     HANDLE_FIELD_NUMBER: _ClassVar[int]
+    SPENDABLE_FIELD_NUMBER: _ClassVar[int]
     account: str
     ledger: str
     debits_posted: str
@@ -435,7 +452,8 @@ class Balance(_message.Message):
     available: str
     version: int
     handle: int
-    def __init__(self, account: _Optional[str] = ..., ledger: _Optional[str] = ..., debits_posted: _Optional[str] = ..., credits_posted: _Optional[str] = ..., debits_pending: _Optional[str] = ..., credits_pending: _Optional[str] = ..., posted: _Optional[str] = ..., available: _Optional[str] = ..., version: _Optional[int] = ..., handle: _Optional[int] = ...) -> None: ...
+    spendable: str
+    def __init__(self, account: _Optional[str] = ..., ledger: _Optional[str] = ..., debits_posted: _Optional[str] = ..., credits_posted: _Optional[str] = ..., debits_pending: _Optional[str] = ..., credits_pending: _Optional[str] = ..., posted: _Optional[str] = ..., available: _Optional[str] = ..., version: _Optional[int] = ..., handle: _Optional[int] = ..., spendable: _Optional[str] = ...) -> None: ...
 
 class GetAccountRequest(_message.Message):
     __slots__ = ("name", "consistency")
@@ -468,22 +486,40 @@ class PointInTime(_message.Message):
     def __init__(self, offset: _Optional[int] = ..., time: _Optional[int] = ..., by: _Optional[_Union[TimeBasis, str]] = ..., before: _Optional[int] = ...) -> None: ...
 
 class GetBalanceRequest(_message.Message):
-    __slots__ = ("account", "consistency", "at")
+    __slots__ = ("account", "consistency", "at", "grants")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
     AT_FIELD_NUMBER: _ClassVar[int]
+    GRANTS_FIELD_NUMBER: _ClassVar[int]
     account: str
     consistency: Consistency
     at: PointInTime
-    def __init__(self, account: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., at: _Optional[_Union[PointInTime, _Mapping]] = ...) -> None: ...
+    grants: bool
+    def __init__(self, account: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., at: _Optional[_Union[PointInTime, _Mapping]] = ..., grants: bool = ...) -> None: ...
 
 class GetBalanceResponse(_message.Message):
-    __slots__ = ("balance", "position")
+    __slots__ = ("balance", "position", "grants")
     BALANCE_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
+    GRANTS_FIELD_NUMBER: _ClassVar[int]
     balance: Balance
     position: ReadPosition
-    def __init__(self, balance: _Optional[_Union[Balance, _Mapping]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ...) -> None: ...
+    grants: _containers.RepeatedCompositeFieldContainer[GrantBalance]
+    def __init__(self, balance: _Optional[_Union[Balance, _Mapping]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ..., grants: _Optional[_Iterable[_Union[GrantBalance, _Mapping]]] = ...) -> None: ...
+
+class GrantBalance(_message.Message):
+    __slots__ = ("account", "expires_at", "priority", "posted", "spendable")
+    ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    EXPIRES_AT_FIELD_NUMBER: _ClassVar[int]
+    PRIORITY_FIELD_NUMBER: _ClassVar[int]
+    POSTED_FIELD_NUMBER: _ClassVar[int]
+    SPENDABLE_FIELD_NUMBER: _ClassVar[int]
+    account: str
+    expires_at: int
+    priority: int
+    posted: str
+    spendable: str
+    def __init__(self, account: _Optional[str] = ..., expires_at: _Optional[int] = ..., priority: _Optional[int] = ..., posted: _Optional[str] = ..., spendable: _Optional[str] = ...) -> None: ...
 
 class GetBalancesRequest(_message.Message):
     __slots__ = ("accounts", "consistency")
@@ -1026,35 +1062,40 @@ class SendRequest(_message.Message):
     def __init__(self, id: _Optional[str] = ..., amount: _Optional[str] = ..., to: _Optional[_Iterable[_Union[SendDestination, _Mapping]]] = ..., pending: bool = ..., timeout_ms: _Optional[int] = ..., ledger: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., dry_run: bool = ..., force: bool = ..., return_balances: bool = ..., **kwargs) -> None: ...
 
 class SendSource(_message.Message):
-    __slots__ = ("account", "max", "keep")
+    __slots__ = ("account", "max", "keep", "grants")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     MAX_FIELD_NUMBER: _ClassVar[int]
     KEEP_FIELD_NUMBER: _ClassVar[int]
+    GRANTS_FIELD_NUMBER: _ClassVar[int]
     account: str
     max: str
     keep: str
-    def __init__(self, account: _Optional[str] = ..., max: _Optional[str] = ..., keep: _Optional[str] = ...) -> None: ...
+    grants: bool
+    def __init__(self, account: _Optional[str] = ..., max: _Optional[str] = ..., keep: _Optional[str] = ..., grants: bool = ...) -> None: ...
 
 class SendDestination(_message.Message):
-    __slots__ = ("account", "amount", "share", "max")
+    __slots__ = ("account", "amount", "share", "max", "up_to")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     SHARE_FIELD_NUMBER: _ClassVar[int]
     MAX_FIELD_NUMBER: _ClassVar[int]
+    UP_TO_FIELD_NUMBER: _ClassVar[int]
     account: str
     amount: str
     share: str
     max: str
-    def __init__(self, account: _Optional[str] = ..., amount: _Optional[str] = ..., share: _Optional[str] = ..., max: _Optional[str] = ...) -> None: ...
+    up_to: str
+    def __init__(self, account: _Optional[str] = ..., amount: _Optional[str] = ..., share: _Optional[str] = ..., max: _Optional[str] = ..., up_to: _Optional[str] = ...) -> None: ...
 
 class FollowUpRequest(_message.Message):
-    __slots__ = ("transaction", "id", "amount", "keep_rest", "share", "divide", "code", "user_data", "metadata", "effective_time", "labels", "conditions", "dry_run", "force", "return_balances")
+    __slots__ = ("transaction", "id", "amount", "keep_rest", "share", "divide", "ledger", "code", "user_data", "metadata", "effective_time", "labels", "conditions", "dry_run", "force", "return_balances")
     TRANSACTION_FIELD_NUMBER: _ClassVar[int]
     ID_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     KEEP_REST_FIELD_NUMBER: _ClassVar[int]
     SHARE_FIELD_NUMBER: _ClassVar[int]
     DIVIDE_FIELD_NUMBER: _ClassVar[int]
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
     CODE_FIELD_NUMBER: _ClassVar[int]
     USER_DATA_FIELD_NUMBER: _ClassVar[int]
     METADATA_FIELD_NUMBER: _ClassVar[int]
@@ -1070,6 +1111,7 @@ class FollowUpRequest(_message.Message):
     keep_rest: bool
     share: str
     divide: str
+    ledger: str
     code: int
     user_data: int
     metadata: bytes
@@ -1079,7 +1121,7 @@ class FollowUpRequest(_message.Message):
     dry_run: bool
     force: bool
     return_balances: bool
-    def __init__(self, transaction: _Optional[str] = ..., id: _Optional[str] = ..., amount: _Optional[str] = ..., keep_rest: bool = ..., share: _Optional[str] = ..., divide: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., dry_run: bool = ..., force: bool = ..., return_balances: bool = ...) -> None: ...
+    def __init__(self, transaction: _Optional[str] = ..., id: _Optional[str] = ..., amount: _Optional[str] = ..., keep_rest: bool = ..., share: _Optional[str] = ..., divide: _Optional[str] = ..., ledger: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., conditions: _Optional[_Iterable[_Union[Condition, _Mapping]]] = ..., dry_run: bool = ..., force: bool = ..., return_balances: bool = ...) -> None: ...
 
 class TransactionResponse(_message.Message):
     __slots__ = ("id", "result", "transfers", "balances", "position")

@@ -77,6 +77,10 @@ class ResultCode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     AMOUNT_NOT_DIVISIBLE: _ClassVar[ResultCode]
     SETTING_LOCKED: _ClassVar[ResultCode]
     EXISTS_WITH_DIFFERENT_CHANGE: _ClassVar[ResultCode]
+    GRANT_INVALID: _ClassVar[ResultCode]
+    TOO_MANY_GRANTS: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_GRANT: _ClassVar[ResultCode]
+    GRANTS_CHANGED: _ClassVar[ResultCode]
 
 class AccountType(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
@@ -154,6 +158,10 @@ SPENDING_LIMIT_EXCEEDED: ResultCode
 AMOUNT_NOT_DIVISIBLE: ResultCode
 SETTING_LOCKED: ResultCode
 EXISTS_WITH_DIFFERENT_CHANGE: ResultCode
+GRANT_INVALID: ResultCode
+TOO_MANY_GRANTS: ResultCode
+EXISTS_WITH_DIFFERENT_GRANT: ResultCode
+GRANTS_CHANGED: ResultCode
 ACCOUNT_TYPE_UNSPECIFIED: AccountType
 ASSET: AccountType
 LIABILITY: AccountType
@@ -270,7 +278,7 @@ class CreateLedger(_message.Message):
     def __init__(self, code: _Optional[str] = ..., scale: _Optional[int] = ..., auto_open: bool = ..., rounding: _Optional[int] = ..., default_min_balance: _Optional[bytes] = ..., default_max_balance: _Optional[bytes] = ...) -> None: ...
 
 class OpenAccount(_message.Message):
-    __slots__ = ("name", "ledger", "min_kind", "max_kind", "min_balance", "max_balance", "user_data", "metadata", "imported_time", "spending_limits", "labels", "guard")
+    __slots__ = ("name", "ledger", "min_kind", "max_kind", "min_balance", "max_balance", "user_data", "metadata", "imported_time", "spending_limits", "grant", "labels", "guard")
     NAME_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     MIN_KIND_FIELD_NUMBER: _ClassVar[int]
@@ -281,6 +289,7 @@ class OpenAccount(_message.Message):
     METADATA_FIELD_NUMBER: _ClassVar[int]
     IMPORTED_TIME_FIELD_NUMBER: _ClassVar[int]
     SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
+    GRANT_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     GUARD_FIELD_NUMBER: _ClassVar[int]
     name: str
@@ -293,9 +302,20 @@ class OpenAccount(_message.Message):
     metadata: bytes
     imported_time: int
     spending_limits: LoggedSpendingLimits
+    grant: LoggedGrant
     labels: Labels
     guard: ChangeGuard
-    def __init__(self, name: _Optional[str] = ..., ledger: _Optional[str] = ..., min_kind: _Optional[int] = ..., max_kind: _Optional[int] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., imported_time: _Optional[int] = ..., spending_limits: _Optional[_Union[LoggedSpendingLimits, _Mapping]] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., ledger: _Optional[str] = ..., min_kind: _Optional[int] = ..., max_kind: _Optional[int] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., imported_time: _Optional[int] = ..., spending_limits: _Optional[_Union[LoggedSpendingLimits, _Mapping]] = ..., grant: _Optional[_Union[LoggedGrant, _Mapping]] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
+
+class LoggedGrant(_message.Message):
+    __slots__ = ("owner", "expires_at", "priority")
+    OWNER_FIELD_NUMBER: _ClassVar[int]
+    EXPIRES_AT_FIELD_NUMBER: _ClassVar[int]
+    PRIORITY_FIELD_NUMBER: _ClassVar[int]
+    owner: str
+    expires_at: int
+    priority: int
+    def __init__(self, owner: _Optional[str] = ..., expires_at: _Optional[int] = ..., priority: _Optional[int] = ...) -> None: ...
 
 class UpdateAccount(_message.Message):
     __slots__ = ("account", "handle", "min_kind", "max_kind", "min_balance", "max_balance", "closed", "frozen", "spending_limits", "freeze_locked", "limits_locked", "labels", "guard")
@@ -874,7 +894,7 @@ class Split(_message.Message):
     def __init__(self, id: _Optional[bytes] = ..., index: _Optional[int] = ..., size: _Optional[int] = ..., request: _Optional[_Union[SplitRequest, _Mapping]] = ...) -> None: ...
 
 class SplitRequest(_message.Message):
-    __slots__ = ("id", "action", "amount", "code", "user_data", "metadata", "effective_time", "sources", "destinations", "pending", "timeout_ms", "transaction", "keep_rest", "targets", "ledger", "labels", "conditions", "partitions", "open_holds", "force", "return_balances", "unforced_accounts", "share", "in_order", "listed_holds", "may_wait", "lists_refusal", "result_without_legs")
+    __slots__ = ("id", "action", "amount", "code", "user_data", "metadata", "effective_time", "sources", "destinations", "pending", "timeout_ms", "transaction", "keep_rest", "targets", "ledger", "labels", "conditions", "partitions", "open_holds", "force", "return_balances", "unforced_accounts", "share", "in_order", "listed_holds", "amount_ledger", "listed_grants", "may_wait", "lists_refusal", "result_without_legs")
     ID_FIELD_NUMBER: _ClassVar[int]
     ACTION_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -900,6 +920,8 @@ class SplitRequest(_message.Message):
     SHARE_FIELD_NUMBER: _ClassVar[int]
     IN_ORDER_FIELD_NUMBER: _ClassVar[int]
     LISTED_HOLDS_FIELD_NUMBER: _ClassVar[int]
+    AMOUNT_LEDGER_FIELD_NUMBER: _ClassVar[int]
+    LISTED_GRANTS_FIELD_NUMBER: _ClassVar[int]
     MAY_WAIT_FIELD_NUMBER: _ClassVar[int]
     LISTS_REFUSAL_FIELD_NUMBER: _ClassVar[int]
     RESULT_WITHOUT_LEGS_FIELD_NUMBER: _ClassVar[int]
@@ -928,10 +950,12 @@ class SplitRequest(_message.Message):
     share: str
     in_order: bool
     listed_holds: _containers.RepeatedCompositeFieldContainer[SplitListedHold]
+    amount_ledger: str
+    listed_grants: _containers.RepeatedScalarFieldContainer[str]
     may_wait: bool
     lists_refusal: bool
     result_without_legs: int
-    def __init__(self, id: _Optional[str] = ..., action: _Optional[int] = ..., amount: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., sources: _Optional[_Iterable[_Union[SplitSource, _Mapping]]] = ..., destinations: _Optional[_Iterable[_Union[SplitDestination, _Mapping]]] = ..., pending: bool = ..., timeout_ms: _Optional[int] = ..., transaction: _Optional[str] = ..., keep_rest: bool = ..., targets: _Optional[_Iterable[_Union[SplitTarget, _Mapping]]] = ..., ledger: _Optional[str] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ..., partitions: _Optional[_Iterable[int]] = ..., open_holds: _Optional[_Iterable[_Union[SplitOpenHold, _Mapping]]] = ..., force: bool = ..., return_balances: bool = ..., unforced_accounts: _Optional[_Iterable[str]] = ..., share: _Optional[str] = ..., in_order: bool = ..., listed_holds: _Optional[_Iterable[_Union[SplitListedHold, _Mapping]]] = ..., may_wait: bool = ..., lists_refusal: bool = ..., result_without_legs: _Optional[int] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., action: _Optional[int] = ..., amount: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., sources: _Optional[_Iterable[_Union[SplitSource, _Mapping]]] = ..., destinations: _Optional[_Iterable[_Union[SplitDestination, _Mapping]]] = ..., pending: bool = ..., timeout_ms: _Optional[int] = ..., transaction: _Optional[str] = ..., keep_rest: bool = ..., targets: _Optional[_Iterable[_Union[SplitTarget, _Mapping]]] = ..., ledger: _Optional[str] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ..., partitions: _Optional[_Iterable[int]] = ..., open_holds: _Optional[_Iterable[_Union[SplitOpenHold, _Mapping]]] = ..., force: bool = ..., return_balances: bool = ..., unforced_accounts: _Optional[_Iterable[str]] = ..., share: _Optional[str] = ..., in_order: bool = ..., listed_holds: _Optional[_Iterable[_Union[SplitListedHold, _Mapping]]] = ..., amount_ledger: _Optional[str] = ..., listed_grants: _Optional[_Iterable[str]] = ..., may_wait: bool = ..., lists_refusal: bool = ..., result_without_legs: _Optional[int] = ...) -> None: ...
 
 class SplitOpenHold(_message.Message):
     __slots__ = ("id", "amount")
@@ -950,26 +974,30 @@ class SplitListedHold(_message.Message):
     def __init__(self, id: _Optional[str] = ..., post_count: _Optional[int] = ...) -> None: ...
 
 class SplitSource(_message.Message):
-    __slots__ = ("account", "max", "keep")
+    __slots__ = ("account", "max", "keep", "grants")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     MAX_FIELD_NUMBER: _ClassVar[int]
     KEEP_FIELD_NUMBER: _ClassVar[int]
+    GRANTS_FIELD_NUMBER: _ClassVar[int]
     account: str
     max: str
     keep: str
-    def __init__(self, account: _Optional[str] = ..., max: _Optional[str] = ..., keep: _Optional[str] = ...) -> None: ...
+    grants: bool
+    def __init__(self, account: _Optional[str] = ..., max: _Optional[str] = ..., keep: _Optional[str] = ..., grants: bool = ...) -> None: ...
 
 class SplitDestination(_message.Message):
-    __slots__ = ("account", "amount", "share", "max")
+    __slots__ = ("account", "amount", "share", "max", "up_to")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
     SHARE_FIELD_NUMBER: _ClassVar[int]
     MAX_FIELD_NUMBER: _ClassVar[int]
+    UP_TO_FIELD_NUMBER: _ClassVar[int]
     account: str
     amount: str
     share: str
     max: str
-    def __init__(self, account: _Optional[str] = ..., amount: _Optional[str] = ..., share: _Optional[str] = ..., max: _Optional[str] = ...) -> None: ...
+    up_to: str
+    def __init__(self, account: _Optional[str] = ..., amount: _Optional[str] = ..., share: _Optional[str] = ..., max: _Optional[str] = ..., up_to: _Optional[str] = ...) -> None: ...
 
 class SplitTarget(_message.Message):
     __slots__ = ("id", "debit_account", "credit_account", "leg")

@@ -1,0 +1,36 @@
+/**
+ * A node adds the owner's grants to a send before it writes the send, because permissions, routing, locks and the number
+ * of records all depend on the accounts. An outdated list does no harm: the rules ignore a grant that has expired, and
+ * answer GRANTS_CHANGED if one is missing.
+ */
+import { type Send, type Source } from '../commands/split-command';
+import { type LedgerReader } from '../reader';
+
+/** Returns the name of the source that has `grants`, if there is one. */
+export function ownerOf({ sources }: Send): string | undefined {
+  return sources.find(({ grants }) => grants)?.account;
+}
+
+/**
+ * Lists the unexpired grants of the send's owner. Returns the same object if the send has no owner.
+ * @param time see `LedgerReader.grantsOf`
+ */
+export function withListedGrants(order: Send, reader: LedgerReader, time?: number): Send {
+  const owner = ownerOf(order);
+  if (owner === undefined) return order;
+  return withGrants(
+    order,
+    reader.grantsOf(owner, time).map(({ name }) => name),
+  );
+}
+
+/** Replaces the listed grants. A grant that the send names itself is not listed. */
+export function withGrants(order: Send, names: readonly string[]): Send {
+  const named = order.sources.filter(({ isListed }) => !isListed);
+  const isNamed = (name: string): boolean =>
+    named.some(({ account }) => account === name) || order.destinations.some(({ account }) => account === name);
+  const listed = names
+    .filter((name) => !isNamed(name))
+    .map((account): Source => ({ account, max: undefined, isListed: true }));
+  return { ...order, sources: [...named, ...listed] };
+}
