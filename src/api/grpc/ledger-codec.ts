@@ -8,6 +8,7 @@ import {
   type Balance,
   type Consistency as ConsistencyMessage,
   ConsistencyLevel,
+  type GrantBalance as GrantBalanceMessage,
   type GroupResult,
   HoldStatus,
   type ItemResult,
@@ -18,6 +19,7 @@ import {
 } from '../../proto/generated/ledger-v1';
 import { type Int64 } from '../../proto/generated/log-v1';
 import { invalid } from '../../service/errors';
+import { type GrantBalance, isExpiredGrant } from '../../service/ledger/grant-balances';
 import { infoOf, ItemError, storedIdOf } from '../../service/ledger/item-error';
 import { type Consistency } from '../../group/node-port';
 import { atLeast, type AccountState } from '../../service/ledger/reads';
@@ -92,6 +94,7 @@ function amountMoved(outcome: OutcomeRow | ItemError): string {
 }
 
 export function accountToWire({ account }: AccountState): Account<Int64> {
+  const { grant } = account;
   const { scale } = account.ledger;
   return {
     name: account.name,
@@ -108,13 +111,15 @@ export function accountToWire({ account }: AccountState): Account<Int64> {
     ...(account.frozen && { frozen: account.frozen }),
     ...(account.freezeLocked && { freeze_locked: true }),
     ...(account.limitsLocked && { limits_locked: true }),
+    ...(grant && { grant: { of: grant.owner, expires_at: grant.expiresAt ?? 0, priority: grant.priority } }),
+    ...(isExpiredGrant(account) && { grant_expired: true }),
     spending_limits: account.spending
       ? { limits: currentSpendingLimits(account), from_chart: account.spending.isFromChart }
       : null,
   };
 }
 
-export function balanceToWire({ account, balance }: AccountState): Balance<Int64> {
+export function balanceToWire({ account, balance, spendable }: AccountState): Balance<Int64> {
   const formatAmount = (minor: bigint): string => formatMinor(minor, account.ledger.scale);
   return {
     account: account.name,
@@ -127,7 +132,12 @@ export function balanceToWire({ account, balance }: AccountState): Balance<Int64
     ...(balance.available === undefined ? {} : { available: formatAmount(balance.available) }),
     version: balance.version,
     handle: account.handle,
+    ...(spendable !== undefined && { spendable: formatAmount(spendable) }),
   };
+}
+
+export function grantBalanceToWire({ expiresAt = 0, ...fields }: GrantBalance): GrantBalanceMessage<Int64> {
+  return { ...fields, expires_at: expiresAt };
 }
 
 /** Placeholder for an account that does not exist. */

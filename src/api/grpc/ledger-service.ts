@@ -8,6 +8,7 @@ import { readAccountPage } from '../../service/ledger/account-pages';
 import { type CallContext } from '../../service/call-context';
 import { dryRun } from '../../service/ledger/dry-run';
 import { invalid } from '../../service/errors';
+import { pastGrantsError, readOwner } from '../../service/ledger/grant-balances';
 import { readHoldPage } from '../../service/ledger/hold-pages';
 import { accountOpeningItems } from '../../service/ledger/account-openings';
 import { checkedId, findReadableAccount, readableAccount } from '../../service/ledger/readable';
@@ -29,6 +30,7 @@ import {
   transactionResult,
   itemResult,
   emptyBalance,
+  grantBalanceToWire,
   openAccountResult,
   transferToWire,
   transferResult,
@@ -132,6 +134,12 @@ function accountReadHandlers(api: GrpcApi): UnaryHandlers {
     },
 
     async GetBalance(request, context) {
+      if (request.grants) {
+        if (request.at !== null) throw pastGrantsError();
+        const consistency = decodeConsistency(request.consistency);
+        const { value, position } = await readOwner(ledger, request.account, 'account', consistency, context);
+        return { balance: balanceToWire(value), grants: value.grants.map(grantBalanceToWire), position };
+      }
       if (request.at !== null) return getPastBalance(api, request, request.at, context);
       const node = portOfAccount(ledger, request.account);
       const { value, position } = await readAt(node, decodeConsistency(request.consistency), context.budget, (reader) =>

@@ -7,7 +7,7 @@ import { errorForResult, refusalInfo } from '../../service/errors';
 import { type JsonObject } from './body';
 
 /** The fields that decide how much moves or may be spent. In a balance limit, null has a meaning of its own. */
-const AMOUNT_FIELD_PATTERN = /^(?:amount|share|max|keep|\w+_[gl]te)$/;
+const AMOUNT_FIELD_PATTERN = /^(?:amount|share|max|keep|up_to|\w+_[gl]te)$/;
 const NESTING_FIELDS = new Set(['transfers', 'send', 'from', 'to', 'if', 'accounts', 'spending_limits']);
 
 /**

@@ -1,5 +1,6 @@
 /** Lets the body of a write say in which time zone its dates are. */
 import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
+import { isObject } from '../../platform/values';
 import { MAX_TEXT_BYTES } from '../../proto/field-limits';
 import { checkedZone } from '../../service/accounting/calendar';
 import { asObject } from './body';
@@ -24,11 +25,13 @@ export function withZonedTimes(value: unknown, inherited?: string): unknown {
   if (!isText(name)) return value;
   const zone = checkedZone(name);
   const object = { ...asObject(value) };
-  for (const attribute of TRANSFER_ATTRIBUTES) {
-    const text = object[attribute.name];
+  const convert = (fields: Record<string, unknown>, key: string): void => {
+    const text = fields[key];
     const time = isText(text) && zone.readTime(text);
-    if (typeof time === 'number') object[attribute.name] = time;
-  }
+    if (typeof time === 'number') fields[key] = time;
+  };
+  for (const attribute of TRANSFER_ATTRIBUTES) convert(object, attribute.name);
+  if (isObject(object['grant'])) convert((object['grant'] = { ...object['grant'] }), 'expires_at');
   return object;
 }
 

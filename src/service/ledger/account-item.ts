@@ -10,7 +10,9 @@ import {
   type UpdateAccountCommand,
 } from '../../ledger/codecs/command-codec';
 import { isLedgerCode, normaliseName } from '../../ledger/commands/identifiers';
+import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
+import { DEFAULT_GRANT_PRIORITY, type GrantTerms, MAX_GRANT_PRIORITY } from '../../ledger/grants/grant-terms';
 import { type LedgerReader } from '../../ledger/reader';
 import { definedFields } from '../../platform/values';
 import { type AccountSpec, type AccountUpdate, type LedgerSpec, LimitChange } from '../../proto/generated/ledger-v1';
@@ -38,6 +40,8 @@ export function openAccountCommand(spec: AccountSpec, reader: LedgerReader): Ope
   if (labels instanceof ItemError) return labels;
   const spendingLimits = spendingSettingOf(spec.spending_limits, scale, () => reader.account(name)?.spending?.limits);
   if (spendingLimits instanceof ItemError) return spendingLimits;
+  const grant = spec.grant ? grantTermsOf(spec.grant) : undefined;
+  if (grant instanceof ItemError) return grant;
   const { ledger, metadata } = spec;
   const importedTimeField = importedTime === 0 ? {} : { importedTime };
   return {
@@ -51,7 +55,21 @@ export function openAccountCommand(spec: AccountSpec, reader: LedgerReader): Ope
     ...importedTimeField,
     ...(typeof spendingLimits === 'object' && { spendingLimits }),
     ...(labels && { labels }),
+    ...(grant && { grant }),
   };
+}
+
+/** The state machine checks what depends on the owner. */
+function grantTermsOf(terms: NonNullable<AccountSpec['grant']>): GrantTerms | ItemError {
+  const { priority = DEFAULT_GRANT_PRIORITY } = terms;
+  const [owner, expiresAt] = [normaliseName(terms.of), Number(terms.expires_at)];
+  if (owner === undefined) return namedItemError('account_name_invalid', 'grant.of');
+  if (!isPlausibleMicros(expiresAt)) return namedItemError('time_invalid', 'grant.expires_at');
+  if (priority > MAX_GRANT_PRIORITY) {
+    const message = `grant.priority: The priority is a whole number from 0 to ${MAX_GRANT_PRIORITY}.`;
+    return new ItemError({ ...resultInfo(ResultCode.GRANT_INVALID), message }, 'grant.priority');
+  }
+  return { owner, expiresAt: expiresAt === 0 ? undefined : expiresAt, priority };
 }
 
 export function updateAccountCommand(update: AccountUpdate, reader: LedgerReader): UpdateAccountCommand | ItemError {

@@ -77,6 +77,8 @@ export function atLeast(token: string): Consistency {
 export interface AccountState {
   readonly account: AccountView;
   readonly balance: BalanceView;
+  /** What a send could take from the account and its grants, in minor units. Set only on request. */
+  readonly spendable?: bigint | undefined;
 }
 
 export function stateOf(reader: LedgerReader, account: AccountView): AccountState {

@@ -17,6 +17,8 @@ export function balanceCombiner(ledger: Ledger): CallCombiner<GetBalanceRequest,
     canJoin: (first, next) =>
       first.at === null &&
       next.at === null &&
+      !first.grants &&
+      !next.grants &&
       isSameConsistency(first.consistency, next.consistency) &&
       ledger.partitionCount === 1,
     async handle(requests, { access, budget }) {
@@ -24,7 +26,7 @@ export function balanceCombiner(ledger: Ledger): CallCombiner<GetBalanceRequest,
       const { value, position } = await readAt(ledger, consistency, budget, (reader) =>
         mapCalls(requests, ({ account }) => balanceToWire(readableAccount(reader, access, account, 'account'))),
       );
-      return value.map((balance) => (balance instanceof FailedCall ? balance : { balance, position }));
+      return value.map((balance) => (balance instanceof FailedCall ? balance : { balance, grants: [], position }));
     },
   };
 }

@@ -67,9 +67,9 @@ export function mapCalls<Item, Result>(
 /** Builds the response to each call that has succeeded. */
 export function mapSettledCalls<Value, Response>(
   results: readonly CallResult<Value>[],
-  respond: (value: Value, index: number) => Response,
+  respond: (value: Value, index: number) => CallAnswer<Response>,
 ): CallAnswer<Response>[] {
-  const answer = (result: PromiseSettledResult<Value>, i: number): Response | FailedCall =>
+  const answer = (result: PromiseSettledResult<Value>, i: number): CallAnswer<Response> =>
     result.status === 'fulfilled' ? respond(result.value, i) : new FailedCall(result.reason);
   return results.map((result, i) =>
     result instanceof Promise

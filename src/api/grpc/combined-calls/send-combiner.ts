@@ -4,11 +4,13 @@ import { serverDefinition } from '../../../proto/load';
 import { MalformedRequest } from '../../../proto/malformed';
 import { type Access } from '../../../security/access';
 import { type CallContext } from '../../../service/call-context';
+import { type SubmittedItems } from '../../../service/ledger/submit-items';
 import { splitResult } from '../../../service/transactions/run-transaction';
 import { CheckedSend, knownSend, localSend } from '../../../service/transactions/send';
+import { hasOutdatedGrants, sendWithCurrentGrants } from '../../../service/transactions/send-grants';
 import { decidedToWire } from '../transaction-calls';
 import { type GrpcApi } from '../grpc-api';
-import { type CallAnswer, type CallCombiner, mapSettledCalls } from './call-combiner';
+import { type CallAnswer, type CallCombiner, FailedCall, mapSettledCalls } from './call-combiner';
 
 export class SendCombiner implements CallCombiner<CheckedSend, TransactionResponseOut> {
   private readonly method = serverDefinition('ledger.v1.Ledger').Send!;
@@ -22,7 +24,7 @@ export class SendCombiner implements CallCombiner<CheckedSend, TransactionRespon
     if (!(mayBeLocal || transfers.canSubmitTogether) || !access.grants.allowsAny('transfer')) return undefined;
     const request = this.method.requestDeserialize(bytes) as SendRequest | MalformedRequest;
     if (request instanceof MalformedRequest || request.dry_run) return undefined;
-    const send = mayBeLocal ? localSend(request, node.ledger, access) : knownSend(request, node.ledger.reader, access);
+    const send = mayBeLocal ? localSend(request, node.ledger, access) : knownSend(request, node.ledger, access);
     return send && send.count <= limits.batchItems ? send : undefined;
   }
 
@@ -36,11 +38,16 @@ export class SendCombiner implements CallCombiner<CheckedSend, TransactionRespon
 
   async handle(sends: readonly CheckedSend[], context: CallContext): Promise<CallAnswer<TransactionResponseOut>[]> {
     const calls = sends.map(({ records }) => records);
-    return mapSettledCalls(
-      await this.api.transfers.submitTogether(calls, 'id', context),
+    const { node, transfers } = this.api;
+    return mapSettledCalls<SubmittedItems, TransactionResponseOut>(
+      await transfers.submitTogether(calls, 'id', context),
       ({ outcomes, position }, i) => {
         const { split, records } = sends[i]!;
-        return decidedToWire(splitResult(split, records, { outcomes, balances: [], position }));
+        const result = splitResult(split, records, { outcomes, balances: [], position });
+        if (!hasOutdatedGrants(result)) return decidedToWire(result);
+        return sendWithCurrentGrants({ ledger: node.ledger, transfers }, split, false, context)
+          .then(decidedToWire)
+          .catch((error: unknown) => new FailedCall(error));
       },
     );
   }

@@ -4,6 +4,7 @@ import { formatMinor } from '../../../ledger/commands/amounts';
 import { FREEZES } from '../../../ledger/commands/freezes';
 import { type OutcomeRow } from '../../../ledger/records/outcome-row';
 import { type LedgerView } from '../../../ledger/reader';
+import { type GrantBalance, isExpiredGrant } from '../../../service/ledger/grant-balances';
 import { type ItemError } from '../../../service/ledger/item-error';
 import { type AccountState } from '../../../service/ledger/reads';
 import { returnedBalancesOf } from '../../../service/ledger/returned-balances';
@@ -43,28 +44,67 @@ export const BALANCE_VIEW = view<AccountState>()({
   version: [Integer.describe('Counts the changes of this balance.'), ({ balance }) => balance.version],
 });
 
+const ReturnedSpendable = Decimal.optional().describe(
+  'For the owner in a send with `grants` and `return_balances`: what a further send could take from it and its grants. ' +
+    'Absent if it has no minimum, or if the caller may not read all its grants.',
+);
+
 export const NamedBalanceSchema = namedSchema(
   'NamedBalance',
-  z.object({ account: Text, ledger: Text, ...BALANCE_VIEW.shape }),
+  z.object({ account: Text, ledger: Text, ...BALANCE_VIEW.shape, spendable: ReturnedSpendable }),
 );
 
 /** Returns the balance with its account name and ledger code. */
 export function namedBalanceJson(state: AccountState): Json<typeof NamedBalanceSchema> {
-  return { account: state.account.name, ledger: state.account.ledger.code, ...BALANCE_VIEW.json(state) };
+  const { account, spendable } = state;
+  const json = { account: account.name, ledger: account.ledger.code, ...BALANCE_VIEW.json(state) };
+  return spendable === undefined ? json : { ...json, spendable: formatMinor(spendable, account.ledger.scale) };
 }
 
 export const RETURNED_BALANCES_VIEW = view<OutcomeRow | ItemError>()({
   balances: [
     z
-      .array(namedSchema('ResultingBalance', z.object({ account: Text, posted: Decimal, available: Limit })))
+      .array(
+        namedSchema(
+          'ResultingBalance',
+          z.object({ account: Text, posted: Decimal, available: Limit, spendable: ReturnedSpendable }),
+        ),
+      )
       .optional()
       .describe('With `return_balances`: the balances as of this write, of the accounts that the caller may read.'),
     (outcome) =>
-      returnedBalancesOf(outcome)?.map(({ account, posted, available = null }) => ({ account, posted, available })),
+      returnedBalancesOf(outcome)?.map(({ account, posted, available = null, spendable }) => ({
+        account,
+        posted,
+        available,
+        spendable,
+      })),
   ],
 });
 
 const BalanceDetailsSchema = namedSchema('BalanceDetails', z.object(BALANCE_VIEW.shape));
+
+const GRANT_TERMS = {
+  expires_at: Microseconds.nullable().describe('Microseconds since the Unix epoch; null if the grant never expires.'),
+  priority: Integer.describe('A send spends lower priorities first.'),
+};
+
+const GrantSchema = namedSchema('Grant', z.object({ of: Text.describe('The owner.'), ...GRANT_TERMS }));
+
+export const GrantBalanceSchema = namedSchema(
+  'GrantBalance',
+  z.object({
+    account: Text,
+    ...GRANT_TERMS,
+    posted: Decimal,
+    spendable: Decimal.describe('What a send can take from this grant.'),
+  }),
+);
+
+export function grantBalanceJson(grant: GrantBalance): Json<typeof GrantBalanceSchema> {
+  const { account, expiresAt = null, priority, posted, spendable } = grant;
+  return { account, expires_at: expiresAt, priority, posted, spendable };
+}
 
 export const ACCOUNT_VIEW = view<AccountState>()({
   name: [Text, ({ account }) => account.name],
@@ -96,4 +136,13 @@ export const ACCOUNT_VIEW = view<AccountState>()({
   labels: [LabelsJson, ({ account }) => account.labels ?? {}],
   opened_at: [Microseconds, ({ account }) => account.openedAt],
   imported_time: [Microseconds.nullable(), ({ account }) => account.importedTime ?? null],
+  grant: [
+    GrantSchema.optional(),
+    ({ account: { grant } }) =>
+      grant && { of: grant.owner, expires_at: grant.expiresAt ?? null, priority: grant.priority },
+  ],
+  grant_expired: [
+    z.boolean().optional().describe('Present if the account is a grant that has expired.'),
+    ({ account }) => isExpiredGrant(account) || undefined,
+  ],
 });

@@ -22,6 +22,9 @@ const SourceBody = requestBody(
       .text('0')
       .optional()
       .describe('The source offers only what it has above this balance, after its holds.'),
+    grants: field.flag
+      .optional()
+      .describe('Spends the unexpired grants of the account first. Only for one source, which has no `max` or `keep`.'),
   },
   { required: ['account'] },
 );
@@ -37,6 +40,12 @@ const DestinationBody = requestBody(
       .optional()
       .describe(
         'The most that it gets; the excess goes to `remaining`. Without an amount or a share, it is served before the shares.',
+      ),
+    up_to: field
+      .text('0')
+      .optional()
+      .describe(
+        'Like `max`: it gets at most what raises its posted balance plus pending credits to this balance. Needs the permission to read it.',
       ),
   },
   { required: ['account'] },

@@ -4,6 +4,7 @@ import { type OpenAccountCommand, type UpdateAccountCommand } from '../../../led
 import { FREEZES } from '../../../ledger/commands/freezes';
 import { normaliseName } from '../../../ledger/commands/identifiers';
 import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
+import { DEFAULT_GRANT_PRIORITY, MAX_GRANT_PRIORITY } from '../../../ledger/grants/grant-terms';
 import { withChange } from '../../../ledger/labels/labels';
 import { type Ledger } from '../../../partitions/ledger';
 import { LimitChange } from '../../../proto/generated/ledger-v1';
@@ -54,6 +55,25 @@ const initialLimitField = (bound: string): z.ZodOptional<z.ZodNullable<z.ZodStri
     .nullish()
     .meta(limitMeta(`${bound}. The ledger's default if omitted.`));
 
+const GrantRequest = requestBody(
+  'GrantRequest',
+  {
+    of: field
+      .unboundedText()
+      .default('')
+      .describe("The owner. The account's name must begin with this name and a colon."),
+    expires_at: field.time.describe(`${field.TIME_FORMS}. If omitted, the grant never expires.`),
+    priority: field.wholeNumber
+      .max(MAX_GRANT_PRIORITY, `must be a whole number from 0 to ${MAX_GRANT_PRIORITY}`)
+      .default(DEFAULT_GRANT_PRIORITY)
+      .describe('A send spends lower priorities first.'),
+  },
+  {
+    required: ['of'],
+    description: 'Makes the account a grant, which a send spends through its owner. The terms never change.',
+  },
+);
+
 const AccountRequest = requestBody(
   'AccountRequest',
   {
@@ -68,7 +88,10 @@ const AccountRequest = requestBody(
     labels: labelsField,
     imported_time: field.time.describe(`${field.TIME_FORMS}; for imports: when it was opened in the source system.`),
     spending_limits: spendingLimitsField.optional().describe('At most 8. Those of the chart if omitted.'),
-    time_zone: timeZoneField.describe('The zone of `imported_time`, if that has no offset. Default: UTC.'),
+    time_zone: timeZoneField.describe(
+      'The zone of `imported_time` and `grant.expires_at`, if they have no offset. Default: UTC.',
+    ),
+    grant: field.objectOf(GrantRequest, 'in grant').optional(),
   },
   {
     required: ['name'],
@@ -148,10 +171,10 @@ export const ACCOUNT_ROUTES = [
     responses: {
       201: ['The account.', AccountSchema],
       409: 'An account with this name exists with different settings.',
-      422: 'There is no such ledger.',
+      422: 'There is no such ledger, or the account cannot be a grant of this owner.',
     },
     async handle(request, services) {
-      const { min_balance: min, max_balance, no_max_balance, time_zone: _zone, ...rest } = request.body;
+      const { min_balance: min, max_balance, no_max_balance, time_zone: _zone, grant, ...rest } = request.body;
       const max = limitOf('max_balance', max_balance, no_max_balance);
       const spec = {
         ...rest,
@@ -160,6 +183,7 @@ export const ACCOUNT_ROUTES = [
         no_min_balance: rest.no_min_balance || min === null,
         ...(typeof min === 'string' && { min_balance: min }),
         ...(typeof max === 'string' && { max_balance: max }),
+        ...(grant && { grant }),
       };
       const [item] = await accountOpeningItems(services.node.ledger, [spec], request);
       const openCommand = unwrapOrThrow(item!);

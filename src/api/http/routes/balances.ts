@@ -4,14 +4,21 @@ import { formatMinor } from '../../../ledger/commands/amounts';
 import { READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { invalid } from '../../../service/errors';
 import { type Limits } from '../../../group/limits';
+import { pastGrantsError, readOwner } from '../../../service/ledger/grant-balances';
 import { checkedAccountName, findReadableAccount } from '../../../service/ledger/readable';
-import { readAt } from '../../../service/ledger/reads';
-import { BALANCE_VIEW, formatLimit, namedBalanceJson } from '../json/account-json';
+import { type AccountState, type Read, readAt } from '../../../service/ledger/reads';
+import {
+  BALANCE_VIEW,
+  formatLimit,
+  GrantBalanceSchema,
+  grantBalanceJson,
+  namedBalanceJson,
+} from '../json/account-json';
 import { POINT_IN_TIME_PARAMETERS, parsePointInTime } from '../history-query';
-import { CONSISTENCY_PARAMETERS, consistencyOf } from '../query';
+import { CONSISTENCY_PARAMETERS, consistencyOf, enumParameter } from '../query';
 import { ok } from '../reply';
 import { route } from '../route';
-import { Decimal, Limit, namedSchema, POSITION_FIELDS, Text } from '../schemas';
+import { Decimal, type Json, Limit, namedSchema, POSITION_FIELDS, Text } from '../schemas';
 import { readAccount } from './accounts';
 import { getPastBalance, PAST_BALANCE_VIEW } from './history';
 
@@ -60,6 +67,13 @@ const BalanceSchema = namedSchema(
       version: BALANCE_VIEW.shape.version
         .optional()
         .describe('Counts the changes of this balance. A past balance has none.'),
+      spendable: Limit.optional().describe(
+        'With `grants`: what a send could take from the account and its grants; null if the account has no minimum.',
+      ),
+      grants: z
+        .array(GrantBalanceSchema)
+        .optional()
+        .describe('With `grants`: the unexpired grants, in the order in which a send spends them.'),
       ...POSITION_FIELDS,
     }),
 );
@@ -69,28 +83,34 @@ export const BALANCE_ROUTES = [
     id: 'getBalance',
     summary: 'Get the balance of an account',
     permission: READ_ACCOUNTS,
-    query: { ...POINT_IN_TIME_PARAMETERS, ...CONSISTENCY_PARAMETERS },
+    query: {
+      ...POINT_IN_TIME_PARAMETERS,
+      ...CONSISTENCY_PARAMETERS,
+      grants: z
+        .boolean()
+        .optional()
+        .describe('If true, adds `spendable` and `grants`. Needs the permission to read all unexpired grants.'),
+    },
     responses: {
       200: ['The balance. Only a past balance includes the totals.', BalanceSchema],
       400: 'The point in time is invalid or has not been reached.',
       404: 'There is no such account.',
     },
     async handle(request, { node }) {
-      const at = parsePointInTime(request.query);
+      const { params, query } = request;
+      const at = parsePointInTime(query);
+      if (enumParameter(query, 'grants', ['true', 'false']) === 'true') {
+        if (at !== undefined) throw pastGrantsError();
+        const read = await readOwner(node.ledger, params.name, 'name', consistencyOf(query), request);
+        const { account, spendable, grants } = read.value;
+        return ok({
+          ...balanceJson(read),
+          spendable: formatLimit(spendable, account.ledger),
+          grants: grants.map(grantBalanceJson),
+        });
+      }
       if (at !== undefined) return ok(await getPastBalance(node.ledger, request, at));
-      const { value, position } = await readAccount(node.ledger, request);
-      const { name, ledger } = value.account;
-      const posted = formatMinor(value.balance.posted, ledger.scale);
-      const available = formatLimit(value.balance.available, ledger);
-      return ok({
-        account: name,
-        ledger: ledger.code,
-        posted,
-        available,
-        version: value.balance.version,
-        offset: position.offset,
-        token: position.token,
-      });
+      return ok(balanceJson(await readAccount(node.ledger, request)));
     },
   }),
   route('GET /api/v1/balances', {
@@ -114,6 +134,19 @@ export const BALANCE_ROUTES = [
     },
   }),
 ];
+
+function balanceJson({ value: { account, balance }, position }: Read<AccountState>): Json<typeof BalanceSchema> {
+  const { name, ledger } = account;
+  return {
+    account: name,
+    ledger: ledger.code,
+    posted: formatMinor(balance.posted, ledger.scale),
+    available: formatLimit(balance.available, ledger),
+    version: balance.version,
+    offset: position.offset,
+    token: position.token,
+  };
+}
 
 function parseAccountNames(query: URLSearchParams, limits: Limits): string[] {
   const requestedNames = query.getAll('account');

@@ -126,9 +126,15 @@ const FollowUpRequest = requestBody(
       .oneOf(['proportional', 'in_order'])
       .optional()
       .describe(
-        'With `in_order`, a post uses up the payers from first to last, and a void or refund from last to first.',
+        'With `in_order`, a post uses up the payers from first to last, and a void or refund from last to first. The default is `in_order` if a grant paid, and otherwise `proportional`.',
       ),
     time_zone: timeZoneField,
+    ledger: field
+      .text('EUR')
+      .optional()
+      .describe(
+        'The ledger of `amount`, for a transaction in several ledgers. The other ledgers follow in proportion.',
+      ),
   },
   { required: ['request_id'], example: { request_id: 'sale-1-refund', amount: '5.00' } },
 );
@@ -261,7 +267,7 @@ function followUpRoute(action: FollowUp['action'], summary: string): Route {
         id,
         transaction: request.params.id,
         keep_rest,
-        ...definedFields({ amount, share, divide }),
+        ...definedFields({ amount, share, divide, ledger: request.body.ledger }),
       };
       return decidedReply(
         ledger,
