@@ -13,7 +13,7 @@ const RACES = testSize(15, 300);
 
 async function raceUnderAudit(seed: number, rulesVersion: number): Promise<number> {
   const world = new World(newPartitions({ rulesVersion }), 0, seed);
-  const plan = planRace(seed, undefined, rulesVersion >= 5, false);
+  const plan = planRace(seed, undefined, rulesVersion, false);
   world.setClock(plan.startTime - PHASE);
   let [isOver, overlaps] = [false, 0];
   const pause = async (ms?: number) => {

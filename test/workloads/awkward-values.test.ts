@@ -66,7 +66,7 @@ function setName({ call, item, fixture, variant }: Case, path: string, name: str
     const [from, to] = REQUEST_KINDS[variant.kind]!.needs.map((need) => fixture[need.split(' ')[1] as Role]);
     Object.assign(item, { debit_account: from, credit_account: to });
   }
-  if (inner && !(field in item)) Object.assign(item, exampleOf(field, fixture));
+  if (inner && !(field in item)) Object.assign(item, exampleOf(field, fixture, item));
   if (inner) item[field][0][inner] = name;
   else item[field] = name;
 }
@@ -108,7 +108,7 @@ function partiesOf(count: number, { before, fixture: { ledger, number } }: Case,
 const SIZES: [title: string, max: number, build: (size: number, one: Case) => object, kinds?: RegExp][] = [
   ['id', TEXT_ID_MAX_BYTES, (size, one) => ({ id: textOf(size, one) }), /(?<!labels)$/],
   ['group', TEXT_ID_MAX_BYTES, (size, one) => ({ group: textOf(size, one) })],
-  ['name', NAME_MAX_BYTES, (size, one) => ({ name: textOf(size, one) })],
+  ['name', NAME_MAX_BYTES, (size, one) => ({ name: textOf(size, one) }), /account/],
   [
     'credit_account',
     NAME_MAX_BYTES,

@@ -1,6 +1,7 @@
 import { partitionOfAccount } from '../../src/placement/account-placement';
 import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { transfers } from '../partitions/races/scene';
+import { nameBeside } from '../support/name-beside';
 import { type Call } from '../support/service-calls';
 
 /** The limit that the payer and the payee have. It leaves room for one request of AMOUNT, but not for two. */
@@ -8,6 +9,11 @@ export const LIMITS = ['minimum', 'maximum', 'spending'] as const;
 export type Limit = (typeof LIMITS)[number] | 'none';
 export const AMOUNT = 60;
 const ROOM = 100;
+/** So little that the payer still has no room for two requests. */
+const GRANTED = 5;
+
+/** 1 January 2100 in microseconds. */
+const FAR_FUTURE = 4_102_444_800_000_000;
 
 export type Role = 'payer' | 'payee' | 'bank' | 'unopened';
 type Target = 'payment' | 'hold' | 'order' | 'held order';
@@ -34,7 +40,10 @@ export class Fixture {
   readonly unopened: string;
   readonly transferIds: string[] = [];
   readonly transactionIds: string[] = [];
+  /** The names of the payer's grants, whether they exist or not. */
+  readonly grants: string[] = [];
   holdTimeoutMs = 0;
+  private readonly fundedGrants: { name: string }[] = [];
   private readonly targets = new Map<Target, string>();
 
   /** @param number makes names and ids unique among the fixtures that share a state */
@@ -73,6 +82,10 @@ export class Fixture {
     return [
       { method: 'CreateLedgers', request: { ledgers: [{ code: ledger, scale: 0, auto_open: true }] } },
       { method: 'OpenAccounts', request: { accounts } },
+      ...this.fundedGrants.flatMap((grant) => [
+        { method: 'OpenAccounts', request: { accounts: [grant] } },
+        transfers({ id: grant.name, debit_account: this.bank, credit_account: grant.name, amount: String(GRANTED) }),
+      ]),
       ...[...this.targets].flatMap(([sort, id]) => this.callsFor(sort, id)),
     ];
   }
@@ -95,6 +108,19 @@ export class Fixture {
 
   send(id = this.transactionId()): object {
     return { id, amount: String(AMOUNT), from: [{ account: this.payer }], to: [{ account: this.payee }] };
+  }
+
+  /** Returns the item that opens another grant of the payer. */
+  grant(): { name: string; ledger: string; grant: object } {
+    const name = nameBeside(this.payer, `${this.payer}:${this.grants.length}`);
+    this.grants.push(name);
+    return { name, ledger: this.ledger, grant: { of: this.payer, expires_at: FAR_FUTURE, priority: 7 } };
+  }
+
+  /** Adds a funded grant to the setup, and returns the source that spends it before the payer's own money. */
+  payerWithGrants(): object {
+    this.fundedGrants.push(this.grant());
+    return { account: this.payer, grants: true };
   }
 
   /** Returns the id of the one earlier request of this sort, and adds that request to the setup. */

@@ -28,6 +28,7 @@ const CONVERSIONS: Record<string, (value: any, item: any) => object> = {
   credit_account: (to) => ({ to }),
   debit_account: (from) => ({ from }),
   delete_labels: labelsOf,
+  grant: (terms) => ({ grant: { ...terms, expires_at: timeOf(terms.expires_at) } }),
   group: (group) => (group ? { group } : {}),
   kind: (kind) => ({
     kind: Object.entries(TransferKind)

@@ -31,5 +31,5 @@ export function isKnownDifference({ call, item }: Case, wrapping: string, plain:
  * change of labels can exceed their limit.
  */
 export function isModelled({ title }: Case): boolean {
-  return !/repeated with return_balances|^new account: repeated with|one label too many/.test(title);
+  return !/repeated with return_balances|^new (account|grant): repeated with|one label too many/.test(title);
 }

@@ -55,6 +55,14 @@ export const REQUEST_KINDS: Readonly<Record<string, RequestKind>> = {
   adjustment: holdChange({ kind: TransferKind.ADJUST, amount: String(2 * AMOUNT) }),
   reversal: kind('CreateTransfers', PAYS_BACK, (f) => ({ id: f.transferId(), reverses: f.target('payment') })),
   send: kind('Send', PAYS, (f) => f.send()),
+  'waterfall from grants': kind('Send', [...PAYS, 'credit bank', 'read payee'], (f) => ({
+    ...f.send(),
+    from: [f.payerWithGrants()],
+    to: [
+      { account: f.payee, up_to: String(AMOUNT - 2) },
+      { account: f.bank, share: 'remaining' },
+    ],
+  })),
   capture: followUp('PostTransaction', 'held order'),
   release: followUp('VoidTransaction', 'held order'),
   refund: followUp('ReverseTransaction', 'order'),
@@ -67,6 +75,7 @@ export const REQUEST_KINDS: Readonly<Record<string, RequestKind>> = {
     ledger: f.ledger,
     max_balance: '10',
   })),
+  'new grant': kind('OpenAccounts', ['open payer'], (f) => f.grant()),
   'new ledger': kind('CreateLedgers', ['open ledger'], (f) => ({ code: `${f.ledger}.new`, scale: 0 })),
   chart: kind('SetChart', ['open ledger'], ({ ledger }) => ({
     ledger,

@@ -1,5 +1,6 @@
 /** The states and mistakes for which the guards refuse a request. Every kind of request meets each of them. */
 import { MAX_DIGITS } from '../../src/ledger/commands/amounts';
+import { MAX_GRANTS } from '../../src/ledger/grants/grant-terms';
 import { MAX_LABELS } from '../../src/ledger/labels/labels';
 import { LimitChange } from '../../src/proto/generated/ledger-v1';
 import { hasId } from '../partitions/races/kinds';
@@ -80,6 +81,22 @@ const between =
     call.method === 'CreateTransfers' &&
     Object.assign(item, { debit_account: fixture[from], credit_account: fixture[to] });
 
+const withTerms =
+  (terms: (one: Case) => object): Situation =>
+  (one) =>
+    'grant' in one.item && Object.assign(one.item.grant, terms(one));
+/** The payer gets as many grants as it may have, after the one that the request opens or spends was named. */
+const atMostGrants: Situation = ({ before, fixture, item }) => {
+  const count = MAX_GRANTS - Number(!('grant' in item));
+  const accounts = fixture.grants.length > 0 && Array.from({ length: count }, () => fixture.grant());
+  return accounts && before.push({ method: 'OpenAccounts', request: { accounts } });
+};
+const withGrant =
+  (change: object): Situation =>
+  ({ before, fixture: { grants }, item }) =>
+    item.from?.[0].grants === true &&
+    before.push({ method: 'UpdateAccounts', request: { accounts: [{ account: grants[0], ...change }] } });
+
 const ACCOUNT_STATES: Record<string, object> = {
   closed: { closed: true },
   frozen: { frozen: 'all' },
@@ -132,6 +149,11 @@ const SITUATIONS: Record<string, Situation> = {
   'with amounts that do not add up': (one) => given({ to: [{ account: one.fixture.payee, amount: '1' }] })(one),
   'in an unknown ledger': given({ ledger: 'MISSING' }),
   'in another ledger': all(movesMoney, given({ ledger: OTHER_LEDGER })),
+  'with an amount in another ledger': ifReferring(() => false, given({ amount: '1', ledger: OTHER_LEDGER })),
+  'of an unopened owner': withTerms(({ fixture }) => ({ of: fixture.unopened })),
+  "of an owner whose name is not the grant's prefix": withTerms(({ fixture }) => ({ of: fixture.bank })),
+  'that has expired': withTerms(() => ({ expires_at: LONG_AGO })),
+  'with the most grants': atMostGrants,
   'imported from the future': given({ imported_time: FUTURE }),
   'before the end of the period': given({ before: FUTURE }),
   "with a bystander's id": all(movesMoney, ({ before, item, call }) => {
@@ -142,6 +164,11 @@ const SITUATIONS: Record<string, Situation> = {
   'repeated in a transaction': all(repeated, inTransaction),
   'repeated with another payee': all(repeated, between('payer', 'bank')),
   'repeated with another amount': all(repeated, given({ amount: '2' })),
+  'repeated with another priority': all(
+    repeated,
+    withTerms(() => ({ priority: 8 })),
+  ),
+  'repeated after a new grant': all(({ item }) => item.from?.[0].grants === true, repeated, after('new grant')),
   'repeated with another scale': all(repeated, given({ scale: 2 })),
   'repeated with another reference': all(
     movesMoney,
@@ -160,8 +187,10 @@ export function situationsOf(kind: string): [string, Situation][] {
   for (const role of ['payer', 'payee'] as const)
     for (const [state, change] of Object.entries(ACCOUNT_STATES))
       situations.push([`the ${role} is ${state}`, updated(role, change)]);
+  for (const [state, change] of Object.entries(ACCOUNT_STATES))
+    situations.push([`the grant is ${state}`, withGrant(change)]);
   for (const option of optionsOf(kind)) {
-    const addOption: Situation = ({ item, fixture }) => Object.assign(item, exampleOf(option, fixture));
+    const addOption: Situation = ({ item, fixture }) => Object.assign(item, exampleOf(option, fixture, item));
     situations.push([`repeated with ${option}`, all(repeated, addOption)]);
   }
   return situations;

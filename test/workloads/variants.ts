@@ -19,13 +19,13 @@ interface Field {
 
 /** These fields select the kind of request or its accounts, or only go together with another field. */
 const NOT_OPTIONS =
-  /^(kind|pending_id|whole_transaction|reverses|(debit|credit)_account|(debit_|credit_)?handle|m(in|ax)_change)$/;
+  /^(kind|pending_id|whole_transaction|grant|reverses|(debit|credit)_account|(debit_|credit_)?handle|m(in|ax)_change)$/;
 
 /** A condition that holds until the payer has paid once. */
 const conditionsOf = ({ payer }: Fixture) => [{ account: payer, posted_gte: '-1' }];
 
 /** A boolean field needs no entry, unless it requires another field. */
-const EXAMPLES: Readonly<Record<string, (fixture: Fixture) => object>> = {
+const EXAMPLES: Readonly<Record<string, (fixture: Fixture, item: object) => object>> = {
   amount: () => ({ amount: String(AMOUNT - 1) }),
   code: () => ({ code: 7 }),
   conditions: (f) => ({ conditions: conditionsOf(f) }),
@@ -40,7 +40,7 @@ const EXAMPLES: Readonly<Record<string, (fixture: Fixture) => object>> = {
   imported_time: () => ({ imported_time: LONG_AGO }),
   keep_rest: () => ({ keep_rest: true, amount: String(AMOUNT - 1) }),
   labels: () => ({ labels: [{ key: 'shop', value: '1' }] }),
-  ledger: ({ ledger }) => ({ ledger }),
+  ledger: ({ ledger }, item) => ({ ledger, ...('transaction' in item && { amount: String(AMOUNT - 1) }) }),
   max_balance: () => ({ max_change: LimitChange.SET, max_balance: '10' }),
   metadata: () => ({ metadata: Buffer.from('note') }),
   min_balance: () => ({ min_change: LimitChange.SET, min_balance: '-10' }),
@@ -58,6 +58,8 @@ export const SEND_EXAMPLES: Readonly<Record<string, (fixture: Fixture) => object
   'SendSource.account': (f) => ({ from: [{ account: f.payer }] }),
   'SendSource.max': (f) => ({ from: [{ account: f.payer, max: String(AMOUNT) }] }),
   'SendSource.keep': (f) => ({ from: [{ account: f.payer, keep: String(-AMOUNT) }] }),
+  'SendSource.grants': (f) => ({ from: [f.payerWithGrants()] }),
+  'SendDestination.up_to': (f) => ({ amount: 'all', to: [{ account: f.payee, up_to: '1' }] }),
   'SendDestination.account': (f) => ({ to: [{ account: f.payee }] }),
   'SendDestination.amount': (f) => ({ to: [{ account: f.payee, amount: String(AMOUNT) }] }),
   'SendDestination.share': (f) => ({ to: [{ account: f.payee, share: '100%' }] }),
@@ -92,13 +94,14 @@ export function variantsOf(kind: string): Variant[] {
   return [{ kind, options: [] }, ...optionsOf(kind).map((option) => ({ kind, options: [option] }))];
 }
 
-export function exampleOf(option: string, fixture: Fixture): object {
-  return EXAMPLES[option]?.(fixture) ?? { [option]: true };
+export function exampleOf(option: string, fixture: Fixture, item: object): object {
+  return EXAMPLES[option]?.(fixture, item) ?? { [option]: true };
 }
 
 export function callOf({ kind, options }: Variant, fixture: Fixture): Call {
   const { method, fields } = REQUEST_KINDS[kind]!;
-  const item = Object.assign(fields(fixture), ...options.map((name) => exampleOf(name, fixture)));
+  const item = fields(fixture);
+  Object.assign(item, ...options.map((name) => exampleOf(name, fixture, item)));
   const { list } = shapeOf(method);
   return { method, request: list ? { [list]: [item] } : item, mayBeInvalid: options.length > 0 };
 }

@@ -20,6 +20,7 @@ const NOT_PROVOKED = [
   'transfer_under_way',
   'partition_unavailable',
   'linked_transfer_failed',
+  'grants_changed',
   // Only a request with an idempotency key gets this result.
   'exists_with_different_change',
   // These need a cluster that forgets ids, or 10,000 closes.

@@ -1,8 +1,9 @@
-/** If this lists a feature, draw it in field-drawer.ts and teach it to the model, or add it to NEVER_DRAWN with a reason. */
+/** If this lists a feature, draw it in field-drawer.ts or credit-drawer.ts and teach it to the model, or add it to NEVER_DRAWN with a reason. */
 import { CONDITION_TESTS } from '../../../src/ledger/commands/conditions';
 import { COMMAND_KINDS, isSystemCommand } from '../../../src/ledger/commands/definitions';
 import { enumValuesOf, fieldsOf } from '../../support/proto-fields';
 import { CI_SEED } from '../../support/test-seed';
+import { CREDIT_HISTORIES_IN_CI, CREDIT_STEPS, CreditHistory } from '../credits/credit-history';
 import { ControlHistory, HISTORIES_IN_CI, STEPS_PER_HISTORY } from './control-history';
 import { featuresOf, possibleFeatures } from './field-coverage';
 
@@ -19,8 +20,9 @@ const NEVER_DRAWN: Readonly<Record<string, RegExp>> = {
   'A spending limit limits something.': /limits has two \{\}/,
   'Only an update returns to the limits of the chart.': /^open_account\.spending_limits\.from_chart/,
   'An entry of a chart has a type.': /type=0$/,
-  'A destination has an amount, a share or a maximum, and never both of the first two.':
+  'A destination has an amount, a share or a bound, and never both of the first two.':
     /destinations has two \{(amount, share.*)?\}/,
+  'At most one source has grants, and it has no bounds.': /sources has two \{.*grants\}/,
 };
 
 const COMMANDS = COMMAND_KINDS.filter((kind) => !isSystemCommand(kind) && !WRITTEN_BY_NODES.test(kind));
@@ -32,14 +34,15 @@ const POSSIBLE = COMMANDS.filter((kind) => kind !== 'refer').flatMap((kind) => [
 
 const [drawn, seen] = [new Set<string>(), new Set<string>()];
 
-// These are the histories that random-controls.test.ts also gives to four partitions in CI.
+// In CI, random-controls.test.ts and random-credits.test.ts compare the same histories with the model.
 beforeAll(async () => {
-  for (let i = 0; i < HISTORIES_IN_CI; i++) {
-    const history = new ControlHistory(CI_SEED + i, false);
-    await history.run(STEPS_PER_HISTORY);
+  const run = async (history: ControlHistory | CreditHistory, steps: number): Promise<void> => {
+    await history.run(steps);
     for (const feature of history.succeeded.flatMap(featuresOf)) drawn.add(feature);
     for (const kind of history.seen) seen.add(kind);
-  }
+  };
+  for (let i = 0; i < HISTORIES_IN_CI; i++) await run(new ControlHistory(CI_SEED + i, false), STEPS_PER_HISTORY);
+  for (let i = 0; i < CREDIT_HISTORIES_IN_CI; i++) await run(new CreditHistory(CI_SEED + i, false), CREDIT_STEPS);
 }, 120_000);
 
 test('successful requests have every field, every value of an enumeration, and two of each kind in every list', () => {

@@ -10,7 +10,7 @@ type Message = Readonly<Record<string, unknown>>;
 /** These fields say which element of a list this is, and not what kind of element it is. */
 const IDENTIFYING = /^(id|key|pattern|zone|number|leg|post_count|(debit_|credit_)?account)$/;
 /** An element with more optional fields than this has too many combinations, so each field counts as a kind. */
-const MAX_COMBINED_FIELDS = 3;
+const MAX_COMBINED_FIELDS = 4;
 
 /** The log stores most enumerations as integers, and the comment above such a field lists their values. */
 function commentedValues(): Map<string, number[]> {

@@ -38,6 +38,11 @@ export class ComparedLedgers {
     this.four = new World(newPartitions({}, true, keptRows), 0);
   }
 
+  /** Those of one partition and, if they are in use, of the four. */
+  protected get readers(): LedgerReader[] {
+    return this.usesFour ? [this.one.state.reader, this.four.ledger.reader] : [this.one.state.reader];
+  }
+
   protected wait(ms: number): void {
     this.one.time = this.time += ms * 1000;
     this.four.setClock(this.time);

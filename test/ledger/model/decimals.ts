@@ -34,3 +34,8 @@ export function toMinor({ coefficient, digits }: Decimal, scale: number, halfUp:
 export function minorOf(amount: AmountSpec, ledger: { scale: number; halfUp: boolean }): bigint | AmountError {
   return 'minor' in amount ? amount.minor : toMinor(readDecimal(amount.text), ledger.scale, ledger.halfUp);
 }
+
+/** Converts a decimal that is known to fit the ledger's scale. It may be negative. */
+export function minorIn({ scale, halfUp }: { scale: number; halfUp: boolean }, text: string): bigint {
+  return toMinor(readDecimal(text), scale, halfUp) as bigint;
+}

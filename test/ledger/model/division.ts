@@ -27,6 +27,18 @@ function outflow(accounts: readonly string[], legs: readonly ModelLeg[], amounts
   );
 }
 
+/** The net payers are the accounts that have paid more in the whole transaction than they have received. */
+function netPayers(legs: readonly ModelLeg[]): string[] {
+  const wholes = legs.map((leg) => leg.whole);
+  return [...new Set(legs.map(({ from }) => from))].filter((name) => outflow([name], legs, wholes) > 0n);
+}
+
+/** Returns what the net payers have left. */
+export function netLeft(legs: readonly ModelLeg[]): bigint {
+  const left = legs.map((leg) => leg.left);
+  return outflow(netPayers(legs), legs, left);
+}
+
 /** @param asked ignored if the order has a share */
 export function netDivision(
   legs: readonly ModelLeg[],
@@ -37,10 +49,9 @@ export function netDivision(
   isSteady = false,
 ): bigint[] | string {
   const { action, share, inOrder } = order;
-  const [left, wholes] = [legs.map((leg) => leg.left), legs.map((leg) => leg.whole)];
+  const left = legs.map((leg) => leg.left);
   if (share === undefined && asked === sum(left) && !mayExceed) return left;
-  const payers = [...new Set(legs.map(({ from }) => from))].filter((name) => outflow([name], legs, wholes) > 0n);
-  const net = outflow(payers, legs, left);
+  const [payers, net] = [netPayers(legs), netLeft(legs)];
   const [above = 1n, below = 1n] = share?.split('/').map(BigInt) ?? [];
   if (net <= 0n) {
     const parts = share === undefined ? [] : rounded(legs, payers, above, below, isSteady);

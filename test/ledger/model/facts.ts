@@ -9,6 +9,7 @@ import { type ChartDefinition } from '../../../src/ledger/accounting/chart';
 import { formatId, type TransferId } from '../../../src/ledger/commands/identifiers';
 import { SideBit, TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
 import { type Condition } from '../../../src/ledger/commands/conditions';
+import { type GrantTerms } from '../../../src/ledger/grants/grant-terms';
 import { type Labels } from '../../../src/ledger/labels/labels';
 import { type SpendingLimit } from '../../../src/ledger/spending/spending-limits';
 
@@ -77,6 +78,7 @@ export interface ModelAccount {
   /** Undefined if the chart applies. */
   spendingLimits?: readonly SpendingLimit[] | undefined;
   spent?: readonly ModelDebit[];
+  grant?: GrantTerms | undefined;
   userData: bigint;
   metadata: string;
   imported: number;
@@ -162,6 +164,11 @@ export interface ModelTransaction {
   content: string;
   outcomes: ModelOutcome[];
 }
+
+/** The fields in which the transfers of a split differ. */
+export type Leg =
+  | Pick<TransferCommand, 'kind' | 'debit' | 'credit' | 'amount' | 'flags' | 'timeoutMs'>
+  | Pick<ReferringCommand, 'kind' | 'action' | 'to' | 'debit' | 'credit' | 'amount' | 'keepRest'>;
 
 export interface ModelSplit {
   request: string;

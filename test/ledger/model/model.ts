@@ -22,9 +22,10 @@ import {
 } from './facts';
 import { checkpointFacts } from './undo';
 import { decide, difference, find, validationError, type Decision } from './transfers';
-import { type SplitCommand } from '../../../src/ledger/commands/split-command';
+import { type Send, type SplitCommand } from '../../../src/ledger/commands/split-command';
 import { applyToBooks, entryOf, type Opening, openingOf } from './books';
 import { areMet } from './conditions';
+import { areTermsEqual, grantError, grantsInSend, namedSources } from './grants';
 import { transfersOf } from './splits';
 
 type Of<K extends Command['kind']> = Extract<Command, { kind: K }>;
@@ -179,7 +180,10 @@ export class Model {
       const hasOwn = min !== opening.min || max !== opening.max || command.spendingLimits;
       if (hasOwn && command.guard?.obeysLocks && entryOf(known, command.name)?.locked)
         return this.answer('setting_locked');
-      this.open({
+      const { grant, spendingLimits } = command;
+      const refusal = grant && grantError(this.facts, command.name, known, grant, this.time);
+      if (refusal) return this.answer(refusal);
+      const account = this.open({
         name: command.name,
         ledger: known,
         min: min as bigint,
@@ -187,7 +191,8 @@ export class Model {
         userData: command.userData,
         metadata,
         imported,
-      }).spendingLimits = command.spendingLimits;
+      });
+      Object.assign(account, { grant, spendingLimits });
       return this.answer('ok');
     }
     if (![limitsWith(opening), limitsWith(known)].some(([min, max]) => old.min === min && old.max === max))
@@ -197,6 +202,7 @@ export class Model {
     if (old.userData !== command.userData) return this.answer('exists_with_different_user_data');
     if (old.metadata !== metadata) return this.answer('exists_with_different_metadata');
     if (old.imported !== imported) return this.answer('exists_with_different_imported_time');
+    if (!areTermsEqual(old.grant, command.grant)) return this.answer('exists_with_different_grant');
     return { ...this.answer('ok'), replayed: true, offset: old.offset, time: old.time };
   }
 
@@ -358,11 +364,12 @@ export class Model {
     const { groups, splits } = this.facts;
     const request = records[0]!.request!;
     const { id, order, conditions } = request;
-    // A repeat may find more posts to reverse, and may have other conditions.
+    // A repeat may find more posts to reverse or other grants, and may have other conditions.
+    const sources = order.action === 'send' ? namedSources(order) : undefined;
     const asked = {
       request: textOf({
         ...request,
-        order: { ...order, targets: [], listedHolds: undefined },
+        order: { ...order, sources, targets: [], listedHolds: undefined },
         labels: {},
         conditions: [],
       }),
@@ -373,8 +380,10 @@ export class Model {
       return [this.answer('exists_with_different_transfers')];
     if (known && known.labels !== asked.labels) return [this.answer('exists_with_different_labels')];
     if (known && 'result' in known.result) return [{ ...known.result, replayed: true }];
-    const transfers =
-      (known?.result as AnyTransfer[] | undefined) ?? transfersOf(this.facts, request, records, this.time);
+    const stored = known?.result as AnyTransfer[] | undefined;
+    if (order.action === 'send' && this.lacksGrant(order, stored))
+      return [{ ...this.answer('grants_changed'), replayed: true }];
+    const transfers = stored ?? transfersOf(this.facts, request, records, this.time);
     if (typeof transfers !== 'string' && transfers.length > 0) {
       const outcomes = this.group({ id, index: 0, size: transfers.length }, transfers);
       if (groups.has(keyOf(id))) splits.set(keyOf(id), { ...asked, result: transfers });
@@ -395,6 +404,12 @@ export class Model {
     if (isStale || (result === 'ok' && !areMet(this.facts, conditions, 'balances'))) result = 'condition_failed';
     if (result === 'ok' || BURNS.has(result)) splits.set(keyOf(id), { ...asked, result: this.answer(result) });
     return [this.answer(result)];
+  }
+
+  /** A new send must list every grant that could pay, and a retry every grant that did. */
+  private lacksGrant(send: Send, stored: readonly AnyTransfer[] | undefined): boolean {
+    const needed = stored?.map(({ debit }) => find(this.facts, debit)) ?? grantsInSend(this.facts, send, this.time);
+    return needed.some((payer) => payer?.grant && !send.sources.some(({ account }) => account === payer.name));
   }
 
   private perform(content: Content, decision: Decision): ModelOutcome {

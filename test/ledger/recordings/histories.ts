@@ -10,6 +10,7 @@ import { PHASE, planRace, RACES_PER_BLOCK } from '../../partitions/races/race-pl
 import { World } from '../../partitions/races/world';
 import { SeededRandom } from '../../support/seeded-random';
 import { STEP_MS } from '../controls/control-drawer';
+import { CREDIT_STEPS, CreditHistory } from '../credits/credit-history';
 import {
   EXPIRE,
   LedgerUnderTest,
@@ -28,6 +29,7 @@ import { FLAWS, RequestDrawer, START_TIME } from './request-drawer';
 import {
   ACCESS_CONTROL_VERSION,
   CONTROLS_VERSION,
+  GRANTS_VERSION,
   WEBHOOK_UPDATES_VERSION,
 } from '../../../src/ledger/commands/versions';
 
@@ -205,11 +207,23 @@ function webhooks(version: number, seed: number): History {
   return historyOf('webhooks that are updated', ledger);
 }
 
+/** Sends with `up_to` and grants, and follow-ups with an amount in one ledger, on one partition and on four. */
+async function credits(version: number, seed: number): Promise<History[]> {
+  const [exact, spread] = [new CreditHistory(seed, false), new CreditHistory(seed + 1)];
+  await exact.run(2 * CREDIT_STEPS);
+  await exact.reachLimit();
+  await spread.run(CREDIT_STEPS / 2);
+  const logs = spread.four.partitions.map(({ log }) => log.map((one) => entryOf(one.batch, one.payload, version)));
+  return [
+    { ...historyOf('credits', exact.one), hasEvents: true },
+    { title: 'credits on four partitions', logs, hasEvents: true },
+  ];
+}
+
 async function races(rulesVersion: number, block: number): Promise<History> {
   const partitions = newPartitions({ rulesVersion });
-  const hasControls = rulesVersion >= CONTROLS_VERSION;
   for (let seed = block * RACES_PER_BLOCK; seed < (block + 1) * RACES_PER_BLOCK; seed++) {
-    const plan = planRace(seed, undefined, hasControls);
+    const plan = planRace(seed, undefined, rulesVersion);
     await play(new World(partitions, plan.startTime - PHASE, seed), plan, block % 2 === 0 ? [] : ['lose', 'restart']);
   }
   const logs = partitions.map(({ log }) => log.map(({ batch, payload }) => entryOf(batch, payload, rulesVersion)));
@@ -231,5 +245,6 @@ export async function historiesOf(version: number): Promise<History[]> {
       ? [webhooks(version, seed), strictChart(version), forcedPosts(version)]
       : []),
     ...(hasPartitions ? [silentPayee(version), await races(version, seed), await races(version, seed + 1)] : []),
+    ...(version >= GRANTS_VERSION ? await credits(version, seed) : []),
   ];
 }

@@ -1,5 +1,6 @@
 /** The kinds of calls that use controls. They are apart from KINDS, because older rules refuse them. */
 import { TransferKind } from '../../../src/proto/generated/ledger-v1';
+import { CREDIT_KINDS } from './credit-kinds';
 import { type Draw, EXPIRY, KINDS } from './kinds';
 import { type Scene, transfers } from './scene';
 
@@ -100,5 +101,5 @@ export const CONTROL_FAMILIES: readonly (readonly string[])[] = [
   ['label-transaction', 'label-transaction', 'capture', 'refund', 'read-transaction'],
 ];
 
-export const ALL_KINDS: Record<string, Draw> = { ...KINDS, ...CONTROL_KINDS };
+export const ALL_KINDS: Record<string, Draw> = { ...KINDS, ...CONTROL_KINDS, ...CREDIT_KINDS };
 export const KIND_NAMES = [...Object.keys(ALL_KINDS), EXPIRY, MIDNIGHT];

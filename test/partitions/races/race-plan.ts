@@ -1,7 +1,9 @@
+import { CONTROLS_VERSION, GRANTS_VERSION } from '../../../src/ledger/commands/versions';
 import { MILLISECOND, SECOND } from '../../simulator/virtual-time';
 import { SeededRandom } from '../../support/seeded-random';
 import { type Call } from '../../support/service-calls';
 import { ALL_KINDS, CONTROL_FAMILIES, MIDNIGHT } from './control-kinds';
+import { addGrants, CREDIT_FAMILIES, GRANT_KINDS } from './credit-kinds';
 import { EXPIRY, FAMILIES, hasId, KINDS } from './kinds';
 import { Scene, transfers } from './scene';
 
@@ -33,7 +35,10 @@ export function expiryRacers(delay: number): RacePlan['racers'] {
 }
 
 export interface RacePlan {
-  readonly scene: Pick<Scene, 'ledger' | 'setup' | 'accounts' | 'bank' | 'unopened' | 'transferIds' | 'transactionIds'>;
+  readonly scene: Pick<
+    Scene,
+    'ledger' | 'setup' | 'accounts' | 'grants' | 'bank' | 'unopened' | 'transferIds' | 'transactionIds'
+  >;
   /** The first write with one of these kinds of commands arrives late. */
   readonly stalled?: readonly string[];
   /** The wall clock when the race begins, in microseconds. */
@@ -43,18 +48,23 @@ export interface RacePlan {
   readonly afterwards: readonly Call[];
 }
 
+/** The families of later rules, which some races of each block draw from. */
+function laterFamilies(number: number, rulesVersion: number): typeof FAMILIES | undefined {
+  if (rulesVersion >= CONTROLS_VERSION && number % 5 === 4) return CONTROL_FAMILIES;
+  return rulesVersion >= GRANTS_VERSION && number % 10 === 7 ? CREDIT_FAMILIES : undefined;
+}
+
 /** @param only the kinds to draw from; all by default */
-export function planRace(seed: number, only?: readonly string[], hasControls = true, hasKeys = false): RacePlan {
+export function planRace(seed: number, only?: readonly string[], rulesVersion = Infinity, hasKeys = false): RacePlan {
   const [random, number] = [new SeededRandom(seed), seed % RACES_PER_BLOCK];
   const scene = new Scene(random, number, undefined, hasKeys);
   const startTime = startTimeOf(seed);
-  const family =
-    only ??
-    (hasControls && number % 5 === 4 ? scene.pick(CONTROL_FAMILIES) : scene.maybe(0.5, FAMILIES)) ??
-    Object.keys(KINDS);
+  const families = laterFamilies(number, rulesVersion);
+  const family = only ?? (families ? scene.pick(families) : scene.maybe(0.5, FAMILIES)) ?? Object.keys(KINDS);
   const others = family.filter((kind) => kind !== EXPIRY && kind !== MIDNIGHT);
   const kinds = others.length > 0 ? others : ['post'];
   if (family.includes('spend')) scene.limitSpending('day');
+  if (family.some((kind) => kind in GRANT_KINDS)) addGrants(scene, endOfDay(number));
   if (family.includes(EXPIRY)) scene.addExpiringHold(HOLD_TIMEOUT / MILLISECOND);
   const writes = kinds.filter((kind) => !/^(read-|repeat|same-id)/.test(kind));
   const spread = scene.pick([0, 2, 4, 8, 20]) * MILLISECOND;
@@ -80,7 +90,10 @@ export function planRace(seed: number, only?: readonly string[], hasControls = t
 
 export function finalReads(scene: RacePlan['scene']): Call[] {
   return [
-    ...[...scene.accounts, scene.bank, scene.unopened].map((name) => ({ method: 'GetAccount', request: { name } })),
+    ...[...scene.accounts, ...scene.grants, scene.bank, scene.unopened].map((name) => ({
+      method: 'GetAccount',
+      request: { name },
+    })),
     ...scene.transferIds.map((id) => ({ method: 'GetTransfer', request: { id } })),
     ...scene.transactionIds.map((id) => ({ method: 'GetTransaction', request: { id } })),
   ];

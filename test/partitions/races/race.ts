@@ -1,6 +1,7 @@
 /** Overlaps two or three calls on several partitions, and compares the result with serial runs on one partition. */
 import { inspect } from 'node:util';
 import { RULES_VERSIONS } from '../../../src/ledger/rules-versions';
+import { loadTimeZone } from '../../../src/text/time-zones';
 import { MILLISECOND } from '../../simulator/virtual-time';
 import { expectAuditPasses } from '../../support/audit-ledger';
 import { drawSizes } from '../../support/drawn-sizes';
@@ -14,7 +15,7 @@ import { type Problem, storedProblems } from './stored-state';
 import { show } from './trace';
 import { type Fault, World } from './world';
 import { type ClusterShape, settingsOf } from '../../support/new-cluster';
-import { CONTROLS_VERSION, PLACED_IDS_VERSION } from '../../../src/ledger/commands/versions';
+import { PLACED_IDS_VERSION } from '../../../src/ledger/commands/versions';
 
 export interface RaceOptions {
   readonly partitions?: number;
@@ -109,6 +110,8 @@ export async function play(world: World, plan: RacePlan, faults: readonly Fault[
 /** Runs the races of `count` seeds. The earlier races of the first seed's block run too, but are not reported. */
 export async function* runRaces(first: number, count: number, options: RaceOptions = {}): AsyncGenerator<RaceResult> {
   const { faults = [], ignored = [] } = options;
+  // The first call with a time zone would otherwise wait for the real event loop, while virtual time runs out.
+  await loadTimeZone('Europe/Berlin', Date.now());
   let partitions: Partition[] = [];
   let references: World[] = [];
   let cluster: World | undefined;
@@ -116,7 +119,7 @@ export async function* runRaces(first: number, count: number, options: RaceOptio
     if (seed % RACES_PER_BLOCK === 0) [partitions, references] = [drawPartitions(seed, options), []];
     const plan = options.pairs
       ? planPair(seed)
-      : planRace(seed, options.kinds, (options.rulesVersion ?? Infinity) >= CONTROLS_VERSION, hasKeys(seed, options));
+      : planRace(seed, options.kinds, options.rulesVersion, hasKeys(seed, options));
     if (cluster?.partitions !== partitions || seed % RACES_PER_START === 0) cluster = new World(partitions, 0, seed);
     const world = cluster;
     world.setClock(plan.startTime - PHASE);
@@ -157,7 +160,7 @@ export async function checkBooks(world: World): Promise<void> {
 }
 
 function describe({ ledger }: World, { scene, racers }: RacePlan): string {
-  const names = [...scene.accounts, scene.bank, scene.unopened];
+  const names = [...scene.accounts, ...scene.grants, scene.bank, scene.unopened];
   return [
     `partitions: ${names.map((name) => `${name} in ${ledger.partitionOf(name)}`).join(', ')}`,
     ...scene.setup.map(({ method, request }) => `setup: ${method} ${show(request)}`),

@@ -3,7 +3,7 @@ import { LimitChange, TransferKind } from '../../../src/proto/generated/ledger-v
 import { type SeededRandom } from '../../support/seeded-random';
 import { type Call } from '../../support/service-calls';
 
-type Target = 'payment' | 'hold' | 'order' | 'held order';
+type Target = 'payment' | 'hold' | 'order' | 'held order' | 'exchange' | 'held exchange';
 
 export function transfers(...items: object[]): Call {
   return { method: 'CreateTransfers', request: { transfers: items } };
@@ -16,6 +16,8 @@ export class Scene {
   readonly accounts: readonly string[];
   /** An account that does not exist when the race begins. */
   readonly unopened: string;
+  /** The grants of the contested account, if the race has any. */
+  readonly grants: string[] = [];
   /** The calls that precede the race. */
   readonly setup: Call[] = [];
   readonly transferIds: string[] = [];
@@ -60,6 +62,11 @@ export class Scene {
       this.setup.push(
         transfers(...this.accounts.map((name) => ({ ...funding, id: this.name('fund'), credit_account: name }))),
       );
+  }
+
+  /** The second ledger of an exchange. */
+  get otherLedger(): string {
+    return `${this.ledger}.other`;
   }
 
   pick<T>(choices: readonly T[]): T {
@@ -156,6 +163,10 @@ export class Scene {
     return this.targets.get(sort)!;
   }
 
+  setTarget(sort: Target, id: string): void {
+    this.targets.set(sort, id);
+  }
+
   /** Creates the hold that the calls refer to, with a timeout. */
   addExpiringHold(timeout_ms: number): void {
     const hold = { ...this.payment(), amount: '30', kind: TransferKind.PENDING, timeout_ms };
@@ -174,7 +185,7 @@ export class Scene {
   }
 
   private prepare(sort: Target): string {
-    const pending = sort === 'hold' || sort === 'held order';
+    const pending = sort === 'hold' || sort.startsWith('held');
     const kind = pending ? TransferKind.PENDING : TransferKind.PLAIN;
     const member = (target?: Target) => ({ ...this.payment(target), amount: this.pick(['30', '50']), kind });
     if (sort === 'payment' || sort === 'hold') {
@@ -183,6 +194,11 @@ export class Scene {
       return transfer.id;
     }
     const id = this.transactionId();
+    if (sort.endsWith('exchange')) {
+      const legs = [member(), { ...member(), amount: '3' }, { ...member(), ...this.paymentInOtherLedger() }];
+      this.setup.push(transfers(...legs.map((leg) => ({ ...leg, group: id }))));
+      return id;
+    }
     if (this.random.chance(0.5))
       this.setup.push({ method: 'Send', request: { id, ...this.sides(), amount: '50', pending } });
     else this.setup.push(transfers({ ...member(pending ? 'hold' : 'payment'), group: id }, { ...member(), group: id }));
@@ -191,6 +207,13 @@ export class Scene {
       this.setup.push({ method: 'PostTransaction', request });
     }
     return id;
+  }
+
+  private paymentInOtherLedger(): object {
+    const ledger = this.otherLedger;
+    const ledgers = [{ code: ledger, scale: 0, auto_open: true, default_no_min_balance: true }];
+    this.setup.push({ method: 'CreateLedgers', request: { ledgers } });
+    return { debit_account: this.name('seller'), credit_account: this.name('buyer'), amount: '47', ledger };
   }
 
   /** The sources and destinations of a send. */

@@ -1,0 +1,269 @@
+import { type Command, type OpenAccountCommand } from '../../../src/ledger/commands/commands';
+import { accessOf } from '../../../src/ledger/commands/definitions';
+import { formatId, normaliseId, type TransferId } from '../../../src/ledger/commands/identifiers';
+import { type SplitRequest } from '../../../src/ledger/commands/split-command';
+import { withListedGrants } from '../../../src/ledger/grants/grant-listing';
+import { spendableOf as shownSpendable } from '../../../src/ledger/grants/spendable';
+import { type LedgerReader, type TransferView } from '../../../src/ledger/reader';
+import { MAX_TARGETS } from '../../../src/ledger/splits/split';
+import { paymentsOf } from '../../../src/service/transactions/transaction-state';
+import { SeededRandom } from '../../support/seeded-random';
+import { STEP_MS } from '../controls/control-drawer';
+import { openAccount } from '../ledger-under-test';
+import { expectEqual } from '../long-history/agreement';
+import { ComparedLedgers } from '../model/compared-ledgers';
+import { keyOf } from '../model/facts';
+import { grantsOf, spendableOf } from '../model/grants';
+import { find } from '../model/transfers';
+import { recordsOf } from '../money-flows/flow-drawer';
+import { CreditDrawer, destinationOf, type Listing, OWNERS, type SendRequest } from './credit-drawer';
+import { situationsOf, SPLIT_SITUATIONS } from './credit-situations';
+
+export const CREDIT_HISTORIES_IN_CI = 12;
+export const CREDIT_STEPS = 200;
+const START = Date.parse('2030-05-01T00:00:01Z') * 1000;
+const STEP = STEP_MS * 1000;
+/** One partition applies a step's request this long after the step begins, in microseconds. */
+const BATCH_DELAY = 1_000;
+
+const OPENED_DURING_SEND = 'a grant is opened during a send, and pays';
+const FREED_PLACE = 'an expiry makes room for another grant';
+
+/** The results and situations that a few histories reach together. */
+export const CREDIT_SITUATIONS = [
+  ...SPLIT_SITUATIONS,
+  OPENED_DURING_SEND,
+  FREED_PLACE,
+  'spendable',
+  'grant_invalid',
+  'too_many_grants',
+  'exists_with_different_grant',
+  'exists_with_different_transfers',
+];
+
+/** Draws a history of the requests of rules version 8, and lists the grants and the targets for them as a node does. */
+export class CreditHistory extends ComparedLedgers {
+  private readonly random: SeededRandom;
+  private readonly drawer: CreditDrawer;
+  private readonly openings: OpenAccountCommand[] = [];
+  /** The splits whose id is used up, without their lists of grants. */
+  private readonly decided: SplitRequest[] = [];
+  private readonly transactions: TransferId[] = [];
+
+  /** @param usesFour four partitions apply a request at a slightly different time, so no grant then expires that close to one */
+  constructor(seed: number, usesFour = true) {
+    const random = new SeededRandom(seed);
+    super(START, usesFour, random.pick([0, 0, 256, Infinity]));
+    this.random = random;
+    this.drawer = new CreditDrawer(random, this.model.facts, usesFour ? [STEP / 2] : [BATCH_DELAY, BATCH_DELAY + 1]);
+  }
+
+  async run(steps: number): Promise<void> {
+    for (const commands of this.drawer.setup()) await this.do(commands);
+    for (let i = 0; i < 4; i++) await this.addGrant(this.drawer.owner());
+    await this.continue(steps);
+  }
+
+  async continue(steps: number): Promise<void> {
+    for (let i = 0; i < steps; i++) await this.step();
+  }
+
+  /** Gives a new owner one grant too many, spends them all, and opens another when one has expired. */
+  async reachLimit(): Promise<void> {
+    const { drawer } = this;
+    const [owner, expiry] = ['dora', this.time + 100.5 * STEP];
+    const openings = Array.from({ length: 102 }, (_, i) => {
+      const { name, grant } = drawer.grant(owner, this.time);
+      const expiresAt = [expiry, START][i] ?? (i % 2 === 0 ? undefined : expiry + i * STEP);
+      return { ...openAccount(name), grant: { ...grant!, expiresAt } } as OpenAccountCommand;
+    });
+    const [extra, unexpired] = [openings.pop()!, openings.toSpliced(1, 1)];
+    await this.do([openAccount(owner)]);
+    await this.do(openings);
+    await this.do([extra]);
+    await this.do(unexpired.map(({ name }) => drawer.payment('bank', name)));
+    const from = [{ account: owner, max: undefined, grants: true as const }];
+    const request = { ...drawer.request(from, [destinationOf('bank', 'remaining')], undefined), conditions: [] };
+    await this.send(request);
+    this.wait(100 * STEP_MS);
+    if ((await this.do([extra])) === 'ok') this.seen.add(FREED_PLACE);
+    await this.retry(request);
+  }
+
+  /** Everything that lookups show of the grants. */
+  lookUpAll(reader: LedgerReader): unknown[] {
+    const terms = this.model.facts.accounts.map(({ name }) => [name, reader.account(name)?.grant]);
+    const notes = this.transactions.map((id) => {
+      const { names, balance } = reader.grantsOfSend(id) ?? {};
+      return [formatId(id), names, balance?.posted, balance?.available, balance?.spendable];
+    });
+    return [this.accountsIn(reader), terms, notes, this.ownersIn(reader)];
+  }
+
+  /** Returns the sends with grants that have succeeded, without their lists. */
+  get sendsWithGrants(): SendRequest[] {
+    return this.decided.filter(
+      (request): request is SendRequest =>
+        request.order.action === 'send' &&
+        request.order.sources.some(({ grants }) => grants) &&
+        this.transactions.includes(request.id),
+    );
+  }
+
+  private async step(): Promise<unknown> {
+    const { drawer, random, decided, transactions } = this;
+    const dice = random.next();
+    if (dice < 0.12) return this.addGrant(drawer.owner());
+    if (dice < 0.15) return this.do([drawer.flawedGrant(random.pick(this.openings), this.time)]);
+    if (dice < 0.24) return this.do([drawer.transfer(this.time)]);
+    if (dice < 0.32) return this.do([drawer.update(this.time)]);
+    if (dice < 0.38 || transactions.length === 0) return this.exchange();
+    if (dice < 0.47) return this.send(drawer.send(undefined, this.time));
+    if (dice < 0.65) return this.send(drawer.send(drawer.owner(), this.time));
+    if (dice < 0.68) return this.openDuringSend();
+    if (dice < 0.87) return this.followUp(random.pick(transactions.slice(random.pick([-2, -8]))));
+    if (dice < 0.97 && decided.length > 0) return this.retry(random.pick(decided.slice(-20)));
+    this.wait(random.pick([1, 20]) * STEP_MS);
+    return this.expireHolds();
+  }
+
+  private async addGrant(owner: string): Promise<OpenAccountCommand> {
+    const opening = this.drawer.grant(owner, this.time);
+    this.openings.push(opening);
+    await this.do([opening]);
+    const funding = this.drawer.funding(opening);
+    await (Array.isArray(funding) ? this.do(funding) : this.send(funding));
+    return opening;
+  }
+
+  private async exchange(): Promise<void> {
+    const commands = this.drawer.exchange();
+    if ((await this.do(commands)) === 'ok') this.transactions.push(accessOf(commands).transaction!);
+  }
+
+  /** The node's list is that of the last batch, so it may have grants that have expired since. */
+  private listed(request: SendRequest): SendRequest {
+    return { ...request, order: withListedGrants(request.order, this.one.state.reader) };
+  }
+
+  private async send(request: SendRequest): Promise<void> {
+    const result = await this.split(request, this.listed(request));
+    expectEqual(result === 'grants_changed', false, 'whether a new list of grants is outdated');
+  }
+
+  private async openDuringSend(): Promise<void> {
+    const owner = this.drawer.owner();
+    const request = this.drawer.send(owner, this.time);
+    const outdated = this.listed(request);
+    const { name } = await this.addGrant(owner);
+    if ((await this.split(request, outdated)) !== 'grants_changed') return;
+    await this.send(request);
+    if (this.transfersOf(request.id).some((leg) => leg.debitAccount === name)) this.seen.add(OPENED_DURING_SEND);
+  }
+
+  /** A retry that lacks a grant which has paid is repeated with the grants of the stored send. */
+  private async retry(original: SplitRequest): Promise<void> {
+    const request = this.random.chance(0.2) ? this.drawer.altered(original) : original;
+    const { order } = request;
+    const first = order.action === 'send' ? this.listed({ ...request, order }) : request;
+    if ((await this.split(request, first)) !== 'grants_changed' || order.action !== 'send') return;
+    const paid = new Set(this.one.state.reader.grantsOfSend(request.id)!.names);
+    for (const { account } of [...order.sources, ...order.destinations]) paid.delete(account);
+    const listed = [...paid].map((account) => ({ account, max: undefined, isListed: true as const }));
+    const result = await this.split(request, {
+      ...request,
+      order: { ...order, sources: [...order.sources, ...listed] },
+    });
+    expectEqual(result === 'grants_changed', false, 'whether the grants of the stored send are enough for a retry');
+  }
+
+  private transfersOf(id: TransferId): TransferView[] {
+    const { members = [] } = this.one.state.reader.transactionById(id, { oldestPosts: MAX_TARGETS }) ?? {};
+    return members.map(({ transfer }) => transfer);
+  }
+
+  private followUp(transaction: TransferId): Promise<string> {
+    const { reader } = this.one.state;
+    const transfers = this.transfersOf(transaction);
+    const holds = transfers.filter(({ hold }) => hold);
+    const placeOf = ({ kind, offset }: TransferView): number => (kind === 'post' ? offset : -1);
+    const payments = transfers
+      .flatMap((one, leg) => [...paymentsOf(reader, one)].map((paid) => ({ paid, leg })))
+      .sort((a, b) => placeOf(a.paid) - placeOf(b.paid));
+    const idOf = ({ id }: TransferView): TransferId => normaliseId(id)!;
+    const refund: Listing = {
+      action: 'reverse',
+      transaction,
+      targets: payments.map(({ paid, leg }) => ({
+        id: idOf(paid),
+        leg,
+        debit: paid.creditAccount,
+        credit: paid.debitAccount,
+      })),
+      ...(holds.length > 0 && {
+        listedHolds: holds.map((one) => ({ id: idOf(one), postCount: one.hold!.postCount! })),
+      }),
+    };
+    const ofHolds: Listing = {
+      action: this.random.pick(['post', 'post', 'void'] as const),
+      transaction,
+      targets: holds.map((one) => ({
+        id: idOf(one),
+        leg: transfers.indexOf(one),
+        debit: one.debitAccount,
+        credit: one.creditAccount,
+      })),
+    };
+    const listing = holds.length === 0 || (payments.length > 0 && this.random.chance(0.4)) ? refund : ofHolds;
+    const ledgers = [...new Set(transfers.map(({ ledger }) => ledger!.code))];
+    const hasGrant = transfers.some(({ debitAccount }) => reader.account(debitAccount)!.grant);
+    const request = this.drawer.followUp(listing, ledgers, hasGrant);
+    return this.split(request, request);
+  }
+
+  /** @param listed the request with its list of grants */
+  private async split(request: SplitRequest, listed: SplitRequest): Promise<string> {
+    const { facts } = this.model;
+    const isRetry = facts.splits.has(keyOf(request.id));
+    const result = await this.do(recordsOf(listed));
+    for (const situation of situationsOf({ facts, time: this.one.time, request: listed, result, isRetry }))
+      this.seen.add(situation);
+    if (isRetry || !facts.splits.has(keyOf(request.id))) return result;
+    this.decided.push(request);
+    if (result !== 'ok' || request.order.action !== 'send') return result;
+    if (this.transfersOf(request.id).length > 0) this.transactions.push(request.id);
+    const owner = request.order.sources.find(({ grants }) => grants)?.account;
+    if (owner && request.returnBalances && this.transactions.includes(request.id))
+      this.expectReturned(request.id, owner);
+    return result;
+  }
+
+  private expectReturned(id: TransferId, name: string): void {
+    const owner = find(this.model.facts, { name })!;
+    const expected = [name, owner.credits - owner.debits, spendableOf(this.model.facts, owner, this.one.time)];
+    for (const reader of this.readers) {
+      const { account, posted, spendable } = reader.grantsOfSend(id)?.balance ?? {};
+      expectEqual([account, posted, spendable], expected, `the owner's balance that ${formatId(id)} returns`);
+    }
+    this.seen.add('spendable');
+  }
+
+  private async do(commands: Command[]): Promise<string> {
+    const { facts } = this.model;
+    this.wait(STEP_MS);
+    const result = await this.apply(() => commands);
+    const expected = OWNERS.flatMap((name) => find(facts, { name }) ?? []).map((owner) => [
+      grantsOf(facts, owner.name, this.one.time).map(({ name }) => name),
+      spendableOf(facts, owner, this.one.time),
+    ]);
+    for (const reader of this.readers) expectEqual(this.ownersIn(reader), expected, 'what the owners can spend');
+    return result;
+  }
+
+  private ownersIn(reader: LedgerReader): unknown[] {
+    return OWNERS.flatMap((name) => reader.account(name) ?? []).map((owner) => {
+      const { grants, spendable } = shownSpendable(reader, owner, this.one.time);
+      return [grants.map(({ account }) => account.name), spendable];
+    });
+  }
+}

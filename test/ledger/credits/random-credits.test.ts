@@ -1,0 +1,48 @@
+/** Random sends with `up_to` and grants, and follow-ups with an amount in one ledger, against the model. */
+import { LedgerState } from '../../../src/ledger/state';
+import { checkBooks } from '../../partitions/races/race';
+import { testSeed } from '../../support/test-seed';
+import { testSize } from '../../support/test-size';
+import { CREDIT_HISTORIES_IN_CI, CREDIT_SITUATIONS, CREDIT_STEPS, CreditHistory } from './credit-history';
+
+const SEED = testSeed('LEDGER_SEED');
+const seedsOf = (count: number): number[] => Array.from({ length: count }, (_, i) => SEED + i);
+const REPEAT = 'LEDGER_SEED=%i npm test -- random-credits';
+
+describe('with one partition', () => {
+  const seen = new Set<string>();
+
+  test.each(seedsOf(testSize(CREDIT_HISTORIES_IN_CI, 200)))(
+    `a history matches the model, and replays (${REPEAT})`,
+    async (seed) => {
+      const history = new CreditHistory(seed, false);
+      const { one } = history;
+      await history.run(CREDIT_STEPS / 2);
+      const [restored, next] = [LedgerState.restore(one.state.snapshot()), one.batches.length];
+      await history.continue(CREDIT_STEPS / 2);
+      if (seed === SEED) await history.reachLimit();
+      one.replayOn(restored, next);
+      restored.assertInvariants();
+      expect([restored.hash(), one.replayed(7).hash()]).toEqual([one.state.hash(), one.state.hash()]);
+      for (const situation of history.seen) seen.add(situation);
+    },
+  );
+
+  test('the histories reach every situation', () => {
+    expect(CREDIT_SITUATIONS.filter((situation) => !seen.has(situation))).toEqual([]);
+  });
+});
+
+test.each(seedsOf(testSize(2, 30)))(
+  `four partitions match the model, also after a restart (${REPEAT})`,
+  async (seed) => {
+    const history = new CreditHistory(seed);
+    const { one, four } = history;
+    await history.run(CREDIT_STEPS / 2);
+    for (const { leader } of four.partitions) leader.restart();
+    await history.continue(CREDIT_STEPS / 4);
+    if (seed === SEED) await history.reachLimit();
+    expect(history.lookUpAll(four.ledger.reader)).toEqual(history.lookUpAll(one.state.reader));
+    await checkBooks(four);
+  },
+);
