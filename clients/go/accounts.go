@@ -59,6 +59,14 @@ func (c *Client) Balance(ctx context.Context, account string, consistency ...*Co
 	return c.BalanceAt(ctx, account, nil, consistency...)
 }
 
+// BalanceWithGrants returns the current balance of an account with Spendable, which includes its unexpired grants. It
+// lists those in the order in which a send spends them.
+func (c *Client) BalanceWithGrants(ctx context.Context, account string, consistency ...*Consistency) (*ledgerv1.GetBalanceResponse, error) {
+	p := plan{method: ledgerv1.Ledger_GetBalance_FullMethodName, batched: true}
+	request := &ledgerv1.GetBalanceRequest{Account: account, Grants: proto.Bool(true), Consistency: lastOf(consistency)}
+	return call[ledgerv1.GetBalanceResponse](ctx, c, p, request)
+}
+
 // Balances returns several balances from one state. The Ledger of an unknown account is empty.
 func (c *Client) Balances(ctx context.Context, accounts []string, consistency ...*Consistency) ([]*ledgerv1.Balance, error) {
 	p := plan{method: ledgerv1.Ledger_GetBalances_FullMethodName, batched: true}

@@ -20,6 +20,7 @@ var fieldRules = []fieldRule{
 	{"ledger.v1.FollowUpRequest.share", 6, ""},
 	{"ledger.v1.GetBalanceRequest.grants", 8, ""},
 	{"ledger.v1.ListAccountsRequest.overdrawn", 5, ""},
+	{"ledger.v1.ListAccountsRequest.unswept", 8, ""},
 	{"ledger.v1.SendDestination.max", 5, ""},
 	{"ledger.v1.SendDestination.up_to", 8, ""},
 	{"ledger.v1.SendRequest.force", 5, ""},

@@ -24,7 +24,7 @@ type Receipt struct {
 	Token string
 	Legs  []Leg
 	// Balances has the balances that would result from a dry run. With ReturnBalances, it has Posted and Available as of
-	// this write, for the accounts that the caller may read.
+	// this write, for the accounts that the caller may read, and Spendable for a source with Grants.
 	Balances []*ledgerv1.Balance
 }
 

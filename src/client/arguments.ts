@@ -23,6 +23,7 @@ import {
   type Labels,
   type ConsumeOptions,
   type DryRunInput,
+  type GrantInput,
   type LedgerInput,
   type JoinOptions,
   type ConsumerStart,
@@ -315,6 +316,16 @@ export const spendingLimits = listOf(
   ),
 );
 
+const grant = objectOf<GrantInput>(
+  'a grant',
+  { of: name, expiresAt: time, priority: uint32 },
+  {
+    required: ['of'],
+    hints: { owner: 'of', expires: 'expiresAt', expiry: 'expiresAt' },
+    isReturned: (field) => field === 'expired',
+  },
+);
+
 export const accounts = listOf(
   objectOf<AccountInput>(
     'an account',
@@ -329,6 +340,7 @@ export const accounts = listOf(
       timeZone,
       spendingLimits,
       labels,
+      grant,
     },
     {
       required: ['name', 'ledger'],
@@ -433,6 +445,7 @@ export const balanceOptions = optionsOf<BalanceOptions>({
   ...COMMON_OPTION_FIELDS,
   at: pointInTime,
   before: pointInTime,
+  grants: flag,
   timeZone,
 });
 const PRODUCE_OPTION_FIELDS: Fields<ReadOptions & ProduceOptions> = {
@@ -473,6 +486,7 @@ export const listOptions = optionsOf<ListOptions>({
   ledger: text,
   prefix: text,
   overdrawn: flag,
+  unswept: flag,
   labels,
   pageSize: uint32,
   pageToken: text,

@@ -20,6 +20,8 @@ const ARGUMENT_RULES = FIELD_RULES.map((rule) => ({
   ...rule,
   argument: rule.field.replace(/_(.)/g, (_, letter: string) => letter.toUpperCase()),
   list: LIST_OF_MESSAGE[rule.message],
+  // The client never sends a source with `grants: false`.
+  hasPresence: rule.hasPresence && rule.field !== 'grants',
 }));
 
 /**

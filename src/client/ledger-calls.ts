@@ -3,7 +3,12 @@ import { type MethodDefinition } from '@grpc/grpc-js';
 import { type Continuation } from '../proof/consistency-proof';
 import { type SignedHead } from '../proof/signed-head';
 import { type TransferProof } from '../proof/transfer-proof';
-import { type ReadPosition as WirePosition, type SignedHead as WireHead } from '../proto/generated/ledger-v1';
+import {
+  type GetBalanceRequestOut,
+  type GetBalanceResponse,
+  type ReadPosition as WirePosition,
+  type SignedHead as WireHead,
+} from '../proto/generated/ledger-v1';
 import { clientDefinition } from '../proto/load';
 import { type Method } from './batching/call-batcher';
 import { type Lane } from './batching/write-lane';
@@ -19,6 +24,7 @@ import { type UnaryMethod } from './transport/connection';
 import { dryRunRequest, dryRunOutcomes } from './dry-run';
 import { type NodeRoute } from './transport/node-route';
 import { LedgerError } from './errors';
+import { grantBalance } from './grant-messages';
 import { type SeenPosition } from './seen-position';
 import {
   accountHandle,
@@ -40,6 +46,7 @@ import {
   sideToWire,
 } from './wire-views';
 import {
+  type AccountBalance,
   type AccountChange,
   type AccountHandle,
   type AccountInput,
@@ -243,18 +250,17 @@ export class LedgerCalls {
     return { account: accountView(account), balance: balanceView(balance), position: this.recordPosition(position) };
   }
 
-  async balance(
-    name: string,
-    options: Timed<BalanceOptions>,
-  ): Promise<BalanceView & { readonly position: ReadPosition }> {
+  async balance(name: string, options: Timed<BalanceOptions>): Promise<AccountBalance> {
     const at = pointToWire(options);
-    const request = { account: name, consistency: this.consistency(options), at };
-    const response = await this.batchedRead(
-      options,
-      LEDGER_SERVICE.GetBalance,
-      request,
-      this.caller.partitionOf({ payer: name }),
-    );
+    const request: GetBalanceRequestOut = { account: name, consistency: this.consistency(options), at };
+    const read = (): Promise<GetBalanceResponse> =>
+      this.batchedRead(options, LEDGER_SERVICE.GetBalance, request, this.caller.partitionOf({ payer: name }));
+    if (options.grants) {
+      request.grants = true;
+      const { balance, grants, position } = await this.caller.ifSupported(options, request, read);
+      return { ...balanceView(balance), grants: grants.map(grantBalance), position: this.recordPosition(position) };
+    }
+    const response = await read();
     // Use `Object.assign`, because V8 is many times slower when a property follows an object spread.
     return Object.assign(balanceView(response.balance), { position: this.recordPosition(response.position) });
   }
@@ -305,10 +311,11 @@ export class LedgerCalls {
       page_token: pageToken,
       name_prefix: prefix,
       overdrawn: options.overdrawn ?? false,
+      ...(options.unswept && { unswept: true }),
       labels: labelsToWire(options.labels),
       consistency,
     };
-    const response = await this.caller.ifSupported(options, options, () =>
+    const response = await this.caller.ifSupported(options, request, () =>
       this.read(options, LEDGER_SERVICE.ListAccounts, request),
     );
     return {

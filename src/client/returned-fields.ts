@@ -46,6 +46,7 @@ const RETURNED_ACCOUNT_FIELDS: Fields = {
   closed: true,
   freezeLocked: true,
   frozen: true,
+  grant: true,
   handle: true,
   importedTime: true,
   ledger: true,

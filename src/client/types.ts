@@ -384,6 +384,35 @@ export interface AccountInput {
   readonly timeZone?: string;
   /** At most 8. Default: those of the account's chart entry. */
   readonly spendingLimits?: readonly SpendingLimit[];
+  /** Makes the account a grant. Its name must begin with the owner's name and a colon. */
+  readonly grant?: GrantInput;
+}
+
+/** The terms of a grant, which never change. A send from its owner with `grants` spends it until it expires. */
+export interface GrantInput {
+  /** The name of the owner. */
+  readonly of: string;
+  /** Default: never. */
+  readonly expiresAt?: Time;
+  /** From 0 to 100. The lowest is spent first, and among equals the one that expires first. Default: 50. */
+  readonly priority?: number;
+}
+
+export interface GrantView {
+  readonly of: string;
+  /** Microseconds since the Unix epoch. Omitted if the grant never expires. */
+  readonly expiresAt?: number;
+  readonly priority: number;
+  /** Whether the expiry has passed on the server's clock. */
+  readonly expired: boolean;
+}
+
+/** An unexpired grant, as listed with its owner's balance. */
+export interface GrantBalance extends Pick<GrantView, 'expiresAt' | 'priority'> {
+  readonly account: string;
+  readonly posted: string;
+  /** What a send can take from this grant. */
+  readonly spendable: string;
 }
 
 /** Which new transfers an account refuses. */
@@ -493,6 +522,8 @@ export interface AccountView {
   /** These two are omitted if neither the account nor its chart entry states any limits. */
   readonly spendingLimits?: readonly SpendingLimitView[];
   readonly spendingLimitsFromChart?: boolean;
+  /** Omitted unless the account is a grant. */
+  readonly grant?: GrantView;
   readonly userData: bigint;
   readonly metadata: Buffer;
   /** Microseconds since the Unix epoch. */
@@ -516,6 +547,17 @@ export interface BalanceView {
   readonly available: string | undefined;
   /** A counter that increases with each change of this balance. */
   readonly version: number;
+  /**
+   * What a send with `grants` can take from the account and its grants together. It is set by the option `grants` of
+   * `balance`, and by `returnBalances` in such a send, unless the account has no minimum balance.
+   */
+  readonly spendable?: string;
+}
+
+export interface AccountBalance extends BalanceView {
+  /** With the option `grants`: the account's unexpired grants, in the order in which a send spends them. */
+  readonly grants?: readonly GrantBalance[];
+  readonly position: ReadPosition;
 }
 
 /** The account details needed to build packed rows. */
@@ -561,6 +603,8 @@ export interface ListOptions extends ReadOptions {
   readonly labels?: Labels;
   /** Only accounts whose available amount is negative. */
   readonly overdrawn?: boolean;
+  /** Only expired grants that have money beyond their holds. */
+  readonly unswept?: boolean;
   /** Maximum number of accounts per page, from 1 to 1,000. Default: 100. */
   readonly pageSize?: number;
   /** The `nextPageToken` of the previous page. */
@@ -649,6 +693,8 @@ export interface BalanceOptions extends ReadOptions {
   readonly at?: PointInTime;
   /** Like `at`, but exclusive, as the end of a statement is. The start of June gives the end of May. */
   readonly before?: PointInTime;
+  /** Adds `grants` and `spendable` to the current balance. */
+  readonly grants?: boolean;
   /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: UTC. */
   readonly timeZone?: string;
 }

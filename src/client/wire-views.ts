@@ -4,6 +4,7 @@ import { ConsistencyLevel } from '../proto/generated/ledger-v1';
 import { type Int64 } from '../proto/generated/log-v1';
 import { KIND_NUMBERS } from './batching/batch-codec';
 import { invalidArgument, LedgerError } from './errors';
+import { grantToWire, grantView } from './grant-messages';
 import { isReturnedAccount, requestedAmount } from './returned-fields';
 import { spendingLimitView, spendingSettingToWire } from './spending-messages';
 import { microsOf } from './times';
@@ -85,6 +86,7 @@ export function accountSpecToWire(account: AccountInput): wire.AccountSpecOut {
     imported_time: String(microsOf(importedTime, account.timeZone)),
     spending_limits: spendingSettingToWire(account.spendingLimits),
     labels: labelsToWire(account.labels),
+    ...(account.grant && { grant: grantToWire(account.grant, account.timeZone) }),
   };
 }
 
@@ -184,6 +186,7 @@ export function accountView(account: wire.Account | null): AccountView {
     ...(account?.frozen && { frozen: account.frozen as Freeze }),
     ...(account?.freeze_locked && { freezeLocked: true }),
     ...(account?.limits_locked && { limitsLocked: true }),
+    ...(account?.grant && { grant: grantView(account.grant, account.grant_expired) }),
     ...(account?.spending_limits && {
       spendingLimits: account.spending_limits.limits.map(spendingLimitView),
       spendingLimitsFromChart: account.spending_limits.from_chart,
@@ -193,7 +196,7 @@ export function accountView(account: wire.Account | null): AccountView {
 
 export function balanceView(balance: wire.Balance | null): BalanceView {
   const b = requireField(balance, 'balance');
-  return {
+  const view = {
     account: b.account,
     ledger: b.ledger,
     debitsPosted: b.debits_posted,
@@ -204,6 +207,7 @@ export function balanceView(balance: wire.Balance | null): BalanceView {
     available: b.available,
     version: Number(b.version),
   };
+  return b.spendable === undefined ? view : { ...view, spendable: b.spendable };
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Finds accounts by name prefix and by label, with a bounded amount of work per step. */
+import { isUnexpired, termsOfGrant } from './grants/stored-grants';
 import { invariant } from './invariant';
 import { type Labels } from './labels/labels';
 import { encodeLabels } from './labels/labels-codec';
@@ -9,7 +10,7 @@ import { BLOCK_SIZE, blockOf, firstWhere } from './tables/account-index';
 import { ACCOUNT_WAS_FORCED } from './tables/account-table';
 import { type Tables } from './tables/tables';
 
-/** A filter must have a prefix, a label, a scope or `overdrawn`. */
+/** A filter must have a prefix, a label, a scope, `overdrawn` or `unsweptAt`. */
 export interface AccountFilter {
   readonly ledger: string | undefined;
   readonly prefix: string;
@@ -17,6 +18,8 @@ export interface AccountFilter {
   readonly scope?: ReadScope | undefined;
   /** Finds only the accounts whose available amount is negative. */
   readonly overdrawn?: boolean | undefined;
+  /** Finds only the grants that have expired by this time, in µs, and have money beyond their holds. */
+  readonly unsweptAt?: number | undefined;
 }
 
 export interface SearchStep<Account> {
@@ -68,6 +71,7 @@ export function searchAccounts(tables: Tables, from: number, limit: number, filt
     if (prefix.length > 0) lists.push(nameIndex.find(block, size, prefix));
     if (scope) lists.push(scope.find(block, size));
     if (filter.overdrawn) lists.push(overdrawnIn(tables, first, size));
+    if (filter.unsweptAt !== undefined) lists.push(unsweptIn(tables, first, size, filter.unsweptAt));
     for (const position of intersectionOf(lists)) {
       const handle = first + position;
       if (
@@ -90,6 +94,18 @@ function overdrawnIn(tables: Tables, first: number, size: number): Positions {
   for (let handle = first; handle < first + size; handle++)
     if (tables.accounts.flags(handle, ACCOUNT_WAS_FORCED) !== 0 && (posting.headroom(handle, 'debit') ?? 0n) < 0n)
       positions.push(handle - first);
+  return Uint32Array.from(positions);
+}
+
+function unsweptIn(tables: Tables, first: number, size: number, time: number): Positions {
+  const { accounts } = tables;
+  const positions: number[] = [];
+  for (let handle = first; handle < first + size; handle++) {
+    const terms = termsOfGrant(tables, handle);
+    if (terms === undefined || isUnexpired(terms, time)) continue;
+    if (accounts.creditsPosted(handle) > accounts.debitsPosted(handle) + accounts.debitsPending(handle))
+      positions.push(handle - first);
+  }
   return Uint32Array.from(positions);
 }
 

@@ -25,6 +25,7 @@ const chart = (fields: object) =>
 const webhook = (fields: object) => client.createWebhook('shop', 'https://shop.example/', fields);
 
 const EXAMPLES: Readonly<Record<string, () => Promise<unknown>>> = {
+  'AccountSpec.grant': () => client.openAccounts([{ name: 'b:may', ledger: 'USD', grant: { of: 'b' } }]),
   'AccountSpec.spending_limits': () => client.openAccounts([{ name: 'c', ledger: 'USD', ...LIMITS }]),
   'AccountUpdate.frozen': () => update({ frozen: 'none' }),
   'AccountUpdate.locked': () => update({ locked: false }),
@@ -37,18 +38,23 @@ const EXAMPLES: Readonly<Record<string, () => Promise<unknown>>> = {
   'CreateWebhookRequest.concurrency': () => webhook({ concurrency: 2 }),
   'FollowUpRequest.divide': () => refund({ amount: '1', divide: 'in_order' }),
   'FollowUpRequest.force': () => refund({ amount: '1', force: true }),
+  'FollowUpRequest.ledger': () => refund({ amount: '1', ledger: 'USD' }),
   'FollowUpRequest.return_balances': () => refund({ amount: '1', returnBalances: true }),
   'FollowUpRequest.share': () => refund({ share: '10%' }),
+  'GetBalanceRequest.grants': () => client.balance('b', { grants: true }),
+  'ListAccountsRequest.unswept': () => client.listAccounts({ unswept: true }),
   'ListAccountsRequest.overdrawn': () => client.listAccounts({ overdrawn: true }),
   'SendDestination.max': () => client.send({ ...SEND, to: [...SEND.to, { account: 'c', max: '1' }] }),
+  'SendDestination.up_to': () => client.send({ ...SEND, to: [...SEND.to, { account: 'c', upTo: '0' }] }),
   'SendRequest.force': () => client.send({ ...SEND, force: true }),
   'SendRequest.return_balances': () => client.send({ ...SEND, returnBalances: true }),
+  'SendSource.grants': () => client.send({ ...SEND, from: [{ account: 'a', grants: true }] }),
   'SendSource.keep': () => client.send({ ...SEND, from: [{ account: 'a', keep: '-100' }] }),
   'Transfer.force': () => client.transfer({ ...PAYMENT, force: true }),
   'Transfer.return_balances': () => client.transaction({ transfers: [PAYMENT], returnBalances: true }),
 };
 /** field-versions.ts does not decide about these. */
-const CLIENT_ONLY = /^(List|CreateWebhook)/;
+const CLIENT_ONLY = /^(Get|List|CreateWebhook)/;
 
 const nameOf = ({ message, field }: FieldRule): string => `${message}.${field}`;
 
@@ -73,6 +79,8 @@ test('every marked field has an example', () => {
 
 test('values that mean the same as an omitted field need no version', async () => {
   expect(await refund({ amount: '1', divide: 'proportional', force: false })).toMatchObject({ result: 'ok' });
+  expect(await client.send({ ...SEND, from: [{ account: 'a', grants: false }] })).toMatchObject({ result: 'ok' });
+  expect(await client.balance('b', { grants: false })).not.toHaveProperty('grants');
 });
 
 describe.each([...new Set(FIELD_RULES.map(({ version }) => version))].sort((a, b) => a - b))(

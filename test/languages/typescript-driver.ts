@@ -19,14 +19,17 @@ interface Outcome {
   readonly replayed: boolean;
   readonly failed?: number | null;
   readonly amountMoved?: string;
-  readonly balances?: readonly ResultingBalance[];
+  readonly balances?: readonly (ResultingBalance & { readonly spendable?: string })[];
   readonly transfers?: readonly { readonly amountMoved?: string }[];
 }
 
 function decided(outcome: Outcome): Answer {
   const { result, replayed, failed, transfers = [outcome] } = outcome;
   if (result !== 'ok') return { refused: result, index: failed ?? 0 };
-  const balances = (outcome.balances ?? []).map((b) => [b.account, `${b.posted} ${b.available ?? 'unlimited'}`]);
+  const balances = (outcome.balances ?? []).map((b) => [
+    b.account,
+    [b.posted, b.available ?? 'unlimited', b.spendable ?? []].flat().join(' '),
+  ]);
   return { replayed, moved: transfers.map((leg) => leg.amountMoved), balances: Object.fromEntries(balances) };
 }
 
@@ -53,9 +56,10 @@ function eventText({ data }: LedgerEvent): string {
   return [data.id, amount, ...(data.balances ?? []).map(({ posted }) => posted).sort()].join(' ');
 }
 
-const followUpOf = ({ id, amount, share, divide, force, returnBalances }: Request) => ({
+const followUpOf = ({ id, amount, ledger, share, divide, force, returnBalances }: Request) => ({
   id,
   amount,
+  ledger,
   share,
   divide,
   force,
@@ -71,6 +75,8 @@ const CALLS: Record<string, Call> = {
         accounts.map((name) => ({ name, ledger, ...limitsOf(dailyLimit), ...(unlimited && { minBalance: null }) })),
       )
       .then(allDecided),
+  openGrant: (c, { account, ledger, of, expiresAt, priority }) =>
+    c.openAccounts([{ name: account, ledger, grant: { of, expiresAt, priority } }]).then(allDecided),
   closeAccount: (c, { account }) => c.updateAccounts([{ account, closed: true }]).then(allDecided),
   update(c, { account, frozen, locked, dailyLimit }) {
     const limits = dailyLimit === 'default' ? { spendingLimits: dailyLimit } : limitsOf(dailyLimit);
@@ -94,9 +100,9 @@ const CALLS: Record<string, Call> = {
     ];
     return c.transaction({ id, transfers, force, returnBalances }).then(decided);
   },
-  send(c, { id, from, to, fee, amount, pending, keep, backup, max, force, returnBalances }) {
+  send(c, { id, from, to, fee, amount, pending, keep, grants, backup, max, upTo, force, returnBalances }) {
     const shares = [
-      { account: to, share: '90%', max },
+      { account: to, share: '90%', max, upTo },
       { account: fee, share: 'remaining' },
     ];
     return c
@@ -104,7 +110,7 @@ const CALLS: Record<string, Call> = {
         id,
         amount,
         pending,
-        from: [{ account: from, keep }, ...(backup ? [{ account: backup }] : [])],
+        from: [{ account: from, keep, grants }, ...(backup ? [{ account: backup }] : [])],
         to: shares,
         force,
         returnBalances,
@@ -136,19 +142,30 @@ const CALLS: Record<string, Call> = {
   postTransaction: (c, r) => c.postTransaction(r.of, followUpOf(r)).then(decided),
   voidTransaction: (c, r) => c.voidTransaction(r.of, followUpOf(r)).then(decided),
   reverseTransaction: (c, r) => c.reverseTransaction(r.of, followUpOf(r)).then(decided),
+  async settle(c, { of, amount, from, to, grants, labels }) {
+    const parties = from && { from: [{ account: from, grants }], to: [{ account: to }] };
+    const { result, posted, sent, replayed, transactions } = await c.settle(of, { cost: amount, labels, ...parties });
+    if (result !== 'ok') return { refused: result, index: transactions.length - 1 };
+    return { posted, sent, replayed, ids: transactions.map(({ id }) => id) };
+  },
   label: (c, r) => c.labelTransfer(r.id, r.labels),
   labelTransaction: (c, r) => c.labelTransaction(r.id, r.labels),
   createStream: (c, { stream, partitions, retentionMs }) => c.createStream(stream, partitions, { retentionMs }),
   setRetention: (c, { stream, retentionMs }) => c.stream(stream).setRetention({ retentionMs }),
   produce: (c, r) => c.stream(r.stream).produce(r.value, { key: r.value, idempotencyKey: r.id }),
   balance: (c, r) => c.balance(r.account, r.ownWrites ? { consistency: 'at-least' } : {}),
+  async grants(c, r) {
+    const { spendable, grants = [] } = await c.balance(r.account, { grants: true });
+    return { spendable, grants: grants.map((g) => [g.account, g.expiresAt ?? 0, g.priority, g.posted, g.spendable]) };
+  },
   balances: async (c, r) => ({ posted: (await c.balances(r.accounts)).balances.map((balance) => balance?.posted) }),
   async account(c, r) {
-    const { closed, frozen, freezeLocked, spendingLimits = [] } = (await c.account(r.account)).account;
+    const { closed, frozen, freezeLocked, grant, spendingLimits = [] } = (await c.account(r.account)).account;
     return {
       closed,
       frozen,
       freezeLocked,
+      grant: grant && [grant.of, grant.expiresAt ?? 0, grant.priority, grant.expired],
       left: spendingLimits.map((l) => `${l.amountLeft} ${l.countLeft} ${l.timeZone}`),
     };
   },
@@ -156,7 +173,12 @@ const CALLS: Record<string, Call> = {
   getTransaction: (c, r) =>
     c.getTransaction(r.id).then(({ posted, netTotals }) => ({ posted, netPosted: netTotals?.posted })),
   async accounts(c, r, emit) {
-    for await (const { account } of c.iterateAccounts({ prefix: r.prefix, overdrawn: r.overdrawn, pageSize: 2 }))
+    for await (const { account } of c.iterateAccounts({
+      prefix: r.prefix,
+      overdrawn: r.overdrawn,
+      unswept: r.unswept,
+      pageSize: 2,
+    }))
       emit(account.name);
   },
   async holds(c, r, emit) {

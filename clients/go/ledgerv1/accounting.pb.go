@@ -1831,8 +1831,11 @@ type ClosePreview struct {
 	Accounts          uint64       `protobuf:"varint,2,opt,name=accounts,proto3" json:"accounts,omitempty"`
 	UncoveredAccounts uint64       `protobuf:"varint,3,opt,name=uncovered_accounts,json=uncoveredAccounts,proto3" json:"uncovered_accounts,omitempty"`
 	Totals            []*TypeTotal `protobuf:"bytes,4,rep,name=totals,proto3" json:"totals,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// The grants that have expired by the end of the period and still have money beyond their holds, counted up to
+	// 100,000. Not set if there are none.
+	UnsweptGrants *uint64 `protobuf:"varint,5,opt,name=unswept_grants,json=unsweptGrants,proto3,oneof" json:"unswept_grants,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ClosePreview) Reset() {
@@ -1891,6 +1894,13 @@ func (x *ClosePreview) GetTotals() []*TypeTotal {
 		return x.Totals
 	}
 	return nil
+}
+
+func (x *ClosePreview) GetUnsweptGrants() uint64 {
+	if x != nil && x.UnsweptGrants != nil {
+		return *x.UnsweptGrants
+	}
+	return 0
 }
 
 // A node's signature of a seal. The signed text is in docs/internals/proofs.md.
@@ -3722,12 +3732,14 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x12ClosePeriodRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\x03R\x06before\x12$\n" +
-	"\x0edry_run_before\x18\x03 \x01(\x03R\fdryRunBefore\"\xae\x01\n" +
+	"\x0edry_run_before\x18\x03 \x01(\x03R\fdryRunBefore\"\xed\x01\n" +
 	"\fClosePreview\x12%\n" +
 	"\x0ealready_closed\x18\x01 \x01(\bR\ralreadyClosed\x12\x1a\n" +
 	"\baccounts\x18\x02 \x01(\x04R\baccounts\x12-\n" +
 	"\x12uncovered_accounts\x18\x03 \x01(\x04R\x11uncoveredAccounts\x12,\n" +
-	"\x06totals\x18\x04 \x03(\v2\x14.ledger.v1.TypeTotalR\x06totals\"\xf9\x01\n" +
+	"\x06totals\x18\x04 \x03(\v2\x14.ledger.v1.TypeTotalR\x06totals\x12*\n" +
+	"\x0eunswept_grants\x18\x05 \x01(\x04H\x00R\runsweptGrants\x88\x01\x01B\x11\n" +
+	"\x0f_unswept_grants\"\xf9\x01\n" +
 	"\n" +
 	"SignedSeal\x12\x1d\n" +
 	"\n" +
@@ -4078,6 +4090,7 @@ func file_ledger_v1_accounting_proto_init() {
 	file_ledger_v1_accounting_proto_msgTypes[3].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[9].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[15].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[21].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[28].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[30].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[34].OneofWrappers = []any{}

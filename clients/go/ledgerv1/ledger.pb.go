@@ -3970,7 +3970,9 @@ type ListAccountsRequest struct {
 	// Lists only what has all of these labels now.
 	Labels []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
 	// Lists only the accounts whose available amount is negative.
-	Overdrawn     bool `protobuf:"varint,41,opt,name=overdrawn,proto3" json:"overdrawn,omitempty"` // rules: 5
+	Overdrawn bool `protobuf:"varint,41,opt,name=overdrawn,proto3" json:"overdrawn,omitempty"` // rules: 5
+	// Lists only the expired grants that have money beyond their holds.
+	Unswept       *bool `protobuf:"varint,42,opt,name=unswept,proto3,oneof" json:"unswept,omitempty"` // rules: 8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4050,6 +4052,13 @@ func (x *ListAccountsRequest) GetLabels() []*Label {
 func (x *ListAccountsRequest) GetOverdrawn() bool {
 	if x != nil {
 		return x.Overdrawn
+	}
+	return false
+}
+
+func (x *ListAccountsRequest) GetUnswept() bool {
+	if x != nil && x.Unswept != nil {
+		return *x.Unswept
 	}
 	return false
 }
@@ -7281,7 +7290,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x02to\x18\f \x01(\rR\x02to\x12\x1d\n" +
 	"\n" +
 	"started_at\x18\r \x01(\x04R\tstartedAt\x12\x18\n" +
-	"\asubject\x18\x0e \x01(\tR\asubject\"\x8c\x02\n" +
+	"\asubject\x18\x0e \x01(\tR\asubject\"\xb7\x02\n" +
 	"\x13ListAccountsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -7291,7 +7300,10 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\vname_prefix\x18\x05 \x01(\tR\n" +
 	"namePrefix\x12(\n" +
 	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12\x1c\n" +
-	"\toverdrawn\x18) \x01(\bR\toverdrawn\"\xae\x01\n" +
+	"\toverdrawn\x18) \x01(\bR\toverdrawn\x12\x1d\n" +
+	"\aunswept\x18* \x01(\bH\x00R\aunswept\x88\x01\x01B\n" +
+	"\n" +
+	"\b_unswept\"\xae\x01\n" +
 	"\x14ListAccountsResponse\x129\n" +
 	"\baccounts\x18\x01 \x03(\v2\x1d.ledger.v1.GetAccountResponseR\baccounts\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
@@ -7965,6 +7977,7 @@ func file_ledger_v1_ledger_proto_init() {
 	file_ledger_v1_ledger_proto_msgTypes[24].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[27].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[28].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[46].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[48].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[50].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[51].OneofWrappers = []any{}

@@ -7,7 +7,7 @@ import traceback
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, field
-from datetime import timedelta
+from datetime import UTC, datetime, timedelta
 from decimal import Decimal
 from typing import Literal
 
@@ -16,6 +16,7 @@ from ledger_node.proto.log_pb2 import ProduceResponse, Stream
 
 IS_BLOCKING = sys.argv[1:] == ["blocking"]
 EitherClient = ledger.Client | ledger.AsyncClient
+EPOCH, MICROSECOND = datetime.fromtimestamp(0, UTC), timedelta(microseconds=1)
 clients: dict[str, EitherClient] = {}
 
 
@@ -68,6 +69,11 @@ class Request:
     max: str | None = None
     floor: str | None = None
     dailyLimit: str | None = None
+    upTo: str | None = None
+    grants: bool = False
+    unswept: bool = False
+    expiresAt: int = 0
+    priority: int | None = None
 
 
 def connect(r: Request) -> object:
@@ -92,15 +98,27 @@ def spending_limits(amount: str | None) -> list[ledger.SpendingLimit] | None:
     )
 
 
+def grant_of(r: Request) -> ledger.Grant:
+    expires_at = EPOCH + r.expiresAt * MICROSECOND if r.expiresAt else None
+    return ledger.Grant(r.of, expires_at=expires_at, priority=r.priority)
+
+
+def microseconds(time: datetime | None) -> int:
+    return (time - EPOCH) // MICROSECOND if time else 0
+
+
 def start(r: Request) -> object:
     if r.call == "connect":
         return connect(r)
     c, amount = clients[r.client], Decimal(r.amount)
     legs = [ledger.Transfer(r.payer, r.to, amount), ledger.Transfer(r.payer, r.fee, 1)]
-    shares = [ledger.Destination(r.to, share="90%", max=r.max), ledger.Destination(r.fee, share="remaining")]
+    shares = [
+        ledger.Destination(r.to, share="90%", max=r.max, up_to=r.upTo),
+        ledger.Destination(r.fee, share="remaining"),
+    ]
     retention = timedelta(milliseconds=r.retentionMs) or None
     limits = spending_limits(r.dailyLimit)
-    sources = [ledger.Source(r.payer, keep=r.keep)] if r.keep else r.payer
+    sources = [ledger.Source(r.payer, keep=r.keep, grants=r.grants)] if r.keep or r.grants else r.payer
     if r.backup:
         sources = [ledger.Source(r.payer), ledger.Source(r.backup)]
     conditions = [ledger.Condition(r.payer, posted_less_holds_gte=r.floor)] if r.floor else []
@@ -110,6 +128,7 @@ def start(r: Request) -> object:
         "open": lambda: c.open_accounts(
             r.accounts, ledger=r.ledger, min_balance=ledger.UNLIMITED if r.unlimited else None, spending_limits=limits
         ),
+        "openGrant": lambda: c.open_accounts(r.account, ledger=r.ledger, grant=grant_of(r)),
         "closeAccount": lambda: c.update_account(r.account, closed=True),
         "update": lambda: c.update_account(
             r.account,
@@ -136,17 +155,23 @@ def start(r: Request) -> object:
         "send": lambda: c.send(
             sources, shares, amount, id=r.id, pending=r.pending, force=r.force, return_balances=r.returnBalances
         ),
-        "postTransaction": lambda: c.post_transaction(r.of, amount or None, share=r.share, divide=r.divide, id=r.id),
-        "voidTransaction": lambda: c.void_transaction(r.of, amount or None, share=r.share, divide=r.divide, id=r.id),
+        "postTransaction": lambda: c.post_transaction(
+            r.of, amount or None, ledger=r.ledger or None, share=r.share, divide=r.divide, id=r.id
+        ),
+        "voidTransaction": lambda: c.void_transaction(
+            r.of, amount or None, ledger=r.ledger or None, share=r.share, divide=r.divide, id=r.id
+        ),
         "reverseTransaction": lambda: c.reverse_transaction(
             r.of,
             amount or None,
+            ledger=r.ledger or None,
             share=r.share,
             divide=r.divide,
             id=r.id,
             force=r.force,
             return_balances=r.returnBalances,
         ),
+        "settle": lambda: c.settle(r.of, r.amount, sources=sources or None, destinations=r.to or None, labels=r.labels),
         "label": lambda: c.label_transfer(r.id or "", r.labels),
         "labelTransaction": lambda: c.label_transaction(r.id or "", r.labels),
         "holds": lambda: c.holds(r.account, side="debit", page_size=1),
@@ -162,11 +187,12 @@ def reads(c: EitherClient, r: Request) -> dict[str, Callable[[], object]]:
         "balance": lambda: c.balance(
             r.account, consistency=ledger.at_least(c.consistency_token) if r.ownWrites else None
         ),
+        "grants": lambda: c.balance(r.account, grants=True),
         "balances": lambda: c.balances(r.accounts),
         "account": lambda: c.account(r.account),
         "getTransfer": lambda: c.get_transfer(r.id or ""),
         "getTransaction": lambda: c.get_transaction(r.id or ""),
-        "accounts": lambda: c.accounts(prefix=r.prefix, overdrawn=r.overdrawn, page_size=2),
+        "accounts": lambda: c.accounts(prefix=r.prefix, overdrawn=r.overdrawn, unswept=r.unswept, page_size=2),
         "statement": lambda: c.transfers(r.account, labels=r.labels, page_size=2),
         "watch": lambda: c.watch_balances(r.account),
         "consume": lambda: c.consume(r.stream),
@@ -179,22 +205,33 @@ def reads(c: EitherClient, r: Request) -> dict[str, Callable[[], object]]:
     }
 
 
+def balance_text(balance: ledger.ResultingBalance) -> str:
+    text = f"{balance.posted} {'unlimited' if balance.available is None else balance.available}"
+    return text if balance.spendable is None else f"{text} {balance.spendable}"
+
+
 def answer_of(value: object) -> dict[str, object]:
     match value:
         case ledger.Receipt():
-            balances = {
-                b.account: f"{b.posted} {'unlimited' if b.available is None else b.available}" for b in value.balances
-            }
+            balances = {balance.account: balance_text(balance) for balance in value.balances}
             return {"replayed": value.replayed, "moved": [leg.amount_moved for leg in value.legs], "balances": balances}
         case ledger.PastTransaction():
             return {"posted": value.posted, "labels": value.labels, "netPosted": value.net and value.net.posted}
         case ledger.Balance():
-            return {"posted": value.posted}
+            grants = [
+                [g.account, microseconds(g.expires_at), g.priority, g.posted, g.spendable] for g in value.grants or ()
+            ]
+            return {"posted": value.posted, "spendable": value.spendable, "grants": grants}
+        case ledger.Settlement():
+            ids = [receipt.id for receipt in value.receipts]
+            return {"posted": value.posted, "sent": value.sent, "replayed": value.replayed, "ids": ids}
         case list():
             return {"posted": [balance.posted for balance in value]}
         case ledger.Account():
             left = [f"{each.amount_left} {each.count_left} {each.time_zone}" for each in value.spending_limits]
-            return {"closed": value.closed, "frozen": value.frozen, "left": left, "freezeLocked": value.freeze_locked}
+            grant = (g := value.grant) and [g.of, microseconds(g.expires_at), g.priority, g.expired]
+            controls = {"closed": value.closed, "frozen": value.frozen, "freezeLocked": value.freeze_locked}
+            return {**controls, "left": left, "grant": grant}
         case ledger.PastTransfer():
             return {"amount": value.amount, "force": value.force}
         case ProduceResponse():

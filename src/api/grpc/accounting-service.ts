@@ -51,7 +51,9 @@ function accountingCalls(api: GrpcApi): UnaryHandlers<'partial'> {
       if (dryRunBefore) {
         if (before) throw invalid('before', 'MOMENT_INVALID', 'Give before or dry_run_before, but not both.');
         const { value, position } = await previewClose(node, request.ledger, dryRunBefore, context);
-        return { preview: { ...value, totals: totalsToWire(value.totals) }, position };
+        const { unswept_grants: unswept, totals, ...counts } = value;
+        const preview = { ...counts, totals: totalsToWire(totals), ...(unswept > 0 && { unswept_grants: unswept }) };
+        return { preview, position };
       }
       if (!before) throw invalid('before', 'MOMENT_INVALID', 'The time before which the ledger is closed is missing.');
       const { value, position, replayed } = await closePeriod(node, request.ledger, before, context);

@@ -1,6 +1,7 @@
 /** `ledger.v1.Ledger`: ledgers, accounts, transfers, balances. */
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { normaliseName } from '../../ledger/commands/identifiers';
+import { systemClock } from '../../platform/environment';
 import { type CreateTransfersResponse } from '../../proto/generated/ledger-v1';
 import { type Int64 } from '../../proto/generated/log-v1';
 import { createLedgerCommand } from '../../service/ledger/account-item';
@@ -176,6 +177,7 @@ function accountReadHandlers(api: GrpcApi): UnaryHandlers {
         prefix: request.name_prefix,
         labels: labelFilterOf(request.labels),
         overdrawn: request.overdrawn,
+        unsweptAt: request.unswept ? systemClock.wallMicros() : undefined,
       };
       const consistency = decodeConsistency(request.consistency);
       const { value, position } = await readAccountPage(ledger, limits, page, consistency, context);

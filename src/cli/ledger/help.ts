@@ -43,6 +43,7 @@ export const LEDGER_HELP: HelpLayout = {
       'ledgers',
       'chart',
       'report',
+      'sweep',
       'period',
       'import',
       'compare-balances',

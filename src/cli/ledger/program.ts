@@ -28,6 +28,7 @@ import { addShellCommand } from './commands/shell';
 import { addSqlCommand } from './commands/sql';
 import { addSignupCommand } from './commands/signup';
 import { addStreamCommands } from './commands/streams';
+import { addSweepCommand } from './commands/sweep';
 import { addTransactionCommand } from './commands/transactions';
 import { addTokenCommands } from './commands/tokens';
 import { addTopCommand } from './commands/top';
@@ -86,6 +87,7 @@ function buildProgram(terminal: Terminal): Command {
   addHistoryCommands(program, session);
   addReportCommands(program, session);
   addAccountingCommands(program, session);
+  addSweepCommand(program, session);
   addTransactionCommand(program, session);
   addImportCommand(program, session);
   addCompareBalancesCommand(program, session);

@@ -233,6 +233,8 @@ export interface ClosePreview {
   readonly accounts: number;
   readonly uncoveredAccounts: number;
   readonly totals: ClosedPeriod['totals'];
+  /** How many grants have expired by then and still need `ledger sweep`, up to 100,000. Omitted if there are none. */
+  readonly unsweptGrants?: number;
 }
 
 export interface ClosedPeriod {

@@ -7,50 +7,45 @@ import {
   type SendDestination,
   type SendInput,
   type SendSource,
+  type SettleInput,
 } from './flow-types';
 
 const { id, code, userData, metadata, effectiveTime, timeZone, labels, timeoutMs, ledger } = TRANSFER_FIELDS;
 
-const FLOW_FIELDS: Fields<FlowInput> = {
-  id,
-  code,
-  userData,
-  metadata,
-  effectiveTime,
-  timeZone,
-  labels,
-  if: TRANSFER_FIELDS.if,
-  dryRun: flag,
-  force: flag,
-  returnBalances: flag,
-};
+const DETAIL_FIELDS = { code, userData, metadata, effectiveTime, timeZone, labels, returnBalances: flag };
+const FLOW_FIELDS: Fields<FlowInput> = { ...DETAIL_FIELDS, id, if: TRANSFER_FIELDS.if, dryRun: flag, force: flag };
 
 const hints = { idempotencykey: 'id', requestid: 'id', conditions: 'if' };
 
+const from = listOf(
+  objectOf<SendSource>(
+    'a source',
+    { account: name, max: amount, keep: amount, grants: flag },
+    { required: ['account'] },
+  ),
+);
+const to = listOf(
+  objectOf<SendDestination>(
+    'a destination',
+    { account: name, amount, share: name, max: amount, upTo: amount },
+    { required: ['account'] },
+  ),
+);
+
 export const sendInput = objectOf<SendInput>(
   'a send',
-  {
-    ...FLOW_FIELDS,
-    amount,
-    from: listOf(
-      objectOf<SendSource>('a source', { account: name, max: amount, keep: amount }, { required: ['account'] }),
-    ),
-    to: listOf(
-      objectOf<SendDestination>(
-        'a destination',
-        { account: name, amount, share: name, max: amount },
-        { required: ['account'] },
-      ),
-    ),
-    pending: flag,
-    timeoutMs,
-    ledger,
-  },
+  { ...FLOW_FIELDS, amount, from, to, pending: flag, timeoutMs, ledger },
   { required: ['amount', 'from', 'to'], hints },
 );
 
 export const followUpInput = objectOf<FollowUpInput>(
   'a post, void or reversal',
-  { ...FLOW_FIELDS, amount, share: name, divide: oneOf('proportional', 'in_order'), keepRest: flag },
-  { hints },
+  { ...FLOW_FIELDS, amount, ledger: name, share: name, divide: oneOf('proportional', 'in_order'), keepRest: flag },
+  { hints: { ...hints, currency: 'ledger' } },
+);
+
+export const settleInput = objectOf<SettleInput>(
+  'a settlement',
+  { ...DETAIL_FIELDS, cost: amount, from, to },
+  { required: ['cost'], hints: { amount: 'cost', id: "The ids are derived from the reservation's id." } },
 );

@@ -6,7 +6,9 @@ import {
   type FlowInput,
   type FlowOutcome,
   type FollowUpInput,
+  type SendDestination,
   type SendInput,
+  type SendSource,
   type TransactionTotals,
   type TransactionView,
 } from './flow-types';
@@ -35,17 +37,31 @@ export function sendToWire(id: string, input: SendInput): wire.SendRequestOut {
   const request: wire.SendRequestOut = flowToWire(id, input);
   // Assignments are several times faster than a spread or `Object.assign`.
   request.amount = input.amount;
-  request.from = [...input.from];
-  request.to = [...input.to];
+  request.from = input.from.map(sourceToWire);
+  request.to = input.to.map(destinationToWire);
   request.pending = input.pending ?? false;
   request.timeout_ms = String(input.timeoutMs ?? 0);
   request.ledger = input.ledger ?? '';
   return request;
 }
 
+/** `grants: false` is left out, so that it needs no rules version. */
+function sourceToWire(source: SendSource): SendSource {
+  if (source.grants !== false) return source;
+  const { account, max, keep } = source;
+  return { account, ...definedFields({ max, keep }) };
+}
+
+function destinationToWire(destination: SendDestination): wire.SendDestinationOut {
+  if (destination.upTo === undefined) return destination;
+  const { account, amount, share, max, upTo } = destination;
+  return { account, up_to: upTo, ...definedFields({ amount, share, max }) };
+}
+
 export function followUpToWire(id: string, transaction: string, input: FollowUpInput): wire.FollowUpRequestOut {
-  const { amount, share, divide, keepRest = false } = input;
-  return { ...flowToWire(id, input), transaction, keep_rest: keepRest, ...definedFields({ amount, share, divide }) };
+  const { amount, ledger, share, divide, keepRest = false } = input;
+  const part = definedFields({ amount, ledger, share, divide });
+  return { ...flowToWire(id, input), transaction, keep_rest: keepRest, ...part };
 }
 
 export function flowOutcome(response: wire.TransactionResponse): FlowOutcome {

@@ -5,6 +5,7 @@ import {
   type ItemOutcome,
   type Labels,
   type ReadPosition,
+  type TransactionOutcome,
   type TransferInput,
   type TransferOutcome,
   type TransferView,
@@ -43,6 +44,8 @@ export interface SendSource {
   readonly max?: string;
   /** The source offers only what it has above this balance, after its holds. */
   readonly keep?: string;
+  /** Spends the account's unexpired grants first. One source can have this, and it cannot have `max` or `keep`. */
+  readonly grants?: boolean;
 }
 
 /** A recipient of a send, with either an amount or a share. If a send has only one destination, both can be omitted. */
@@ -54,15 +57,22 @@ export interface SendDestination {
   readonly share?: string;
   /** The most that it gets; the excess goes to `remaining`. With only a `max`, it is served before the shares. */
   readonly max?: string;
+  /** Like `max`, for what the account lacks to reach this balance. `'0'` repays a debt. It needs the permission `read`. */
+  readonly upTo?: string;
 }
 
 /** Posts, voids or reverses a transaction. This makes a new transaction, whose id is `id`. */
 export interface FollowUpInput extends FlowInput {
   /** What the net payers pay or get back. Default: everything that is left. */
   readonly amount?: string;
+  /** The ledger of `amount`, if the transaction is in several. The other ledgers follow in proportion. */
+  readonly ledger?: string;
   /** In place of an amount: a part of what is left in each ledger, such as `50%` or `1/3`. */
   readonly share?: string;
-  /** With `in_order`, a post uses up the payers from first to last, and a void or reversal from last to first. */
+  /**
+   * With `in_order`, a post uses up the payers from first to last, and a void or reversal from last to first. That is the
+   * default if a grant has paid.
+   */
   readonly divide?: 'proportional' | 'in_order';
   /** If true, a post of a partial amount leaves the rest on hold. */
   readonly keepRest?: boolean;
@@ -84,6 +94,31 @@ export interface FlowOutcome extends ItemOutcome {
 export interface FlowTransfer extends Omit<TransferOutcome, 'token' | 'balances'> {
   readonly from: string;
   readonly to: string;
+}
+
+/** The fields other than `cost`, `from` and `to` apply to each transaction that the settlement makes. */
+export interface SettleInput extends Omit<FlowInput, 'id' | 'if' | 'force' | 'dryRun'> {
+  /** The amount to charge. It may be zero, or more than is reserved. */
+  readonly cost: string;
+  /**
+   * Who pays and who gets what the reservation does not cover. If the reservation is a send or a transaction, both are
+   * required. Default: the accounts of the hold.
+   */
+  readonly from?: readonly SendSource[];
+  readonly to?: readonly SendDestination[];
+}
+
+/** `result` and `message` are those of the last transaction. */
+export interface Settlement extends Pick<ItemOutcome, 'result' | 'message'> {
+  /** True if earlier calls or attempts have done everything. */
+  readonly replayed: boolean;
+  /** The part of the cost that was taken from the reservation. It stays posted even if the send of the rest is refused. */
+  readonly posted: string;
+  /** The part of the cost that a forced send has charged. */
+  readonly sent: string;
+  /** One or two transactions, whose ids you need for a refund. */
+  readonly transactions: readonly (FlowOutcome | TransactionOutcome)[];
+  readonly token: string;
 }
 
 /** The total amounts of a transaction. They are empty if the transaction was refused or spans several ledgers. */

@@ -27,6 +27,7 @@ export const FIELD_RULES: readonly FieldRule[] = [
   {"message":"FollowUpRequest","field":"share","version":6,"hasPresence":true},
   {"message":"GetBalanceRequest","field":"grants","version":8,"hasPresence":true},
   {"message":"ListAccountsRequest","field":"overdrawn","version":5,"hasPresence":false},
+  {"message":"ListAccountsRequest","field":"unswept","version":8,"hasPresence":true},
   {"message":"SendDestination","field":"max","version":5,"hasPresence":true},
   {"message":"SendDestination","field":"up_to","version":8,"hasPresence":true},
   {"message":"SendRequest","field":"force","version":5,"hasPresence":false},

@@ -499,6 +499,7 @@ export interface ClosePreview<N = string> {
   accounts: N;
   uncovered_accounts: N;
   totals: TypeTotal[];
+  unswept_grants?: N;
 }
 
 export interface ClosePreviewOut {
@@ -506,6 +507,7 @@ export interface ClosePreviewOut {
   accounts?: Int64;
   uncovered_accounts?: Int64;
   totals?: TypeTotalOut[];
+  unswept_grants?: Int64;
 }
 
 export interface ClosedPeriodInfo<N = string> {
@@ -1744,6 +1746,7 @@ export interface ListAccountsRequest<N = string> {
   name_prefix: string;
   labels: Label[];
   overdrawn: boolean;
+  unswept?: boolean;
 }
 
 export interface ListAccountsRequestOut {
@@ -1754,6 +1757,7 @@ export interface ListAccountsRequestOut {
   name_prefix?: string;
   labels?: LabelOut[];
   overdrawn?: boolean;
+  unswept?: boolean;
 }
 
 export interface ListAccountsResponse<N = string> {

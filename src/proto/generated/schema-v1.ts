@@ -1008,6 +1008,11 @@ export const SCHEMA: object = {
               },
             },
             ListAccountsRequest: {
+              oneofs: {
+                _unswept: {
+                  oneof: ["unswept"],
+                },
+              },
               fields: {
                 page_size: {"type":"uint32","id":1},
                 page_token: {"type":"string","id":2},
@@ -1016,6 +1021,7 @@ export const SCHEMA: object = {
                 name_prefix: {"type":"string","id":5},
                 labels: {"rule":"repeated","type":"Label","id":40},
                 overdrawn: {"type":"bool","id":41},
+                unswept: {"type":"bool","id":42,"options":{"proto3_optional":true}},
               },
             },
             ListAccountsResponse: {
@@ -2500,11 +2506,17 @@ export const SCHEMA: object = {
               },
             },
             ClosePreview: {
+              oneofs: {
+                _unswept_grants: {
+                  oneof: ["unswept_grants"],
+                },
+              },
               fields: {
                 already_closed: {"type":"bool","id":1},
                 accounts: {"type":"uint64","id":2},
                 uncovered_accounts: {"type":"uint64","id":3},
                 totals: {"rule":"repeated","type":"TypeTotal","id":4},
+                unswept_grants: {"type":"uint64","id":5,"options":{"proto3_optional":true}},
               },
             },
             SignedSeal: {

@@ -1,12 +1,15 @@
+import { DEFAULT_LIMITS } from '../../group/limits';
 import { decideClose } from '../../ledger/accounting/accounting-rules';
 import { ACCOUNT_TYPES } from '../../ledger/accounting/chart';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { ResultCode } from '../../ledger/commands/result-codes';
+import { type Ledger } from '../../partitions/ledger';
 import { systemClock } from '../../platform/environment';
 import { ledgerObject } from '../../security/permissions/objects';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
 import { requirePassedAudit } from '../cluster/audit';
+import { readAccountPage } from '../ledger/account-pages';
 import { type Read, readAt } from '../ledger/reads';
 import { ACCOUNTING, checkRules } from '../ledger/require-rules';
 import { accountingRefusal } from './accounting-writes';
@@ -23,7 +26,12 @@ export interface ClosePreview {
   readonly accounts: number;
   readonly uncovered_accounts: number;
   readonly totals: PeriodView['totals'];
+  /** The grants that have expired by the end of the period, and whose money `ledger sweep` would still move. */
+  readonly unswept_grants: number;
 }
+
+/** The count is only a reminder, and must not make the dry run time out. */
+const MAX_COUNTED_GRANTS = 100_000;
 
 /**
  * Returns what a close would seal, or throws the error with which it would be refused. The caller needs the permissions
@@ -57,6 +65,24 @@ export async function previewClose(
     accounts: types.reduce((count, type) => count + sumsOf(type).accounts, 0),
     uncovered_accounts: sumsOf(undefined).accounts,
     totals: types.map((type) => ({ type: type ?? null, closing: formatMinor(closingOf(sumsOf(type)), scale) })),
+    unswept_grants: await countUnsweptGrants(ledger, code, before, context),
   };
   return { value: preview, position };
+}
+
+async function countUnsweptGrants(ledger: Ledger, code: string, before: number, context: CallContext): Promise<number> {
+  const filter = { size: DEFAULT_LIMITS.pageItems, ledger: code, prefix: '', unsweptAt: before };
+  let [count, token] = [0, ''];
+  do {
+    const page = await readAccountPage(
+      ledger,
+      DEFAULT_LIMITS,
+      { ...filter, token },
+      { level: 'LINEARIZABLE' },
+      context,
+    );
+    count += page.value.accounts.length;
+    token = page.value.nextToken;
+  } while (token !== '' && count < MAX_COUNTED_GRANTS);
+  return Math.min(count, MAX_COUNTED_GRANTS);
 }

@@ -105,6 +105,7 @@ const WITH_PERMISSIONS: Readonly<Record<string, string>> = {
   snapshot: '',
   sql: 'SELECT',
   statement: 'Alice',
+  sweep: '--to Alice',
   'stream create': 'orders',
   'stream delete': 'orders',
   'stream delete-consumer': 'billing',

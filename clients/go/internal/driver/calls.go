@@ -29,6 +29,9 @@ func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
 			specs = append(specs, &ledgerv1.AccountSpec{Name: name, Ledger: r.Ledger, NoMinBalance: r.Unlimited, SpendingLimits: r.spendingLimits()})
 		}
 		return nil, c.OpenAccounts(ctx, specs...)
+	case "openGrant":
+		terms := &ledgerv1.GrantTerms{Of: r.Of, ExpiresAt: r.ExpiresAt, Priority: r.Priority}
+		return nil, c.OpenAccounts(ctx, &ledgerv1.AccountSpec{Name: r.Account, Ledger: r.Ledger, Grant: terms})
 	case "closeAccount":
 		return nil, c.UpdateAccount(ctx, &ledgerv1.AccountUpdate{Account: r.Account, Closed: proto.Bool(true)})
 	case "update":
@@ -57,7 +60,7 @@ func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
 			&ledger.Transfer{DebitAccount: r.From, CreditAccount: r.To, Amount: r.Amount, Force: r.Force, ReturnBalances: r.ReturnBalances},
 			&ledger.Transfer{DebitAccount: r.From, CreditAccount: r.Fee, Amount: "1", Force: r.Force}))
 	case "send":
-		to := []*ledgerv1.SendDestination{{Account: r.To, Share: proto.String("90%"), Max: r.Max}, {Account: r.Fee, Share: proto.String("remaining")}}
+		to := []*ledgerv1.SendDestination{{Account: r.To, Share: proto.String("90%"), Max: r.Max, UpTo: r.UpTo}, {Account: r.Fee, Share: proto.String("remaining")}}
 		return paid(c.Send(ctx, &ledgerv1.SendRequest{Id: r.ID, Amount: r.Amount, From: r.sources(), To: to, Pending: r.Pending,
 			Force: r.Force, ReturnBalances: r.ReturnBalances}))
 	case "postTransaction":
@@ -66,6 +69,8 @@ func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
 		return paid(c.VoidTransaction(ctx, r.followUp()))
 	case "reverseTransaction":
 		return paid(c.ReverseTransaction(ctx, r.followUp()))
+	case "settle":
+		return r.settle(ctx, c)
 	case "label":
 		_, err := c.LabelTransfer(ctx, &ledgerv1.LabelTransferRequest{Id: r.ID, Labels: r.labels()})
 		return nil, err
@@ -90,6 +95,22 @@ func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
 	return r.read(ctx, c)
 }
 
+func (r request) settle(ctx context.Context, c *ledger.Client) (object, error) {
+	request := ledger.SettleRequest{Reservation: r.Of, Cost: r.Amount, Labels: r.labels()}
+	if r.From != "" {
+		request.From, request.To = r.sources(), []*ledgerv1.SendDestination{{Account: r.To}}
+	}
+	settlement, err := c.Settle(ctx, request)
+	if err != nil {
+		return nil, err
+	}
+	var ids []string
+	for _, receipt := range settlement.Receipts {
+		ids = append(ids, receipt.ID)
+	}
+	return object{"posted": settlement.Posted, "sent": settlement.Sent, "replayed": settlement.Replayed, "ids": ids}, nil
+}
+
 func (r request) read(ctx context.Context, c *ledger.Client) (object, error) {
 	switch r.Call {
 	case "balance":
@@ -99,6 +120,13 @@ func (r request) read(ctx context.Context, c *ledger.Client) (object, error) {
 		}
 		balance, err := c.Balance(ctx, r.Account, consistency)
 		return object{"posted": balance.GetPosted()}, err
+	case "grants":
+		found, err := c.BalanceWithGrants(ctx, r.Account)
+		grants := [][]any{}
+		for _, g := range found.GetGrants() {
+			grants = append(grants, []any{g.Account, g.ExpiresAt, g.Priority, g.Posted, g.Spendable})
+		}
+		return object{"spendable": found.GetBalance().GetSpendable(), "grants": grants}, err
 	case "balances":
 		balances, err := c.Balances(ctx, r.Accounts)
 		var posted []string
@@ -112,7 +140,11 @@ func (r request) read(ctx context.Context, c *ledger.Client) (object, error) {
 		for _, limit := range account.GetSpendingLimits().GetLimits() {
 			left = append(left, fmt.Sprint(limit.GetAmountLeft(), " ", limit.GetCountLeft(), " ", limit.TimeZone))
 		}
-		return object{"closed": account.GetClosed(), "frozen": account.GetFrozen(), "left": left, "freezeLocked": account.GetFreezeLocked()}, err
+		answer := object{"closed": account.GetClosed(), "frozen": account.GetFrozen(), "left": left, "freezeLocked": account.GetFreezeLocked()}
+		if g := account.GetGrant(); g != nil {
+			answer["grant"] = []any{g.Of, g.ExpiresAt, g.GetPriority(), account.GetGrantExpired()}
+		}
+		return answer, err
 	case "getTransfer":
 		transfer, err := c.GetTransfer(ctx, r.ID)
 		return object{"amount": transfer.GetAmount(), "force": transfer.GetForce()}, err
@@ -120,7 +152,7 @@ func (r request) read(ctx context.Context, c *ledger.Client) (object, error) {
 		transaction, err := c.GetTransaction(ctx, r.ID)
 		return object{"posted": transaction.GetTotals().GetPosted(), "netPosted": transaction.GetNetTotals().GetPosted()}, err
 	case "accounts":
-		accounts := c.Accounts(ctx, &ledgerv1.ListAccountsRequest{NamePrefix: r.Prefix, Overdrawn: r.Overdrawn, PageSize: 2})
+		accounts := c.Accounts(ctx, &ledgerv1.ListAccountsRequest{NamePrefix: r.Prefix, Overdrawn: r.Overdrawn, Unswept: r.Unswept, PageSize: 2})
 		return emit(r, accounts, func(a *ledgerv1.GetAccountResponse) string { return a.Account.Name })
 	case "holds":
 		holds := c.Holds(ctx, &ledgerv1.ListHoldsRequest{Account: r.Account, Side: ledgerv1.Side_SIDE_DEBIT, PageSize: 1})
@@ -174,11 +206,14 @@ func (r request) followUp() *ledgerv1.FollowUpRequest {
 	if r.Amount != "" {
 		followUp.Amount = &r.Amount
 	}
+	if r.Ledger != "" {
+		followUp.Ledger = &r.Ledger
+	}
 	return followUp
 }
 
 func (r request) sources() []*ledgerv1.SendSource {
-	sources := []*ledgerv1.SendSource{{Account: r.From, Keep: r.Keep}}
+	sources := []*ledgerv1.SendSource{{Account: r.From, Keep: r.Keep, Grants: r.Grants}}
 	if r.Backup != nil {
 		sources = append(sources, &ledgerv1.SendSource{Account: *r.Backup})
 	}
@@ -246,7 +281,7 @@ func paid(receipt *ledger.Receipt, err error) (object, error) {
 	}
 	balances := object{}
 	for _, balance := range receipt.Balances {
-		balances[balance.Account] = balance.Posted + " " + cmp.Or(balance.GetAvailable(), "unlimited")
+		balances[balance.Account] = strings.TrimSpace(balance.Posted + " " + cmp.Or(balance.GetAvailable(), "unlimited") + " " + balance.GetSpendable())
 	}
 	return object{"replayed": receipt.Replayed, "moved": moved, "balances": balances}, nil
 }

@@ -29,11 +29,12 @@ type request struct {
 	Pending, Unlimited, OwnWrites                   bool
 	Force, ReturnBalances, Overdrawn                bool
 	Frozen, Keep, Max, Floor, DailyLimit            *string
-	Share, Divide, Backup                           *string
-	Locked                                          *bool
+	Share, Divide, Backup, UpTo                     *string
+	Locked, Grants, Unswept                         *bool
 	NewestFirst                                     bool
 	Partitions                                      uint32
-	RetentionMs                                     uint64
+	Priority                                        *uint32
+	RetentionMs, ExpiresAt                          uint64
 }
 
 type object = map[string]any

@@ -13,13 +13,16 @@ from ._credentials import Tls, token_file
 from ._errors import CallFailed, LedgerError, OutcomeUnknown, Refused
 from ._events import Event, EventPage, EventRequest, EventTransfer
 from ._ids import Id, new_id
-from ._inputs import UNLIMITED, Condition, Destination, Source, SpendingLimit, Transfer
+from ._inputs import UNLIMITED, Condition, Destination, Grant, Source, SpendingLimit, Transfer
 from ._names import Reason, Result
+from ._settlement import Settlement
 from ._sql import SqlRows
 from ._values import Amount, Time
 from ._views import (
     Account,
     Balance,
+    GrantBalance,
+    GrantStatus,
     Hold,
     Leg,
     NetTotals,
@@ -49,6 +52,9 @@ __all__ = [
     "EventPage",
     "EventRequest",
     "EventTransfer",
+    "Grant",
+    "GrantBalance",
+    "GrantStatus",
     "Hold",
     "Id",
     "LedgerError",
@@ -66,6 +72,7 @@ __all__ = [
     "ReportRow",
     "Result",
     "ResultingBalance",
+    "Settlement",
     "Source",
     "SpendingLimit",
     "SpendingStatus",

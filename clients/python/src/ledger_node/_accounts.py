@@ -8,9 +8,20 @@ from ._arguments import names_wrong_arguments
 from ._caller import LEDGER, Caller
 from ._consistency import at_least
 from ._errors import require_ok
-from ._inputs import UNLIMITED, Freeze, Limit, SpendingLimit, limit_change, limit_text, point_in_time, spending_message
+from ._inputs import (
+    UNLIMITED,
+    Freeze,
+    Grant,
+    Limit,
+    SpendingLimit,
+    grant_message,
+    limit_change,
+    limit_text,
+    point_in_time,
+    spending_message,
+)
 from ._values import Amount, Time, label_list, names, optional_amount
-from ._views import Account, Balance, account_of, balance_of
+from ._views import Account, Balance, account_of, balance_of, grant_balance_of
 from .proto import ledger_pb2 as pb
 
 
@@ -53,6 +64,7 @@ class AccountCalls:
         min_balance: Limit = None,
         max_balance: Amount | None = None,
         spending_limits: Sequence[SpendingLimit] | None = None,
+        grant: Grant | None = None,
         labels: Mapping[str, str] | None = None,
         user_data: int = 0,
         metadata: bytes = b"",
@@ -69,6 +81,7 @@ class AccountCalls:
                 max_balance=optional_amount(max_balance),
                 labels=label_list(labels),
                 spending_limits=spending,
+                grant=grant_message(grant),
                 user_data=user_data,
                 metadata=metadata,
             )
@@ -133,16 +146,18 @@ class AccountCalls:
         ledger: str = "",
         prefix: str = "",
         overdrawn: bool = False,
+        unswept: bool = False,
         labels: Mapping[str, str] | None = None,
         page_size: int = 1000,
         consistency: pb.Consistency | None = None,
         timeout: float | None = None,
     ) -> AsyncGenerator[Account, None]:
-        """Yields the matching accounts of all pages."""
+        """Yields the matching accounts of all pages. `unswept` selects the expired grants that still have money."""
         request = pb.ListAccountsRequest(
             ledger=ledger,
             name_prefix=prefix,
             overdrawn=overdrawn,
+            unswept=unswept or None,
             labels=label_list(labels),
             page_size=page_size,
             consistency=consistency,
@@ -163,18 +178,22 @@ class AccountCalls:
         before: Time | None = None,
         time_zone: str = "",
         by_effective_time: bool = False,
+        grants: bool = False,
         consistency: pb.Consistency | None = None,
         timeout: float | None = None,
     ) -> Balance:
         """Returns the current balance, or a past one from a node that has a projection.
 
-        `at` includes what happened at exactly that time, and `before` does not.
+        `at` includes what happened at exactly that time, and `before` does not. `grants` adds the account's
+        unexpired grants and `spendable` to the current balance.
         """
-        request = pb.GetBalanceRequest(
-            account=account, at=point_in_time(at, before, time_zone, by_effective_time), consistency=consistency
-        )
+        point = point_in_time(at, before, time_zone, by_effective_time)
+        request = pb.GetBalanceRequest(account=account, at=point, grants=grants or None, consistency=consistency)
         response = await self._caller.call(LEDGER + "GetBalance", request, pb.GetBalanceResponse, "read", timeout)
-        return balance_of(response.balance)
+        balance = balance_of(response.balance)
+        if grants:
+            balance.grants = [grant_balance_of(grant) for grant in response.grants]
+        return balance
 
     async def balances(
         self, accounts: Iterable[str], *, consistency: pb.Consistency | None = None, timeout: float | None = None

@@ -16,15 +16,14 @@ from ._caller import Caller, Kind, M
 from ._credentials import Tls, TokenCache
 from ._directory import Directory
 from ._events import EventCalls
-from ._history import HistoryCalls
-from ._money import MoneyCalls
 from ._session import Session
+from ._settlement import SettlementCalls
 from ._sql import SqlCalls
 from ._values import names
 
 
 @names_wrong_arguments
-class AsyncClient(AccountCalls, MoneyCalls, HistoryCalls, EventCalls, AccountingCalls, SqlCalls):
+class AsyncClient(AccountCalls, SettlementCalls, EventCalls, AccountingCalls, SqlCalls):
     """Share one client among the tasks of one event loop, so that it can batch their calls.
 
     Until that loop has ended, a call from another loop raises a RuntimeError and sends nothing.

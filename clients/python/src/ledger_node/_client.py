@@ -121,6 +121,7 @@ class Client:
     post_transaction = _blocking(AsyncClient.post_transaction)
     void_transaction = _blocking(AsyncClient.void_transaction)
     reverse_transaction = _blocking(AsyncClient.reverse_transaction)
+    settle = _blocking(AsyncClient.settle)
     get_transfer = _blocking(AsyncClient.get_transfer)
     get_transaction = _blocking(AsyncClient.get_transaction)
     label_transfer = _blocking(AsyncClient.label_transfer)

@@ -12,7 +12,7 @@ from ._errors import too_old
 from ._names import Result
 from ._streams import StreamCalls
 from ._values import Time, label_dict, microseconds, names, optional_decimal, time_of
-from ._views import ResultingBalance
+from ._views import ResultingBalance, resulting_balance_of
 from .proto import events_pb2 as pb
 from .proto.log_pb2 import RecordFilter
 
@@ -63,9 +63,7 @@ class Event:
     @property
     def balances(self) -> list[ResultingBalance]:
         """If the request had `return_balances`: the balances after it that the reader may see."""
-        return [
-            ResultingBalance(b.account, Decimal(b.posted), optional_decimal(b.available)) for b in self.message.balances
-        ]
+        return [resulting_balance_of(balance) for balance in self.message.balances]
 
     @property
     def requested(self) -> EventRequest | None:

@@ -17,6 +17,7 @@ FIELD_RULES: dict[str, tuple[int, str | None]] = {
     "ledger.v1.FollowUpRequest.share": (6, None),
     "ledger.v1.GetBalanceRequest.grants": (8, None),
     "ledger.v1.ListAccountsRequest.overdrawn": (5, None),
+    "ledger.v1.ListAccountsRequest.unswept": (8, None),
     "ledger.v1.SendDestination.max": (5, None),
     "ledger.v1.SendDestination.up_to": (8, None),
     "ledger.v1.SendRequest.force": (5, None),

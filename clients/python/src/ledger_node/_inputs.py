@@ -73,6 +73,26 @@ def spending_message(limits: Sequence[SpendingLimit] | Literal["default"] | None
 
 
 @dataclass(frozen=True)
+class Grant:
+    """The terms of a grant, which never change. Its name must begin with the name of its owner, `of`, and a colon."""
+
+    of: str
+    _: KW_ONLY
+    expires_at: Time | None = None
+    priority: int | None = None
+    """From 0 to 100. The lowest is spent first, and among equals the one that expires first. The default is 50."""
+    time_zone: str = ""
+    """The zone in which a `date` in `expires_at` begins. The default is UTC."""
+
+
+def grant_message(grant: Grant | None) -> pb.GrantTerms | None:
+    if grant is None:
+        return None
+    expires_at = microseconds(grant.expires_at, grant.time_zone)
+    return pb.GrantTerms(of=grant.of, expires_at=expires_at, priority=grant.priority)
+
+
+@dataclass(frozen=True)
 class Condition:
     """Tests an account's version before a request, or its balance after it."""
 
@@ -106,6 +126,8 @@ class Source:
     max: Amount | None = None
     keep: Amount | None = None
     """The source offers only what it has above this balance, after its holds."""
+    grants: bool = False
+    """Spends the account's unexpired grants first. One source can have this, and it cannot have `max` or `keep`."""
 
 
 @dataclass(frozen=True)
@@ -118,10 +140,32 @@ class Destination:
     share: str | None = None
     max: Amount | None = None
     """The excess goes to "remaining". A destination with only a `max` is served before the shares."""
+    up_to: Amount | None = None
+    """Like `max`, for what the account lacks to reach this balance. 0 repays a debt. It needs the permission `read`."""
 
 
-class Details(TypedDict, total=False):
-    """The keyword arguments of every call that moves money."""
+def send_request(sources: str | Sequence[Source], destinations: str | Sequence[Destination]) -> pb.SendRequest:
+    request = pb.SendRequest()
+    for source in [Source(sources)] if isinstance(sources, str) else sources:
+        getattr(request, "from").add(
+            account=source.account,
+            max=optional_amount(source.max),
+            keep=optional_amount(source.keep),
+            grants=source.grants or None,
+        )
+    for to in [Destination(destinations)] if isinstance(destinations, str) else destinations:
+        request.to.add(
+            account=to.account,
+            amount=optional_amount(to.amount),
+            share=to.share,
+            max=optional_amount(to.max),
+            up_to=optional_amount(to.up_to),
+        )
+    return request
+
+
+class Annotations(TypedDict, total=False):
+    """The keyword arguments that do not decide whether money moves."""
 
     code: int
     user_data: int
@@ -130,11 +174,16 @@ class Details(TypedDict, total=False):
     time_zone: str
     """The zone in which a `date` in `effective_time` begins, such as "America/New_York". The default is UTC."""
     labels: Mapping[str, str]
+    return_balances: bool
+    """Asks for `Receipt.balances`."""
+
+
+class Details(Annotations, total=False):
+    """The keyword arguments of every call that moves money."""
+
     conditions: Sequence[Condition]
     force: bool
     """Ignores balance limits, spending limits and freezes. It needs the permission `force`."""
-    return_balances: bool
-    """Asks for `Receipt.balances`."""
 
 
 def add_details(message: pb.Transfer | pb.SendRequest | pb.FollowUpRequest, details: Details) -> None:

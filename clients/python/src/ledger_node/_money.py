@@ -18,6 +18,7 @@ from ._inputs import (
     Transfer,
     add_details,
     condition_message,
+    send_request,
     transfers_request,
 )
 from ._values import Amount, amount_text, label_dict, label_list, milliseconds, optional_amount
@@ -215,14 +216,7 @@ class MoneyCalls:
             timeout_ms=milliseconds(expires_in),
             dry_run=dry_run,
         )
-        for source in [Source(sources)] if isinstance(sources, str) else sources:
-            getattr(request, "from").add(
-                account=source.account, max=optional_amount(source.max), keep=optional_amount(source.keep)
-            )
-        for to in [Destination(destinations)] if isinstance(destinations, str) else destinations:
-            request.to.add(
-                account=to.account, amount=optional_amount(to.amount), share=to.share, max=optional_amount(to.max)
-            )
+        request.MergeFrom(send_request(sources, destinations))
         return await self._transact("Send", request, id, details, timeout)
 
     async def post_transaction(
@@ -231,6 +225,7 @@ class MoneyCalls:
         amount: Amount | None = None,
         *,
         id: Id | None = None,
+        ledger: str | None = None,
         share: str | None = None,
         divide: Divide | None = None,
         keep_rest: bool = False,
@@ -239,11 +234,13 @@ class MoneyCalls:
     ) -> Receipt:
         """Posts a transaction's holds: all, an `amount` that the net payers pay, or a `share` such as "1/3".
 
-        With `divide="in_order"`, the sources of a send are used up from first to last.
+        With `divide="in_order"`, the sources of a send are used up from first to last. That is the default if a
+        grant has paid. If the transaction is in several ledgers, `ledger` says which one `amount` is in.
         """
         request = pb.FollowUpRequest(
             transaction=id_text(transaction),
             amount=optional_amount(amount),
+            ledger=ledger,
             share=share,
             divide=divide,
             keep_rest=keep_rest,
@@ -256,6 +253,7 @@ class MoneyCalls:
         amount: Amount | None = None,
         *,
         id: Id | None = None,
+        ledger: str | None = None,
         share: str | None = None,
         divide: Divide | None = None,
         timeout: float | None = None,
@@ -263,7 +261,7 @@ class MoneyCalls:
     ) -> Receipt:
         """Releases the holds of a transaction, in full or in part. The arguments are those of a refund."""
         request = pb.FollowUpRequest(
-            transaction=id_text(transaction), amount=optional_amount(amount), share=share, divide=divide
+            transaction=id_text(transaction), amount=optional_amount(amount), ledger=ledger, share=share, divide=divide
         )
         return await self._transact("VoidTransaction", request, id, details, timeout)
 
@@ -273,6 +271,7 @@ class MoneyCalls:
         amount: Amount | None = None,
         *,
         id: Id | None = None,
+        ledger: str | None = None,
         share: str | None = None,
         divide: Divide | None = None,
         timeout: float | None = None,
@@ -280,10 +279,11 @@ class MoneyCalls:
     ) -> Receipt:
         """Refunds all that is left of a transaction, an `amount` that its net payers get back, or a `share`.
 
-        With `divide="in_order"`, the sources of a send are refunded from last to first.
+        With `divide="in_order"`, the sources of a send are refunded from last to first. That is the default if a
+        grant has paid. If the transaction is in several ledgers, `ledger` says which one `amount` is in.
         """
         request = pb.FollowUpRequest(
-            transaction=id_text(transaction), amount=optional_amount(amount), share=share, divide=divide
+            transaction=id_text(transaction), amount=optional_amount(amount), ledger=ledger, share=share, divide=divide
         )
         return await self._transact("ReverseTransaction", request, id, details, timeout)
 

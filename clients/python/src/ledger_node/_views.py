@@ -11,11 +11,40 @@ from ._names import Result
 from ._values import label_dict, optional_decimal, time_of
 from .proto import ledger_pb2 as pb
 from .proto import log_pb2
+from .proto.events_pb2 import EventBalance
 from .proto.record_pb2 import LogRecord
 
 TransferKind = Literal["plain", "pending", "post", "void", "expiry", "adjust"]
 HoldStatus = Literal["pending", "posted", "voided", "expired"]
 _ZERO = Decimal(0)
+
+
+@dataclass(slots=True)
+class GrantBalance:
+    """An unexpired grant, as listed with its owner's balance."""
+
+    account: str
+    expires_at: datetime | None
+    priority: int
+    posted: Decimal
+    spendable: Decimal
+    """What a send can take from this grant."""
+
+
+def grant_balance_of(m: pb.GrantBalance) -> GrantBalance:
+    expires_at = time_of(m.expires_at) if m.expires_at else None
+    return GrantBalance(m.account, expires_at, m.priority, Decimal(m.posted), Decimal(m.spendable))
+
+
+@dataclass(slots=True)
+class GrantStatus:
+    """The terms of a grant, whose owner is `of`."""
+
+    of: str
+    expires_at: datetime | None
+    priority: int
+    expired: bool
+    """Whether the expiry has passed on the server's clock."""
 
 
 @dataclass(slots=True)
@@ -31,6 +60,10 @@ class Balance:
     """The pending totals are None in a past balance by effective time."""
     credits_pending: Decimal | None
     version: int
+    spendable: Decimal | None = None
+    """With `grants`: what the account and its grants can pay together. None if the account has no minimum balance."""
+    grants: list[GrantBalance] | None = None
+    """With `grants`: the unexpired grants, in the order in which a send spends them."""
 
 
 def balance_of(m: pb.Balance) -> Balance:
@@ -44,6 +77,7 @@ def balance_of(m: pb.Balance) -> Balance:
         optional_decimal(m.debits_pending),
         optional_decimal(m.credits_pending),
         m.version,
+        optional_decimal(m.spendable),
     )
 
 
@@ -97,6 +131,15 @@ class Account:
         """True if only an administrator can change the limits. The chart can lock them as well."""
         return self.message.limits_locked
 
+    @property
+    def grant(self) -> GrantStatus | None:
+        """None unless the account is a grant."""
+        if not self.message.HasField("grant"):
+            return None
+        m = self.message.grant
+        expires_at = time_of(m.expires_at) if m.expires_at else None
+        return GrantStatus(m.of, expires_at, m.priority, self.message.grant_expired)
+
 
 def account_of(response: pb.GetAccountResponse) -> Account:
     m = response.account
@@ -130,6 +173,12 @@ class ResultingBalance:
     posted: Decimal
     available: Decimal | None
     """None if the account has no minimum balance."""
+    spendable: Decimal | None = None
+    """For the source with `grants`: what it and its grants can still pay together."""
+
+
+def resulting_balance_of(m: pb.Balance | EventBalance) -> ResultingBalance:
+    return ResultingBalance(m.account, Decimal(m.posted), optional_decimal(m.available), optional_decimal(m.spendable))
 
 
 @dataclass(repr=False)
@@ -173,7 +222,7 @@ class Receipt:
     def balances(self) -> list[ResultingBalance]:
         """With `return_balances` or `dry_run`: the balances as of this write that the caller may read."""
         m = self._response if isinstance(self._response, pb.TransactionResponse) else self._response.results[-1]
-        return [ResultingBalance(b.account, Decimal(b.posted), optional_decimal(b.available)) for b in m.balances]
+        return [resulting_balance_of(balance) for balance in m.balances]
 
     def __repr__(self) -> str:
         return f"Receipt(id={self.id!r}, replayed={self.replayed}, legs={self.legs}, balances={self.balances})"

@@ -7,6 +7,7 @@ import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { DEFAULT_GRANT_PRIORITY, MAX_GRANT_PRIORITY } from '../../../ledger/grants/grant-terms';
 import { withChange } from '../../../ledger/labels/labels';
 import { type Ledger } from '../../../partitions/ledger';
+import { systemClock } from '../../../platform/environment';
 import { LimitChange } from '../../../proto/generated/ledger-v1';
 import { OPEN_ACCOUNTS, READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { readAccountPage } from '../../../service/ledger/account-pages';
@@ -234,6 +235,7 @@ export const ACCOUNT_ROUTES = [
       ledger: optionalText('Only accounts of this ledger.'),
       prefix: optionalText('Only names with this prefix. Pages may then be short.'),
       overdrawn: z.boolean().optional().describe('If true, only accounts whose available amount is negative.'),
+      unswept: z.boolean().optional().describe('If true, only expired grants that have money beyond their holds.'),
       ...LABEL_FILTER,
       ...CONSISTENCY_PARAMETERS,
     },
@@ -247,6 +249,7 @@ export const ACCOUNT_ROUTES = [
         prefix: query.get('prefix') ?? '',
         labels: labelFilterOf(labelsInQuery(query)),
         overdrawn: enumParameter(query, 'overdrawn', ['true', 'false']) === 'true',
+        unsweptAt: enumParameter(query, 'unswept', ['true', 'false']) === 'true' ? systemClock.wallMicros() : undefined,
       };
       const { value, position } = await readAccountPage(node.ledger, limits, page, consistencyOf(query), request);
       return ok({ accounts: value.accounts.map(ACCOUNT_VIEW.json), next_page_token: value.nextToken, ...position });

@@ -40,6 +40,7 @@ export const ClosePreviewSchema = namedSchema(
     accounts: Integer.describe('The number of accounts with postings.'),
     uncovered_accounts: Integer.describe('How many of them match no entry of the chart.'),
     totals: TypeTotalsSchema,
+    unswept_grants: Integer.describe('Grants that have expired by then and still have money, counted up to 100,000.'),
     ...POSITION_FIELDS,
   }),
 );

@@ -192,13 +192,20 @@ function periodJson({ seal, totalsSalt, ...period }: ClosedPeriod): object {
 
 async function previewClose(session: Session, ledger: string, before: number): Promise<void> {
   const preview = await session.withClient((client) => client.accounting.previewClose(ledger, before));
-  session.output.record({ ledger, before, dryRun: true, ...preview }, [
+  const { unsweptGrants = 0 } = preview;
+  session.output.record({ ledger, before, dryRun: true, ...preview, unsweptGrants }, [
     [preview.alreadyClosed ? 'already closed before' : 'would close before', timeText(before)],
     ['accounts', preview.accounts],
     ['accounts outside the chart', preview.uncoveredAccounts],
+    ...(unsweptGrants > 0 ? [['expired grants to sweep', unsweptGrants] as const] : []),
     ...preview.totals.map(({ type, closing }) => [type ?? 'no type', closing] as const),
   ]);
-  if (session.output.json || preview.alreadyClosed || preview.uncoveredAccounts === 0) return;
+  if (session.output.json || preview.alreadyClosed) return;
+  if (unsweptGrants > 0)
+    session.output.printError(
+      'warning: run `ledger sweep` first, or the expired credits will be booked in a later period',
+    );
+  if (preview.uncoveredAccounts === 0) return;
   session.output.printError(
     'warning: a closed period keeps its chart, so complete the chart first; `ledger report income` names the missing accounts',
   );

@@ -28,12 +28,14 @@ interface SendOptions extends CommonOptions {
   readonly to: readonly string[];
   readonly keep?: readonly string[];
   readonly max?: readonly string[];
+  readonly upTo?: readonly string[];
+  readonly grants?: readonly string[];
   readonly hold: boolean;
   readonly expiresIn?: string;
   readonly ledger?: string;
 }
 
-type FollowUpOptions = CommonOptions & Pick<FollowUpInput, 'share' | 'divide'>;
+type FollowUpOptions = CommonOptions & Pick<FollowUpInput, 'ledger' | 'share' | 'divide'>;
 
 const ACTION_DESCRIPTIONS = {
   post: 'post the holds of a transaction, fully or in part',
@@ -66,6 +68,12 @@ export function addFlowCommands(program: Command, session: () => Session): void 
       'the most that a destination gets; the excess goes to "remaining"',
       collectRepeated,
     )
+    .option(
+      '--up-to <account=balance>',
+      'fill a destination up to this balance, such as 0 to repay a debt; may be repeated',
+      collectRepeated,
+    )
+    .option('--grants <account>', 'spend the unexpired grants of this source first', collectRepeated)
     .option('--hold', 'make holds, to be posted or voided later', false)
     .option('--expires-in <duration>', 'with --hold: release the holds after this time, such as 30m or 7d')
     .option('--ledger <code>', 'ledger of the send (default: that of its accounts)');
@@ -73,8 +81,8 @@ export function addFlowCommands(program: Command, session: () => Session): void 
     const { from, to, hold: pending, ledger } = options;
     const sendFields = {
       amount,
-      from: withBounds(from.map(sourceOf), 'keep', options.keep),
-      to: withBounds(to.map(destinationOf), 'max', options.max),
+      from: withGrants(withBounds(from.map(sourceOf), 'keep', options.keep), options.grants),
+      to: withBounds(withBounds(to.map(destinationOf), 'max', options.max), 'upTo', options.upTo),
       pending,
       ...definedFields({ ledger }),
     };
@@ -111,16 +119,20 @@ function addTransactionCommands(program: Command, session: () => Session): void 
       .description(ACTION_DESCRIPTIONS[action])
       .argument('<transaction>', 'id of the transaction or send')
       .argument('[amount]', 'what the net payers pay or get back (default: everything that is left)')
+      .option(
+        '--ledger <code>',
+        'ledger of the amount, if the transaction is in several; the others follow in proportion',
+      )
       .option('--share <share>', 'in place of an amount: a part of what is left, such as 50% or 1/3')
       .option(
         '--divide <proportional|in_order>',
-        `in_order uses up the payers from ${action === 'post' ? 'first to last' : 'last to first'}`,
+        `in_order uses up the payers from ${action === 'post' ? 'first to last' : 'last to first'}; the default if a grant paid`,
         oneOf('--divide', ['proportional', 'in_order']),
       );
     if (action === 'post') command.option('--keep-rest', 'leave the rest on hold, for further posts');
     addFlowOptions(command).action((transaction: string, amount: string | undefined, options: FollowUpOptions) => {
-      const { share, divide } = options;
-      const input = { ...flowInput(options), ...optionalAmount(amount), ...definedFields({ share, divide }) };
+      const { ledger, share, divide } = options;
+      const input = { ...flowInput(options), ...optionalAmount(amount), ...definedFields({ ledger, share, divide }) };
       return runFlow(session(), { ...input, reference: transaction }, (client, id) =>
         client[`${action}Transaction`](transaction, { ...input, id }),
       );
@@ -156,24 +168,32 @@ function destinationOf(text: string): SendDestination {
   return /^[\d.]+$/.test(part) ? { account, amount: part } : { account, share: part };
 }
 
-/** Adds the values of `--keep` or `--max` to the parties that they name. A value without a name is for all others. */
+/** Adds the values of `--keep`, `--max` or `--up-to` to the parties that they name. A value without a name is for all others. */
 function withBounds<Party extends { readonly account: string }>(
   parties: readonly Party[],
-  field: 'keep' | 'max',
+  field: 'keep' | 'max' | 'upTo',
   values: readonly string[] = [],
 ): Party[] {
+  const flag = field === 'upTo' ? '--up-to' : `--${field}`;
   const bounds = new Map<string | undefined, string>();
   for (const text of values) {
     const [name, bound] = field === 'keep' && !text.includes('=') ? [undefined, text] : splitParty(text);
     if (name !== undefined && !parties.some(({ account }) => account === name))
-      throw new UsageError(`--${field}: "${name}" is not an account in ${field === 'keep' ? '--from' : '--to'}`);
-    if (bounds.has(name)) throw new UsageError(`--${field}: "${text}" is a second value for the same account`);
+      throw new UsageError(`${flag}: "${name}" is not an account in ${field === 'keep' ? '--from' : '--to'}`);
+    if (bound === '') throw new UsageError(`${flag}: "${text}" has no amount; write ACCOUNT=AMOUNT`);
+    if (bounds.has(name)) throw new UsageError(`${flag}: "${text}" is a second value for the same account`);
     bounds.set(name, bound);
   }
   return parties.map((party) => ({
     ...party,
     ...definedFields({ [field]: bounds.get(party.account) ?? bounds.get(undefined) }),
   }));
+}
+
+function withGrants(sources: readonly SendSource[], owners: readonly string[] = []): SendSource[] {
+  const stranger = owners.find((owner) => !sources.some(({ account }) => account === owner));
+  if (stranger !== undefined) throw new UsageError(`--grants: "${stranger}" is not an account in --from`);
+  return sources.map((source) => (owners.includes(source.account) ? { ...source, grants: true } : source));
 }
 
 async function runFlow(

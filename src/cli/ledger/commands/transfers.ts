@@ -20,7 +20,7 @@ import { type Cell, timeText } from '../output';
 import { oneOf, type Session, type WriteRequest } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
 import { BEFORE_OPTION, type PastPointFlags, pastPointOf, TIME_ZONE_OPTION, zonedTime } from '../zoned-times';
-import { balanceJson, balanceRows, printResultingBalances } from './accounts';
+import { balanceJson, balanceRows, expiryCell, printResultingBalances } from './accounts';
 import { TRANSFER_ATTRIBUTES, type AttributeKey, withAttributes } from '../../../ledger/commands/transfer-attributes';
 import { addCondition } from '../label-options';
 
@@ -44,6 +44,7 @@ export interface TransferOptions extends CommonOptions {
 
 interface BalanceOptions extends ConsistencyOptions, PastPointFlags {
   readonly by: TimeBasis;
+  readonly grants: boolean;
 }
 
 export function addBalanceCommand(program: Command, session: () => Session): void {
@@ -59,6 +60,7 @@ export function addBalanceCommand(program: Command, session: () => Session): voi
       oneOf('--by', TIME_BASES),
       'posting',
     )
+    .option('--grants', 'also show the unexpired grants, and what is spendable with them', false)
     .action((name: string, options: BalanceOptions) => printBalance(session(), name, options));
 }
 
@@ -184,9 +186,11 @@ function expiryRow({ kind, timeoutMs = 0 }: TransferInput, { result, timestamp }
 async function printBalance(session: Session, name: string, options: BalanceOptions): Promise<void> {
   const { point: at, options: pointInTime } = pastPointOf(options);
   requireTimeForEffectiveBasis(at, options.by);
+  const { grants } = options;
+  if (grants && at !== undefined) throw new UsageError('balance: --grants is only for the current balance');
   const consistency = consistencyOf(options);
   const { position, ...view } = await session.withClient(async (client) => {
-    const read = (point: typeof pointInTime) => client.balance(name, { consistency, ...point });
+    const read = (point: typeof pointInTime) => client.balance(name, { consistency, grants, ...point });
     const balance = await read(pointInTime).catch(async (error: unknown) => {
       if (error instanceof LedgerError && error.reason === 'ACCOUNT_NOT_FOUND')
         await noteEffectiveBalance(session, options, undefined, read);
@@ -195,13 +199,23 @@ async function printBalance(session: Session, name: string, options: BalanceOpti
     await noteEffectiveBalance(session, options, balance.posted, read);
     return balance;
   });
-  session.output.record({ ...balanceJson(view), ...position }, [
+  const { output } = session;
+  output.record({ ...balanceJson(view), ...(grants && { spendable: view.spendable ?? null }), ...position }, [
     ['account', view.account],
     ['ledger', view.ledger],
     ...balanceRows(view, at === undefined ? 'now' : options.by),
+    ...(grants ? [['spendable', view.spendable ?? 'no limit'] as const] : []),
     ['as of offset', position.offset],
     ['token', position.token],
   ]);
+  // JSON already has the grants, and a CSV file has only one table.
+  if (output.format !== 'table' || !view.grants?.length) return;
+  output.line('');
+  output.list(
+    {},
+    ['grant', 'priority', 'expires at', 'posted', 'spendable'],
+    view.grants.map((grant) => [grant.account, grant.priority, expiryCell(grant), grant.posted, grant.spendable]),
+  );
 }
 
 /**

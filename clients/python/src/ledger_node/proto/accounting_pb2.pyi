@@ -336,16 +336,18 @@ class ClosePeriodRequest(_message.Message):
     def __init__(self, ledger: _Optional[str] = ..., before: _Optional[int] = ..., dry_run_before: _Optional[int] = ...) -> None: ...
 
 class ClosePreview(_message.Message):
-    __slots__ = ("already_closed", "accounts", "uncovered_accounts", "totals")
+    __slots__ = ("already_closed", "accounts", "uncovered_accounts", "totals", "unswept_grants")
     ALREADY_CLOSED_FIELD_NUMBER: _ClassVar[int]
     ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
     UNCOVERED_ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
     TOTALS_FIELD_NUMBER: _ClassVar[int]
+    UNSWEPT_GRANTS_FIELD_NUMBER: _ClassVar[int]
     already_closed: bool
     accounts: int
     uncovered_accounts: int
     totals: _containers.RepeatedCompositeFieldContainer[TypeTotal]
-    def __init__(self, already_closed: bool = ..., accounts: _Optional[int] = ..., uncovered_accounts: _Optional[int] = ..., totals: _Optional[_Iterable[_Union[TypeTotal, _Mapping]]] = ...) -> None: ...
+    unswept_grants: int
+    def __init__(self, already_closed: bool = ..., accounts: _Optional[int] = ..., uncovered_accounts: _Optional[int] = ..., totals: _Optional[_Iterable[_Union[TypeTotal, _Mapping]]] = ..., unswept_grants: _Optional[int] = ...) -> None: ...
 
 class SignedSeal(_message.Message):
     __slots__ = ("cluster_id", "node_id", "ledger", "scale", "before", "accounts", "root", "totals_hash", "signature")

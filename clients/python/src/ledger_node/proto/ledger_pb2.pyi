@@ -691,7 +691,7 @@ class Saga(_message.Message):
     def __init__(self, side: _Optional[str] = ..., start: _Optional[int] = ..., status: _Optional[str] = ..., reason: _Optional[str] = ..., out_of_order: bool = ..., id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., ledger: _Optional[str] = ..., amount: _Optional[str] = ..., to: _Optional[int] = ..., started_at: _Optional[int] = ..., subject: _Optional[str] = ..., **kwargs) -> None: ...
 
 class ListAccountsRequest(_message.Message):
-    __slots__ = ("page_size", "page_token", "ledger", "consistency", "name_prefix", "labels", "overdrawn")
+    __slots__ = ("page_size", "page_token", "ledger", "consistency", "name_prefix", "labels", "overdrawn", "unswept")
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
@@ -699,6 +699,7 @@ class ListAccountsRequest(_message.Message):
     NAME_PREFIX_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     OVERDRAWN_FIELD_NUMBER: _ClassVar[int]
+    UNSWEPT_FIELD_NUMBER: _ClassVar[int]
     page_size: int
     page_token: str
     ledger: str
@@ -706,7 +707,8 @@ class ListAccountsRequest(_message.Message):
     name_prefix: str
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
     overdrawn: bool
-    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., ledger: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., name_prefix: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., overdrawn: bool = ...) -> None: ...
+    unswept: bool
+    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., ledger: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., name_prefix: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., overdrawn: bool = ..., unswept: bool = ...) -> None: ...
 
 class ListAccountsResponse(_message.Message):
     __slots__ = ("accounts", "next_page_token", "position")

@@ -1,0 +1,317 @@
+package ledger
+
+// The first request of a settlement ends the reservation. It is a post, a void or, after the expiry, a send of the whole
+// cost. All three have the same transaction id, so the ledger accepts only one of them. That request has the cost as a
+// label, so the ledger also refuses a repeat with another cost. A second request sends what the post did not cover. The
+// other clients make the same requests.
+
+import (
+	"context"
+	"errors"
+	"math/big"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+	"google.golang.org/protobuf/proto"
+
+	"ledger-node/clients/go/ledgerv1"
+)
+
+const (
+	releasePoll     = 50 * time.Millisecond
+	maxAmountDigits = 38
+)
+
+var plainDecimal = regexp.MustCompile(`^([0-9]+)(?:\.([0-9]+))?$`)
+
+// SettleRequest is the argument of [Client.Settle].
+type SettleRequest struct {
+	// Reservation is the id of a hold, or of a send or transaction that has placed holds.
+	Reservation string
+	// Cost is the amount to charge. It may be zero, or more than is reserved.
+	Cost string
+	// From and To say who pays and who gets what the reservation does not cover. Both are required unless the
+	// reservation is a single hold.
+	From []*ledgerv1.SendSource
+	To   []*ledgerv1.SendDestination
+
+	// The other fields apply to each transaction that the settlement makes.
+	Code           uint32
+	UserData       uint64
+	Metadata       []byte
+	EffectiveTime  uint64
+	Labels         []*ledgerv1.Label
+	ReturnBalances bool
+}
+
+// Settlement describes how a cost was charged.
+type Settlement struct {
+	// Posted was taken from the reservation, and Sent was charged with a forced send.
+	Posted, Sent string
+	// Replayed is true if earlier calls or attempts have done everything.
+	Replayed bool
+	// Receipts has one or two transactions, whose ids you need for a refund.
+	Receipts []*Receipt
+}
+
+// Settle charges the cost of a job for which a hold or a pending send has reserved money, and releases what is left. What
+// the reservation does not cover, or all of the cost after its expiry, is charged with a forced send.
+//
+// The cost is charged once, even if the call is repeated or made by several programs at once. A repeat with another cost
+// is refused. After an [*Error], repeat the call with the same request. A [*Refusal] with the Index 1 concerns the send of
+// the rest, and the reservation stays posted.
+func (c *Client) Settle(ctx context.Context, request SettleRequest) (*Settlement, error) {
+	ctx, cancel := context.WithDeadline(ctx, c.deadline(ctx))
+	defer cancel()
+	s := &settler{client: c, SettleRequest: request}
+	settlement, err := s.run(ctx)
+	var failure *Error
+	if !errors.As(err, &failure) {
+		return settlement, err
+	}
+	if errors.Is(failure, ReasonOutcomeUnknown) || s.hasPosted {
+		unknown := newError(codes.Unavailable, ReasonOutcomeUnknown,
+			"The reservation may be settled in part. Call Settle again with the same request: nothing is charged twice. A step failed with %s", failure.Error())
+		unknown.cause, failure = failure.cause, unknown
+	}
+	failure.ID = request.Reservation
+	return nil, failure
+}
+
+type reservation struct {
+	id            string
+	isTransaction bool
+	firstHold     *ledgerv1.TransferView
+	// held is what the net payers still have on hold, in minor units.
+	held       *big.Int
+	hasExpired bool
+}
+
+type settler struct {
+	SettleRequest
+	client    *Client
+	found     *reservation
+	scale     int
+	hasPosted bool
+}
+
+func (s *settler) run(ctx context.Context) (*Settlement, error) {
+	cost, err := s.prepare(ctx)
+	if err != nil {
+		return nil, err
+	}
+	covered, err := s.reserved(ctx)
+	if err != nil {
+		return nil, err
+	}
+	if cost.Cmp(covered) < 0 {
+		covered = cost
+	}
+	first, err := s.postOrVoid(ctx, covered)
+	if err != nil {
+		covered = new(big.Int)
+		if first, err = s.sendIfTooLate(ctx, err, cost); err != nil {
+			return nil, err
+		}
+	}
+	rest := new(big.Int).Sub(cost, covered)
+	settlement := &Settlement{s.text(covered), s.text(rest), first.Replayed, []*Receipt{first}}
+	if covered.Sign() == 0 || rest.Sign() == 0 {
+		return settlement, nil
+	}
+	s.hasPosted = true
+	second, err := s.send(ctx, "settle-rest", rest)
+	if err != nil {
+		if refusal := (*Refusal)(nil); errors.As(err, &refusal) {
+			refusal.Index = 1
+		}
+		return nil, err
+	}
+	settlement.Replayed, settlement.Receipts = first.Replayed && second.Replayed, []*Receipt{first, second}
+	return settlement, nil
+}
+
+// prepare finds the reservation and returns the cost. It checks all that would otherwise fail only after the post.
+func (s *settler) prepare(ctx context.Context) (*big.Int, error) {
+	hasParties := len(s.From) > 0
+	if hasParties != (len(s.To) > 0) {
+		return nil, invalidArgument("Give both From and To, or neither for a single hold.")
+	}
+	if err := s.client.confirmRules(ctx, s.client.deadline(ctx), &ledgerv1.SendRequest{From: s.From, To: s.To}); err != nil {
+		return nil, new(attempts).finalError(err, "")
+	}
+	// Transfers and transactions have separate ids. Only a transaction needs parties, so they decide the order.
+	found, err := s.read(ctx, s.Reservation, hasParties)
+	if status.Code(err) == codes.NotFound {
+		found, err = s.read(ctx, s.Reservation, !hasParties)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if found.isTransaction && !hasParties {
+		return nil, invalidArgument("The reservation %s is a send or a transaction. Give From and To.", s.Reservation)
+	}
+	_, fraction, _ := strings.Cut(found.firstHold.Hold.Amount, ".")
+	s.found, s.scale = found, len(fraction)
+	cost := s.parseCost()
+	if cost == nil {
+		return nil, invalidArgument("The cost must be a plain decimal of up to %d digits and %d decimal places, not %q.", maxAmountDigits, s.scale, s.Cost)
+	}
+	if slices.ContainsFunc(s.Labels, func(l *ledgerv1.Label) bool { return l.GetKey() == "settles" || l.GetKey() == "settled_cost" }) {
+		return nil, invalidArgument("The call itself sets the labels settles and settled_cost.")
+	}
+	s.Labels = slices.Concat(s.Labels, []*ledgerv1.Label{{Key: "settles", Value: found.id}, {Key: "settled_cost", Value: s.text(cost)}})
+	return cost, nil
+}
+
+func (s *settler) read(ctx context.Context, id string, isTransaction bool) (*reservation, error) {
+	found, held := &reservation{isTransaction: isTransaction}, "0"
+	var transfers []*ledgerv1.TransferView
+	if isTransaction {
+		transaction, err := s.client.GetTransaction(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		found.id, held = transaction.Id, transaction.NetTotals.GetHeld()
+		for _, member := range transaction.Transfers {
+			transfers = append(transfers, member.Transfer)
+		}
+	} else {
+		transfer, err := s.client.GetTransfer(ctx, id)
+		if err != nil {
+			return nil, err
+		}
+		found.id, transfers = transfer.GetId(), []*ledgerv1.TransferView{transfer}
+		if hold := transfer.GetHold(); hold.GetStatus() == ledgerv1.HoldStatus_HOLD_PENDING {
+			held = hold.GetAmount()
+		}
+	}
+	holds := slices.DeleteFunc(transfers, func(t *ledgerv1.TransferView) bool { return t.GetHold() == nil })
+	if len(holds) == 0 || held == "" {
+		return nil, invalidArgument("%s is no reservation: it has placed no hold, or is in several ledgers.", id)
+	}
+	found.firstHold, found.held = holds[0], minorOf(held)
+	found.hasExpired = slices.ContainsFunc(holds, func(t *ledgerv1.TransferView) bool {
+		return t.Hold.Status == ledgerv1.HoldStatus_HOLD_EXPIRED
+	})
+	return found, nil
+}
+
+// reserved returns what is on hold, or what an earlier call has posted, so that a repeat makes the same requests.
+func (s *settler) reserved(ctx context.Context) (*big.Int, error) {
+	if s.found.held.Sign() > 0 {
+		return s.found.held, nil
+	}
+	earlier, err := s.client.GetTransaction(ctx, s.id("settle"))
+	if err != nil && status.Code(err) != codes.NotFound {
+		return nil, err
+	}
+	// Without an earlier post, the ledger refuses any amount, and its result says how the reservation has ended.
+	for _, text := range []string{earlier.GetNetTotals().GetPosted(), s.found.firstHold.Hold.Amount} {
+		if amount := minorOf(text); amount.Sign() > 0 {
+			return amount, nil
+		}
+	}
+	return big.NewInt(1), nil
+}
+
+func (s *settler) postOrVoid(ctx context.Context, covered *big.Int) (*Receipt, error) {
+	id := s.id("settle")
+	if !s.found.isTransaction {
+		// A single transfer could not share its id with a send.
+		transfer := &Transfer{Id: id, Kind: ledgerv1.TransferKind_VOID, PendingId: s.found.id, Code: s.Code, UserData: s.UserData,
+			Metadata: s.Metadata, EffectiveTime: s.EffectiveTime, Labels: s.Labels, ReturnBalances: s.ReturnBalances}
+		if covered.Sign() > 0 {
+			transfer.Kind, transfer.Amount = ledgerv1.TransferKind_POST, s.text(covered)
+		}
+		return s.client.Transaction(ctx, id, transfer)
+	}
+	request := &ledgerv1.FollowUpRequest{Id: id, Transaction: s.found.id, Code: s.Code, UserData: s.UserData,
+		Metadata: s.Metadata, EffectiveTime: s.EffectiveTime, Labels: s.Labels, ReturnBalances: s.ReturnBalances}
+	if covered.Sign() == 0 {
+		return s.client.VoidTransaction(ctx, request)
+	}
+	request.Amount, request.Divide = proto.String(s.text(covered)), proto.String("in_order")
+	return s.client.PostTransaction(ctx, request)
+}
+
+// sendIfTooLate sends the whole cost if the reservation has expired, and otherwise returns the error of the post or void.
+func (s *settler) sendIfTooLate(ctx context.Context, refusal error, cost *big.Int) (*Receipt, error) {
+	// After the expiry, the id may already belong to the send of an earlier call.
+	isIDUsed := errors.Is(refusal, ResultExistsWithDifferentTransfers)
+	if !isIDUsed && !errors.Is(refusal, ResultPendingTransferExpired) {
+		return nil, refusal
+	}
+	// The ledger releases a hold a moment after its expiry. Until then, a send could not use the reserved money.
+	for reads := 0; ; reads++ {
+		now, err := s.read(ctx, s.found.id, s.found.isTransaction)
+		switch {
+		case err != nil:
+			return nil, err
+		case isIDUsed && !now.hasExpired:
+			return nil, refusal
+		case now.held.Sign() == 0:
+			return s.send(ctx, "settle", cost)
+		case reads == 0 && now.isTransaction:
+			// Other holds of the transaction may expire much later. If there are none, the void is refused.
+			_, err := s.client.VoidTransaction(ctx, &ledgerv1.FollowUpRequest{Id: s.id("settle-release"), Transaction: now.id})
+			if err != nil && !errors.As(err, new(*Refusal)) {
+				return nil, err
+			}
+		case !sleep(ctx, releasePoll):
+			return nil, contextError(ctx.Err())
+		}
+	}
+}
+
+// send turns a cost of zero into a send of nothing, which still uses up the id.
+func (s *settler) send(ctx context.Context, part string, amount *big.Int) (*Receipt, error) {
+	hold := s.found.firstHold
+	request := &ledgerv1.SendRequest{Id: s.id(part), Code: s.Code, UserData: s.UserData, Metadata: s.Metadata,
+		EffectiveTime: s.EffectiveTime, Labels: s.Labels, ReturnBalances: s.ReturnBalances,
+		From: []*ledgerv1.SendSource{{Account: hold.DebitAccount}}, To: []*ledgerv1.SendDestination{{Account: hold.CreditAccount}}}
+	if amount.Sign() == 0 {
+		request.Amount, request.From[0].Max = "all", proto.String("0")
+		return s.client.Send(ctx, request)
+	}
+	request.Amount, request.Ledger, request.Force = s.text(amount), hold.Ledger, true
+	if len(s.From) > 0 {
+		request.From, request.To = s.From, s.To
+	}
+	return s.client.Send(ctx, request)
+}
+
+func (s *settler) id(part string) string { return derivedID(s.found.id, part) }
+
+// parseCost returns the cost in minor units, or nil if the ledger cannot book it exactly.
+func (s *settler) parseCost() *big.Int {
+	match := plainDecimal.FindStringSubmatch(s.Cost)
+	if match == nil {
+		return nil
+	}
+	fraction := strings.TrimRight(match[2], "0")
+	if len(fraction) > s.scale {
+		return nil
+	}
+	digits := strings.TrimLeft(match[1]+fraction+strings.Repeat("0", s.scale-len(fraction)), "0")
+	if len(digits) > maxAmountDigits {
+		return nil
+	}
+	return minorOf(digits)
+}
+
+func (s *settler) text(minor *big.Int) string {
+	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(s.scale)), nil)
+	return new(big.Rat).SetFrac(minor, unit).FloatString(s.scale)
+}
+
+// minorOf reads an amount that has all its decimal places, as the ledger writes it. An empty text is zero.
+func minorOf(amount string) *big.Int {
+	minor := new(big.Int)
+	minor.SetString("0"+strings.Replace(amount, ".", "", 1), 10)
+	return minor
+}

@@ -1,0 +1,241 @@
+"""Settles a reservation, with the same requests as the other clients.
+
+The first request ends the reservation. It is a post, a void or, after the expiry, a send of the whole cost. All three
+have the same transaction id, so the ledger accepts only one of them. That request has the cost as a label, so the
+ledger also refuses a repeat with another cost. A second request sends what the post did not cover.
+"""
+
+import asyncio
+import re
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from decimal import Decimal
+from time import monotonic
+from typing import Unpack, cast
+
+from grpc import StatusCode
+
+from . import _errors as errors
+from ._arguments import names_wrong_arguments
+from ._history import HistoryCalls
+from ._ids import Id, derived_id, id_text
+from ._inputs import Annotations, Destination, Details, Source, add_details, send_request
+from ._money import MoneyCalls
+from ._values import Amount, amount_text, seconds
+from ._views import PastTransfer, Receipt
+from .proto import ledger_pb2 as pb
+
+_RELEASE_POLL_SECONDS = 0.05
+_MAX_DIGITS = 38
+_DECIMAL = re.compile(r"([0-9]+)(?:\.([0-9]+))?")
+
+
+@dataclass(slots=True)
+class Settlement:
+    posted: Decimal
+    """The part of the cost that was taken from the reservation."""
+    sent: Decimal
+    """The part of the cost that a forced send has charged."""
+    receipts: list[Receipt]
+    """One or two transactions, whose ids you need for a refund."""
+
+    @property
+    def replayed(self) -> bool:
+        """True if earlier calls or attempts have done everything."""
+        return all(receipt.replayed for receipt in self.receipts)
+
+
+@names_wrong_arguments
+class SettlementCalls(MoneyCalls, HistoryCalls):
+    async def settle(
+        self,
+        reservation: Id,
+        cost: Amount,
+        *,
+        sources: str | Sequence[Source] | None = None,
+        destinations: str | Sequence[Destination] | None = None,
+        timeout: float | None = None,
+        **details: Unpack[Annotations],
+    ) -> Settlement:
+        """Charges the cost of a job for which a hold or a pending send has reserved money, and releases what is left.
+
+        What the reservation does not cover, or all of the cost after its expiry, is charged with a forced send from
+        `sources` to `destinations`. Both are required unless the reservation is a single hold.
+
+        The cost is charged once, even if the call is repeated or made by several programs at once. A repeat with
+        another cost is refused. After `CallFailed`, repeat the call with the same arguments. A refusal with the `index`
+        1 concerns the send of the rest, and the reservation stays posted.
+        """
+        if unknown := details.keys() - Annotations.__optional_keys__:
+            raise TypeError(f"There is no argument named {min(unknown)!r}.")
+        if (sources is None) != (destinations is None):
+            raise TypeError("Give both sources and destinations, or neither for a single hold.")
+        id, cost_text = id_text(reservation), amount_text(cost)
+        # Building the send now reveals a wrong argument, or a field that the cluster lacks, before anything is posted.
+        rest = send_request(sources or (), destinations or ())
+        add_details(rest, Details(**details))
+        deadline = monotonic() + (self._caller.timeout if timeout is None else seconds(timeout))
+        settler = _Settler(self, deadline, Details(**details))
+        try:
+            await self._caller.confirm_rules(rest, timeout)
+            return await settler.run(id, cost_text, None if sources is None else rest)
+        except errors.CallFailed as error:
+            if isinstance(error, errors.OutcomeUnknown):
+                # Its message names the id of one step, which the caller cannot use.
+                raise errors.outcome_unknown(cast(Exception, error.__cause__), id) from error.__cause__
+            if settler.has_posted:
+                raise errors.outcome_unknown(error, id) from error
+            raise errors.with_id(error, id) from error.__cause__
+
+
+@dataclass(slots=True)
+class _Reservation:
+    id: str
+    is_transaction: bool
+    first_hold: PastTransfer
+    first_amount: Decimal
+    held: Decimal
+    """What the net payers still have on hold."""
+    has_expired: bool
+
+
+class _Settler:
+    """Amounts are minor units, because the arithmetic of Decimal rounds to the caller's context."""
+
+    has_posted = False
+    _reservation: _Reservation
+    _scale: int
+
+    def __init__(self, client: SettlementCalls, deadline: float, details: Details) -> None:
+        self._client, self._deadline, self._details = client, deadline, details
+
+    async def run(self, id: str, cost_text: str, parties: pb.SendRequest | None) -> Settlement:
+        self._reservation = await self._find(id, has_parties=parties is not None)
+        self._scale = len(format(self._reservation.first_amount, "f").partition(".")[2])
+        cost = self._minor(cost_text)
+        labels = {"settles": self._reservation.id, "settled_cost": self._text(cost)}
+        if labels.keys() & (own_labels := self._details.get("labels") or {}).keys():
+            raise ValueError("The call itself sets the labels settles and settled_cost.")
+        self._details["labels"] = {**own_labels, **labels}
+        covered = min(cost, await self._reserved())
+        try:
+            receipts = [await self._post_or_void(covered)]
+        except errors.Refused as refusal:
+            if not await self._is_too_late(refusal):
+                raise
+            covered, receipts = 0, []
+        self.has_posted = bool(receipts)
+        if not receipts:
+            await self._until_released()
+            receipts.append(await self._send("settle", cost, parties))
+        elif cost > covered:
+            try:
+                receipts.append(await self._send("settle-rest", cost - covered, parties))
+            except errors.Refused as refusal:
+                raise errors.Refused(refusal.result, refusal.message, refusal.id, 1, refusal.replayed) from None
+        return Settlement(Decimal(self._text(covered)), Decimal(self._text(cost - covered)), receipts)
+
+    async def _find(self, id: str, has_parties: bool) -> _Reservation:
+        """Transfers and transactions have separate ids. Only a transaction needs parties, so they decide the order."""
+        try:
+            found = await self._read(id, has_parties)
+        except errors.CallFailed as error:
+            if error.code != StatusCode.NOT_FOUND:
+                raise
+            found = await self._read(id, not has_parties)
+        if found.is_transaction and not has_parties:
+            raise ValueError(f"The reservation {id} is a send or a transaction. Give sources and destinations.")
+        return found
+
+    async def _read(self, id: str, is_transaction: bool) -> _Reservation:
+        if is_transaction:
+            transaction = await self._client.get_transaction(id, timeout=self._time_left())
+            id, transfers, held = transaction.id, transaction.transfers, transaction.net and transaction.net.held
+        else:
+            transfer = await self._client.get_transfer(id, timeout=self._time_left())
+            id, transfers = transfer.id, [transfer]
+            held = transfer.hold.amount if transfer.hold and transfer.hold.status == "pending" else Decimal(0)
+        holds = [(transfer, transfer.hold) for transfer in transfers if transfer.hold]
+        if not holds or held is None:
+            raise ValueError(f"{id} is no reservation: it has placed no hold, or is in several ledgers.")
+        has_expired = any(hold.status == "expired" for _, hold in holds)
+        return _Reservation(id, is_transaction, holds[0][0], holds[0][1].amount, held, has_expired)
+
+    async def _reread(self) -> _Reservation:
+        return await self._read(self._reservation.id, self._reservation.is_transaction)
+
+    async def _reserved(self) -> int:
+        """Returns what is on hold, or what an earlier call has posted, so that a repeat makes the same requests."""
+        amount = self._reservation.held
+        if not amount:
+            try:
+                earlier = await self._client.get_transaction(self._id("settle"), timeout=self._time_left())
+                amount = earlier.net.posted if earlier.net else amount
+            except errors.CallFailed as error:
+                if error.code != StatusCode.NOT_FOUND:
+                    raise
+        # Without an earlier post, the ledger refuses any amount, and its result says how the reservation has ended.
+        return self._minor(format(amount or self._reservation.first_amount, "f")) or 1
+
+    async def _post_or_void(self, covered: int) -> Receipt:
+        client, of, id, details = self._client, self._reservation.id, self._id("settle"), self._details
+        amount, timeout = self._text(covered) if covered else None, self._time_left()
+        if self._reservation.is_transaction and covered:
+            return await client.post_transaction(of, amount, id=id, divide="in_order", timeout=timeout, **details)
+        if self._reservation.is_transaction:
+            return await client.void_transaction(of, id=id, timeout=timeout, **details)
+        # A single transfer could not share its id with a send.
+        transfer = pb.Transfer(id=id, group=id, kind=pb.POST if covered else pb.VOID, pending_id=of, amount=amount)
+        add_details(transfer, details)
+        return await client._create(pb.CreateTransfersRequest(transfers=[transfer]), id, timeout)
+
+    async def _is_too_late(self, refusal: errors.Refused) -> bool:
+        """After the expiry, the id may already belong to the send of an earlier call."""
+        if refusal.result == "exists_with_different_transfers":
+            return (await self._reread()).has_expired
+        return refusal.result == "pending_transfer_expired"
+
+    async def _until_released(self) -> None:
+        """The ledger releases a hold a moment after its expiry. Until then, a send could not use the reserved money."""
+        if not (await self._reread()).held:
+            return
+        if self._reservation.is_transaction:
+            # Other holds of the transaction may expire much later. If there are none, the void is refused.
+            with suppress(errors.Refused):
+                id = self._id("settle-release")
+                await self._client.void_transaction(self._reservation.id, id=id, timeout=self._time_left())
+        while (await self._reread()).held:
+            await asyncio.sleep(_RELEASE_POLL_SECONDS)
+
+    async def _send(self, part: str, amount: int, parties: pb.SendRequest | None) -> Receipt:
+        """A cost of zero becomes a send of nothing, which still uses up the id."""
+        hold, details = self._reservation.first_hold, self._details
+        if amount:
+            request = parties or send_request(hold.debit_account, hold.credit_account)
+            request.amount, request.ledger, details = self._text(amount), hold.ledger, {**details, "force": True}
+        else:
+            request = send_request([Source(hold.debit_account, max=0)], hold.credit_account)
+            request.amount = "all"
+        return await self._client._transact("Send", request, self._id(part), details, self._time_left())
+
+    def _time_left(self) -> float:
+        if (left := self._deadline - monotonic()) <= 0:
+            raise errors.timed_out()
+        return left
+
+    def _id(self, part: str) -> str:
+        return derived_id(self._reservation.id, part)
+
+    def _minor(self, text: str) -> int:
+        """This also checks the cost, because the ledger would notice a bad one only after the first request."""
+        match = _DECIMAL.fullmatch(text)
+        if match and len(fraction := (match[2] or "").rstrip("0")) <= self._scale:
+            digits = (match[1] + fraction.ljust(self._scale, "0")).lstrip("0")
+            if len(digits) <= _MAX_DIGITS:
+                return int(digits or "0")
+        limits = f"up to {_MAX_DIGITS} digits and {self._scale} decimal places"
+        raise ValueError(f"The cost must be a plain decimal of {limits}, not {text!r}.")
+
+    def _text(self, minor: int) -> str:
+        return format(Decimal(f"{minor}E-{self._scale}"), "f")

@@ -1,0 +1,243 @@
+/**
+ * Settles a reservation (docs/money-flows.md). The Python and Go clients make the same requests, so one client can repeat
+ * another's call.
+ *
+ * The first request ends the reservation. It is a post, a void or, after the expiry, a send of the whole cost. All three
+ * have the same transaction id, so the ledger accepts only one of them. That request has the cost as a label, so the ledger
+ * also refuses a repeat with another cost. A second request sends what the post did not cover.
+ */
+import { formatMinor, minorFromText } from '../../ledger/commands/amounts';
+import { derivedId } from '../../ledger/commands/derived-id';
+import { formatId, normaliseId } from '../../ledger/commands/identifiers';
+import { ClientReason, invalidArgument, LedgerError } from '../errors';
+import {
+  type CallOptions,
+  type GetTransactionOptions,
+  type TransactionInput,
+  type TransactionOutcome,
+  type TransferView,
+} from '../types';
+import {
+  type FlowInput,
+  type FlowOutcome,
+  type FollowUpInput,
+  type SendInput,
+  type SettleInput,
+  type Settlement,
+  type TransactionView,
+} from './flow-types';
+
+const RELEASE_POLL_MS = 50;
+
+type Outcome = FlowOutcome | TransactionOutcome;
+
+/** The methods of `LedgerClient` that a settlement uses. */
+interface Calls {
+  getTransfer(id: string, options: GetTransactionOptions): Promise<TransferView>;
+  getTransaction(id: string, options: GetTransactionOptions): Promise<TransactionView>;
+  transaction(transaction: TransactionInput, options: CallOptions): Promise<TransactionOutcome>;
+  send(send: SendInput, options: CallOptions): Promise<FlowOutcome>;
+  postTransaction(id: string, input: FollowUpInput, options: CallOptions): Promise<FlowOutcome>;
+  voidTransaction(id: string, input: FollowUpInput, options: CallOptions): Promise<FlowOutcome>;
+}
+
+export interface SettlementHost {
+  /** Makes one call with the time that is left. */
+  step<T>(call: (client: Calls, options: CallOptions) => Promise<T>): Promise<T>;
+  sleep(ms: number): Promise<void>;
+}
+
+interface Reservation {
+  /** The canonical id. */
+  readonly id: string;
+  readonly isTransaction: boolean;
+  readonly firstHold: TransferView;
+  /** The minor units that the net payers still have on hold. */
+  readonly held: bigint;
+  readonly hasExpired: boolean;
+}
+
+export async function settle(host: SettlementHost, id: string, input: SettleInput): Promise<Settlement> {
+  if ((input.from === undefined) !== (input.to === undefined))
+    throw invalidArgument('Give both from and to, or neither for a single hold.', { field: 'input.from' });
+  return new Settler(host, await findReservation(host, id, input), input).run();
+}
+
+class Settler {
+  private readonly scale: number;
+  private readonly cost: bigint;
+  private readonly details: FlowInput;
+  private readonly parties: Pick<SendInput, 'from' | 'to' | 'ledger'>;
+
+  constructor(
+    private readonly host: SettlementHost,
+    private readonly reservation: Reservation,
+    { cost, from, to, ...details }: SettleInput,
+  ) {
+    const { debitAccount, creditAccount, ledger, hold } = reservation.firstHold;
+    this.scale = hold!.amount.split('.')[1]?.length ?? 0;
+    this.cost = costOf(cost, this.scale);
+    this.parties = { from: from ?? [{ account: debitAccount }], to: to ?? [{ account: creditAccount }], ledger };
+    const labels = { settles: reservation.id, settled_cost: this.format(this.cost) };
+    if (Object.keys(labels).some((key) => details.labels?.[key] !== undefined))
+      throw invalidArgument('The call itself sets the labels settles and settled_cost.', { field: 'input.labels' });
+    this.details = { ...details, labels: { ...details.labels, ...labels } };
+  }
+
+  async run(): Promise<Settlement> {
+    const reserved = await this.reservedAmount();
+    const covered = this.cost < reserved ? this.cost : reserved;
+    const ending = await this.postOrVoid(covered);
+    if (await this.isTooLate(ending)) {
+      await this.untilReleased();
+      const whole = await this.send('settle', this.cost);
+      return this.settlement([whole], 0n, whole.result === 'ok' ? this.cost : 0n);
+    }
+    if (ending.result !== 'ok') return this.settlement([ending], 0n, 0n);
+    if (covered === this.cost) return this.settlement([ending], covered, 0n);
+    const rest = await this.send('settle-rest', this.cost - covered).catch((error: unknown) => {
+      throw error instanceof LedgerError ? partlySettled(error) : error;
+    });
+    return this.settlement([ending, rest], covered, rest.result === 'ok' ? this.cost - covered : 0n);
+  }
+
+  /** Returns what is on hold, or what an earlier call has posted, so that a repeat makes the same requests. */
+  private async reservedAmount(): Promise<bigint> {
+    const { held, firstHold } = this.reservation;
+    if (held > 0n) return held;
+    const earlier = await unlessMissing(
+      this.host.step((client, options) => client.getTransaction(this.idOf('settle'), { ...options, pageSize: 1 })),
+    );
+    // Without an earlier post, the ledger refuses any amount, and its result says how the reservation has ended.
+    return minorOf(earlier?.netTotals?.posted ?? '0') || minorOf(firstHold.hold!.amount) || 1n;
+  }
+
+  private postOrVoid(covered: bigint): Promise<Outcome> {
+    const { id: reservation, isTransaction } = this.reservation;
+    const request = { ...this.details, id: this.idOf('settle'), ...(covered > 0n && { amount: this.format(covered) }) };
+    return this.host.step<Outcome>((client, options) => {
+      if (isTransaction && covered === 0n) return client.voidTransaction(reservation, request, options);
+      if (isTransaction) return client.postTransaction(reservation, { ...request, divide: 'in_order' }, options);
+      // A single transfer could not share its id with a send.
+      const transfer = { ...request, kind: covered > 0n ? 'post' : 'void', pendingId: reservation } as const;
+      return client.transaction({ id: request.id, transfers: [transfer] }, options);
+    });
+  }
+
+  /** After the expiry, the id may already belong to the send of an earlier call. */
+  private async isTooLate({ result }: Outcome): Promise<boolean> {
+    if (result === 'exists_with_different_transfers') return (await this.reread()).hasExpired;
+    return result === 'pending_transfer_expired';
+  }
+
+  /** The ledger releases a hold a moment after its expiry. Until then, a send could not use the reserved money. */
+  private async untilReleased(): Promise<void> {
+    const { id, isTransaction } = this.reservation;
+    if ((await this.reread()).held === 0n) return;
+    if (isTransaction) {
+      // Other holds of the transaction may expire much later.
+      const request = { id: this.idOf('settle-release') };
+      await this.host.step((client, options) => client.voidTransaction(id, request, options));
+    }
+    while ((await this.reread()).held > 0n) await this.host.sleep(RELEASE_POLL_MS);
+  }
+
+  /** A cost of zero becomes a send of nothing, which still uses up the id. */
+  private send(part: string, amount: bigint): Promise<FlowOutcome> {
+    const { debitAccount, creditAccount } = this.reservation.firstHold;
+    const order =
+      amount > 0n
+        ? { ...this.parties, amount: this.format(amount), force: true }
+        : { from: [{ account: debitAccount, max: '0' }], to: [{ account: creditAccount }], amount: 'all' };
+    return this.host.step((client, options) =>
+      client.send({ ...this.details, ...order, id: this.idOf(part) }, options),
+    );
+  }
+
+  private reread(): Promise<Reservation> {
+    return readReservation(this.host, this.reservation.id, this.reservation.isTransaction);
+  }
+
+  private settlement(transactions: readonly Outcome[], posted: bigint, sent: bigint): Settlement {
+    const { result, message, token } = transactions.at(-1)!;
+    return {
+      result,
+      message,
+      replayed: transactions.every(({ replayed }) => replayed),
+      posted: this.format(posted),
+      sent: this.format(sent),
+      transactions,
+      token,
+    };
+  }
+
+  private idOf(part: string): string {
+    return formatId(derivedId(normaliseId(this.reservation.id)!, part));
+  }
+
+  private format(minor: bigint): string {
+    return formatMinor(minor, this.scale);
+  }
+}
+
+/** Transfers and transactions have separate ids. Only a transaction needs `from`, so that decides which is tried first. */
+async function findReservation(host: SettlementHost, id: string, { from }: SettleInput): Promise<Reservation> {
+  const isTransaction = from !== undefined;
+  const found =
+    (await unlessMissing(readReservation(host, id, isTransaction))) ??
+    (await readReservation(host, id, !isTransaction));
+  if (found.isTransaction && from === undefined) {
+    const message = `The reservation ${id} is a send or a transaction. Give from and to, for what it does not cover.`;
+    throw invalidArgument(message, { field: 'input.from' });
+  }
+  return found;
+}
+
+async function readReservation(host: SettlementHost, id: string, isTransaction: boolean): Promise<Reservation> {
+  const found = await host.step<{ id: string; transfers: readonly TransferView[]; held: string | undefined }>(
+    async (client, limits) => {
+      const options = { ...limits, pageSize: 1 };
+      if (isTransaction) {
+        const transaction = await client.getTransaction(id, options);
+        return { id: transaction.id, transfers: transaction.transfers, held: transaction.netTotals?.held };
+      }
+      const transfer = await client.getTransfer(id, options);
+      const held = transfer.hold?.status === 'pending' ? transfer.hold.amount : '0';
+      return { id: transfer.id, transfers: [transfer], held };
+    },
+  );
+  const firstHold = found.transfers.find(({ hold }) => hold);
+  if (firstHold === undefined || found.held === undefined)
+    throw invalidArgument(`${id} is no reservation: it has placed no hold, or is in several ledgers.`, {
+      field: 'reservation',
+    });
+  const hasExpired = found.transfers.some(({ hold }) => hold?.status === 'expired');
+  return { id: found.id, isTransaction, firstHold, held: minorOf(found.held), hasExpired };
+}
+
+function unlessMissing<T>(lookup: Promise<T>): Promise<T | undefined> {
+  return lookup.catch((error: unknown) => {
+    if (error instanceof LedgerError && error.code === 'NOT_FOUND') return undefined;
+    throw error;
+  });
+}
+
+/** The ledger writes amounts with all their decimal places. */
+function minorOf(amount: string): bigint {
+  return BigInt(amount.replace('.', ''));
+}
+
+/** The cost is checked here, because the ledger would notice a bad one only after the first request. */
+function costOf(text: string, scale: number): bigint {
+  const converted = minorFromText(text, scale, 'reject');
+  if ('minor' in converted) return converted.minor;
+  if (converted.error === 'amount_must_not_be_zero') return 0n;
+  const message = `The cost must be a plain decimal of up to 38 digits and ${scale} decimal places, not "${text}".`;
+  throw invalidArgument(message, { field: 'input.cost' });
+}
+
+/** Any other error would say that the call has had no effect. */
+function partlySettled(cause: LedgerError): LedgerError {
+  const message = `The reservation was posted, but the send of the rest failed with ${cause.reason}: "${cause.message}"`;
+  return new LedgerError('UNAVAILABLE', ClientReason.OUTCOME_UNKNOWN, message, { cause, address: cause.address });
+}

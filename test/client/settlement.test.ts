@@ -1,0 +1,167 @@
+/** What can go wrong between the steps of a settlement. test/languages/credits.test.ts has the results in all clients. */
+import { LedgerClient, LedgerError, type SettleInput, uuidV7 } from '../../src/client';
+import { type EmbeddedLedger } from '../../src/embedded';
+import { startLedger } from '../support/embedded-ledger';
+
+const DAY_MS = 86_400_000;
+
+let ledger: EmbeddedLedger;
+let client: LedgerClient;
+let number = 0;
+let [owner, grant, job] = ['', '', ''];
+
+const connect = () => LedgerClient.connect({ addresses: [ledger.address], timeoutMs: 60_000 });
+const parties = () => ({ from: [{ account: owner, grants: true }], to: [{ account: 'used' }] });
+const settle = (cost: string, more: Partial<SettleInput> = {}) => client.settle(job, { cost, ...parties(), ...more });
+const reserve = (amount: string) => client.send({ id: job, amount, ...parties(), pending: true, timeoutMs: DAY_MS });
+
+/** Returns the posted balances of the grant and its owner, and checks that nothing is on hold. */
+async function balances(): Promise<string[]> {
+  const found = (await client.balances([grant, owner])).balances;
+  expect(found.map(({ debitsPending }) => debitsPending)).toEqual(['0.00', '0.00']);
+  return found.map(({ posted }) => posted);
+}
+
+/** Makes the holds expire in a millisecond, which has passed when the ledger applies the next request. */
+async function expire(count = Infinity): Promise<void> {
+  const { transfers } = await client.getTransaction(job);
+  for (const { id } of transfers.slice(0, count)) await client.adjust(id, { timeoutMs: 1 });
+  const { timestamp } = await client.transfer({ debitAccount: 'issued', creditAccount: 'used', amount: '1' });
+  while (Date.now() * 1000 <= timestamp + 2000) await client.balance('used');
+}
+
+beforeAll(async () => {
+  ledger = await startLedger();
+  client = await connect();
+  await client.openAccounts(['issued', 'used'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
+});
+
+beforeEach(async () => {
+  [owner, grant, job] = [`c${++number}`, `c${number}:may`, `job-${number}`];
+  await client.openAccounts([
+    { name: owner, ledger: 'USD' },
+    { name: grant, ledger: 'USD', grant: { of: owner } },
+  ]);
+  await client.transfers([
+    { debitAccount: 'issued', creditAccount: grant, amount: '120' },
+    { debitAccount: 'issued', creditAccount: owner, amount: '500' },
+  ]);
+});
+
+afterEach(() => jest.restoreAllMocks());
+
+afterAll(async () => {
+  await client.close();
+  await ledger.stop();
+});
+
+test('a failed send of the rest is not reported as nothing done, and a repeat finishes it', async () => {
+  await reserve('100');
+  jest.spyOn(client, 'send').mockRejectedValueOnce(new LedgerError('UNAVAILABLE', 'NO_LEADER', 'Nothing was done.'));
+  await expect(settle('150')).rejects.toMatchObject({
+    outcomeUnknown: true,
+    id: job,
+    message: expect.stringMatching(/was posted.*NO_LEADER.*Call settle again/),
+  });
+  expect(await settle('100')).toMatchObject({ result: 'exists_with_different_labels', posted: '0.00', sent: '0.00' });
+  expect(await settle('150.0')).toMatchObject({ result: 'ok', replayed: false, posted: '100.00', sent: '50.00' });
+  expect(await balances()).toEqual(['0.00', '470.00']);
+});
+
+test('an expiry between the lookup and the post leads to one send, which can use the reserved grant', async () => {
+  await reserve('100');
+  const post = client.postTransaction.bind(client);
+  jest.spyOn(client, 'postTransaction').mockImplementationOnce((...args) => expire().then(() => post(...args)));
+  expect(await settle('150')).toMatchObject({ result: 'ok', posted: '0.00', sent: '150.00' });
+  expect(await settle('150')).toMatchObject({ result: 'ok', replayed: true, sent: '150.00' });
+  expect(await balances()).toEqual(['0.00', '470.00']);
+});
+
+test('a caller that saw the open reservation finds the send that another made after the expiry', async () => {
+  await reserve('100');
+  const post = client.postTransaction.bind(client);
+  jest.spyOn(client, 'postTransaction').mockImplementationOnce(async (...args) => {
+    await expire();
+    await settle('150');
+    return post(...args);
+  });
+  expect(await settle('150')).toMatchObject({ result: 'ok', replayed: true, sent: '150.00' });
+  expect(await balances()).toEqual(['0.00', '470.00']);
+});
+
+test('if only one hold has expired, the others are released', async () => {
+  await reserve('200');
+  await expire(1);
+  expect(await settle('130')).toMatchObject({ result: 'ok', posted: '0.00', sent: '130.00' });
+  expect(await balances()).toEqual(['0.00', '490.00']);
+});
+
+test('a repeat finds what was posted of a reservation that had been reduced', async () => {
+  await reserve('200');
+  await client.voidTransaction(job, { amount: '110' });
+  for (const replayed of [false, true])
+    expect(await settle('150')).toMatchObject({ result: 'ok', replayed, posted: '90.00', sent: '60.00' });
+  expect(await balances()).toEqual(['0.00', '470.00']);
+});
+
+test.each([
+  ['voidTransaction', 'pending_transfer_already_voided', '120.00'],
+  ['postTransaction', 'pending_transfer_already_posted', '20.00'],
+] as const)('nothing is charged after %s', async (method, result, left) => {
+  await reserve('100');
+  await client[method](job);
+  expect(await settle('150')).toMatchObject({ result, posted: '0.00', sent: '0.00' });
+  expect(await balances()).toEqual([left, '500.00']);
+});
+
+test('a refusal of the rest says what was posted', async () => {
+  await reserve('100');
+  await client.updateAccounts([{ account: owner, closed: true }]);
+  expect(await settle('150')).toMatchObject({ result: 'debit_account_closed', posted: '100.00', sent: '0.00' });
+});
+
+test('both transactions have the details, and ids with the time of the reservation', async () => {
+  job = uuidV7();
+  await reserve('100');
+  const { transactions } = await settle('150', { code: 7, labels: { team: 'a' }, returnBalances: true });
+  expect(transactions[1]!.balances).toContainEqual(expect.objectContaining({ account: owner, spendable: '470.00' }));
+  for (const { id } of transactions) {
+    expect(id.slice(0, 15)).toBe(job.slice(0, 15));
+    const labels = { team: 'a', settles: job, settled_cost: '150.00' };
+    expect((await client.getTransaction(id)).transfers[0]).toMatchObject({ code: 7, labels });
+  }
+});
+
+test('wrong arguments are refused before anything is posted', async () => {
+  await reserve('100');
+  await client.transfer({ id: `${job}-paid`, debitAccount: 'issued', creditAccount: 'used', amount: '1' });
+  for (const [call, field] of [
+    [() => settle('150.001'), 'input.cost'],
+    [() => settle('-1'), 'input.cost'],
+    [() => settle('9'.repeat(37)), 'input.cost'],
+    [() => settle('1', { labels: { settled_cost: '2' } }), 'input.labels'],
+    [() => client.settle(job, { cost: '1' }), 'input.from'],
+    [() => client.settle(job, { cost: '1', from: parties().from }), 'input.from'],
+    [() => client.settle(`${job}-paid`, { cost: '1' }), 'reservation'],
+  ] as const)
+    await expect(call()).rejects.toMatchObject({ reason: 'INVALID_ARGUMENT', details: { field } });
+  await expect(client.settle('unknown', { cost: '1' })).rejects.toMatchObject({ code: 'NOT_FOUND' });
+  expect((await client.getTransaction(job)).held).toBe('100.00');
+});
+
+test('closing the client waits for all steps', async () => {
+  await reserve('100');
+  const other = await connect();
+  const settled = other.settle(job, { cost: '150', ...parties() });
+  await other.close();
+  expect(await settled).toMatchObject({ result: 'ok', sent: '50.00' });
+  await expect(other.settle(job, { cost: '150', ...parties() })).rejects.toMatchObject({ reason: 'CLIENT_CLOSED' });
+});
+
+test('an account that the client returned can be opened again with its grant', async () => {
+  const terms = { of: owner, expiresAt: '2090-06-01', priority: 0 };
+  await client.openAccounts([{ name: `${owner}:june`, ledger: 'USD', grant: terms, timeZone: 'Europe/Berlin' }]);
+  const { account } = await client.account(`${owner}:june`);
+  expect(account.grant).toEqual({ ...terms, expiresAt: Date.parse('2090-05-31T22:00Z') * 1000, expired: false });
+  expect(await client.openAccounts([account])).toMatchObject([{ result: 'ok', replayed: true }]);
+});

@@ -1,0 +1,257 @@
+/** Grants, `up_to`, an amount in one ledger and settlements, in every client. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { PROGRAM_PATH } from '../../src/bench/node-process';
+import { LedgerClient } from '../../src/client';
+import { ledger } from '../cli/ledger/run-command';
+import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { describeUnless, reportSkipped } from '../support/optional-tests';
+import { buildRelease, missingCommit } from '../support/released-build';
+import { type Answer, type Driver, goDriver, pythonDriver } from './driver';
+import { MISSING_GO, MISSING_PYTHON } from './toolchains';
+import { typescriptDriver } from './typescript-driver';
+
+const RELEASE_WITH_RULES_7 = '3779823';
+const [PAST, FUTURE] = [Date.UTC(2020, 5) * 1000, Date.UTC(2090, 5) * 1000];
+const TIMEOUTS = { timeoutMs: 120_000, attemptTimeoutMs: 60_000 };
+
+type Step = { call: string } & Record<string, unknown>;
+
+const folder = mkdtempSync(join(tmpdir(), 'ledger-credits-'));
+const drivers: Driver[] = [typescriptDriver()];
+let cluster: ClusterProcess;
+let client: LedgerClient;
+let number = 0;
+
+if (MISSING_GO) reportSkipped('credits with the Go client', MISSING_GO);
+if (MISSING_PYTHON) reportSkipped('credits with the Python clients', MISSING_PYTHON);
+
+beforeAll(async () => {
+  if (!MISSING_GO) drivers.push(await goDriver(folder));
+  if (!MISSING_PYTHON) drivers.push(await pythonDriver('asyncio'), await pythonDriver('blocking'));
+});
+
+afterAll(async () => {
+  for (const driver of drivers) await driver.stop();
+  rmSync(folder, { recursive: true });
+});
+
+async function call(driver: Driver, step: Step): Promise<Answer> {
+  const items: string[] = [];
+  const answer = await driver.call({ ...step, client: 'main' }, (item) => items.push(item));
+  return { refused: null, error: null, ...answer, items };
+}
+
+async function expectAnswer(driver: Driver, step: Step, answer: object): Promise<void> {
+  const expected = { refused: null, error: null, ...answer };
+  expect([driver.name, step, await call(driver, step)]).toMatchObject([driver.name, step, expected]);
+}
+
+const forAll = <T>(run: (driver: Driver) => Promise<T>): Promise<T[]> => Promise.all(drivers.map(run));
+
+async function connect(): Promise<void> {
+  const { addresses } = cluster;
+  client = await LedgerClient.connect({ addresses, ...TIMEOUTS });
+  await forAll((driver) => expectAnswer(driver, { call: 'connect', addresses, ...TIMEOUTS }, {}));
+  await client.createLedgers([
+    { code: 'EUR', scale: 2 },
+    { code: 'JPY', scale: 0 },
+  ]);
+  await client.openAccounts(['issued', 'used', 'fees'].map((name) => ({ name, ledger: 'EUR', minBalance: null })));
+}
+
+async function disconnect(): Promise<void> {
+  await forAll((driver) => call(driver, { call: 'close' }));
+  await client?.close();
+  await cluster?.close();
+}
+
+const fund = (creditAccount: string, amount: string) =>
+  client.transfer({ debitAccount: 'issued', creditAccount, amount });
+
+async function newCustomer(): Promise<string> {
+  const name = `{c${++number}}`;
+  await client.openAccounts([{ name, ledger: 'EUR' }]);
+  await fund(name, '500');
+  return name;
+}
+
+/** Reserves 100 for a customer with 500, and for a send, with a grant of 120. */
+async function newReservation(kind: string, hasExpired = false) {
+  const [owner, id, timeoutMs] = [await newCustomer(), `job-${number}`, hasExpired ? 1 : 86_400_000];
+  const of = `${id}-${owner}`;
+  if (kind === 'send') {
+    await client.openAccounts([{ name: `${owner}:may`, ledger: 'EUR', grant: { of: owner } }]);
+    await fund(`${owner}:may`, '120');
+  }
+  const parties = { from: [{ account: owner, grants: true }], to: [{ account: 'used' }] };
+  const { timestamp } = await (kind === 'send'
+    ? client.send({ id: of, amount: '100', ...parties, pending: true, timeoutMs })
+    : client.hold({ id: of, debitAccount: owner, creditAccount: 'used', amount: '100', timeoutMs }));
+  while (hasExpired && Date.now() * 1000 <= timestamp + 2000) await client.balance(owner);
+  const step = { call: 'settle', of, ...(kind === 'send' && { from: owner, to: 'used', grants: true }) };
+  const available = async (): Promise<number[]> => {
+    const { balances } = await client.balances([owner, `${owner}:may`]);
+    return balances.map((balance) => Number(balance.available ?? 0));
+  };
+  return { step, available };
+}
+
+describe.each([1, 4])('with %i partitions, every client', (partitions) => {
+  beforeAll(async () => {
+    const flags = ['--partitions', `${partitions}`, ...(partitions > 1 ? ['--placement-keys'] : [])];
+    cluster = await ClusterProcess.start({ nodes: 1, flags });
+    await connect();
+  });
+
+  afterAll(disconnect);
+
+  test('opens, shows and spends grants', () =>
+    forAll(async (driver) => {
+      const owner = await newCustomer();
+      const [old, may, plan] = [`${owner}:old`, `${owner}:may`, `${owner}:plan`];
+      const open = { call: 'openGrant', ledger: 'EUR', of: owner };
+      await expectAnswer(driver, { ...open, account: old, expiresAt: PAST }, {});
+      await expectAnswer(driver, { ...open, account: may, expiresAt: FUTURE }, {});
+      await expectAnswer(driver, { ...open, account: plan, priority: 0 }, {});
+      await expectAnswer(driver, { ...open, account: plan }, { refused: 'exists_with_different_grant' });
+      await Promise.all([fund(old, '7'), fund(may, '100'), fund(plan, '30')]);
+      await expectAnswer(driver, { call: 'account', account: old }, { grant: [owner, PAST, 50, true] });
+      await expectAnswer(driver, { call: 'account', account: plan }, { grant: [owner, 0, 0, false] });
+      await expectAnswer(driver, { call: 'accounts', prefix: owner, unswept: true }, { items: [old] });
+      const send = { call: 'send', from: owner, grants: true, to: 'used', fee: 'fees', amount: '50' };
+      const balances = { [owner]: '500.00 500.00 580.00', [may]: '80.00 80.00' };
+      await expectAnswer(driver, { ...send, returnBalances: true }, { moved: ['30.00', '15.00', '5.00'], balances });
+      const grants = [
+        [plan, 0, 0, '0.00', '0.00'],
+        [may, FUTURE, 50, '80.00', '80.00'],
+      ];
+      await expectAnswer(driver, { call: 'grants', account: owner }, { spendable: '580.00', grants });
+    }));
+
+  test('fills a destination up to a balance', () =>
+    forAll(async (driver) => {
+      const send = { call: 'send', from: 'issued', to: await newCustomer(), fee: 'fees', amount: '100', upTo: '515' };
+      await expectAnswer(driver, send, { moved: ['15.00', '85.00'] });
+    }));
+
+  test('refunds an amount in one ledger, at the scale of that ledger', () =>
+    forAll(async (driver) => {
+      const payer = await newCustomer();
+      const [exchange, payee, of] = [`${payer}:exchange`, `${payer}:yen`, `trade-${payer}`];
+      await client.openAccounts([exchange, payee].map((name) => ({ name, ledger: 'JPY', minBalance: null })));
+      const transfers = [
+        { debitAccount: exchange, creditAccount: payee, amount: '16000' },
+        { debitAccount: payer, creditAccount: 'used', amount: '100' },
+      ];
+      await client.transaction({ id: of, transfers });
+      const refund = { call: 'reverseTransaction', of };
+      await expectAnswer(driver, { ...refund, amount: '30.25', ledger: 'EUR' }, { moved: ['4840', '30.25'] });
+      await expectAnswer(driver, { ...refund, amount: '1600', ledger: 'JPY' }, { moved: ['1600', '10.00'] });
+    }));
+
+  describe.each(['hold', 'send'])('settles a %s', (kind) => {
+    test.each([
+      [false, 0, 0],
+      [false, 60.5, 60.5],
+      [false, 100, 100],
+      [false, 700, 100],
+      [true, 0, 0],
+      [true, 150, 0],
+    ])('once: expired %s, cost %d', async (hasExpired, cost, posted) => {
+      const amounts = { posted: posted.toFixed(2), sent: (cost - posted).toFixed(2) };
+      const fromGrant = kind === 'send' ? Math.min(cost, 120) : 0;
+      // Each client settles one reservation alone, and all of them settle another at once.
+      for (const firstCallers of [...drivers.map((driver) => [driver]), drivers]) {
+        const { step, available } = await newReservation(kind, hasExpired);
+        const settle = { ...step, amount: `${cost}`, labels: { team: 'a' } };
+        await Promise.all(firstCallers.map((driver) => expectAnswer(driver, settle, amounts)));
+        await forAll((driver) => expectAnswer(driver, settle, { ...amounts, replayed: true }));
+        const refusal = { refused: expect.stringMatching(/^exists_with_different_(transfers|labels)$/), index: 0 };
+        for (const amount of ['0', '60', '100', '180'].filter((other) => other !== settle.amount))
+          await forAll((driver) => expectAnswer(driver, { ...settle, amount }, refusal));
+        expect(await available()).toEqual([500 - cost + fromGrant, kind === 'send' ? 120 - fromGrant : 0]);
+      }
+    });
+
+    test('for only one of several costs that arrive at once', async () => {
+      const { step, available } = await newReservation(kind);
+      const costs = [130, 100, 0, 160];
+      const answers = await Promise.all(drivers.map((driver, i) => call(driver, { ...step, amount: `${costs[i]}` })));
+      const winners = costs.filter((_, i) => answers[i] && !answers[i].refused);
+      expect(winners).toHaveLength(1);
+      expect((await available()).reduce((a, b) => a + b)).toBe((kind === 'send' ? 620 : 500) - winners[0]!);
+    });
+  });
+
+  test('reports a refusal of the rest, and posts nothing for a cost with too many decimals', () =>
+    forAll(async (driver) => {
+      const { step } = await newReservation('send');
+      const error = expect.stringMatching(/INVALID_ARGUMENT|UNEXPECTED/);
+      const message = expect.stringContaining('The cost must be');
+      await expectAnswer(driver, { ...step, amount: '150.001' }, { error, message });
+      await expectAnswer(
+        driver,
+        { ...step, to: 'nobody', amount: '150' },
+        { refused: 'credit_account_not_found', index: 1 },
+      );
+    }));
+});
+
+describeUnless(missingCommit(RELEASE_WITH_RULES_7), 'with a follower of version 0.6.0', () => {
+  beforeAll(async () => {
+    const program = buildRelease(RELEASE_WITH_RULES_7, join(folder, 'release'));
+    cluster = await ClusterProcess.start({ nodes: 2, program, flags: STEADY });
+    const upgraded = cluster.node(0);
+    await cluster.stop(0);
+    upgraded.program = PROGRAM_PATH;
+    await cluster.restart(0);
+    await connect();
+    await client.transferLeadership(upgraded.name);
+  });
+
+  afterAll(disconnect);
+
+  test('every client refuses the new fields, although reads go to that follower', async () => {
+    const { step, available } = await newReservation('hold');
+    const send = { call: 'send', from: 'issued', to: 'used', fee: 'fees', amount: '1' };
+    await expectAnswer(drivers[0]!, { ...send, id: 'order' }, {});
+    for (const request of [
+      { call: 'openGrant', ledger: 'EUR', of: 'used', account: 'used:may' },
+      { call: 'grants', account: 'used' },
+      { call: 'accounts', unswept: true },
+      { ...send, grants: true },
+      { ...send, upTo: '0' },
+      ...['post', 'void', 'reverse'].map((verb) => ({
+        call: `${verb}Transaction`,
+        of: 'order',
+        amount: '1',
+        ledger: 'EUR',
+      })),
+      { ...step, amount: '150', from: 'issued', to: 'used', grants: true },
+    ])
+      await forAll((driver) => expectAnswer(driver, request, { error: 'RULES_TOO_OLD' }));
+    expect(await available()).toEqual([400, 0]);
+  });
+
+  test('the command refuses them too', async () => {
+    for (const words of [
+      'account open used:may --ledger EUR --grant-of used',
+      'balance used --grants',
+      'send 1 --from issued --grants issued --to used',
+      'send all --from issued --to used --up-to used=5',
+      'reverse-transaction order 1 --ledger EUR',
+      'sweep --to used',
+    ]) {
+      const result = await ledger(['--addr', cluster.addresses[1]!, '--timeout=120s', ...words.split(' ')]);
+      expect([words, result.exitCode, result.stderr]).toEqual([words, 1, expect.stringContaining('rules_too_old')]);
+    }
+  });
+
+  test('every client settles a reservation without grants', () =>
+    forAll(async (driver) => {
+      const { step } = await newReservation('hold');
+      await expectAnswer(driver, { ...step, amount: '150' }, { posted: '100.00', sent: '50.00' });
+    }));
+});
