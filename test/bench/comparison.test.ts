@@ -46,6 +46,14 @@ test('packed rows in several partitions are compared with a baseline', () => {
   expect(stdout).toMatch(/\| this version( \| [\d,.]+){5} \|\n\| the baseline( \| [\d,.]+){4} \| 1\.00 \|/);
 });
 
+test('the processor time of refunds and of rows beside locks is printed as a table', () => {
+  const { status, stdout, stderr } = bench(...'costs --lines refunds,locked-rows --rounds 1 --seconds 0.1'.split(' '));
+  expect([status, stderr]).toEqual([0, expect.any(String)]);
+  expect(stdout).toMatch(
+    /\| a partial refund of an order \| [\d,.]+ µs \|.*\| relative to the load alone \| [\d.]+ \|/s,
+  );
+});
+
 test.each([
   [['orders', '--growth', '400,200'], 'is not a list of ascending numbers'],
   [['--peer', 'redis'], '--peer: "redis" is not one of nats'],

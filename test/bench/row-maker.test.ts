@@ -1,4 +1,4 @@
-import { LocalRowMaker, RowMaker } from '../../src/bench/load/row-maker';
+import { LocalRowMaker, PlacedRowMaker, RowMaker } from '../../src/bench/load/row-maker';
 import { readPackedRow } from '../../src/ledger/codecs/packed-rows';
 import { partitionOfHandle } from '../../src/placement/account-placement';
 
@@ -48,6 +48,14 @@ test.each(['timed', 'random'] as const)('local batches have the accounts and %s 
   expect(partitions).toEqual([new Set([0]), new Set([3]), new Set([0])]);
   expect(new Set(batches.flat().map(({ id }) => id.toString('hex'))).size).toBe(3_000);
   expect(() => new LocalRowMaker(PREFIX, HANDLES.slice(1))).toThrow('use more accounts');
+});
+
+test("rows between partitions have distinct ids that belong to their payers' partitions", () => {
+  const rows = new PlacedRowMaker(PREFIX, HANDLES).rows(0, 1_000);
+  const read = Array.from({ length: 1_000 }, (_, i) => readPackedRow(rows, i * 64));
+  expect(read.map(({ id }) => id[15])).toEqual(read.map(({ debitHandle }) => partitionOfHandle(debitHandle)));
+  expect(new Set(read.map(({ id }) => id[15]))).toEqual(new Set([0, 3]));
+  expect(new Set(read.map(({ id }) => id.toString('hex'))).size).toBe(1_000);
 });
 
 test('rows written to reused memory equal those written to new memory', () => {

@@ -87,9 +87,22 @@ export class RowMaker {
   }
 }
 
+/** Generates rows whose ids belong to their payers' partitions, like the ids that the clients generate. */
+export class PlacedRowMaker extends RowMaker {
+  override rows(first: number, count: number, kind?: RowKind, reusableBuffer?: Buffer): Buffer {
+    const rows = super.rows(first, count, kind, reusableBuffer);
+    for (let at = 0; at < rows.length; at += PACKED_ROW_BYTES) {
+      // The last byte is part of the row number, so it moves to keep the ids unique.
+      rows[at + SPARE_ID_BYTE_AT] = rows[at + HOME_PARTITION_BYTE_AT]!;
+      rows[at + HOME_PARTITION_BYTE_AT] = rows[at + PAYER_PARTITION_BYTE_AT]!;
+    }
+    return rows;
+  }
+}
+
 /** Generates batches whose accounts and ids all belong to one partition. The partitions take turns. */
 export class LocalRowMaker {
-  private readonly makers: readonly { readonly partition: number; readonly maker: RowMaker }[];
+  private readonly makers: readonly RowMaker[];
   private batches = 0;
 
   /** Leaves out the partitions that have fewer than two of the accounts, and throws if none is left. */
@@ -97,26 +110,21 @@ export class LocalRowMaker {
     const partitions = accounts.map((handle) => partitionOfHandle(Number(handle)));
     this.makers = [...new Set(partitions)].flatMap((partition) => {
       const own = accounts.filter((_, i) => partitions[i] === partition);
-      return own.length < 2 ? [] : { partition, maker: new RowMaker(prefix, own) };
+      return own.length < 2 ? [] : new PlacedRowMaker(prefix, own);
     });
     if (this.makers.length === 0) throw new RangeError('No two accounts share a partition; use more accounts.');
   }
 
   /** See `RowMaker.rows`. */
   rows(first: number, count: number, kind?: RowKind, reusableBuffer?: Buffer): Buffer {
-    const { partition, maker } = this.makers[this.batches++ % this.makers.length]!;
-    const rows = maker.rows(first, count, kind, reusableBuffer);
-    for (let at = 0; at < rows.length; at += PACKED_ROW_BYTES) {
-      // The last byte is part of the row number, so it moves to keep the ids unique.
-      rows[at + SPARE_ID_BYTE_AT] = rows[at + HOME_PARTITION_BYTE_AT]!;
-      rows[at + HOME_PARTITION_BYTE_AT] = partition;
-    }
-    return rows;
+    return this.makers[this.batches++ % this.makers.length]!.rows(first, count, kind, reusableBuffer);
   }
 }
 
 /** A byte that no kind of id needs in order to be unique within a run. */
 const SPARE_ID_BYTE_AT = 9;
+/** The payer's handle follows the id, and has the partition above its lower 32 bits. */
+const PAYER_PARTITION_BYTE_AT = 20;
 /** The UUID variant, in the upper two bits of the third word. */
 const UUID_VARIANT_BITS = 0x8000_0000;
 const UUID_NON_VARIANT_MASK = 0x3fff_ffff;

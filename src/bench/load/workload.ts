@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { type ClientOptions, type CredentialOptions, LedgerClient } from '../../client';
 import { runClosedLoop, type LoadResult } from './closed-loop';
-import { type IdKind, LocalRowMaker, RowMaker } from './row-maker';
+import { type IdKind, LocalRowMaker, PlacedRowMaker, type RowMaker } from './row-maker';
 
 const LEDGER = 'BENCH';
 const ACCOUNTS_PER_BATCH = 1_000;
@@ -13,7 +13,7 @@ export interface WorkloadOptions {
   readonly addresses: readonly string[];
   /** Number of accounts. */
   readonly accounts: number;
-  /** Whether each batch of packed rows stays within one partition. By default, rows ignore the partitions. */
+  /** Whether each batch of packed rows stays within one partition. By default, the accounts are from all of them. */
   readonly hasLocalRows?: boolean;
   readonly credentials?: CredentialOptions;
   readonly timeoutMs?: number;
@@ -159,7 +159,7 @@ export class Workload {
   private rows(count: number, kind: Parameters<RowMaker['rows']>[2], reusable: Buffer | undefined): Buffer {
     const first = this.counter;
     this.counter += count;
-    const Maker = this.options.hasLocalRows ? LocalRowMaker : RowMaker;
+    const Maker = this.options.hasLocalRows ? LocalRowMaker : PlacedRowMaker;
     this.rowMaker ??= new Maker(this.prefix, [...this.handles]);
     return this.rowMaker.rows(first, count, kind, reusable);
   }
