@@ -27,6 +27,8 @@ export interface DirectPart {
   /** The log records, each preceded by its length. */
   readonly records: WireWriter;
   readonly crossTransfers: DirectCrossTransfer[];
+  /** The codes of the ledgers that the records name. */
+  readonly ledgers: Set<string>;
 }
 
 /** The accounts of a transfer, and the ledger if the transfer names a ledger. */
@@ -103,6 +105,7 @@ export class DirectRoutes {
       writeEncodedStart(part.records, records.subarray(range.start, range.end), from, to);
       part.crossTransfers.push(crossTransferOf(fields, part.callIndexes.length));
     }
+    if (fields.ledgerLength > 0) part.ledgers.add(fields.text(fields.ledgerStart, fields.ledgerLength));
     part.callIndexes.push(this.idPositions.push(range.start + ID_AT) - 1);
     return true;
   }
@@ -115,7 +118,7 @@ export class DirectRoutes {
 
   private newPart(partition: number): DirectPart {
     const records = new WireWriter(Math.ceil((2 * this.records.length) / this.placement.partitions));
-    return { partition, callIndexes: [], records, crossTransfers: [] };
+    return { partition, callIndexes: [], records, crossTransfers: [], ledgers: new Set() };
   }
 
   private partitionOf({ nameStart, nameLength }: AccountFields): number {

@@ -10,6 +10,7 @@ import { type DirectPart, DirectRoutes } from './direct-routes';
 import { outcomesOfDirectPart } from './global-outcomes';
 import { type WantedId } from './id-claims';
 import { type Outcome } from './ledger';
+import { ledgerNamedBy } from './ledger-setup';
 import { type RoutedWriter } from './routed-writer';
 import { type DirectRequest, directRequests, isUsedElsewhere } from './routing';
 import { NOT_WRITTEN_OUTCOME, type WriteRequest, isUnfinished, outcomeAfterRetry } from './write-request';
@@ -82,6 +83,8 @@ async function commitParts(parts: readonly DirectPart[], writer: RoutedWriter): 
   const outcomes = new Array<OutcomeRow>(Math.max(0, ...parts.map(({ callIndexes }) => (callIndexes.at(-1) ?? 0) + 1)));
   const commit = async (part: DirectPart, i: number): Promise<void> => {
     const { partition, callIndexes, crossTransfers } = part;
+    const copying = writer.provideLedgers(partition, part.ledgers);
+    if (copying) await copying;
     const committed = await writer.commit(partition, chunks[i] as Buffer, callIndexes.length);
     const read = (): Promise<readonly OutcomeRow[]> =>
       partitions.lookUp(writer.remainingMs(), () =>
@@ -122,11 +125,13 @@ function partsOf(requests: readonly DirectRequest[]): DirectPart[] {
       callIndexes: [],
       records: new WireWriter(),
       crossTransfers: [],
+      ledgers: new Set(),
     };
     parts.set(partition, part);
     if (records[0]?.kind === 'start_crossing')
       part.crossTransfers.push({ index: part.callIndexes.length, ...records[0].transfer });
     part.records.raw(encodeCommands(records));
+    for (const command of request.commands) part.ledgers.add(ledgerNamedBy(command));
     records.forEach((_, i) => part.callIndexes.push(request.first + i));
   }
   return [...parts.values()];

@@ -17,6 +17,11 @@ export function isCopiedToPartitions(kind: Command['kind']): boolean {
   return kind === 'create_ledger' || kind === 'set_chart' || kind === 'close_period';
 }
 
+/** Returns the code of the ledger that a command names, or an empty text. */
+export function ledgerNamedBy(command: Command): string {
+  return (command.kind === 'split' ? command.request?.ledger : 'ledger' in command && command.ledger) || '';
+}
+
 /**
  * Whether partition 0 has a ledger, a chart or a closed period that the given partition lacks, as far as this node
  * knows.
@@ -36,11 +41,13 @@ export interface MissingSetup {
 }
 
 export function missingSetup(partitionZero: LedgerReader, partition: LedgerReader): MissingSetup {
-  return {
-    ledgers: partitionZero.ledgers().slice(partition.ledgers().length),
-    dedupAgeMs: partitionZero.dedupAgeMs(),
-    books: missingAccountingCommands(partitionZero, partition),
-  };
+  return { ...missingLedgers(partitionZero, partition), books: missingAccountingCommands(partitionZero, partition) };
+}
+
+/** Like `missingSetup`, without the charts and closed periods. */
+export function missingLedgers(partitionZero: LedgerReader, partition: LedgerReader): MissingSetup {
+  const ledgers = partitionZero.ledgers().slice(partition.ledgers().length);
+  return { ledgers, dedupAgeMs: partitionZero.dedupAgeMs(), books: [] };
 }
 
 /**

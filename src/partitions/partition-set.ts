@@ -41,6 +41,8 @@ export class PartitionSet {
   readonly backlog: Backlog;
   private allHaveLedgers = false;
   private isKnownToClaim = false;
+  /** The ledgers that each partition is known to have. */
+  private readonly ledgerCodes: (Set<string> | undefined)[] = [];
   /** The answers fetched from other nodes for the current read. Set only while an attempt at that read is running. */
   attempts: QueryAttempts | undefined;
   /**
@@ -154,6 +156,19 @@ export class PartitionSet {
       this.source.hasLedgers?.(partition) ?? this.reader(partition).ledgers().length > 0;
     this.allHaveLedgers = this.all.every(hasLedgers);
     return !this.allHaveLedgers && hasLedgers(0);
+  }
+
+  /** Whether this node knows, without asking another node, that the partition has the ledger. */
+  hasLedger(partition: number, code: string): boolean {
+    if (this.ledgerCodes[partition]?.has(code) === true) return true;
+    const isFound =
+      this.source.holds?.(partition) !== false && this.source.reader(partition).ledger(code) !== undefined;
+    if (isFound) this.noteLedger(partition, code);
+    return isFound;
+  }
+
+  noteLedger(partition: number, code: string): void {
+    (this.ledgerCodes[partition] ??= new Set()).add(code);
   }
 
   appliedPositions(partitions = this.all): readonly GroupPosition[] {

@@ -7,7 +7,7 @@ import { coordinate } from './coordinated-write';
 import { writeDirectly, writeEncoded } from './direct-write';
 import { globalOutcomeOfLocalTransfer } from './global-outcomes';
 import { type CommandResults, type Outcome, type PackedResult, type RecordResults, type WriteOptions } from './ledger';
-import { isCopiedToPartitions } from './ledger-setup';
+import { isCopiedToPartitions, ledgerNamedBy } from './ledger-setup';
 import { passToOlderRules } from './legacy/older-requests';
 import { asRow } from './packed-rows';
 import { writePackedRows } from './packed-write';
@@ -66,6 +66,8 @@ export class RoutedWrite {
           if (rows[row * OUTCOME_ROW_BYTES] !== ResultCode.PARTITION_UNAVAILABLE) writer.options.onCommit?.(call);
     };
     const chunk = writer.encode(all);
+    const copying = writer.provideLedgers(partition, new Set(all.map(ledgerNamedBy)));
+    if (copying) await copying;
     const { outcomes: rows, baseOffset, time } = await writer.commit(partition, chunk, all.length, onCommit);
     const { token } = writer.summary();
     let end = 0;

@@ -4,7 +4,7 @@ import { pause } from '../platform/timers';
 import { CallWriter } from './call-writer';
 import { type Denial, type IdClaims, type WantedId } from './id-claims';
 import { type PathCounts, type WriteOptions } from './ledger';
-import { copyLedgers, missingSetup } from './ledger-setup';
+import { copyLedgers, missingLedgers, missingSetup } from './ledger-setup';
 import { type PartitionSet } from './partition-set';
 
 /** Initial delay before postponed transfers are submitted again. It doubles with each attempt. */
@@ -109,6 +109,28 @@ export class RoutedWriter extends CallWriter {
       if (copied) this.positions.push({ group, index: copied.index });
     });
     await Promise.all(copies);
+  }
+
+  /**
+   * Gives a partition the named ledgers before it decides a request by itself. A ledger exists once partition 0 has it,
+   * so another partition must not refuse a request for lack of its copy. Returns undefined if nothing can be missing.
+   */
+  provideLedgers(partition: number, codes: Iterable<string>): Promise<void> | undefined {
+    const unsure = [...codes].filter((code) => code !== '' && !this.partitions.hasLedger(partition, code));
+    return partition === 0 || unsure.length === 0 ? undefined : this.copyNamedLedgers(partition, unsure);
+  }
+
+  private async copyNamedLedgers(partition: number, codes: readonly string[]): Promise<void> {
+    const { partitions } = this;
+    const exists = (code: string): boolean => partitions.hasLedger(0, code);
+    if (!codes.every(exists)) await partitions.barrier([0], { level: 'LINEARIZABLE' }, this.remainingMs());
+    const existing = codes.filter(exists);
+    if (existing.length === 0) return;
+    const missing = await partitions.lookUp(this.remainingMs(), () =>
+      missingLedgers(partitions.reader(0), partitions.reader(partition)),
+    );
+    await copyLedgers(missing, partitions.port(partition), this.deadline);
+    for (const code of existing) partitions.noteLedger(partition, code);
   }
 
   /** Records a part of the call's wait for its write. */

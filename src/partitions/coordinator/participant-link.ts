@@ -2,12 +2,14 @@ import { type WriteTrace } from '../../group/node-port';
 import { decodeOutcomeRow } from '../../ledger/records/outcome-row';
 import { type Delivery } from '../../ledger/commands/round-commands';
 import { invariant } from '../../ledger/invariant';
+import { EVERYTHING_KEY } from '../../ledger/locks/lock-keys';
 import { type RoundStatus } from '../../ledger/participant/round-reader';
 import { pause } from '../../platform/timers';
 import { stepBackoff } from '../cross/step-backoff';
 import { EpochEnded, type EpochWriter, STEP_TIMEOUT_MS, type WrittenStep } from './epoch-writer';
 import { type Keys, includesKeys } from './lock-set';
 import { hasMisfit } from './round';
+import { type SetupChange } from './setup-change';
 
 /** Rounds go on without a partition that has not answered for this long, or for twice as long as its last answer took. */
 const MIN_STALL_MS = 300;
@@ -52,11 +54,13 @@ export class ParticipantLink {
   isDirty = false;
   private state: LinkState;
   private patienceMs = MIN_STALL_MS;
+  private onCopied: ((outcomes: undefined) => void) | undefined;
 
   /** @param inherited the last delivery of earlier epochs, which may or may not have arrived */
   constructor(
     readonly partition: number,
     private readonly writer: EpochWriter,
+    private readonly setupChange: SetupChange,
     inherited: Delivery | undefined,
   ) {
     const pending = inherited && { delivery: inherited };
@@ -88,15 +92,24 @@ export class ParticipantLink {
     return new Promise((done) => (this.state = { ...state, name: 'owing', pending: { delivery, trace, done } }));
   }
 
+  /** Resolves when the next `update` has given the partition its copy of a committed chart or close, and new locks. */
+  awaitCopy(): Promise<undefined> {
+    this.isDirty = true;
+    return new Promise((done) => (this.onCopied = done));
+  }
+
   /** Starts a write if the partition lacks a delivery or has other locks. Resolves when that write has ended. */
   update(keys: Keys = NO_KEYS): Promise<void> | undefined {
     const { state } = this;
     if (state.name === 'writing') return undefined;
     const isSame = !this.isDirty && keys.size === state.held.size && includesKeys(state.held, keys);
-    return isSame ? undefined : this.send(keys, state.name === 'owing' ? state.pending : undefined);
+    if (isSame) return undefined;
+    // The locks that an earlier epoch has left may be those of a chart or a close too.
+    const mayLackCopy = this.partition !== 0 && (this.sequence === 0 || state.held.has(EVERYTHING_KEY));
+    return this.send(keys, state.name === 'owing' ? state.pending : undefined, mayLackCopy);
   }
 
-  private async send(keys: Keys, pending: PendingDelivery | undefined): Promise<void> {
+  private async send(keys: Keys, pending: PendingDelivery | undefined, mayLackCopy: boolean): Promise<void> {
     const { partition, writer } = this;
     const { partitions } = writer.options;
     const startedAt = partitions.time.now();
@@ -104,6 +117,7 @@ export class ParticipantLink {
       partitions.lookUp(STEP_TIMEOUT_MS, () => partitions.reader(partition).rounds.status());
     this.state = { name: 'writing', stallsAt: startedAt + this.patienceMs };
     this.isDirty = false;
+    if (mayLackCopy) await this.setupChange.copyTo(partition);
     const hasArrived = pending && !pending.done && (await writer.retry(status)).applied >= pending.delivery.number;
     const locks = {
       kind: 'lock_rows',
@@ -130,6 +144,8 @@ export class ParticipantLink {
     );
     this.index = index;
     pending?.done?.(decodeOutcomeRow(outcomes).replayed ? undefined : outcomes);
+    this.onCopied?.(undefined);
+    this.onCopied = undefined;
     await writer.retry(() => partitions.reach([{ group: partition, index }], STEP_TIMEOUT_MS));
     if (!isAccepted) {
       this.epoch = (await writer.retry(status)).epoch;

@@ -62,7 +62,7 @@ function refusalRound({ commands }: Resolution, result: ResultCode | Verdict): R
   };
 }
 
-/** Partition 0 decides a chart or a close itself, while nothing is in flight. The other partitions then copy it. */
+/** Partition 0 decides a chart or a close itself, while nothing is in flight; see SetupChange. */
 function globalRound({ commands, subject }: Resolution): Round {
   const deliveries = new Deliveries();
   deliveries.add(0, commands[0] as Command, NO_EFFECT, subject);

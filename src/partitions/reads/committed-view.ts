@@ -111,7 +111,7 @@ export class CommittedView extends PartitionedReader {
   /** Hides a provisional account until one of its transfers has passed its commit point. */
   private unlessUndecided(account: AccountView | undefined): AccountView | undefined {
     if (account) this.names.set(account.handle, account.name);
-    this.mustWait ||= account !== undefined && this.isChanging(account.name, false);
+    this.mustWait ||= account !== undefined && (this.isChanging(account.name, false) || this.lacksChart(account));
     if (account?.isProvisional !== true) return account;
     return [...this.correctionsOf(account.handle)].some(({ isHidden }) => !isHidden) ? account : undefined;
   }
@@ -151,6 +151,14 @@ export class CommittedView extends PartitionedReader {
     const concernsRead = ({ updatedAccounts, balances }: DeliveredChanges): boolean =>
       updatedAccounts.has(name) || (isMissing && balances.has(isReservedName(name) ? inTransitKey(name) : name));
     return this.isLocked(partition, name) && this.undelivered(partition, concernsRead) !== undefined;
+  }
+
+  /** Whether the account's partition still waits for its copy of a chart, which has the account's spending limits. */
+  private lacksChart({ handle, name, ledger }: AccountView): boolean {
+    const partition = partitionOfHandle(handle);
+    if (!this.isLocked(partition, name) || this.statusOf(partition).setup === this.statusOf(0).setup) return false;
+    const revisionIn = (one: number): number => this.booksIn(one, ledger.code).chart?.revision ?? 0;
+    return revisionIn(partition) < revisionIn(0);
   }
 
   protected noteIfUndelivered(id: string, partitions = this.partitions()): void {

@@ -11,7 +11,7 @@ import { compareNames } from '../../proof/period-seal';
 import { type CallContext } from '../call-context';
 import { type Budget, remainingTimeoutMs, remainingWorkMs, withoutDeadline, withTimeout } from '../deadline';
 import { invalid } from '../errors';
-import { type Read, readAt } from '../ledger/reads';
+import { catchUp, type Read, readAt } from '../ledger/reads';
 import { checkedZone, endOfPresent, fiscalYearStart } from './calendar';
 import { existingLedger } from './ledger-lookup';
 import { addSums, closingOf, isInTransit, type AccountSums, NO_SUMS, partitionSums, type Sums } from './partition-sums';
@@ -91,6 +91,9 @@ export async function readReport(
     books: reader.books(request.ledger),
   }));
   const { chart, closed } = chartOfRange(value.books, request.to);
+  // This node may have heard of the close only after it asked for the position of a partition that it does not hold.
+  const isRemote = Array.from({ length: ledger.partitionCount }).some((_, partition) => !ledger.holds(partition));
+  if (closed && isRemote && consistency.level !== 'STALE') await catchUp(ledger, budget);
   const { from, to, yearStart } = timesOf(request);
   const query = {
     ledger: request.ledger,

@@ -20,6 +20,8 @@ test.each([
     `--seeds ${testSize(20, 80)} --faults all`,
   ],
   ['a hold that expires is released on both accounts at once', '--seeds 50 --kinds expiry,post,read-balances'],
+  ['a close, a chart and a ledger take effect at one moment', `--setup --seeds ${testSize(60, 600)}`],
+  ['they still do with faults', `--setup --seeds ${testSize(40, 600)} --faults all`],
   ['no call starves on a busy account', '--seeds 11 --busy'],
 ])('%s', (_, flags) => {
   const seed = String(testSeed('LEDGER_SEED'));

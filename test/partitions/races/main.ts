@@ -15,6 +15,7 @@ Overlaps two or three calls on several partitions, and compares the result with 
   --kinds A,B       draw only these kinds of calls
   --faults A,B      ${FAULTS.join(', ')} or all (default none)
   --pairs           stall each kind of request while each other kind runs; seeds from ${PAIRS_PER_SWEEP} on add optional fields
+  --setup           only closes, charts and new ledgers from a distant node, which are otherwise a tenth of the races
   --busy            check instead that no call starves on a busy account
   --bail            stop at the first failure
   --mutate NAME     insert a bug from ./scripts/simulate --list-mutations
@@ -36,6 +37,7 @@ const OPTIONS = {
   kinds: TEXT,
   faults: TEXT,
   pairs: FLAG,
+  setup: FLAG,
   busy: FLAG,
   bail: FLAG,
   mutate: TEXT,
@@ -68,6 +70,7 @@ function parse(argv: readonly string[], print: (text: string) => void) {
   const results = (values.busy ? runBusyAccounts : runRaces)(numberOf(seed) ?? 0, count, {
     states,
     pairs: values.pairs,
+    setup: values.setup,
     kinds: listOf(values.kinds, KIND_NAMES),
     faults: listOf(values.faults, FAULTS),
     ignored: values.ignore?.split(','),

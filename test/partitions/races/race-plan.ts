@@ -41,6 +41,8 @@ export interface RacePlan {
   >;
   /** The first write with one of these kinds of commands arrives late. */
   readonly stalled?: readonly string[];
+  /** The answers to this node's writes come late. */
+  readonly distantNode?: number;
   /** The wall clock when the race begins, in microseconds. */
   readonly startTime: number;
   readonly racers: readonly { kind: string; call: Call; delay: number; node: number }[];

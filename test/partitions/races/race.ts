@@ -11,11 +11,12 @@ import { planPair } from './pair-plan';
 import { CLUSTER_ID, Partition } from './partition';
 import { PHASE, planRace, type RacePlan, RACES_PER_BLOCK } from './race-plan';
 import { findMismatch, type History } from './serial-orders';
+import { planSetupRace } from './setup-plan';
 import { type Problem, storedProblems } from './stored-state';
 import { show } from './trace';
 import { type Fault, World } from './world';
 import { type ClusterShape, settingsOf } from '../../support/new-cluster';
-import { PLACED_IDS_VERSION } from '../../../src/ledger/commands/versions';
+import { CONTROLS_VERSION, PLACED_IDS_VERSION } from '../../../src/ledger/commands/versions';
 
 export interface RaceOptions {
   readonly partitions?: number;
@@ -23,6 +24,8 @@ export interface RaceOptions {
   readonly kinds?: readonly string[];
   /** Whether to go through all pairs of kinds instead of drawing the calls. */
   readonly pairs?: boolean;
+  /** Whether a distant node closes a period, sets a chart or creates a ledger. By default, every tenth race is such. */
+  readonly setup?: boolean;
   /** Whether accounts and ids have placement keys. By default, they have them in every fourth block. */
   readonly keys?: boolean;
   readonly states?: RareStates;
@@ -81,6 +84,15 @@ function hasKeys(seed: number, { keys, pairs, rulesVersion }: RaceOptions): bool
   );
 }
 
+function planOf(seed: number, options: RaceOptions): RacePlan {
+  const { pairs, kinds, rulesVersion } = options;
+  if (pairs) return planPair(seed);
+  const maySetUp = kinds === undefined && (rulesVersion ?? CONTROLS_VERSION) >= CONTROLS_VERSION;
+  return (options.setup ?? (maySetUp && seed % 10 === 7))
+    ? planSetupRace(seed, options.partitions)
+    : planRace(seed, kinds, rulesVersion, hasKeys(seed, options));
+}
+
 function drawTiming(seed: number): World['timing'] {
   const random = new SeededRandom(~seed);
   return { latency: random.pick([5, 20, 20, 50]), clockStep: random.pick([1, MILLISECOND]) };
@@ -94,6 +106,7 @@ export function traceTo(world: World, { trace }: RaceOptions): void {
 export async function play(world: World, plan: RacePlan, faults: readonly Fault[]): Promise<History> {
   const setup = await world.run(world.answers(plan.scene.setup));
   world.trace?.('THE RACE BEGINS');
+  world.distantNode = plan.distantNode;
   world.beginRace(plan.startTime, faults, plan.stalled);
   const racing = plan.racers.map(({ call, delay, node }) =>
     world.time.sleep(delay).then(() => world.attempts(call, node)),
@@ -117,9 +130,7 @@ export async function* runRaces(first: number, count: number, options: RaceOptio
   let cluster: World | undefined;
   for (let seed = first - (first % RACES_PER_BLOCK); seed < first + count; seed++) {
     if (seed % RACES_PER_BLOCK === 0) [partitions, references] = [drawPartitions(seed, options), []];
-    const plan = options.pairs
-      ? planPair(seed)
-      : planRace(seed, options.kinds, options.rulesVersion, hasKeys(seed, options));
+    const plan = planOf(seed, options);
     if (cluster?.partitions !== partitions || seed % RACES_PER_START === 0) cluster = new World(partitions, 0, seed);
     const world = cluster;
     world.setClock(plan.startTime - PHASE);

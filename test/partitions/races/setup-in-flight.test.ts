@@ -1,5 +1,6 @@
 /** Partition 0 decides a chart or a close only when its delivery arrives, which can be long after the round's commit. */
 import { type RoundView } from '../../../src/ledger/participant/round-reader';
+import { type LedgerReader } from '../../../src/ledger/reader';
 import { MILLISECOND, SECOND } from '../../simulator/virtual-time';
 import { checkBooks, newPartitions } from './race';
 import { FIRST_TIME } from './race-plan';
@@ -76,6 +77,45 @@ describe.each([
       await world.settle();
       expect((answer.results?.[0] ?? answer).result.result).toBe(refusal);
       await checkBooks(world);
+    }
+  });
+});
+
+describe.each([
+  ['chart', CHART, 'set_chart'],
+  ['close', CLOSE, 'close_period'],
+])('no partition is unlocked before it has the %s', (_, change, kind) => {
+  type Step = (reader: LedgerReader) => boolean;
+  const hasChange: Step = (reader) => reader.books('L').chart !== undefined || reader.books('L').periods.length > 0;
+  test.each<[string, number, Step | undefined]>([
+    ['under one coordinator', 0, undefined],
+    ['if the coordinator crashes after the commit', 0, ({ rounds }) => rounds.decisions().deliveries.length > 0],
+    ['if it crashes once partition 0 has decided', 0, hasChange],
+    ['if it crashes between two copies', 2, hasChange],
+  ])('%s', async (_, watched, isStepDone) => {
+    for (let seed = 0; seed < 6; seed++) {
+      const world = new World(newPartitions({}), FIRST_TIME, seed);
+      await world.run(world.answers([{ method: 'CreateLedgers', request: { ledgers: [{ code: 'L', scale: 0 }] } }]));
+      world.beginRace(FIRST_TIME + SECOND, [], seed % 3 ? [kind] : ['apply_round']);
+      world.distantNode = 1;
+      const unlockedWithChange = world.partitions.map(async ({ leader }) => {
+        let wasLocked = false;
+        let isCopied = false;
+        await leader.until(() => {
+          const { hasLocks } = leader.state.reader.rounds.status();
+          isCopied = hasChange(leader.state.reader);
+          return (wasLocked ||= hasLocks) && !hasLocks;
+        });
+        return isCopied;
+      });
+      const { leader } = world.partitions[watched]!;
+      const crash =
+        isStepDone && leader.until(() => isStepDone(leader.state.reader)).then(() => world['crashLeaderOf'](0));
+      const [copies] = await world.run(
+        Promise.all([Promise.all(unlockedWithChange), world.attempts(change, 1), crash]),
+      );
+      await world.settle();
+      expect([seed, copies]).toEqual([seed, [true, true, true, true]]);
     }
   });
 });

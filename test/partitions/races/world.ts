@@ -75,6 +75,8 @@ export class World {
   states: RareStates | undefined;
   /** The shortest delay of a message, and the resolution of the wall clock during a race, in microseconds. */
   timing = { latency: 20, clockStep: 1 };
+  /** The node to which the answers to its writes come late during a race. */
+  distantNode: number | undefined;
   private stalled: readonly string[] = [];
   private readonly random: SeededRandom;
   private readonly services: Service[] = [];
@@ -118,7 +120,7 @@ export class World {
   async attempts(call: Call, node = 0): Promise<Attempt[]> {
     const { time } = this;
     const service = (this.services[node] ??= serviceOf(
-      node === 0 ? this.ledger : newLedger(this.ports(), this.timers()),
+      node === 0 ? this.ledger : newLedger(this.portsOfNode(node), this.timers()),
       (task) => (this.isRacing ? time.after(0, task) : queueMicrotask(task)),
     ));
     const attempts: Attempt[] = [];
@@ -314,8 +316,8 @@ export class World {
     return committed;
   }
 
-  private isStalled({ chunk }: SubmitRequest): boolean {
-    if (this.stalled.length === 0) return false;
+  private isStalled({ kind, chunk }: SubmitRequest): boolean {
+    if (this.stalled.length === 0 || kind === 'request') return false;
     const command = decodeCommand(iterateChunks(chunk)[0]!.record(0));
     const beginsEpoch = command?.kind === 'commit_round' && command.deliveries.length === 0;
     return !beginsEpoch && this.stalled.includes(command?.kind ?? '');
@@ -329,6 +331,17 @@ export class World {
     const { leader } = this.partitions[0]!;
     this.startDriver([0]);
     await leader.until(() => leader.state.reader.rounds.decisions().epoch > command.epoch);
+  }
+
+  private portsOfNode(node: number): GroupPort[] {
+    return this.ports().map((port) => {
+      const submit: GroupPort['submit'] = async (...write) => {
+        const committed = await port.submit(...write);
+        if (node === this.distantNode) await this.travel(STALL);
+        return committed;
+      };
+      return Object.create(port, { submit: { value: submit } });
+    });
   }
 
   ports(isAlive = () => true, readsLeaders = false): GroupPort[] {

@@ -96,4 +96,37 @@ export const SERIAL_ORDER_MUTATIONS: readonly Mutation[] = [
       },
     ],
   },
+  {
+    name: 'partition-is-unlocked-before-its-copy',
+    source: 'this program, in release 0.6.0',
+    breaks: 'A backdated payment succeeds after an earlier one was refused because the period is closed.',
+    races: ['--setup'],
+    edits: [
+      {
+        file: 'src/partitions/coordinator/participant-link.ts',
+        original: `if (mayLackCopy) await`,
+        replacement: `if (false) await`,
+      },
+    ],
+  },
+  {
+    name: 'partition-decides-without-a-new-ledger',
+    source: 'this program, in release 0.6.0',
+    breaks: 'A request is told that a ledger does not exist, although an earlier one has used it.',
+    races: ['--setup'],
+    edits: [{ file: 'src/partitions/routed-writer.ts', original: `unsure.length === 0`, replacement: `true` }],
+  },
+  {
+    name: 'account-shows-the-previous-chart',
+    source: 'this program, in release 0.6.0',
+    breaks: 'A read shows the old spending limits after a payment was refused under the new ones.',
+    races: ['--setup'],
+    edits: [
+      {
+        file: 'src/partitions/reads/committed-view.ts',
+        original: `return revisionIn(partition) < revisionIn(0);`,
+        replacement: `return false;`,
+      },
+    ],
+  },
 ];
