@@ -36,6 +36,12 @@ const send = {
   unforced_accounts: ['b'],
   result_without_legs: 2,
 };
+const grantSend = {
+  id: 'job',
+  sources: [{ account: 'a', grants: true }],
+  destinations: [{ account: 'b', up_to: '-1' }],
+  listed_grants: ['a:may'],
+};
 const refund = {
   ...texts('id transaction'),
   ...each('keep_rest in_order', true),
@@ -57,7 +63,9 @@ const EXAMPLES: readonly [command: string, fields: object][] = [
   ['transfer', bytes('id reverses')],
   ['transfer', texts('text_id reverses_text_id')],
   ['split', { ...bytes('id'), size: 2, request: send }],
+  ['split', { ...bytes('id'), size: 2, request: grantSend }],
   ['split', { ...bytes('id'), size: 1, request: refund }],
+  ['split', { ...bytes('id'), size: 1, request: { ...refund, share: undefined, amount: '1', amount_ledger: 'USD' } }],
   ['split', { ...bytes('id'), ...numbers('index size') }],
   [
     'label_transfer',

@@ -30,7 +30,8 @@ import { recordsOf, sendOf } from './flow-drawer';
 
 const ORDER = normaliseId('order')!;
 const SECOND = 1_000_000;
-const STEP = /^(post|force|void|reverse|adjust)(?: #(\d))?(?: ([\d.]+)(?= |$))?(?: (\d+\/\d+))?( keep)?( in order)?$/;
+const STEP =
+  /^(post|force|void|reverse|adjust)(?: #(\d))?(?: ([\d.]+)(?= |$))?(?: ([A-Z]{3}))?(?: (\d+\/\d+))?( keep)?( in order)?$/;
 
 /** A transaction among accounts without limits. Those with capital letters are in a second ledger. */
 class Order {
@@ -55,16 +56,16 @@ class Order {
     expect(this.ledger.results(...linked('order', ...members))[0]).toBe('ok');
   }
 
-  /** Reads a step such as `void 10`, `force 1/2 keep` or `post #1 5`. Without `#`, it names the whole transaction. */
+  /** Reads a step such as `void 10`, `reverse 5 JPY`, `force 1/2 keep` or `post #1 5`. Without `#`, it names the whole transaction. */
   commandsOf(step: string, changes: Partial<FollowUp> = {}): Command[] {
-    const [, verb, leg, amount, share, keep, inOrder] = STEP.exec(step)!;
+    const [, verb, leg, amount, amountLedger, share, keep, inOrder] = STEP.exec(step)!;
     const [id, force, keepRest] = [`step ${this.ids++}`, verb === 'force', keep !== undefined];
     const action = force ? 'post' : verb!;
     if (leg !== undefined) {
       const build = { post, void: voids, adjust, reverse: reversal }[action]!;
       return [{ ...build({ id, to: `#${leg}`, amount }), force, keepRest } as Command];
     }
-    const division = { ...(share && { share }), ...(inOrder && { inOrder: true }) };
+    const division = { amountLedger, ...(share && { share }), ...(inOrder && { inOrder: true }) };
     const order = { action, transaction: ORDER, targets: this.targets(action), keepRest, ...division, ...changes };
     return recordsOf({ ...sendOf('', '', ''), id: normaliseId(id)!, order, amount, force } as SplitRequest);
   }
@@ -428,4 +429,45 @@ describe.each<[string, (order: Order) => Partial<FollowUp>]>([
     const [order, commands] = prepared();
     expect([order.submit(commands), order.run('post #1').submit(commands)]).toEqual(['c>a 10', 'c>a 10']);
   });
+});
+
+describe('an amount with its ledger', () => {
+  const TWO_REFUNDS = 'reverse 3000 USD; reverse 5000 JPY';
+
+  describeOrder('a>b 9850, a>c 150, A>B 15894', [
+    ['', 'reverse 3000 USD', 'b>a 2955, c>a 45, B>A 4768'],
+    ['reverse 3000 USD', 'reverse 5000 JPY', 'b>a 3098, c>a 47, B>A 5000'],
+    [TWO_REFUNDS, 'reverse 3856 USD', 'reversed_transfer_amount_exceeded'],
+    [TWO_REFUNDS, 'reverse 3855 USD', 'b>a 3797, c>a 58, B>A 6126'],
+    ['', 'reverse 3000', 'accounts_must_have_the_same_ledger'],
+    ['', 'reverse 1 GBP', 'accounts_must_have_the_same_ledger'],
+    ['', 'reverse 1 JPY', 'amount_not_divisible'],
+    ['', 'reverse 0.5 USD', 'amount_precision'],
+    ['', 'reverse 0.4 JPY', 'amount_must_not_be_zero'],
+    ['', 'reverse 7946.5 JPY', 'b>a 4925, c>a 75, B>A 7947'],
+    ['reverse #2', 'reverse 1 JPY', 'reversed_transfer_amount_exceeded'],
+    ['reverse #2', 'reverse 200 USD', 'b>a 197, c>a 3'],
+  ]);
+
+  describeOrder('hold a>c 60, hold b>c 40, hold A>B 10', [
+    ['', 'post 50 USD', 'a>c 30, b>c 20, A>B 5'],
+    ['', 'post 7 JPY in order', 'a>c 60, b>c 10, A>B 7'],
+    ['', 'post 1 JPY keep', 'a>c 6…, b>c 4…, A>B 1…'],
+    ['', 'void 1 JPY', 'a>c -6…, b>c -4…, A>B -1…'],
+    ['', 'void 10 JPY', 'a>c -60, b>c -40, A>B -10'],
+    ['', 'force 11 JPY', 'pending_transfer_amount_exceeded'],
+    ['void', 'force 5 JPY', 'a>c 30, b>c 20, A>B 5'],
+    ['post 1/2 keep; void', 'force 1 JPY', 'a>c 6, b>c 4, A>B 1'],
+    ['post 1/2 keep; void', 'force 6 JPY', 'pending_transfer_amount_exceeded'],
+  ]);
+
+  describeOrder('a>b 10, b>c 10', [
+    ['', 'reverse 5 USD', 'c>b 5, b>a 5'],
+    ['', 'reverse 20 USD', 'reversed_transfer_amount_exceeded'],
+  ]);
+
+  describeOrder('a>b 10, b>a 10, a>c 5, c>a 5, A>B 10', [
+    ['', 'reverse 5 USD', 'amount_not_divisible'],
+    ['reverse #2; reverse #3', 'reverse 5 USD', 'amount_not_divisible'],
+  ]);
 });

@@ -59,6 +59,15 @@ const SEND: Send = {
   isPending: true,
   timeoutMs: 9,
 };
+const WITH_GRANTS: Send = {
+  ...SEND,
+  sources: [
+    ...SEND.sources,
+    { account: 'c7', max: undefined, grants: true },
+    ...['c7:may', 'c7:june'].map((account) => ({ account, max: undefined, isListed: true }) as const),
+  ],
+  destinations: ['0', '-1.5'].map((upTo) => ({ account: `to ${upTo}`, amount: undefined, share: undefined, upTo })),
+};
 const REFUND: FollowUp = {
   action: 'reverse',
   transaction: idOf('order'),
@@ -103,6 +112,8 @@ test.each<[string, SplitRequest]>([
     'a send to a maximum',
     { ...BARE, order: { ...SEND, destinations: [{ account: 'c', amount: undefined, share: undefined, max: '1' }] } },
   ],
+  ['a send with grants and up_to', { ...BARE, order: WITH_GRANTS }],
+  ['a refund in one ledger', { ...BARE, order: { ...REFUND, share: undefined, amountLedger: 'EUR' } as never }],
   ['a send that may wait', { ...BARE, mayWait: true }],
   ['a send that lists its refusal', { ...BARE, listsRefusal: true }],
   ['a refund with everything', { ...FULL, order: REFUND, amount: undefined }],
@@ -120,12 +131,14 @@ describe('a record is malformed', () => {
   const target = { id: 'first', debit_account: 'a', credit_account: 'b' };
   const refund = { id: 'refund', action: 3, transaction: 'order', targets: [target] };
   const condition = { account: 'a', value: '1', number: 1 };
-  const sizeOf = ({ sources = [], destinations = [], targets }: any): number =>
-    targets?.length ?? sources.length + destinations.length - 1;
+  const sizeOf = ({ sources = [], listed_grants = [], destinations = [], targets }: any): number =>
+    targets?.length ?? sources.length + listed_grants.length + destinations.length - 1;
   const encoded = (request: object, fields = {}): Buffer =>
     publishedCodec.encode({ split: { id: Buffer.alloc(16, 1), size: sizeOf(request), request, ...fields } });
   const isValid = (request: object, fields = {}): boolean => decodeCommand(encoded(request, fields)) !== undefined;
   const UNSAFE = String(2n ** 53n);
+  const owner = { account: 'c7', grants: true };
+  const grantSend = { ...send, sources: [owner], listed_grants: ['c7:may'] };
 
   test.each<object>([
     { id: '' },
@@ -154,6 +167,13 @@ describe('a record is malformed', () => {
     { conditions: { conditions: Array(33).fill(condition) } },
     { sources: [], destinations: [party, party] },
     { labels: { own: [{ key: '' }] } },
+    { amount: '1', amount_ledger: 'USD' },
+    { listed_grants: ['c7:may'] },
+    { sources: [owner, owner] },
+    { sources: [owner, owner], listed_grants: ['c7:may'] },
+    { sources: [owner], listed_grants: ['c7:may', ''] },
+    ...[{ grants: false }, { max: '1' }, { keep: '1' }].map((flaw) => ({ sources: [{ ...owner, ...flaw }] })),
+    ...['', 'x', '--1', '1-'].map((up_to) => ({ destinations: [{ ...party, up_to }] })),
   ])('if a send has %j', (flaw) => {
     expect([isValid(send), isValid({ ...send, ...flaw })]).toEqual([true, false]);
   });
@@ -164,6 +184,9 @@ describe('a record is malformed', () => {
     { share: '0/1' },
     { share: 'x' },
     { share: '1/2', amount: '1' },
+    { amount_ledger: 'USD' },
+    ...['', 'U S D'].map((amount_ledger) => ({ amount: '1', amount_ledger })),
+    { listed_grants: ['c7:may'] },
     { partitions: [1] },
     ...[{ id: '' }, { debit_account: '' }, { credit_account: '' }].map((flaw) => ({
       targets: [target, { ...target, ...flaw }],
@@ -180,6 +203,7 @@ describe('a record is malformed', () => {
   test.each<[string, number, object]>([
     ['sources', 32, send],
     ['destinations', 250, send],
+    ['listed_grants', 100, grantSend],
     ['targets', 1_000, refund],
   ])('if it has more %s than %i', (list, most, request) => {
     const having = (count: number) => ({ ...request, [list]: Array(count).fill(request[list][0]) });
@@ -234,6 +258,7 @@ describe('a record is malformed', () => {
       { ...send, id: 'é' },
       { ...send, ledger: 'é' },
       { ...send, sources: [{ account: 'aé' }] },
+      { ...grantSend, listed_grants: ['c7:é'] },
       { ...send, conditions: { conditions: [{ ...condition, account: 'é' }] } },
       { ...refund, transaction: 'é' },
       { ...refund, targets: [{ ...target, credit_account: 'é' }] },
@@ -298,12 +323,16 @@ test('the digest covers exactly what a retry must repeat', () => {
       { keepRest: false },
       { share: '1/9' },
       { inOrder: undefined },
+      { amountLedger: 'EUR' },
+      { amountLedger: 'JPY' },
     ].map((change) => order(refund, change)),
   ];
   const digestOf = (request: SplitRequest): string => requestDigest(request).toString('hex');
   expect(new Set(different.map(digestOf)).size).toBe(different.length);
   const ignored = { ledger: '', labels: undefined, conditions: [], partitions: undefined, returnBalances: true };
   expect(digestOf({ ...order(refund, { targets: [] }), ...ignored })).toBe(digestOf(refund));
+  const unlisted = { ...WITH_GRANTS, sources: WITH_GRANTS.sources.slice(0, -2) };
+  expect(digestOf(order(send, unlisted))).toBe(digestOf(order(send, WITH_GRANTS)));
 });
 
 test('the digest, which is stored, is the same for the bytes of a request in any encoding', () => {

@@ -29,6 +29,8 @@ import {
   uuid,
   voids,
 } from '../ledger-under-test';
+import { recordsOf } from '../money-flows/flow-drawer';
+import { openGrant, sendRequest } from '../money-flows/send-texts';
 import { type RecordedLog } from './recording';
 import { chunkOf, entriesOf, type ShortHistory, type ShortLog } from './short-log';
 
@@ -194,6 +196,15 @@ const NEW_FIELDS: ShortHistory[] = [
         ...labelsOfTransaction(log.offset, 'x').map((one) => having(one, { guard: { key: CHANGE_KEY } })),
       ),
   },
+  single(8, 'a destination with up_to', pay('x'), ...recordsOf(sendRequest('fill', '9: c → a up to 0, d'))),
+  single(8, 'a grant', openGrant('a:may')),
+  single(8, 'a source with grants', ...recordsOf(sendRequest('job', '9: a grants → b'))),
+  single(
+    8,
+    'the ledger of an amount',
+    ...PAYMENTS,
+    ...followUp('refund', PAYMENTS, { action: 'reverse', amountLedger: 'USD' }, { amount: '1' }),
+  ),
 ];
 
 const EXPIRING = linked('order', hold('x', 1), hold('y'));

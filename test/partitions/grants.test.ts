@@ -1,0 +1,212 @@
+/** Grants and `up_to` with several partitions. Each test delays a record so that the critical order is certain. */
+import { type Command } from '../../src/ledger/commands/commands';
+import { normaliseId } from '../../src/ledger/commands/identifiers';
+import { type SplitRequest } from '../../src/ledger/commands/split-command';
+import { spendableOf } from '../../src/ledger/grants/spendable';
+import { type OutcomeRow } from '../../src/ledger/records/outcome-row';
+import { payersOf } from '../../src/ledger/splits/split';
+import { needsRelisting, relistGrants } from '../../src/partitions/grant-relisting';
+import { type Ledger } from '../../src/partitions/ledger';
+import { chunkOf } from '../../src/partitions/requests';
+import { partitionOfKey } from '../../src/placement/key-partition';
+import { createLedger, openAccount, pending, update } from '../ledger/ledger-under-test';
+import { recordsOf } from '../ledger/money-flows/flow-drawer';
+import { listed, openGrant, sendRequest, showSend } from '../ledger/money-flows/send-texts';
+import { FundedPartitions, pay } from './funded-partitions';
+import { letRequestsAdvance, nameOf } from './in-memory-partitions';
+import { remoteNodeOf } from './remote-node';
+
+const TIMEOUT_MS = 20_000;
+const HOUR_MS = 3_600_000;
+const LINEARIZABLE = { level: 'LINEARIZABLE' } as const;
+
+function keyIn(partition: number, stem: string): string {
+  for (let n = 0; ; n++) if (partitionOfKey(`${stem}${n}`, 4) === partition) return `{${stem}${n}}`;
+}
+
+/** The owner and `near` are in partition 1, and `far` is in partition 2. */
+const KEYS = { c7: keyIn(1, 'c'), near: keyIn(1, 'near'), far: keyIn(2, 'far'), bank: keyIn(3, 'bank') };
+const { c7: OWNER, near: NEAR, far: FAR, bank: BANK } = KEYS;
+const withKeys = (text: string): string => text.replace(/c7|near|far|bank/g, (name) => KEYS[name]);
+const withoutKeys = (text: string): string =>
+  Object.entries(KEYS).reduce((rest, [name, key]) => rest.replaceAll(key, name), text);
+
+let partitions: FundedPartitions;
+
+beforeEach(async () => {
+  partitions = new FundedPartitions({ partitions: 4, hasKeys: true });
+  await partitions.submit(createLedger('USD', { scale: 0 }));
+  await partitions.submit(...[BANK, NEAR, FAR].map((name) => openAccount(name, { min: 'none' })), openAccount(OWNER));
+  const expiresAt = partitions.groups[1]!['time'] + HOUR_MS * 1_000;
+  await partitions.submit(openGrant(`${OWNER}:june`), openGrant(`${OWNER}:may`, { expiresAt }));
+  await partitions.submit(
+    ...Object.entries({ '': '500', ':may': '100', ':june': '50' }).map(([name, amount]) =>
+      pay(`fund ${name}`, BANK, OWNER + name, amount),
+    ),
+  );
+});
+afterEach(() => partitions.finish());
+
+/** Does what a node does with a send. Its result begins with a star for each time that it was listed again. */
+async function send(id: string, text: string, fields = {}, ledger: Ledger = partitions.ledger): Promise<string> {
+  const unlisted = sendRequest(id, withKeys(text), fields);
+  let request: SplitRequest = await ledger.lookUp(TIMEOUT_MS, (reader) => listed(unlisted, reader));
+  for (let attempt = 0; attempt < 3; attempt++) {
+    const outcomes = await partitions.submit(...recordsOf(request));
+    if (!needsRelisting(outcomes[0]))
+      return '*'.repeat(attempt) + withoutKeys(showSend(request, outcomes as OutcomeRow[]));
+    request = await relistGrants(ledger, request, attempt, TIMEOUT_MS);
+  }
+  throw new Error('The grants keep changing.');
+}
+
+async function spendable(ledger: Ledger = partitions.ledger): Promise<bigint | undefined> {
+  const { value } = await ledger.ofGrants(OWNER).read(LINEARIZABLE, TIMEOUT_MS, (reader) => {
+    const owner = reader.account(OWNER);
+    return owner && spendableOf(reader, owner, 0).spendable;
+  });
+  return value;
+}
+
+/** Starts `first`, and starts `second` while a record of `first` is delayed. */
+async function overlapping<A, B>(
+  [partition, kind]: readonly [number, Command['kind']],
+  first: () => Promise<A>,
+  second: () => Promise<B>,
+): Promise<[A, B]> {
+  const record = partitions.holdBack(partition, kind);
+  const firstResult = first();
+  await record.arrived;
+  const secondResult = second();
+  await letRequestsAdvance();
+  record.release();
+  return Promise.all([firstResult, secondResult]);
+}
+
+const openPromo = (): Promise<string[]> =>
+  partitions.results(openGrant(`${OWNER}:promo`, { priority: 1 }), pay('promo', NEAR, `${OWNER}:promo`, '7'));
+
+test.each(['near', 'far'])('a retry of a send to %s gets its legs after an expiry and a new grant', async (payee) => {
+  const [text, legs] = [`120: c7 grants → ${payee}`, `c7:may>${payee} 100, c7:june>${payee} 20`];
+  expect(await send('job', text, { returnBalances: true })).toBe(legs);
+  expect(await send('job', text)).toBe(`${legs} again`);
+  await partitions.expireAfter(HOUR_MS);
+  await openPromo();
+  await partitions.untilIdle();
+  for (const ledger of [partitions.ledger, remoteNodeOf(partitions)]) {
+    expect(await send('job', text, {}, ledger)).toBe(`*${legs} again`);
+    expect(await spendable(ledger)).toBe(537n);
+    const id = normaliseId('job')!;
+    const { value } = await ledger.ofId(id).read(LINEARIZABLE, TIMEOUT_MS, (reader) => reader.grantsOfSend(id));
+    expect(value?.balance).toMatchObject({ account: OWNER, posted: 500n, spendable: 530n });
+  }
+});
+
+test('the grants of a send are found where its first payer is', async () => {
+  const [text, legs] = ['105: far max 5, c7 grants → bank', 'far>bank 5, c7:may>bank 100'];
+  expect(await send('job', text)).toBe(legs);
+  await partitions.expireAfter(HOUR_MS);
+  await openPromo();
+  expect(await send('job', text)).toBe(`*${legs} again`);
+});
+
+test("a send that reuses the id of another owner's send does not list that owner's grants", async () => {
+  await send('job', '120: c7 grants → far');
+  const request = await relistGrants(
+    partitions.ledger,
+    sendRequest('job', withKeys('1: near grants → far')),
+    1,
+    TIMEOUT_MS,
+  );
+  expect(payersOf(request.order)).toEqual([NEAR]);
+});
+
+test('a grant that is opened before a send has its locks pays', async () => {
+  const results = await overlapping(
+    [1, 'lock_rows'],
+    () => send('job', '10: c7 grants → far'),
+    async () => {
+      const group = partitions.groups[1]!;
+      for (const command of [openGrant(`${OWNER}:promo`, { priority: 1 }), pay('promo', NEAR, `${OWNER}:promo`, '7')])
+        group['commit']({ type: 1, kind: 'records', chunk: chunkOf([command]), count: 1, subject: '' });
+    },
+  );
+  expect(results[0]).toBe('*c7:promo>far 7, c7:may>far 3');
+});
+
+test('a grant that is opened while a send has its locks waits, and is opened by the coordinator', async () => {
+  const results = await overlapping([0, 'commit_round'], () => send('job', '10: c7 grants → far'), openPromo);
+  expect(results).toEqual(['c7:may>far 10', ['ok', 'ok']]);
+  expect(await send('next', '10: c7 grants → near')).toBe('c7:promo>near 7, c7:may>near 3');
+});
+
+test('the coordinator knows which accounts are grants', async () => {
+  const openings = [
+    openGrant(`${OWNER}:may:extra`),
+    openGrant(`${OWNER}:june`, { priority: 1 }),
+    openGrant(`${OWNER}:june`),
+  ];
+  const results = await overlapping(
+    [0, 'commit_round'],
+    () => send('job', '10: c7 grants → far'),
+    () => partitions.results(...openings),
+  );
+  expect(results[1]).toEqual(['grant_invalid', 'exists_with_different_grant', 'ok again']);
+});
+
+test('two sends do not spend the same grant', async () => {
+  const results = await overlapping(
+    [0, 'commit_round'],
+    () => send('first', '90: c7 grants → far'),
+    () => send('second', '90: c7 grants → near'),
+  );
+  expect(results).toEqual(['c7:may>far 90', 'c7:may>near 10, c7:june>near 50, c7>near 30']);
+});
+
+test('a payment from a grant that is later refused hides nothing from a send or a read', async () => {
+  await partitions.submit(update(FAR, { closed: true }));
+  const results = await overlapping(
+    [2, 'reserve_crossing'],
+    () => partitions.results(pay('refused', `${OWNER}:may`, FAR, '100')),
+    async () => [await spendable(), await send('job', '120: c7 grants → near')],
+  );
+  expect(results).toEqual([['credit_account_closed'], [650n, 'c7:may>near 100, c7:june>near 20']]);
+});
+
+test('a read shows a send from its commit point on', async () => {
+  const results = await overlapping([1, 'apply_round'], () => send('job', '120: c7 grants → far'), spendable);
+  expect(results[1]).toBe(530n);
+});
+
+test('two repayments from other partitions do not exceed a debt', async () => {
+  await partitions.submit(pay('debt', NEAR, BANK, '10'));
+  const repay = (id: string) => () => send(id, '7: far → near up to 0, bank');
+  expect(await overlapping([0, 'commit_round'], repay('first'), repay('second'))).toEqual([
+    'far>near 7',
+    'far>near 3, far>bank 4',
+  ]);
+});
+
+test('a hold that has expired for its payer leaves room at its payee', async () => {
+  await partitions.submit(pending({ id: 'hold', from: FAR, to: NEAR, amount: '4', timeoutMs: 1_000 }));
+  const results = await overlapping(
+    [1, 'resolve_crossing'],
+    () => partitions.expireAfter(1_000),
+    () => send(`${NEAR}fill`, 'all: c7 → near up to 10'),
+  );
+  expect(results).toEqual([1, 'c7>near 10']);
+});
+
+test('a grant cannot be opened in another partition than its owner', async () => {
+  const owner = 'customer';
+  const { ledger } = partitions;
+  const names = Array.from({ length: 20 }, (_, i) => `${owner}:${i}`);
+  await partitions.submit(openAccount(owner));
+  const openings = names.map((name) => openGrant(name));
+  const expected = names.map((name) =>
+    ledger.partitionOf(name) === ledger.partitionOf(owner) ? 'ok' : 'grant_invalid',
+  );
+  expect(new Set(expected).size).toBe(2);
+  expect(ledger.dryRun(openings, (outcomes) => outcomes.map(nameOf))).toEqual(expected);
+  expect(await partitions.results(...openings)).toEqual(expected);
+});
