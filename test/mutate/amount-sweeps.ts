@@ -11,9 +11,14 @@ const SPLITS = filesIn('src/ledger/splits');
 const splitFiles = (pattern: RegExp): string[] => SPLITS.filter((file) => pattern.test(file));
 const flowTests = (...names: string[]): string[] => names.map((name) => `test/ledger/money-flows/${name}.test.ts`);
 
+const GRANT_SENDS = 'test/ledger/grants/sends.test.ts';
+
 const DIVISION: readonly Sweep[] = [
   { files: splitFiles(/shares/), tests: flowTests('shares') },
-  { files: splitFiles(/send-legs/), tests: flowTests('send-amounts', 'split-records') },
+  {
+    files: splitFiles(/send-legs/),
+    tests: [...flowTests('send-amounts', 'filled-destinations', 'split-records'), GRANT_SENDS],
+  },
   { files: splitFiles(/flow-rounding/), tests: flowTests('rounding-cases') },
   {
     files: splitFiles(/follow-up|net-division|reversal-order/),
@@ -25,8 +30,14 @@ export const AMOUNT_SWEEPS: readonly Sweep[] = [
   ...DIVISION,
   {
     files: SPLITS.filter((file) => !DIVISION.some(({ files }) => files.includes(file))),
-    tests: [...flowTests('split-records', 'follow-up-amounts', 'leg-fields'), 'test/ledger/condition-rules.test.ts'],
+    tests: [
+      ...flowTests('split-records', 'follow-up-amounts', 'leg-fields', 'filled-destinations'),
+      'test/ledger/condition-rules.test.ts',
+      GRANT_SENDS,
+    ],
   },
+  { files: filesIn('src/ledger/grants'), tests: [GRANT_SENDS, 'test/ledger/grants/openings.test.ts'] },
+  { files: ['src/partitions/grant-relisting.ts'], tests: ['test/partitions/grants.test.ts'] },
   {
     files: ['src/ledger/rules/condition-rules.ts', 'src/ledger/commands/conditions.ts'],
     tests: ['test/ledger/condition-rules.test.ts', ...flowTests('split-records')],

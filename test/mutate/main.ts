@@ -36,7 +36,7 @@ that survive. The exit status is 1 if there are any. The working tree is not cha
   --versions        instead, force each check of a rules version in src/ledger both ways; takes no other argument
   --guards [TEXT…]  instead, run every mutant of the functions in ${GUARDS_PAGE}, or only of the files
                     whose path contains a TEXT
-  --amounts [TEXT…] the same for the code that divides amounts, checks conditions and splits packed rows
+  --amounts [TEXT…] the same for the code that divides amounts, spends grants, checks conditions and splits packed rows
 `;
 
 const OPTIONS = {

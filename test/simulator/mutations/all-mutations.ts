@@ -4,6 +4,7 @@ import { COMMIT_MUTATIONS } from './commitment';
 import { CONTROL_MUTATIONS } from './controls';
 import { CROSS_TRANSFER_MUTATIONS } from './cross-transfers';
 import { COORDINATOR_MUTATIONS } from './coordinator';
+import { GRANT_MUTATIONS } from './grants';
 import { LEGACY_MUTATIONS } from './legacy-cross-transfers';
 import { SERIAL_ORDER_MUTATIONS } from './serial-order';
 import { DISK_MUTATIONS } from './disk';
@@ -42,6 +43,7 @@ export const ALL_MUTATIONS: readonly Mutation[] = [
   ...MONEY_FLOW_MUTATIONS,
   ...ACCOUNTING_MUTATIONS,
   ...CONTROL_MUTATIONS,
+  ...GRANT_MUTATIONS,
 ];
 
 /** @throws RangeError if no mutation has this name */

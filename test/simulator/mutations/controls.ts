@@ -87,8 +87,8 @@ export const CONTROL_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/ledger/splits/send-legs.ts',
-        original: `balance + kept : balance - kept;`,
-        replacement: `balance : balance;`,
+        original: `balance - kept, most`,
+        replacement: `balance, most`,
       },
     ],
   },

@@ -17,8 +17,8 @@ export const MONEY_FLOW_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/ledger/splits/split-rules.ts',
-        original: `if (note.legs.length > 0) return this.applyLegs(split, note.legs, context);`,
-        replacement: `if (note.legs.length > 0) return this.execute(split, this.legsOf(split.request, context.time), context);`,
+        original: `if (legs.length > 0) return this.applyLegs(split, legs, context);`,
+        replacement: `if (legs.length > 0) return this.execute(split, this.legsOf(split.request, context.time), context);`,
       },
     ],
   },

@@ -12,8 +12,10 @@ export const SERIAL_ORDER_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/ledger/commands/access-set.ts',
-        original: `this.addAccount({ name }, Use.EXCLUSIVE);`,
-        replacement: `this.addAccount({ name }, Use.UNCHECKED);`,
+        original: `this.addAccount({ name }, Use.EXCLUSIVE);
+      if (test`,
+        replacement: `this.addAccount({ name }, Use.UNCHECKED);
+      if (test`,
       },
     ],
   },
