@@ -74,7 +74,6 @@ class SettlementCalls(MoneyCalls, HistoryCalls):
         id, cost_text = id_text(reservation), amount_text(cost)
         # Building the send now reveals a wrong argument, or a field that the cluster lacks, before anything is posted.
         rest = send_request(sources or (), destinations or ())
-        add_details(rest, Details(**details))
         deadline = monotonic() + (self._caller.timeout if timeout is None else seconds(timeout))
         settler = _Settler(self, deadline, Details(**details))
         try:
