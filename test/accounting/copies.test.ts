@@ -1,9 +1,7 @@
 /** Imports and copies between a cluster with one partition and one with four. Each test has its own ledger. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { PartitionOrder } from '../../src/cli/ledger/import/partition-order';
 import { LedgerClient } from '../../src/client';
-import { type ImportRow, type NamedTransfer } from '../../src/books/import-files/import-row';
 import { dateText } from '../../src/text/time-text';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
@@ -290,29 +288,34 @@ test('every row of a file has the same result with four partitions as with one',
   });
 });
 
-test('rows that depend only on their neighbours, repeated rows and refunds share calls', async () => {
-  const { client } = four;
-  const countCalls = async (transfers: NamedTransfer[]): Promise<number> => {
-    let calls = 0;
-    const units = transfers.map((transfer) => ({ transaction: '', rows: [{ transfer } as ImportRow] }));
-    for await (const call of new PartitionOrder(client, false).callsOf(units)) {
-      for (const { result } of await client.transfers(call.units.map(({ rows }) => rows[0]!.transfer!)))
-        expect(result).toBe('ok');
-      calls++;
-    }
-    return calls;
-  };
-  const [bank, shop, wallets] = [`${code}:bank`, `${code}:shop`, Array.from({ length: 50 }, (_, i) => `${code}:${i}`)];
-  await client.openAccounts(
-    [bank, shop, ...wallets].map((name, i) => ({ name, ledger: code, minBalance: i ? '0' : '-50' })),
+test("a copy keeps the order of one payer's payments of one day", async () => {
+  const [bank = '', ...payees] = Array.from({ length: 13 }, (_, i) => `${code}:${i}`);
+  await one.client.openAccounts([bank, ...payees].map((name) => ({ name, ledger: code, minBalance: null })));
+  const common = { debitAccount: bank, effectiveTime: Date.parse('2024-06-10') * 1000 };
+  await one.client.transfers(
+    payees.map((creditAccount, i) => ({ ...common, id: `${code}-${i}`, creditAccount, amount: `${i + 1}` })),
   );
-  const payments = wallets.flatMap((wallet) => [
-    { id: `${wallet}-in`, debitAccount: bank, creditAccount: wallet, amount: '1' },
-    { id: `${wallet}-out`, debitAccount: wallet, creditAccount: shop, amount: '1' },
-  ]);
-  expect(await countCalls(payments)).toBe(2);
-  expect(await countCalls(payments)).toBeLessThan(10);
-  expect(await countCalls(wallets.map((wallet) => ({ id: `${wallet}-back`, reverses: `${wallet}-out` })))).toBe(1);
+  await four.load(await one.csv(`account list --ledger=${code}`));
+  await four.load(await one.csv(`transfers --ledger=${code}`));
+  await expectSame(async (site) => (await site.statement(bank)).map(({ id, entry }) => [id, entry?.balance]));
+});
+
+test('a refund in a copy takes the posts of a transaction in the order of its source', async () => {
+  const [id, names] = [`${code}-order`, Array.from({ length: 16 }, (_, i) => `${code}:${i}`)];
+  await one.client.openAccounts(names.map((name) => ({ name, ledger: code, minBalance: null })));
+  // The holds have no account in common, so only the times of their posts order them.
+  const holds = names.slice(0, 8).map((debitAccount, i) => ({
+    id: `${id}-${i}`,
+    kind: 'pending' as const,
+    debitAccount,
+    creditAccount: names[8 + i]!,
+    amount: `${i + 1}`,
+  }));
+  await one.client.transaction({ id, transfers: holds });
+  for (const hold of holds.toReversed()) await one.client.post(hold.id);
+  await four.load(await one.csv(`account list --ledger=${code}`));
+  await four.load(await one.csv(`transfers --ledger=${code}`));
+  await expectSame(async ({ client }) => (await client.reverseTransaction(id)).transfers.map((leg) => leg.amountMoved));
 });
 
 test('a statement keeps its order with four partitions, although its rows share calls', async () => {

@@ -57,7 +57,6 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
   const isMapped = check.columnUses.some(({ column, usedAs }) => usedAs.join() !== columnName(column));
   return {
     warning,
-    isHistory: false,
     passes,
     skipped,
     accounts: check.allAccounts,

@@ -7,7 +7,7 @@ import { type LedgerClient } from '../../../client';
 import { type ImportRow } from '../../../books/import-files/import-row';
 import { isExpiry } from '../../../books/import-files/sources/export-reader';
 import { CommandRefusedError } from '../terminal';
-import { lookUpAccounts } from './account-room';
+import { lookUpAccounts } from './account-lookup';
 import { type RowUnit } from './input-chunks';
 import { lookUp } from './known-ids';
 import { type RowResult, type RowSink } from './row-sender';

@@ -4,7 +4,7 @@ import { type ImportRow, type NamedTransfer } from '../../../books/import-files/
 import { isExpiry } from '../../../books/import-files/sources/export-reader';
 import { parseExact } from '../../../books/import-files/statement/exact';
 import { CommandRefusedError } from '../terminal';
-import { unlessDenied } from './account-room';
+import { unlessDenied } from './account-lookup';
 import { type ImportOptions } from './import-options';
 import { type RowUnit } from './input-chunks';
 import { lookUp } from './known-ids';

@@ -7,7 +7,7 @@ import { type AccountChange, type AccountView, type LedgerClient, type SpendingL
 import { MAX_SPENDING_COUNT } from '../../../ledger/spending/spending-limits';
 import { type CountedPeriod } from '../../../books/import-files/sources/export-spending';
 import { CommandRefusedError } from '../terminal';
-import { lookUpAccounts } from './account-room';
+import { lookUpAccounts } from './account-lookup';
 import { type RowUnit } from './input-chunks';
 import { type RowResult, type RowSink } from './row-sender';
 

@@ -36,7 +36,6 @@ export function checkedExport(
   return {
     passes,
     skipped,
-    isHistory: true,
     throwIfInvalid: () => errors.throwIfAny(),
     prepare: async (client, isResumed) => {
       if (hasWholeTransactions) notes.push(...(await checkHoldEndings(client)));

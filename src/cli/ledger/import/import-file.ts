@@ -134,7 +134,7 @@ async function send(session: Session, file: string, options: ImportOptions, prep
     const lines = isJson ? terminal.stdout : terminal.stderr;
     const progressLine = new ImportProgressLine(terminal.stderr, lines, { isJson, isQuiet: session.isQuiet }, bytes);
     const run = new ImportRun({
-      sink: checked.wrapSink(client, new RowSender(client, options.controls, checked.isHistory)),
+      sink: checked.wrapSink(client, new RowSender(client, options.controls)),
       reader: checked.passes.reader,
       skipped: checked.skipped,
       refused,

@@ -2,7 +2,7 @@
 import { type LedgerClient, uuidV7 } from '../../../client';
 import { type AmountOwner } from '../../../books/import-files/formats/amount-format';
 import { lookUp } from './known-ids';
-import { unlessDenied } from './account-room';
+import { unlessDenied } from './account-lookup';
 
 /**
  * Returns whether all these rows belong to ledgers with at least three decimal places. In such a ledger, `1.500` means

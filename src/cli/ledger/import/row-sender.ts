@@ -1,12 +1,12 @@
 import {
   type AccountChange,
   type AccountInput,
+  type BatchTransfer,
   ClientReason,
   type LedgerClient,
   LedgerError,
   packTransfers,
   type RowsOutcome,
-  whyUnsendable,
 } from '../../../client';
 import { resultInfo } from '../../../ledger/commands/result-codes';
 import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
@@ -48,10 +48,9 @@ export class RowSender implements RowSink {
   constructor(
     private readonly client: LedgerClient,
     private readonly setsOnlyControls = false,
-    isHistory = false,
   ) {
     this.rowPacker = new PackableRows(client);
-    this.order = new PartitionOrder(client, isHistory);
+    this.order = new PartitionOrder(client);
   }
 
   /** Returns the results in row order. Rejects with a LedgerError if the outcome of the rows is unknown. */
@@ -60,29 +59,40 @@ export class RowSender implements RowSink {
       throw new UsageError('import --controls: the file has transfers, not accounts');
     const answered = new Map<ImportRow, RowResult>();
     for (const part of partsOf(units.filter(({ rows }) => rows.every(({ parseError }) => parseError === undefined))))
-      for await (const call of this.order.callsOf(part))
+      for (const call of await this.order.callsOf(part))
         for (const result of await this.send(call)) answered.set(result.row, result);
     const unsent = (row: ImportRow): RowResult =>
       row.parseError === undefined ? linkedFailureResult(row) : malformedResult(row);
     return units.flatMap(({ rows }) => rows.map((row) => answered.get(row) ?? unsent(row)));
   }
 
-  private send(call: Call): Promise<RowResult[]> {
-    const { units, needsCoordinator } = call;
+  private async send(call: Call): Promise<RowResult[]> {
+    const { units, isOrdered, coordinated } = call;
     if (units.some(({ transaction }) => transaction !== ''))
       return units.length === 1 ? this.sendTransaction(units[0]!) : this.sendBatch(call);
     const rows = units.flatMap((unit) => unit.rows);
-    return needsCoordinator ? this.sendCoordinated(rows) : this.sendValidRows(rows);
+    const accounts = rows.flatMap(({ account }) => (account ? [account] : []));
+    if (this.setsOnlyControls) return this.setControls(rows.map(okResult));
+    if (accounts.length > 0) return this.setControls(await this.openAccounts(rows, accounts));
+    const transfers = rows.flatMap((row) => withTimeLeft(row).transfer ?? []);
+    const packed = coordinated.size === 0 ? await this.rowPacker.pack(transfers) : undefined;
+    if (packed) return packedResults(rows, await this.client.submitRows(packTransfers(packed)));
+    return isOrdered && units.length > 1 ? this.sendBatch(call) : this.sendMessages(rows, transfers);
   }
 
-  /** If one row makes the whole call invalid or forbidden, the call is halved until that row is alone. */
-  private async sendBatch({ units, needsCoordinator }: Call): Promise<RowResult[]> {
-    const transfers = units.flatMap(({ transaction, rows }) => {
-      const placement = transaction === '' && needsCoordinator ? { returnBalances: true } : { transaction };
-      return rows
+  /** Sends the rows as one message. If one row makes it invalid or forbidden, it is halved until that row is alone. */
+  private async sendBatch(call: Call): Promise<RowResult[]> {
+    const { units, coordinated } = call;
+    const transfers = units.flatMap((unit) =>
+      unit.rows
         .flatMap((row) => transfersOf(withTimeLeft(row)))
-        .map((transfer) => Object.assign({}, transfer, placement));
-    });
+        .map((transfer): BatchTransfer => {
+          if (unit.transaction !== '') return { ...transfer, transaction: unit.transaction };
+          return coordinated.has(unit) && mayTakeThreeSteps(transfer)
+            ? { ...transfer, returnBalances: true }
+            : transfer;
+        }),
+    );
     try {
       return resultsByRow(
         units.flatMap(({ rows }) => rows),
@@ -92,33 +102,9 @@ export class RowSender implements RowSink {
       if (!(error instanceof LedgerError) || !['INVALID_ARGUMENT', 'PERMISSION_DENIED'].includes(error.code))
         throw error;
       const middle = units.length >> 1;
-      const first = await this.send({ units: units.slice(0, middle), needsCoordinator });
-      return first.concat(await this.send({ units: units.slice(middle), needsCoordinator }));
+      const first = await this.send({ ...call, units: units.slice(0, middle) });
+      return first.concat(await this.send({ ...call, units: units.slice(middle) }));
     }
-  }
-
-  private async sendValidRows(rows: readonly ImportRow[]): Promise<RowResult[]> {
-    const accounts = rows.flatMap(({ account }) => (account ? [account] : []));
-    if (this.setsOnlyControls) return this.setControls(rows.map(okResult));
-    if (accounts.length > 0) return this.setControls(await this.openAccounts(rows, accounts));
-    const transfers = rows.flatMap((row) => withTimeLeft(row).transfer ?? []);
-    const packedTransfers = await this.rowPacker.pack(transfers);
-    if (packedTransfers === undefined) return this.sendMessages(rows, transfers);
-    return packedResults(rows, await this.client.submitRows(packTransfers(packedTransfers)));
-  }
-
-  /** Sends transfers in one call that the coordinator decides; see partition-order.ts. */
-  private async sendCoordinated(rows: readonly ImportRow[]): Promise<RowResult[]> {
-    const transfers = rows.map((row) => ({ ...withTimeLeft(row).transfer!, returnBalances: true }));
-    const problems = transfers.map(whyUnsendable);
-    const outcomes = await this.client.transfers(transfers.filter((_, i) => problems[i] === undefined));
-    let next = 0;
-    return rows.map((row, i) => {
-      const problem = problems[i];
-      if (problem !== undefined) return { ...malformedResult(row), message: problem };
-      const { result, message, replayed } = outcomes[next++]!;
-      return { row, result, message, replayed };
-    });
   }
 
   private async openAccounts(rows: readonly ImportRow[], accounts: readonly AccountInput[]): Promise<RowResult[]> {
@@ -242,6 +228,11 @@ export function countItems(rows: readonly ImportRow[]): number {
 /** Returns the timeout that ends at a time, or at once if that has passed. */
 export function timeoutUntil(time: number): number {
   return Math.max(1, Math.ceil(time / 1000) - Date.now());
+}
+
+/** The other transfers that cross partitions go to the coordinator anyway; see partition-order.ts. */
+function mayTakeThreeSteps({ pendingId, reverses, force, balancing }: NamedTransfer): boolean {
+  return (pendingId ?? reverses) === undefined && !force && !balancing;
 }
 
 function withTimeLeft(row: ImportRow): ImportRow {

@@ -58,7 +58,6 @@ export async function checkJournal(
 class CheckedJournal implements CheckedFile {
   readonly passes: FilePasses;
   readonly skipped: number;
-  readonly isHistory = false;
   readonly warning: string | undefined;
   private readonly notes: string[] = [];
   /** Set with `--overlap skip`. */

@@ -34,7 +34,6 @@ const MAX_SHOWN_PROBLEMS = 20;
 export class CheckedStatement implements CheckedFile {
   passes: FilePasses;
   readonly skipped: number;
-  readonly isHistory = true;
   private readonly notes: string[];
   private openingBalanceRows: readonly ImportRow[] = [];
   /** Whether the rows are the entries of transactions, each booked against a clearing account. */

@@ -1,0 +1,29 @@
+import { type AccountView, type LedgerClient, LedgerError } from '../../../client';
+
+const CONCURRENT_LOOKUPS = 100;
+
+/** Returns the accounts that exist and may be read. */
+export async function lookUpAccounts(
+  client: LedgerClient,
+  names: readonly string[],
+): Promise<Map<string, AccountView>> {
+  const accounts = new Map<string, AccountView>();
+  const lookUp = async (name: string): Promise<void> => {
+    const found = await unlessDenied(client.account(name));
+    if (found) accounts.set(name, found.account);
+  };
+  for (let i = 0; i < names.length; i += CONCURRENT_LOOKUPS)
+    await Promise.all(names.slice(i, i + CONCURRENT_LOOKUPS).map(lookUp));
+  return accounts;
+}
+
+/** Returns undefined if the object is missing or may not be read. The import then assumes the worst case. */
+export async function unlessDenied<T>(response: Promise<T>): Promise<T | undefined> {
+  try {
+    return await response;
+  } catch (error) {
+    if (error instanceof LedgerError && ['NOT_FOUND', 'PERMISSION_DENIED', 'INVALID_ARGUMENT'].includes(error.code))
+      return undefined;
+    throw error;
+  }
+}
