@@ -22,6 +22,7 @@ import { type Command } from '../../src/ledger/commands/commands';
 import { allowancesOf } from '../../src/ledger/spending/allowances';
 import { UTC } from '../../src/ledger/spending/calendar';
 import { ControlHistory } from '../ledger/controls/control-history';
+import { CreditHistory } from '../ledger/credits/credit-history';
 import { createLedger, linked, openAccount, pending, post, transfer, uuid, voids } from '../ledger/ledger-under-test';
 import { recordsOf, sendOf } from '../ledger/money-flows/flow-drawer';
 
@@ -153,6 +154,17 @@ test('a backup that ends between the commit of a round and its delivery is refus
 test(`a history with controls keeps its limits, holds and resulting balances (LEDGER_SEED=${SEED})`, async () => {
   const history = new ControlHistory(SEED);
   await history.run(150);
+  let logs = logsOf(history.four.partitions);
+  for (const count of [1, 3]) {
+    const { ledger } = await repartitioned(logs, count);
+    expect(history.lookUpAll(ledger.reader)).toEqual(history.lookUpAll(history.one.state.reader));
+    logs = await Promise.all(ledger.partitions.map(logOf));
+  }
+}, 240_000);
+
+test(`a history with grants keeps their terms, their order and the notes of its sends (LEDGER_SEED=${SEED})`, async () => {
+  const history = new CreditHistory(SEED);
+  await history.run(100);
   let logs = logsOf(history.four.partitions);
   for (const count of [1, 3]) {
     const { ledger } = await repartitioned(logs, count);

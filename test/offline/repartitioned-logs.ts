@@ -1,6 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { OldRefusals } from '../../src/ledger/tables/old-refusals';
 import { compareAccounts } from '../../src/offline/repartition/balance-report';
 import { LedgerReplay } from '../../src/offline/repartition/ledger-replay';
@@ -38,7 +39,7 @@ export async function repartitioned(
 
 export async function logOf(partition: NewPartition): Promise<Buffer[]> {
   const log: Buffer[] = [];
-  partition.finish(false, new OldRefusals());
+  partition.finish(RULES_VERSIONS.length, false, new OldRefusals());
   const source = await partition.toBackupSource({} as BackupHeader, 0);
   for await (const { batches } of source.entries()) log.push(...batches);
   return log;

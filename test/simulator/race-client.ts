@@ -1,4 +1,6 @@
+import { GRANTS_VERSION } from '../../src/ledger/commands/versions';
 import { ALL_KINDS } from '../partitions/races/control-kinds';
+import { addGrants } from '../partitions/races/credit-kinds';
 import { isRead } from '../partitions/races/kinds';
 import { MidnightCard } from '../partitions/races/midnight-card';
 import { expectModel } from '../partitions/races/model-check';
@@ -25,6 +27,10 @@ const FAMILIES = [
   ['spend', 'spend', 'void', 'with-balances', 'keep'],
   ['forced', 'forced-post', 'freeze', 'plain'],
 ];
+/** Some of these calls are forced. */
+const GRANT_FAMILY = ['spend-grants', 'spend-grants', 'open-grant', 'fund-grant', 'up-to', 'read-spendable'];
+/** No grant expires during a run, so the serial runs need no clock. */
+const GRANT_EXPIRY = 2 * FIRST_TIME;
 
 interface Race {
   readonly plan: RacePlan;
@@ -118,15 +124,18 @@ export class RaceClient {
   }
 
   private newPlan(): RacePlan {
-    const family = this.random.pick(this.families);
+    const hasGrants = this.caller.hasRules(GRANTS_VERSION) && this.random.chance(0.2);
+    const family = hasGrants ? GRANT_FAMILY : this.random.pick(this.families);
     const scene = new Scene(
       this.random,
       this.races.length,
-      family.includes('forced') ? FORCED_LEDGER : LEDGER,
+      hasGrants || family.includes('forced') ? FORCED_LEDGER : LEDGER,
       this.hasKeys,
     );
     scene.setup[0] = this.createLedger;
-    for (const name of [...scene.accounts, scene.bank, scene.unopened]) this.sim.history.apart.add(name);
+    if (hasGrants) addGrants(scene, GRANT_EXPIRY);
+    for (const name of [...scene.accounts, ...scene.grants, scene.bank, scene.unopened])
+      this.sim.history.apart.add(name);
     // No month ends during a run, so the serial runs need no clock.
     if (family.includes('spend')) scene.limitSpending('month');
     const racers = Array.from({ length: scene.pick([2, 3]) }, (_, node) => {

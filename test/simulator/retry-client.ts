@@ -85,6 +85,7 @@ export class RetryClient {
     const kind = random.pick(this.kinds);
     const options = optionsOf(kind).filter((name) => !UNUSED_OPTIONS.includes(name) && random.chance(0.12));
     prepared.push(callOf({ kind, options }, fixture));
+    for (const name of fixture.grants) this.sim.history.apart.add(name);
     return fixture.setup.slice(1);
   }
 

@@ -19,7 +19,11 @@ export class ServiceCaller {
 
   /** Older rules do not promise a serial order, and lack the controls. */
   get hasCoordinatorRules(): boolean {
-    return this.sim.groups.every(({ committed }) => committed.newestState().rulesVersion() >= COORDINATOR_VERSION);
+    return this.hasRules(COORDINATOR_VERSION);
+  }
+
+  hasRules(version: number): boolean {
+    return this.sim.groups.every(({ committed }) => committed.newestState().rulesVersion() >= version);
   }
 
   async waitForCoordinatorRules(stopped: () => boolean): Promise<void> {

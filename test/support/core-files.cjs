@@ -15,6 +15,7 @@ module.exports = [
   // The rules against the model, rows on disk, and events
   'ledger/controls/random-controls',
   'ledger/money-flows/random-flows',
+  'ledger/credits/random-credits',
   'ledger/controls/drawn-fields',
   'ledger/controls/holds-across-periods',
   'ledger/controls/spending-usage',
@@ -63,6 +64,7 @@ module.exports = [
   'partitions/packed-rows',
   'partitions/rounds',
   'partitions/races/command',
+  'partitions/races/credits',
   'partitions/races/serial-order',
   'partitions/races/setup-in-flight',
   'partitions/races/whole-transactions',

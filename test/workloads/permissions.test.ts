@@ -22,9 +22,11 @@ function needsOf({ kind, options }: Variant, limit: Limit): Permission[] {
   const added: string[] = [];
   if (options.some((name) => name.endsWith('conditions'))) added.push('read payer');
   if (options.includes('locked')) added.push('admin');
-  if (options.includes('dry_run')) added.push(`read ${debited}`, `read ${credited}`);
+  if (options.includes('dry_run')) added.push(...needs.map((need) => `read ${need.split(' ')[1]}`));
   if (options.includes('force') && (limited === 'payer' || limited === 'payee')) added.push(`force ${limited}`);
   if (options.includes('force') && (kind === 'post' || kind === 'capture')) added.push('force payer');
+  // A grant has a minimum balance, and its name matches the payer's pattern.
+  if (options.includes('force') && kind.endsWith('grants')) added.push('force payer');
   return [...new Set([...needs, ...(added as Permission[])])];
 }
 

@@ -119,14 +119,31 @@ export class CreditDrawer {
     const blocked = this.facts.accounts.find((one) => isBlocked(one) && (!one.grant || random.chance(0.1)));
     if (blocked && random.chance(0.7))
       return { ...update(blocked.name, { closed: false }), frozen: 'none', spendingLimits: [] } as Command;
-    const change = random.pick<object>([
+    return this.block(this.ownerOrGrant(this.owner(), time));
+  }
+
+  block(name: string): Command {
+    const change = this.random.pick<object>([
       { closed: true },
       { closed: true },
       { frozen: 'debits' },
-      { frozen: random.pick(['credits', 'all']) },
+      { frozen: 'debits' },
+      { frozen: this.random.pick(['credits', 'all']) },
       { spendingLimits: this.spendingLimits() },
     ]);
-    return { ...update(this.ownerOrGrant(this.owner(), time), {}), ...change } as Command;
+    return { ...update(name, {}), ...change } as Command;
+  }
+
+  /** Sends all that an owner and its grants have, or some of it if the owner has no minimum. */
+  spendAll(owner: string, isPending: boolean): SendRequest {
+    const from = [{ account: owner, max: undefined, grants: true as const }];
+    const request = this.request(
+      from,
+      [destinationOf('bank', 'remaining')],
+      owner === OWNERS[2] ? '40' : undefined,
+      isPending,
+    );
+    return { ...request, conditions: [] };
   }
 
   /** The node has not listed the grants of the request yet. */
@@ -148,7 +165,8 @@ export class CreditDrawer {
     if (random.chance(0.15)) payees.unshift(random.pick([`new:${this.names++}`, `new:${this.names++}`, 'yen:a']));
     if (random.chance(0.25)) return this.request(sources, this.filled(payees, 1 + random.below(3)), undefined);
     const destinations = owner && random.chance(0.6) ? [destinationOf('shop', 'remaining')] : this.waterfall(payees);
-    return this.request(sources, destinations, random.chance(0.07) ? undefined : this.amount(1_500));
+    const request = this.request(sources, destinations, random.chance(0.07) ? undefined : this.amount(1_500));
+    return random.chance(0.02) ? { ...request, ledger: random.pick(['EUR', 'UNKNOWN']) } : request;
   }
 
   /** A transaction in dollars and yen, or in dollars only, whose legs alternate between the ledgers. */
@@ -208,7 +226,7 @@ export class CreditDrawer {
     return transfer({ id: this.id(), from, to, amount: this.amount(), flags });
   }
 
-  request(
+  private request(
     sources: readonly Source[],
     destinations: readonly Destination[],
     amount: string | undefined,
@@ -287,6 +305,6 @@ export class CreditDrawer {
   }
 }
 
-export function destinationOf(account: string, share?: string): Destination {
+function destinationOf(account: string, share?: string): Destination {
   return { account, amount: undefined, share };
 }

@@ -16,7 +16,7 @@ import { keyOf } from '../model/facts';
 import { grantsOf, spendableOf } from '../model/grants';
 import { find } from '../model/transfers';
 import { recordsOf } from '../money-flows/flow-drawer';
-import { CreditDrawer, destinationOf, type Listing, OWNERS, type SendRequest } from './credit-drawer';
+import { CreditDrawer, type Listing, OWNERS, type SendRequest } from './credit-drawer';
 import { situationsOf, SPLIT_SITUATIONS } from './credit-situations';
 
 export const CREDIT_HISTORIES_IN_CI = 12;
@@ -82,8 +82,7 @@ export class CreditHistory extends ComparedLedgers {
     await this.do(openings);
     await this.do([extra]);
     await this.do(unexpired.map(({ name }) => drawer.payment('bank', name)));
-    const from = [{ account: owner, max: undefined, grants: true as const }];
-    const request = { ...drawer.request(from, [destinationOf('bank', 'remaining')], undefined), conditions: [] };
+    const request = drawer.spendAll(owner, false);
     await this.send(request);
     this.wait(100 * STEP_MS);
     if ((await this.do([extra])) === 'ok') this.seen.add(FREED_PLACE);
@@ -100,16 +99,6 @@ export class CreditHistory extends ComparedLedgers {
     return [this.accountsIn(reader), terms, notes, this.ownersIn(reader)];
   }
 
-  /** Returns the sends with grants that have succeeded, without their lists. */
-  get sendsWithGrants(): SendRequest[] {
-    return this.decided.filter(
-      (request): request is SendRequest =>
-        request.order.action === 'send' &&
-        request.order.sources.some(({ grants }) => grants) &&
-        this.transactions.includes(request.id),
-    );
-  }
-
   private async step(): Promise<unknown> {
     const { drawer, random, decided, transactions } = this;
     const dice = random.next();
@@ -119,7 +108,9 @@ export class CreditHistory extends ComparedLedgers {
     if (dice < 0.32) return this.do([drawer.update(this.time)]);
     if (dice < 0.38 || transactions.length === 0) return this.exchange();
     if (dice < 0.47) return this.send(drawer.send(undefined, this.time));
-    if (dice < 0.65) return this.send(drawer.send(drawer.owner(), this.time));
+    if (dice < 0.61) return this.send(drawer.send(drawer.owner(), this.time));
+    if (dice < 0.63) return this.spendBesideBlock();
+    if (dice < 0.65) return this.holdPastExpiry();
     if (dice < 0.68) return this.openDuringSend();
     if (dice < 0.87) return this.followUp(random.pick(transactions.slice(random.pick([-2, -8]))));
     if (dice < 0.97 && decided.length > 0) return this.retry(random.pick(decided.slice(-20)));
@@ -149,6 +140,24 @@ export class CreditHistory extends ComparedLedgers {
   private async send(request: SendRequest): Promise<void> {
     const result = await this.split(request, this.listed(request));
     expectEqual(result === 'grants_changed', false, 'whether a new list of grants is outdated');
+  }
+
+  /** Independent draws rarely block a funded grant and then send so much that it matters. */
+  private async spendBesideBlock(): Promise<void> {
+    const { drawer } = this;
+    const owner = drawer.owner();
+    const { name } = await this.addGrant(owner);
+    await this.do([drawer.block(name), drawer.payment('bank', owner)]);
+    await this.send(drawer.spendAll(owner, false));
+  }
+
+  private async holdPastExpiry(): Promise<void> {
+    const owner = this.drawer.owner();
+    const { grant } = await this.addGrant(owner);
+    const request = this.drawer.spendAll(owner, true);
+    await this.send(request);
+    this.wait(Math.max(0, Math.floor(((grant!.expiresAt ?? 0) - this.time) / STEP) - 1) * STEP_MS);
+    if (this.transactions.includes(request.id)) await this.followUp(request.id);
   }
 
   private async openDuringSend(): Promise<void> {
@@ -205,7 +214,7 @@ export class CreditHistory extends ComparedLedgers {
       }),
     };
     const ofHolds: Listing = {
-      action: this.random.pick(['post', 'post', 'void'] as const),
+      action: this.random.pick(['post', 'post', 'post', 'void', 'void'] as const),
       transaction,
       targets: holds.map((one) => ({
         id: idOf(one),

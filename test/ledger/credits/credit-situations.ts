@@ -55,7 +55,8 @@ const NEW_SENDS: Situations<Send> = {
   'a forced send has up_to': (send) => send.request.force && filled(send).length > 0,
   'a send opens an account with up_to': (send) => filled(send).some(({ version }) => version === 1),
   'an account with up_to is missing': ({ result }) => result === 'credit_account_not_found',
-  'an account with up_to is in another ledger': ({ result }) => result === 'accounts_must_have_the_same_ledger',
+  'an account with up_to is in another ledger': ({ result, order }) =>
+    result === 'accounts_must_have_the_same_ledger' && order.destinations.some(({ account }) => account === 'yen:a'),
   'an unlimited source fills accounts': (send) => onlyFills(send) && send.legs[0]?.debit!.name === 'bank',
   'there is nothing to fill': (send) => onlyFills(send) && send.result === 'ok' && send.legs.length === 0,
   'grants fill an account': (send) => filled(send).length > 0 && grantsThatPaid(send).length > 0,

@@ -22,8 +22,8 @@ function ledgerOfSend(facts: Facts, request: SplitRequest, send: Send): ModelLed
   const sources = namedSources(send);
   const [missing] = sources.flatMap((source) => errorOf(source, 'debit_account_not_found') ?? []);
   if (missing !== undefined) return missing;
-  const ledger = named ?? ledgerOf(sources[0]!);
-  if (sources.some((source) => ledgerOf(source) !== ledger)) return 'accounts_must_have_the_same_ledger';
+  const ledger = request.ledger === '' ? ledgerOf(sources[0]!) : named;
+  if (!ledger || sources.some((source) => ledgerOf(source) !== ledger)) return 'accounts_must_have_the_same_ledger';
   const [owner] = sources.flatMap(({ account: name, grants }) => (grants ? (find(facts, { name }) ?? []) : []));
   const blocked = owner && payerError(owner, request.force && !request.unforcedAccounts?.has(owner.name));
   if (blocked) return blocked;
