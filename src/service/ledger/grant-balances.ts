@@ -36,16 +36,25 @@ export async function readOwner(
 ): Promise<Read<OwnerState>> {
   const name = checkedAccountName(text, field);
   await requireRules(ledger, GRANTS, budget);
+  const time = systemClock.wallMicros();
   return readAt(ledger.ofGrants(name), consistency, budget, (reader) => {
-    const state = withSpendable(reader, access, readableAccount(reader, access, name, field));
+    const state = withSpendable(reader, access, readableAccount(reader, access, name, field), time);
     if (state) return state;
     throw access.refusal('read', EVERYTHING, 'The permissions do not cover all unexpired grants of the account.');
   });
 }
 
-/** Returns undefined if the caller may not read one of the grants. */
-export function withSpendable(reader: LedgerReader, access: Access, owner: AccountState): OwnerState | undefined {
-  const { spendable, grants } = spendableOf(reader, owner.account, systemClock.wallMicros());
+/**
+ * Returns undefined if the caller may not read one of the grants.
+ * @param time in microseconds. Take it before the read, which is repeated on other nodes until it asks nothing new
+ */
+export function withSpendable(
+  reader: LedgerReader,
+  access: Access,
+  owner: AccountState,
+  time: number,
+): OwnerState | undefined {
+  const { spendable, grants } = spendableOf(reader, owner.account, time);
   if (!grants.every(({ account }) => access.mayRead(account))) return undefined;
   const { scale } = owner.account.ledger;
   const balances = grants.map(({ account: { name, grant }, balance, offer }) => {

@@ -3,7 +3,7 @@
  * any other source. The state machine stores nothing if that list is outdated, and the node then lists them again.
  */
 import { NodeError } from '../../errors/node-error';
-import { ownerOf, withListedGrants } from '../../ledger/grants/grant-listing';
+import { withListedGrants } from '../../ledger/grants/grant-listing';
 import { type LedgerReader } from '../../ledger/reader';
 import { type SplitRequest } from '../../ledger/splits/split';
 import { needsRelisting, relistGrants } from '../../partitions/grant-relisting';
@@ -30,34 +30,35 @@ export async function sendWithGrants(
   const { access, budget } = context;
   // A replica of an older release could not even list the grants.
   await requireRules(ledger, GRANTS, budget);
-  const listed = await ledger.lookUp(remainingWorkMs(budget), (reader) =>
-    withUsableGrants(request, reader, access, isDryRun),
-  );
+  const listed = await ledger.lookUp(remainingWorkMs(budget), grantListerOf(request, access, isDryRun));
   const result = listed && (await runSplit(services, listed, isDryRun, context));
   return result && !hasOutdatedGrants(result) ? result : sendWithCurrentGrants(services, request, isDryRun, context);
 }
 
 /**
- * Adds the grants that the reader knows. Returns undefined unless the caller may certainly use them, because a retry must
- * not be refused for a grant that was opened after its first attempt.
+ * Returns a function that adds the grants that a reader knows to a send. It returns undefined unless the caller may
+ * certainly use them, because a retry must not be refused for a grant that was opened after its first attempt.
  */
-export function withUsableGrants(
+export function grantListerOf(
   request: SplitRequest,
-  reader: LedgerReader,
   { grants: permissions }: Access,
   isDryRun: boolean,
-): SplitRequest | undefined {
+): (reader: LedgerReader) => SplitRequest | undefined {
   const { order } = request;
-  if (order.action !== 'send' || ownerOf(order) === undefined) return request;
-  if (request.force && !permissions.allowsAll('force')) return undefined;
-  if (permissions.allowsAll('transfer') && !isDryRun) return { ...request, order: withListedGrants(order, reader) };
-  // The partition may have been idle since a grant expired, and such a grant must need no permission.
-  const listed = withListedGrants(order, reader, systemClock.wallMicros());
-  const allowsListed = (operation: 'debit' | 'read'): boolean =>
-    listed.sources.every(
-      ({ account, isListed }) => !isListed || allowsExistingAccount(permissions, reader, operation, account),
-    );
-  return allowsListed('debit') && (!isDryRun || allowsListed('read')) ? { ...request, order: listed } : undefined;
+  if (order.action !== 'send' || (request.force && !permissions.allowsAll('force'))) return () => undefined;
+  if (permissions.allowsAll('transfer') && !isDryRun)
+    return (reader) => ({ ...request, order: withListedGrants(order, reader) });
+  // The partition may have been idle since a grant expired, and such a grant must need no permission. The time is taken
+  // once, because a lookup on another node is repeated until it asks nothing new.
+  const time = systemClock.wallMicros();
+  return (reader) => {
+    const listed = withListedGrants(order, reader, time);
+    const allowsListed = (operation: 'debit' | 'read'): boolean =>
+      listed.sources.every(
+        ({ account, isListed }) => !isListed || allowsExistingAccount(permissions, reader, operation, account),
+      );
+    return allowsListed('debit') && (!isDryRun || allowsListed('read')) ? { ...request, order: listed } : undefined;
+  };
 }
 
 export function hasOutdatedGrants({ outcome }: DecidedTransaction): boolean {

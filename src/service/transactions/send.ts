@@ -17,7 +17,7 @@ import { missingFeature } from '../ledger/require-rules';
 import { knownState } from '../ledger/submit-items';
 import { submitSplit } from './submit-split';
 import { type DecidedTransaction, type WriteServices, splitRecords } from './run-transaction';
-import { sendWithGrants, withUsableGrants } from './send-grants';
+import { grantListerOf, sendWithGrants } from './send-grants';
 import { type CheckedOrder, orderOf } from './send-order';
 import { fieldError, sharedFieldsOf } from './split-request';
 import { type Ledger } from '../../partitions/ledger';
@@ -73,7 +73,9 @@ export function knownSend(request: SendRequest, ledger: Ledger, access: Access):
   const sharedFields = checkedFieldsOf(request, reader);
   const found = ledgerOf(request, reader, access);
   if (found === undefined) return undefined;
-  const split = withUsableGrants(splitOf(sharedFields, orderOf(request, found), found.code), reader, access, false);
+  const checked = orderOf(request, found);
+  const named = splitOf(sharedFields, checked, found.code);
+  const split = ownerOf(checked.order) === undefined ? named : grantListerOf(named, access, false)(reader);
   const send = split && new CheckedSend(split, reader);
   // A refusal for the rules version would fail all the calls that are submitted with this one.
   return send && !missingFeature(ledger, send.records) ? send : undefined;
