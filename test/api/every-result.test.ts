@@ -116,11 +116,14 @@ const OF_OTHERS = [
   'ledger_not_found',
   'account_not_found',
   'limit_violated',
+  'grant_invalid',
+  'too_many_grants',
+  'exists_with_different_grant',
   'id_expired',
   'id_must_carry_time',
 ];
-/** No API lets a malformed record reach the log, and the other two results need several partitions. */
-const NEVER = ['malformed_record', 'transfer_under_way', 'partition_unavailable'];
+/** No API lets a malformed record reach the log, the node handles the next one itself, and the rest need several partitions. */
+const NEVER = ['malformed_record', 'grants_changed', 'transfer_under_way', 'partition_unavailable'];
 /** No API shows the first one. test/ledger/money-flows has all three. */
 const OF_SENDS = ['record_unused', 'source_unlimited', 'send_amounts_mismatch'];
 /** whole-transactions.test.ts and guarded-changes.test.ts have these. */
@@ -231,6 +234,23 @@ describe('results of ledgers and accounts', () => {
     expect(await send('PATCH', '/accounts/nobody', { closed: true })).toEqual(described('account_not_found'));
     await create([pay]);
     expect(await send('PATCH', '/accounts/Alice', { max_balance: '0.99' })).toEqual(described('limit_violated'));
+  });
+
+  test('are returned when grants are opened', async () => {
+    const grant = (name: string, terms = {}) => ({ name, ledger: 'USD', grant: { of: 'Alice', ...terms } });
+    const accounts = [
+      grant('Alice:x', { priority: 101 }),
+      grant('Alice:x', { expires_at: 1_900_000_000 }),
+      ...Array.from({ length: 101 }, (_, i) => grant(`Alice:${i}`)),
+    ];
+    const { response } = await call(ledger, OpenAccounts, { accounts });
+    const results = response.results.map(({ result }) => result!.result);
+    expect(results).toEqual(['grant_invalid', 'time_invalid', ...Array(100).fill('ok'), 'too_many_grants']);
+    expect(await send('POST', '/accounts', grant('Alice:100'))).toEqual(described('too_many_grants'));
+    expect(await send('POST', '/accounts', grant('Bob:0'))).toEqual(described('grant_invalid'));
+    expect(await send('POST', '/accounts', grant('Alice:0', { priority: 1 }))).toEqual(
+      described('exists_with_different_grant'),
+    );
   });
 });
 
