@@ -6,6 +6,7 @@ import { Workload } from '../../src/bench/load/workload';
 import { type LedgerClient, partitionOfKey } from '../../src/client';
 import { expectOk } from '../load/client-calls';
 import { Shop } from '../orders/shop';
+import { prepareOwners, SEND_TITLES, type SendKind } from './grant-sends';
 
 export interface LineOptions {
   readonly nodes: number;
@@ -46,6 +47,8 @@ export const COST_LINES = {
     withOldOrders(options, 'a lookup of an order', async (client, order) =>
       expectOk('order', (await client.getTransaction(order)).result),
     ),
+  grants: (options) => withOwners(options, ['named', 'listed']),
+  'expired-grants': (options) => withOwners(options, ['listed', 'aged']),
   rows: (options) =>
     withWallets(options, 1, (workload) =>
       Promise.resolve([{ title: 'a packed row', run: (seconds) => runStep(workload, ROWS_STEP, seconds) }]),
@@ -76,6 +79,20 @@ function withOldOrders(
     prepare: (seconds) => loopOf(options, () => shop.order())(seconds / 2),
     run: loopOf(options, () => call(shop.client, `order-${calls % shop.orders}`, calls++)),
   }));
+}
+
+/** Each kind of send has owners of its own in one cluster. */
+async function withOwners(options: LineOptions, kinds: readonly SendKind[]): Promise<StartedLine> {
+  const shop = await Shop.start({ ...options, partitions: 1, buyers: 0, database: 'off', isSecure: false });
+  try {
+    const loads: CostedLoad[] = [];
+    for (const kind of kinds)
+      loads.push({ title: SEND_TITLES[kind], run: loopOf(options, await prepareOwners(shop.client, kind)) });
+    return { cluster: shop.cluster, loads, close: () => shop.close() };
+  } catch (error) {
+    await shop.close();
+    throw error;
+  }
 }
 
 async function withWallets(
