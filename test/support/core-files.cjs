@@ -75,6 +75,8 @@ module.exports = [
   'client/refused-callers',
   'workloads/permissions',
   'security/permissions/forced-limits',
+  'security/permissions/grants',
+  'api/grants',
   'security/tenants/isolation',
   'security/tenants/sends',
 
