@@ -157,11 +157,12 @@ class AccountCalls:
             ledger=ledger,
             name_prefix=prefix,
             overdrawn=overdrawn,
-            unswept=unswept or None,
             labels=label_list(labels),
             page_size=page_size,
             consistency=consistency,
         )
+        if unswept:
+            request.unswept = unswept
         while True:
             page = await self._caller.call(LEDGER + "ListAccounts", request, pb.ListAccountsResponse, "read", timeout)
             for account in page.accounts:
@@ -188,7 +189,9 @@ class AccountCalls:
         unexpired grants and `spendable` to the current balance.
         """
         point = point_in_time(at, before, time_zone, by_effective_time)
-        request = pb.GetBalanceRequest(account=account, at=point, grants=grants or None, consistency=consistency)
+        request = pb.GetBalanceRequest(account=account, at=point, consistency=consistency)
+        if grants:
+            request.grants = grants
         response = await self._caller.call(LEDGER + "GetBalance", request, pb.GetBalanceResponse, "read", timeout)
         balance = balance_of(response.balance)
         if grants:

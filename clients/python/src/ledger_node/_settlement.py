@@ -75,7 +75,7 @@ class SettlementCalls(MoneyCalls, HistoryCalls):
         # Building the send now reveals a wrong argument, or a field that the cluster lacks, before anything is posted.
         rest = send_request(sources or (), destinations or ())
         deadline = monotonic() + (self._caller.timeout if timeout is None else seconds(timeout))
-        settler = _Settler(self, deadline, Details(**details))
+        settler = _Settler(self, deadline, cast(Details, details))
         try:
             await self._caller.confirm_rules(rest, timeout)
             return await settler.run(id, cost_text, None if sources is None else rest)
@@ -150,7 +150,8 @@ class _Settler:
     async def _read(self, id: str, is_transaction: bool) -> _Reservation:
         if is_transaction:
             transaction = await self._client.get_transaction(id, timeout=self._time_left())
-            id, transfers, held = transaction.id, transaction.transfers, transaction.net and transaction.net.held
+            id, transfers = transaction.id, transaction.transfers
+            held = transaction.net.held if transaction.net else None
         else:
             transfer = await self._client.get_transfer(id, timeout=self._time_left())
             id, transfers = transfer.id, [transfer]
