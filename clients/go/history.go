@@ -62,10 +62,26 @@ func (c *Client) TransfersPage(ctx context.Context, request *ledgerv1.ListTransf
 
 // Transfers yields the matching transfers of all pages. An error is the last item.
 func (c *Client) Transfers(ctx context.Context, request *ledgerv1.ListTransfersRequest) iter.Seq2[*ledgerv1.ListedTransfer, error] {
+	return c.listTransfers(ctx, ledgerv1.Ledger_ListTransfers_FullMethodName, request)
+}
+
+// TransfersWithSubaccountsPage is like [Client.TransfersPage], for the request's account and the accounts below it.
+func (c *Client) TransfersWithSubaccountsPage(ctx context.Context, request *ledgerv1.ListTransfersRequest) (*ledgerv1.ListTransfersResponse, error) {
+	p := plan{method: ledgerv1.Ledger_ListTransfersWithSubaccounts_FullMethodName}
+	return call[ledgerv1.ListTransfersResponse](ctx, c, p, request)
+}
+
+// TransfersWithSubaccounts is like [Client.Transfers], for the request's account and the accounts below it. The requests
+// for statements, totals and holds have the field ParentAccount for that purpose.
+func (c *Client) TransfersWithSubaccounts(ctx context.Context, request *ledgerv1.ListTransfersRequest) iter.Seq2[*ledgerv1.ListedTransfer, error] {
+	return c.listTransfers(ctx, ledgerv1.Ledger_ListTransfersWithSubaccounts_FullMethodName, request)
+}
+
+func (c *Client) listTransfers(ctx context.Context, method string, request *ledgerv1.ListTransfersRequest) iter.Seq2[*ledgerv1.ListedTransfer, error] {
 	return pages(request.PageToken, func(token string) ([]*ledgerv1.ListedTransfer, string, error) {
 		next := proto.CloneOf(request)
 		next.PageToken = token
-		page, err := c.TransfersPage(ctx, next)
+		page, err := call[ledgerv1.ListTransfersResponse](ctx, c, plan{method: method}, next)
 		return page.GetTransfers(), page.GetNextPageToken(), err
 	})
 }

@@ -493,6 +493,8 @@ export const listOptions = optionsOf<ListOptions>({
 });
 export const listHoldsOptions = optionsOf<ListHoldsOptions>({
   ...COMMON_OPTION_FIELDS,
+  subaccounts: flag,
+  ledger: text,
   side: oneOf('debit', 'credit'),
   pageSize: uint32,
   pageToken: text,
@@ -500,6 +502,7 @@ export const listHoldsOptions = optionsOf<ListHoldsOptions>({
 export const listTransfersOptions = optionsOf<ListTransfersOptions>({
   ...COMMON_OPTION_FIELDS,
   account: text,
+  subaccounts: flag,
   side: oneOf('debit', 'credit'),
   ids: names,
   ledger: text,

@@ -36,6 +36,7 @@ import {
   consistencyToWire,
   itemOutcome,
   ledgerToWire,
+  accountsToWire,
   listRequest,
   openAccountOutcome,
   pointToWire,
@@ -214,7 +215,7 @@ export class LedgerCalls {
 
   async listHolds(account: string, options: Timed<ListHoldsOptions>): Promise<HoldPage> {
     const request = {
-      account,
+      ...accountsToWire(account, options),
       side: sideToWire(options.side),
       consistency: this.consistency(options),
       ...pageToWire(options),
@@ -297,7 +298,8 @@ export class LedgerCalls {
 
   async listTransfers(options: Timed<ListTransfersOptions>): Promise<TransferPage> {
     const request = { ...listRequest(options), consistency: this.consistency(options) };
-    const response = await this.read(options, LEDGER_SERVICE.ListTransfers, request);
+    const method = options.subaccounts ? LEDGER_SERVICE.ListTransfersWithSubaccounts : LEDGER_SERVICE.ListTransfers;
+    const response = await this.read(options, method, request);
     this.recordPosition(response.position);
     return transferPage(response);
   }

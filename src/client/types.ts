@@ -611,7 +611,8 @@ export interface ListOptions extends ReadOptions {
   readonly pageToken?: string;
 }
 
-export interface ListHoldsOptions extends ReadOptions, Pick<ListTransfersOptions, 'side' | 'pageSize' | 'pageToken'> {}
+export interface ListHoldsOptions
+  extends ReadOptions, Pick<ListTransfersOptions, 'side' | 'subaccounts' | 'ledger' | 'pageSize' | 'pageToken'> {}
 
 export interface HoldPage {
   /** The pending transfers, without `hold.changedBy`. */
@@ -702,6 +703,11 @@ export interface BalanceOptions extends ReadOptions {
 export interface TransferFilter {
   /** Only transfers from or to this account. Each result includes the account's balance after that transfer. */
   readonly account?: string;
+  /**
+   * Also covers the accounts whose names begin with the account's name and a colon; at most 1,000. They are those of
+   * `ledger`, or else of the account's ledger. A transfer among them is listed once, with a change of zero.
+   */
+  readonly subaccounts?: boolean;
   readonly side?: 'debit' | 'credit';
   /** Only transfers with these ids, at most 1,000. */
   readonly ids?: readonly string[];
@@ -751,6 +757,8 @@ export interface StatementEntry {
    * The posted balance after the transfer. Undefined in a list by effective time if the filters exclude some transfers.
    */
   readonly balance: string | undefined;
+  /** With `subaccounts`: those of the covered accounts that the row concerns. */
+  readonly accounts?: readonly string[];
 }
 
 export interface ListedTransfer extends TransferView {
@@ -780,6 +788,8 @@ export interface TransferPage {
   /** For a statement: the balances before and after the whole range. */
   readonly opening: BalanceView | undefined;
   readonly closing: BalanceView | undefined;
+  /** With `subaccounts`: the number of accounts that are covered. */
+  readonly accounts?: number;
 }
 
 export type WatchOptions = ReadOptions;

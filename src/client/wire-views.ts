@@ -328,6 +328,14 @@ export function listRequest(
   };
 }
 
+/** With subaccounts, `account` stays empty, so that an older server refuses the request instead of answering for one account. */
+export function accountsToWire(
+  account: string,
+  { subaccounts, ledger }: Pick<ListTransfersOptions, 'subaccounts' | 'ledger'>,
+): Partial<Record<'account' | 'parent_account' | 'ledger', string>> {
+  return { ...(subaccounts ? { parent_account: account } : { account }), ...(ledger !== undefined && { ledger }) };
+}
+
 export function transferPage(response: wire.ListTransfersResponse): TransferPage {
   const { transfers, opening, closing } = response;
   return {
@@ -336,6 +344,7 @@ export function transferPage(response: wire.ListTransfersResponse): TransferPage
     position: positionOf(response.position),
     opening: opening === null ? undefined : balanceView(opening),
     closing: closing === null ? undefined : balanceView(closing),
+    ...(response.accounts !== undefined && { accounts: response.accounts }),
   };
 }
 
@@ -362,6 +371,7 @@ function listedTransfer({
 }
 
 export function entryView({
+  accounts,
   side,
   change,
   pending_change: pendingChange,
@@ -375,6 +385,7 @@ export function entryView({
     pendingChange,
     balance,
     ...(debitsPendingChange && creditsPendingChange && { debitsPendingChange, creditsPendingChange }),
+    ...(accounts.length > 0 && { accounts }),
   };
 }
 

@@ -72,10 +72,42 @@ export interface ListCursor {
   readonly refusal?: { readonly time: number; readonly partition: number; readonly offset: number } | undefined;
 }
 
+/** An account and the accounts whose names continue its name after a colon, in one ledger. The account need not exist. */
+export interface AccountTree {
+  readonly name: string;
+  readonly ledger: string;
+  /** The scale of the ledger, which a partition without such accounts does not know. */
+  readonly scale: number;
+}
+
+/** A customer who gets an account for each month's grant stays below this for 80 years. */
+export const MAX_TREE_ACCOUNTS = 1_000;
+
+export interface TreeMember {
+  readonly handle: number;
+  readonly name: string;
+}
+
+/** Asks for a partition's accounts of a tree, as of a state or else the newest one. */
+export interface TreeQuery extends CallerQuery {
+  readonly kind: 'tree';
+  readonly tree: AccountTree;
+  readonly asOf?: AsOf | undefined;
+}
+
+export interface TreeResult {
+  /** If there are too many, this has one more than the limit. */
+  readonly members: readonly TreeMember[];
+}
+
 export interface PastTransfersQuery extends CallerQuery {
   readonly kind: 'transfers';
   /** If set, only transfers of the account with this handle are listed, each with the resulting balance. */
   readonly account?: number;
+  /** Takes the place of `account`. The entries have no balance, and a transfer within the tree changes nothing. */
+  readonly tree?: AccountTree;
+  /** The names of the tree's accounts in all partitions, if refused payments to them are to be listed too. */
+  readonly refusedTo?: readonly string[];
   readonly side?: 'debit' | 'credit';
   /** If set, transfers that certainly involve none of these accounts are skipped. */
   readonly scope?: ReadScope;
@@ -125,6 +157,8 @@ export interface PastTransfersQuery extends CallerQuery {
   readonly limit: number;
   /** Set for every page after the first: the `asOf` of the first page, and where the previous page ended. */
   readonly after?: { readonly asOf: AsOf; readonly place: ListCursor };
+  /** Fixes the state of a list that has no `after`. */
+  readonly asOf?: AsOf;
   /**
    * Set if the list is merged with those of other partitions; see projection/history/round-order.ts. Without `after`,
    * the list has the transfers from `cut` on, or those before it if the newest come first.
@@ -140,6 +174,8 @@ export interface SumsQuery extends CallerQuery {
   readonly pattern?: string;
   readonly prefix?: string;
   readonly name?: string;
+  /** Selects the account with this name, and those below it. */
+  readonly parent?: string;
   /** Selects the first `limit` accounts whose names sort after this name. */
   readonly afterName?: string;
   /** Leaves out the accounts that were not open yet at the end of the range. */
@@ -244,7 +280,8 @@ export interface SearchResult {
 }
 
 export type AccountHistoryQuery = PastBalanceQuery | BalancesQuery | PastTransfersQuery;
-export type HistoryQuery = AccountHistoryQuery | SumsQuery | ActivityQuery | SearchQuery | EventRecordsQuery;
+export type HistoryQuery =
+  AccountHistoryQuery | SumsQuery | ActivityQuery | SearchQuery | EventRecordsQuery | TreeQuery;
 
 export interface PastBalance {
   readonly debitsPosted: string;
@@ -276,6 +313,8 @@ export interface StatementEntry {
   readonly pendingBySide?: Readonly<Record<'debit' | 'credit', string>>;
   /** The posted balance after the transfer. Undefined if filters omit some of the account's transfers. */
   readonly balance?: string;
+  /** In the list of a tree: those of its accounts that the row concerns. */
+  readonly accounts?: readonly string[];
 }
 
 export interface PastHold {
@@ -313,10 +352,12 @@ export interface PastTransfer extends Omit<TransferView, StoredOnlyFields> {
   readonly entry?: StatementEntry;
   /** Set in a grouped list, where the transfer stands for its transaction: whom the account paid, or was paid by. */
   readonly otherAccounts?: readonly string[];
+  /** Set in a grouped list that is merged with others: the position after the transaction. */
+  readonly place?: ListCursor;
   readonly labels?: Labels;
 }
 
-export interface PastTransfersResult {
+export interface PastTransfersResult extends Partial<TreeResult> {
   readonly asOf: AsOf;
   readonly transfers: readonly PastTransfer[];
   /** The transfers as the HTTP API returns them. If this is set, `transfers` is empty. */
@@ -346,6 +387,7 @@ export interface HistoryResults {
   readonly balances: BalancesResult;
   readonly transfers: PastTransfersResult;
   readonly sums: SumsResult;
+  readonly tree: TreeResult;
 }
 
 export type HistoryResultOf<Q extends HistoryQuery> = HistoryResults[Q['kind']];

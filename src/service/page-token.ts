@@ -29,7 +29,7 @@ export function decodePageToken(
   token: string,
   count: number,
   filters: string,
-  isValid: (value: number) => boolean,
+  isValid: (value: number, index: number) => boolean,
 ): number[] {
   const bytes = hasNumbers(token, count) ? Buffer.from(token, 'base64url') : Buffer.alloc(0);
   const hasExpectedLayout = bytes.length === sizeOf(count) && bytes[0] === VERSION;

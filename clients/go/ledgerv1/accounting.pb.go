@@ -553,8 +553,11 @@ type GetTotalsRequest struct {
 	Ledger  string                 `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
 	Pattern string                 `protobuf:"bytes,2,opt,name=pattern,proto3" json:"pattern,omitempty"`
 	// Absent for the current totals. An offset needs a ledger with one partition.
-	At            *PointInTime `protobuf:"bytes,3,opt,name=at,proto3" json:"at,omitempty"`
-	Consistency   *Consistency `protobuf:"bytes,4,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	At          *PointInTime `protobuf:"bytes,3,opt,name=at,proto3" json:"at,omitempty"`
+	Consistency *Consistency `protobuf:"bytes,4,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	// Set this instead of `pattern` to sum that account and its subaccounts, as in ListTransfersWithSubaccounts.
+	// A node before version 0.7 refuses the request, because `pattern` is empty.
+	ParentAccount *string `protobuf:"bytes,5,opt,name=parent_account,json=parentAccount,proto3,oneof" json:"parent_account,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -615,6 +618,13 @@ func (x *GetTotalsRequest) GetConsistency() *Consistency {
 		return x.Consistency
 	}
 	return nil
+}
+
+func (x *GetTotalsRequest) GetParentAccount() string {
+	if x != nil && x.ParentAccount != nil {
+		return *x.ParentAccount
+	}
+	return ""
 }
 
 type GetTotalsResponse struct {
@@ -701,16 +711,21 @@ type GetStatementRequest struct {
 	// "transaction" gives one row for each transaction, which a page never splits. The default is "transfer".
 	Group string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
 	// These fields have the same meaning as in ListTransfersRequest.
-	By            TimeBasis    `protobuf:"varint,3,opt,name=by,proto3,enum=ledger.v1.TimeBasis" json:"by,omitempty"`
-	FromOffset    *int64       `protobuf:"varint,4,opt,name=from_offset,json=fromOffset,proto3,oneof" json:"from_offset,omitempty"`
-	ToOffset      *int64       `protobuf:"varint,5,opt,name=to_offset,json=toOffset,proto3,oneof" json:"to_offset,omitempty"`
-	FromTime      *uint64      `protobuf:"varint,6,opt,name=from_time,json=fromTime,proto3,oneof" json:"from_time,omitempty"`
-	ToTime        *uint64      `protobuf:"varint,7,opt,name=to_time,json=toTime,proto3,oneof" json:"to_time,omitempty"`
-	NewestFirst   bool         `protobuf:"varint,8,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
-	Labels        []*Label     `protobuf:"bytes,9,rep,name=labels,proto3" json:"labels,omitempty"`
-	PageSize      uint32       `protobuf:"varint,10,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken     string       `protobuf:"bytes,11,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	Consistency   *Consistency `protobuf:"bytes,12,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	By          TimeBasis    `protobuf:"varint,3,opt,name=by,proto3,enum=ledger.v1.TimeBasis" json:"by,omitempty"`
+	FromOffset  *int64       `protobuf:"varint,4,opt,name=from_offset,json=fromOffset,proto3,oneof" json:"from_offset,omitempty"`
+	ToOffset    *int64       `protobuf:"varint,5,opt,name=to_offset,json=toOffset,proto3,oneof" json:"to_offset,omitempty"`
+	FromTime    *uint64      `protobuf:"varint,6,opt,name=from_time,json=fromTime,proto3,oneof" json:"from_time,omitempty"`
+	ToTime      *uint64      `protobuf:"varint,7,opt,name=to_time,json=toTime,proto3,oneof" json:"to_time,omitempty"`
+	NewestFirst bool         `protobuf:"varint,8,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
+	Labels      []*Label     `protobuf:"bytes,9,rep,name=labels,proto3" json:"labels,omitempty"`
+	PageSize    uint32       `protobuf:"varint,10,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken   string       `protobuf:"bytes,11,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	Consistency *Consistency `protobuf:"bytes,12,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	// Set this instead of `account` to cover that account and its subaccounts, as in ListTransfersWithSubaccounts.
+	// A node before version 0.7 refuses the request, because `account` is empty.
+	ParentAccount *string `protobuf:"bytes,13,opt,name=parent_account,json=parentAccount,proto3,oneof" json:"parent_account,omitempty"` // rules: any
+	// With `parent_account`: the ledger of the accounts. It is needed only if that account does not exist.
+	Ledger        *string `protobuf:"bytes,14,opt,name=ledger,proto3,oneof" json:"ledger,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -827,6 +842,20 @@ func (x *GetStatementRequest) GetConsistency() *Consistency {
 		return x.Consistency
 	}
 	return nil
+}
+
+func (x *GetStatementRequest) GetParentAccount() string {
+	if x != nil && x.ParentAccount != nil {
+		return *x.ParentAccount
+	}
+	return ""
+}
+
+func (x *GetStatementRequest) GetLedger() string {
+	if x != nil && x.Ledger != nil {
+		return *x.Ledger
+	}
+	return ""
 }
 
 type StatementRow struct {
@@ -983,8 +1012,10 @@ type GetStatementResponse struct {
 	NextPageToken string        `protobuf:"bytes,2,opt,name=next_page_token,json=nextPageToken,proto3" json:"next_page_token,omitempty"`
 	Position      *ReadPosition `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
 	// The balances before and after the whole range. Not set if there is a filter by labels.
-	Opening       *Balance `protobuf:"bytes,4,opt,name=opening,proto3" json:"opening,omitempty"`
-	Closing       *Balance `protobuf:"bytes,5,opt,name=closing,proto3" json:"closing,omitempty"`
+	Opening *Balance `protobuf:"bytes,4,opt,name=opening,proto3" json:"opening,omitempty"`
+	Closing *Balance `protobuf:"bytes,5,opt,name=closing,proto3" json:"closing,omitempty"`
+	// With subaccounts: the number of accounts that are covered.
+	Accounts      *uint32 `protobuf:"varint,6,opt,name=accounts,proto3,oneof" json:"accounts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1052,6 +1083,13 @@ func (x *GetStatementResponse) GetClosing() *Balance {
 		return x.Closing
 	}
 	return nil
+}
+
+func (x *GetStatementResponse) GetAccounts() uint32 {
+	if x != nil && x.Accounts != nil {
+		return *x.Accounts
+	}
+	return 0
 }
 
 type GetDailyBalancesRequest struct {
@@ -3608,18 +3646,20 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\rChartResponse\x12\x16\n" +
 	"\x06strict\x18\x01 \x01(\bR\x06strict\x125\n" +
 	"\baccounts\x18\x02 \x03(\v2\x19.ledger.v1.ChartEntrySpecR\baccounts\x123\n" +
-	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xa6\x01\n" +
+	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xe5\x01\n" +
 	"\x10GetTotalsRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x18\n" +
 	"\apattern\x18\x02 \x01(\tR\apattern\x12&\n" +
 	"\x02at\x18\x03 \x01(\v2\x16.ledger.v1.PointInTimeR\x02at\x128\n" +
-	"\vconsistency\x18\x04 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"\xc8\x01\n" +
+	"\vconsistency\x18\x04 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12*\n" +
+	"\x0eparent_account\x18\x05 \x01(\tH\x00R\rparentAccount\x88\x01\x01B\x11\n" +
+	"\x0f_parent_account\"\xc8\x01\n" +
 	"\x11GetTotalsResponse\x12\x1a\n" +
 	"\baccounts\x18\x01 \x01(\x04R\baccounts\x12#\n" +
 	"\rdebits_posted\x18\x02 \x01(\tR\fdebitsPosted\x12%\n" +
 	"\x0ecredits_posted\x18\x03 \x01(\tR\rcreditsPosted\x12\x16\n" +
 	"\x06posted\x18\x04 \x01(\tR\x06posted\x123\n" +
-	"\bposition\x18\x05 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xee\x03\n" +
+	"\bposition\x18\x05 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xd5\x04\n" +
 	"\x13GetStatementRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12$\n" +
@@ -3635,14 +3675,18 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	" \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\v \x01(\tR\tpageToken\x128\n" +
-	"\vconsistency\x18\f \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistencyB\x0e\n" +
+	"\vconsistency\x18\f \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12*\n" +
+	"\x0eparent_account\x18\r \x01(\tH\x04R\rparentAccount\x88\x01\x01\x12\x1b\n" +
+	"\x06ledger\x18\x0e \x01(\tH\x05R\x06ledger\x88\x01\x01B\x0e\n" +
 	"\f_from_offsetB\f\n" +
 	"\n" +
 	"_to_offsetB\f\n" +
 	"\n" +
 	"_from_timeB\n" +
 	"\n" +
-	"\b_to_time\"\x96\x03\n" +
+	"\b_to_timeB\x11\n" +
+	"\x0f_parent_accountB\t\n" +
+	"\a_ledger\"\x96\x03\n" +
 	"\fStatementRow\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vtransaction\x18\x02 \x01(\tR\vtransaction\x12\x12\n" +
@@ -3657,13 +3701,15 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	" \x01(\x04R\reffectiveTime\x12\x12\n" +
 	"\x04code\x18\v \x01(\rR\x04code\x12\x1b\n" +
 	"\tuser_data\x18\f \x01(\x04R\buserData\x12\x1a\n" +
-	"\bmetadata\x18\r \x01(\fR\bmetadata\"\xfc\x01\n" +
+	"\bmetadata\x18\r \x01(\fR\bmetadata\"\xaa\x02\n" +
 	"\x14GetStatementResponse\x12+\n" +
 	"\x04rows\x18\x01 \x03(\v2\x17.ledger.v1.StatementRowR\x04rows\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
 	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12,\n" +
 	"\aopening\x18\x04 \x01(\v2\x12.ledger.v1.BalanceR\aopening\x12,\n" +
-	"\aclosing\x18\x05 \x01(\v2\x12.ledger.v1.BalanceR\aclosing\"\xd0\x02\n" +
+	"\aclosing\x18\x05 \x01(\v2\x12.ledger.v1.BalanceR\aclosing\x12\x1f\n" +
+	"\baccounts\x18\x06 \x01(\rH\x00R\baccounts\x88\x01\x01B\v\n" +
+	"\t_accounts\"\xd0\x02\n" +
 	"\x17GetDailyBalancesRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x18\n" +
@@ -4088,7 +4134,9 @@ func file_ledger_v1_accounting_proto_init() {
 	file_ledger_v1_record_proto_init()
 	file_ledger_v1_accounting_proto_msgTypes[1].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[3].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[7].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[9].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[11].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[15].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[21].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[28].OneofWrappers = []any{}

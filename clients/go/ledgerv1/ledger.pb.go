@@ -4346,8 +4346,10 @@ type ListTransfersResponse struct {
 	Position      *ReadPosition `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
 	// For a statement: the balances before and after the whole range. Not set if the filters exclude transfers that move
 	// money.
-	Opening       *Balance `protobuf:"bytes,4,opt,name=opening,proto3" json:"opening,omitempty"`
-	Closing       *Balance `protobuf:"bytes,5,opt,name=closing,proto3" json:"closing,omitempty"`
+	Opening *Balance `protobuf:"bytes,4,opt,name=opening,proto3" json:"opening,omitempty"`
+	Closing *Balance `protobuf:"bytes,5,opt,name=closing,proto3" json:"closing,omitempty"`
+	// With subaccounts: the number of accounts that are covered.
+	Accounts      *uint32 `protobuf:"varint,6,opt,name=accounts,proto3,oneof" json:"accounts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4415,6 +4417,13 @@ func (x *ListTransfersResponse) GetClosing() *Balance {
 		return x.Closing
 	}
 	return nil
+}
+
+func (x *ListTransfersResponse) GetAccounts() uint32 {
+	if x != nil && x.Accounts != nil {
+		return *x.Accounts
+	}
+	return 0
 }
 
 type ListedTransfer struct {
@@ -4529,8 +4538,10 @@ type StatementEntry struct {
 	// Set if a row for a transaction changes the pending total on the other side.
 	DebitsPendingChange  *string `protobuf:"bytes,5,opt,name=debits_pending_change,json=debitsPendingChange,proto3,oneof" json:"debits_pending_change,omitempty"`
 	CreditsPendingChange *string `protobuf:"bytes,6,opt,name=credits_pending_change,json=creditsPendingChange,proto3,oneof" json:"credits_pending_change,omitempty"`
-	unknownFields        protoimpl.UnknownFields
-	sizeCache            protoimpl.SizeCache
+	// With subaccounts: those of the covered accounts that the row concerns.
+	Accounts      []string `protobuf:"bytes,7,rep,name=accounts,proto3" json:"accounts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StatementEntry) Reset() {
@@ -4603,6 +4614,13 @@ func (x *StatementEntry) GetCreditsPendingChange() string {
 		return *x.CreditsPendingChange
 	}
 	return ""
+}
+
+func (x *StatementEntry) GetAccounts() []string {
+	if x != nil {
+		return x.Accounts
+	}
+	return nil
 }
 
 type GetTransferRequest struct {
@@ -6763,9 +6781,14 @@ type ListHoldsRequest struct {
 	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	Side    Side                   `protobuf:"varint,2,opt,name=side,proto3,enum=ledger.v1.Side" json:"side,omitempty"`
 	// At most 1,000. 0 selects the default of 100.
-	PageSize      uint32       `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
-	PageToken     string       `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
-	Consistency   *Consistency `protobuf:"bytes,5,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	PageSize    uint32       `protobuf:"varint,3,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
+	PageToken   string       `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
+	Consistency *Consistency `protobuf:"bytes,5,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	// Set this instead of `account` to cover that account and its subaccounts, as in ListTransfersWithSubaccounts.
+	// A node before version 0.7 refuses the request, because `account` is empty.
+	ParentAccount *string `protobuf:"bytes,6,opt,name=parent_account,json=parentAccount,proto3,oneof" json:"parent_account,omitempty"` // rules: any
+	// With `parent_account`: the ledger of the accounts. It is needed only if that account does not exist.
+	Ledger        *string `protobuf:"bytes,7,opt,name=ledger,proto3,oneof" json:"ledger,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6833,6 +6856,20 @@ func (x *ListHoldsRequest) GetConsistency() *Consistency {
 		return x.Consistency
 	}
 	return nil
+}
+
+func (x *ListHoldsRequest) GetParentAccount() string {
+	if x != nil && x.ParentAccount != nil {
+		return *x.ParentAccount
+	}
+	return ""
+}
+
+func (x *ListHoldsRequest) GetLedger() string {
+	if x != nil && x.Ledger != nil {
+		return *x.Ledger
+	}
+	return ""
 }
 
 type ListHoldsResponse struct {
@@ -7341,13 +7378,15 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"_from_timeB\n" +
 	"\n" +
 	"\b_to_timeB\x14\n" +
-	"\x12_with_hold_endings\"\x89\x02\n" +
+	"\x12_with_hold_endings\"\xb7\x02\n" +
 	"\x15ListTransfersResponse\x127\n" +
 	"\ttransfers\x18\x01 \x03(\v2\x19.ledger.v1.ListedTransferR\ttransfers\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
 	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12,\n" +
 	"\aopening\x18\x04 \x01(\v2\x12.ledger.v1.BalanceR\aopening\x12,\n" +
-	"\aclosing\x18\x05 \x01(\v2\x12.ledger.v1.BalanceR\aclosing\"\xfc\x02\n" +
+	"\aclosing\x18\x05 \x01(\v2\x12.ledger.v1.BalanceR\aclosing\x12\x1f\n" +
+	"\baccounts\x18\x06 \x01(\rH\x00R\baccounts\x88\x01\x01B\v\n" +
+	"\t_accounts\"\xfc\x02\n" +
 	"\x0eListedTransfer\x123\n" +
 	"\btransfer\x18\x01 \x01(\v2\x17.ledger.v1.TransferViewR\btransfer\x12/\n" +
 	"\x05entry\x18\x02 \x01(\v2\x19.ledger.v1.StatementEntryR\x05entry\x122\n" +
@@ -7360,14 +7399,15 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\r_after_expiryB\f\n" +
 	"\n" +
 	"_keep_restB\x14\n" +
-	"\x12_whole_transaction\"\xc8\x02\n" +
+	"\x12_whole_transaction\"\xe4\x02\n" +
 	"\x0eStatementEntry\x12#\n" +
 	"\x04side\x18\x01 \x01(\x0e2\x0f.ledger.v1.SideR\x04side\x12\x16\n" +
 	"\x06change\x18\x02 \x01(\tR\x06change\x12%\n" +
 	"\x0epending_change\x18\x03 \x01(\tR\rpendingChange\x12\x1d\n" +
 	"\abalance\x18\x04 \x01(\tH\x00R\abalance\x88\x01\x01\x127\n" +
 	"\x15debits_pending_change\x18\x05 \x01(\tH\x01R\x13debitsPendingChange\x88\x01\x01\x129\n" +
-	"\x16credits_pending_change\x18\x06 \x01(\tH\x02R\x14creditsPendingChange\x88\x01\x01B\n" +
+	"\x16credits_pending_change\x18\x06 \x01(\tH\x02R\x14creditsPendingChange\x88\x01\x01\x12\x1a\n" +
+	"\baccounts\x18\a \x03(\tR\baccountsB\n" +
 	"\n" +
 	"\b_balanceB\x18\n" +
 	"\x16_debits_pending_changeB\x19\n" +
@@ -7582,14 +7622,18 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x11TransactionTotals\x12\x12\n" +
 	"\x04held\x18\x01 \x01(\tR\x04held\x12\x16\n" +
 	"\x06posted\x18\x02 \x01(\tR\x06posted\x12\x1a\n" +
-	"\breversed\x18\x03 \x01(\tR\breversed\"\xc7\x01\n" +
+	"\breversed\x18\x03 \x01(\tR\breversed\"\xae\x02\n" +
 	"\x10ListHoldsRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12#\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x0f.ledger.v1.SideR\x04side\x12\x1b\n" +
 	"\tpage_size\x18\x03 \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x04 \x01(\tR\tpageToken\x128\n" +
-	"\vconsistency\x18\x05 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"\xa7\x01\n" +
+	"\vconsistency\x18\x05 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12*\n" +
+	"\x0eparent_account\x18\x06 \x01(\tH\x00R\rparentAccount\x88\x01\x01\x12\x1b\n" +
+	"\x06ledger\x18\a \x01(\tH\x01R\x06ledger\x88\x01\x01B\x11\n" +
+	"\x0f_parent_accountB\t\n" +
+	"\a_ledger\"\xa7\x01\n" +
 	"\x11ListHoldsResponse\x125\n" +
 	"\ttransfers\x18\x01 \x03(\v2\x17.ledger.v1.TransferViewR\ttransfers\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
@@ -7635,7 +7679,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\fHOLD_PENDING\x10\x00\x12\x0f\n" +
 	"\vHOLD_POSTED\x10\x01\x12\x0f\n" +
 	"\vHOLD_VOIDED\x10\x02\x12\x10\n" +
-	"\fHOLD_EXPIRED\x10\x032\xb3\x11\n" +
+	"\fHOLD_EXPIRED\x10\x032\x96\x12\n" +
 	"\x06Ledger\x12R\n" +
 	"\rCreateLedgers\x12\x1f.ledger.v1.CreateLedgersRequest\x1a .ledger.v1.CreateLedgersResponse\x12O\n" +
 	"\fOpenAccounts\x12\x1e.ledger.v1.OpenAccountsRequest\x1a\x1f.ledger.v1.OpenAccountsResponse\x12U\n" +
@@ -7654,7 +7698,8 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\aGetHead\x12\x19.ledger.v1.GetHeadRequest\x1a\x15.ledger.v1.SignedHead\x12R\n" +
 	"\rGetCheckpoint\x12\x1f.ledger.v1.GetCheckpointRequest\x1a .ledger.v1.GetCheckpointResponse\x12d\n" +
 	"\x13GetConsistencyProof\x12%.ledger.v1.GetConsistencyProofRequest\x1a&.ledger.v1.GetConsistencyProofResponse\x12R\n" +
-	"\rListTransfers\x12\x1f.ledger.v1.ListTransfersRequest\x1a .ledger.v1.ListTransfersResponse\x12F\n" +
+	"\rListTransfers\x12\x1f.ledger.v1.ListTransfersRequest\x1a .ledger.v1.ListTransfersResponse\x12a\n" +
+	"\x1cListTransfersWithSubaccounts\x12\x1f.ledger.v1.ListTransfersRequest\x1a .ledger.v1.ListTransfersResponse\x12F\n" +
 	"\tListSagas\x12\x1b.ledger.v1.ListSagasRequest\x1a\x1c.ledger.v1.ListSagasResponse\x12T\n" +
 	"\rWatchBalances\x12\x1f.ledger.v1.WatchBalancesRequest\x1a .ledger.v1.WatchBalancesResponse0\x01\x12R\n" +
 	"\rSubmitBatches\x12\x1d.ledger.v1.SubmitBatchRequest\x1a\x1e.ledger.v1.SubmitBatchResponse(\x010\x01\x12M\n" +
@@ -7913,48 +7958,50 @@ var file_ledger_v1_ledger_proto_depIdxs = []int32{
 	44,  // 135: ledger.v1.Ledger.GetCheckpoint:input_type -> ledger.v1.GetCheckpointRequest
 	46,  // 136: ledger.v1.Ledger.GetConsistencyProof:input_type -> ledger.v1.GetConsistencyProofRequest
 	55,  // 137: ledger.v1.Ledger.ListTransfers:input_type -> ledger.v1.ListTransfersRequest
-	50,  // 138: ledger.v1.Ledger.ListSagas:input_type -> ledger.v1.ListSagasRequest
-	48,  // 139: ledger.v1.Ledger.WatchBalances:input_type -> ledger.v1.WatchBalancesRequest
-	63,  // 140: ledger.v1.Ledger.SubmitBatches:input_type -> ledger.v1.SubmitBatchRequest
-	67,  // 141: ledger.v1.Ledger.BatchCalls:input_type -> ledger.v1.BatchCallsRequest
-	73,  // 142: ledger.v1.Ledger.Send:input_type -> ledger.v1.SendRequest
-	76,  // 143: ledger.v1.Ledger.PostTransaction:input_type -> ledger.v1.FollowUpRequest
-	76,  // 144: ledger.v1.Ledger.VoidTransaction:input_type -> ledger.v1.FollowUpRequest
-	76,  // 145: ledger.v1.Ledger.ReverseTransaction:input_type -> ledger.v1.FollowUpRequest
-	79,  // 146: ledger.v1.Ledger.GetTransaction:input_type -> ledger.v1.GetTransactionRequest
-	85,  // 147: ledger.v1.Ledger.LabelTransfer:input_type -> ledger.v1.LabelTransferRequest
-	85,  // 148: ledger.v1.Ledger.LabelTransaction:input_type -> ledger.v1.LabelTransferRequest
-	83,  // 149: ledger.v1.Ledger.ListHolds:input_type -> ledger.v1.ListHoldsRequest
-	11,  // 150: ledger.v1.Ledger.CreateLedgers:output_type -> ledger.v1.CreateLedgersResponse
-	17,  // 151: ledger.v1.Ledger.OpenAccounts:output_type -> ledger.v1.OpenAccountsResponse
-	21,  // 152: ledger.v1.Ledger.UpdateAccounts:output_type -> ledger.v1.UpdateAccountsResponse
-	27,  // 153: ledger.v1.Ledger.CreateTransfers:output_type -> ledger.v1.CreateTransfersResponse
-	29,  // 154: ledger.v1.Ledger.DryRun:output_type -> ledger.v1.DryRunResponse
-	29,  // 155: ledger.v1.Ledger.DryRunStream:output_type -> ledger.v1.DryRunResponse
-	33,  // 156: ledger.v1.Ledger.GetAccount:output_type -> ledger.v1.GetAccountResponse
-	36,  // 157: ledger.v1.Ledger.GetBalance:output_type -> ledger.v1.GetBalanceResponse
-	39,  // 158: ledger.v1.Ledger.GetBalances:output_type -> ledger.v1.GetBalancesResponse
-	62,  // 159: ledger.v1.Ledger.GetTransfer:output_type -> ledger.v1.GetTransferResponse
-	54,  // 160: ledger.v1.Ledger.ListAccounts:output_type -> ledger.v1.ListAccountsResponse
-	41,  // 161: ledger.v1.Ledger.GetProof:output_type -> ledger.v1.GetProofResponse
-	43,  // 162: ledger.v1.Ledger.GetHead:output_type -> ledger.v1.SignedHead
-	45,  // 163: ledger.v1.Ledger.GetCheckpoint:output_type -> ledger.v1.GetCheckpointResponse
-	47,  // 164: ledger.v1.Ledger.GetConsistencyProof:output_type -> ledger.v1.GetConsistencyProofResponse
-	56,  // 165: ledger.v1.Ledger.ListTransfers:output_type -> ledger.v1.ListTransfersResponse
-	51,  // 166: ledger.v1.Ledger.ListSagas:output_type -> ledger.v1.ListSagasResponse
-	49,  // 167: ledger.v1.Ledger.WatchBalances:output_type -> ledger.v1.WatchBalancesResponse
-	64,  // 168: ledger.v1.Ledger.SubmitBatches:output_type -> ledger.v1.SubmitBatchResponse
-	69,  // 169: ledger.v1.Ledger.BatchCalls:output_type -> ledger.v1.BatchCallsResponse
-	77,  // 170: ledger.v1.Ledger.Send:output_type -> ledger.v1.TransactionResponse
-	77,  // 171: ledger.v1.Ledger.PostTransaction:output_type -> ledger.v1.TransactionResponse
-	77,  // 172: ledger.v1.Ledger.VoidTransaction:output_type -> ledger.v1.TransactionResponse
-	77,  // 173: ledger.v1.Ledger.ReverseTransaction:output_type -> ledger.v1.TransactionResponse
-	80,  // 174: ledger.v1.Ledger.GetTransaction:output_type -> ledger.v1.GetTransactionResponse
-	62,  // 175: ledger.v1.Ledger.LabelTransfer:output_type -> ledger.v1.GetTransferResponse
-	80,  // 176: ledger.v1.Ledger.LabelTransaction:output_type -> ledger.v1.GetTransactionResponse
-	84,  // 177: ledger.v1.Ledger.ListHolds:output_type -> ledger.v1.ListHoldsResponse
-	150, // [150:178] is the sub-list for method output_type
-	122, // [122:150] is the sub-list for method input_type
+	55,  // 138: ledger.v1.Ledger.ListTransfersWithSubaccounts:input_type -> ledger.v1.ListTransfersRequest
+	50,  // 139: ledger.v1.Ledger.ListSagas:input_type -> ledger.v1.ListSagasRequest
+	48,  // 140: ledger.v1.Ledger.WatchBalances:input_type -> ledger.v1.WatchBalancesRequest
+	63,  // 141: ledger.v1.Ledger.SubmitBatches:input_type -> ledger.v1.SubmitBatchRequest
+	67,  // 142: ledger.v1.Ledger.BatchCalls:input_type -> ledger.v1.BatchCallsRequest
+	73,  // 143: ledger.v1.Ledger.Send:input_type -> ledger.v1.SendRequest
+	76,  // 144: ledger.v1.Ledger.PostTransaction:input_type -> ledger.v1.FollowUpRequest
+	76,  // 145: ledger.v1.Ledger.VoidTransaction:input_type -> ledger.v1.FollowUpRequest
+	76,  // 146: ledger.v1.Ledger.ReverseTransaction:input_type -> ledger.v1.FollowUpRequest
+	79,  // 147: ledger.v1.Ledger.GetTransaction:input_type -> ledger.v1.GetTransactionRequest
+	85,  // 148: ledger.v1.Ledger.LabelTransfer:input_type -> ledger.v1.LabelTransferRequest
+	85,  // 149: ledger.v1.Ledger.LabelTransaction:input_type -> ledger.v1.LabelTransferRequest
+	83,  // 150: ledger.v1.Ledger.ListHolds:input_type -> ledger.v1.ListHoldsRequest
+	11,  // 151: ledger.v1.Ledger.CreateLedgers:output_type -> ledger.v1.CreateLedgersResponse
+	17,  // 152: ledger.v1.Ledger.OpenAccounts:output_type -> ledger.v1.OpenAccountsResponse
+	21,  // 153: ledger.v1.Ledger.UpdateAccounts:output_type -> ledger.v1.UpdateAccountsResponse
+	27,  // 154: ledger.v1.Ledger.CreateTransfers:output_type -> ledger.v1.CreateTransfersResponse
+	29,  // 155: ledger.v1.Ledger.DryRun:output_type -> ledger.v1.DryRunResponse
+	29,  // 156: ledger.v1.Ledger.DryRunStream:output_type -> ledger.v1.DryRunResponse
+	33,  // 157: ledger.v1.Ledger.GetAccount:output_type -> ledger.v1.GetAccountResponse
+	36,  // 158: ledger.v1.Ledger.GetBalance:output_type -> ledger.v1.GetBalanceResponse
+	39,  // 159: ledger.v1.Ledger.GetBalances:output_type -> ledger.v1.GetBalancesResponse
+	62,  // 160: ledger.v1.Ledger.GetTransfer:output_type -> ledger.v1.GetTransferResponse
+	54,  // 161: ledger.v1.Ledger.ListAccounts:output_type -> ledger.v1.ListAccountsResponse
+	41,  // 162: ledger.v1.Ledger.GetProof:output_type -> ledger.v1.GetProofResponse
+	43,  // 163: ledger.v1.Ledger.GetHead:output_type -> ledger.v1.SignedHead
+	45,  // 164: ledger.v1.Ledger.GetCheckpoint:output_type -> ledger.v1.GetCheckpointResponse
+	47,  // 165: ledger.v1.Ledger.GetConsistencyProof:output_type -> ledger.v1.GetConsistencyProofResponse
+	56,  // 166: ledger.v1.Ledger.ListTransfers:output_type -> ledger.v1.ListTransfersResponse
+	56,  // 167: ledger.v1.Ledger.ListTransfersWithSubaccounts:output_type -> ledger.v1.ListTransfersResponse
+	51,  // 168: ledger.v1.Ledger.ListSagas:output_type -> ledger.v1.ListSagasResponse
+	49,  // 169: ledger.v1.Ledger.WatchBalances:output_type -> ledger.v1.WatchBalancesResponse
+	64,  // 170: ledger.v1.Ledger.SubmitBatches:output_type -> ledger.v1.SubmitBatchResponse
+	69,  // 171: ledger.v1.Ledger.BatchCalls:output_type -> ledger.v1.BatchCallsResponse
+	77,  // 172: ledger.v1.Ledger.Send:output_type -> ledger.v1.TransactionResponse
+	77,  // 173: ledger.v1.Ledger.PostTransaction:output_type -> ledger.v1.TransactionResponse
+	77,  // 174: ledger.v1.Ledger.VoidTransaction:output_type -> ledger.v1.TransactionResponse
+	77,  // 175: ledger.v1.Ledger.ReverseTransaction:output_type -> ledger.v1.TransactionResponse
+	80,  // 176: ledger.v1.Ledger.GetTransaction:output_type -> ledger.v1.GetTransactionResponse
+	62,  // 177: ledger.v1.Ledger.LabelTransfer:output_type -> ledger.v1.GetTransferResponse
+	80,  // 178: ledger.v1.Ledger.LabelTransaction:output_type -> ledger.v1.GetTransactionResponse
+	84,  // 179: ledger.v1.Ledger.ListHolds:output_type -> ledger.v1.ListHoldsResponse
+	151, // [151:180] is the sub-list for method output_type
+	122, // [122:151] is the sub-list for method input_type
 	122, // [122:122] is the sub-list for extension type_name
 	122, // [122:122] is the sub-list for extension extendee
 	0,   // [0:122] is the sub-list for field type_name
@@ -7979,12 +8026,14 @@ func file_ledger_v1_ledger_proto_init() {
 	file_ledger_v1_ledger_proto_msgTypes[28].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[46].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[48].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[49].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[50].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[51].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[65].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[67].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[68].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[69].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[76].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

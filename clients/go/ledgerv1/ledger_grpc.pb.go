@@ -25,34 +25,35 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Ledger_CreateLedgers_FullMethodName       = "/ledger.v1.Ledger/CreateLedgers"
-	Ledger_OpenAccounts_FullMethodName        = "/ledger.v1.Ledger/OpenAccounts"
-	Ledger_UpdateAccounts_FullMethodName      = "/ledger.v1.Ledger/UpdateAccounts"
-	Ledger_CreateTransfers_FullMethodName     = "/ledger.v1.Ledger/CreateTransfers"
-	Ledger_DryRun_FullMethodName              = "/ledger.v1.Ledger/DryRun"
-	Ledger_DryRunStream_FullMethodName        = "/ledger.v1.Ledger/DryRunStream"
-	Ledger_GetAccount_FullMethodName          = "/ledger.v1.Ledger/GetAccount"
-	Ledger_GetBalance_FullMethodName          = "/ledger.v1.Ledger/GetBalance"
-	Ledger_GetBalances_FullMethodName         = "/ledger.v1.Ledger/GetBalances"
-	Ledger_GetTransfer_FullMethodName         = "/ledger.v1.Ledger/GetTransfer"
-	Ledger_ListAccounts_FullMethodName        = "/ledger.v1.Ledger/ListAccounts"
-	Ledger_GetProof_FullMethodName            = "/ledger.v1.Ledger/GetProof"
-	Ledger_GetHead_FullMethodName             = "/ledger.v1.Ledger/GetHead"
-	Ledger_GetCheckpoint_FullMethodName       = "/ledger.v1.Ledger/GetCheckpoint"
-	Ledger_GetConsistencyProof_FullMethodName = "/ledger.v1.Ledger/GetConsistencyProof"
-	Ledger_ListTransfers_FullMethodName       = "/ledger.v1.Ledger/ListTransfers"
-	Ledger_ListSagas_FullMethodName           = "/ledger.v1.Ledger/ListSagas"
-	Ledger_WatchBalances_FullMethodName       = "/ledger.v1.Ledger/WatchBalances"
-	Ledger_SubmitBatches_FullMethodName       = "/ledger.v1.Ledger/SubmitBatches"
-	Ledger_BatchCalls_FullMethodName          = "/ledger.v1.Ledger/BatchCalls"
-	Ledger_Send_FullMethodName                = "/ledger.v1.Ledger/Send"
-	Ledger_PostTransaction_FullMethodName     = "/ledger.v1.Ledger/PostTransaction"
-	Ledger_VoidTransaction_FullMethodName     = "/ledger.v1.Ledger/VoidTransaction"
-	Ledger_ReverseTransaction_FullMethodName  = "/ledger.v1.Ledger/ReverseTransaction"
-	Ledger_GetTransaction_FullMethodName      = "/ledger.v1.Ledger/GetTransaction"
-	Ledger_LabelTransfer_FullMethodName       = "/ledger.v1.Ledger/LabelTransfer"
-	Ledger_LabelTransaction_FullMethodName    = "/ledger.v1.Ledger/LabelTransaction"
-	Ledger_ListHolds_FullMethodName           = "/ledger.v1.Ledger/ListHolds"
+	Ledger_CreateLedgers_FullMethodName                = "/ledger.v1.Ledger/CreateLedgers"
+	Ledger_OpenAccounts_FullMethodName                 = "/ledger.v1.Ledger/OpenAccounts"
+	Ledger_UpdateAccounts_FullMethodName               = "/ledger.v1.Ledger/UpdateAccounts"
+	Ledger_CreateTransfers_FullMethodName              = "/ledger.v1.Ledger/CreateTransfers"
+	Ledger_DryRun_FullMethodName                       = "/ledger.v1.Ledger/DryRun"
+	Ledger_DryRunStream_FullMethodName                 = "/ledger.v1.Ledger/DryRunStream"
+	Ledger_GetAccount_FullMethodName                   = "/ledger.v1.Ledger/GetAccount"
+	Ledger_GetBalance_FullMethodName                   = "/ledger.v1.Ledger/GetBalance"
+	Ledger_GetBalances_FullMethodName                  = "/ledger.v1.Ledger/GetBalances"
+	Ledger_GetTransfer_FullMethodName                  = "/ledger.v1.Ledger/GetTransfer"
+	Ledger_ListAccounts_FullMethodName                 = "/ledger.v1.Ledger/ListAccounts"
+	Ledger_GetProof_FullMethodName                     = "/ledger.v1.Ledger/GetProof"
+	Ledger_GetHead_FullMethodName                      = "/ledger.v1.Ledger/GetHead"
+	Ledger_GetCheckpoint_FullMethodName                = "/ledger.v1.Ledger/GetCheckpoint"
+	Ledger_GetConsistencyProof_FullMethodName          = "/ledger.v1.Ledger/GetConsistencyProof"
+	Ledger_ListTransfers_FullMethodName                = "/ledger.v1.Ledger/ListTransfers"
+	Ledger_ListTransfersWithSubaccounts_FullMethodName = "/ledger.v1.Ledger/ListTransfersWithSubaccounts"
+	Ledger_ListSagas_FullMethodName                    = "/ledger.v1.Ledger/ListSagas"
+	Ledger_WatchBalances_FullMethodName                = "/ledger.v1.Ledger/WatchBalances"
+	Ledger_SubmitBatches_FullMethodName                = "/ledger.v1.Ledger/SubmitBatches"
+	Ledger_BatchCalls_FullMethodName                   = "/ledger.v1.Ledger/BatchCalls"
+	Ledger_Send_FullMethodName                         = "/ledger.v1.Ledger/Send"
+	Ledger_PostTransaction_FullMethodName              = "/ledger.v1.Ledger/PostTransaction"
+	Ledger_VoidTransaction_FullMethodName              = "/ledger.v1.Ledger/VoidTransaction"
+	Ledger_ReverseTransaction_FullMethodName           = "/ledger.v1.Ledger/ReverseTransaction"
+	Ledger_GetTransaction_FullMethodName               = "/ledger.v1.Ledger/GetTransaction"
+	Ledger_LabelTransfer_FullMethodName                = "/ledger.v1.Ledger/LabelTransfer"
+	Ledger_LabelTransaction_FullMethodName             = "/ledger.v1.Ledger/LabelTransaction"
+	Ledger_ListHolds_FullMethodName                    = "/ledger.v1.Ledger/ListHolds"
 )
 
 // LedgerClient is the client API for Ledger service.
@@ -96,6 +97,10 @@ type LedgerClient interface {
 	// statement. The data comes from the node's projection. The call fails with UNAVAILABLE if the node has no
 	// projection, or if the projection does not reach the requested consistency in time.
 	ListTransfers(ctx context.Context, in *ListTransfersRequest, opts ...grpc.CallOption) (*ListTransfersResponse, error)
+	// Like ListTransfers, for `account` and the accounts whose names begin with its name and a colon; at most 1,000. They
+	// are those of `ledger`, or else of the account's ledger. A transfer among them is listed once, with a change of zero.
+	// This is a call of its own, because a node before version 0.7 would ignore a field and answer another question.
+	ListTransfersWithSubaccounts(ctx context.Context, in *ListTransfersRequest, opts ...grpc.CallOption) (*ListTransfersResponse, error)
 	// Lists the cross-partition transfers that are in progress outside the coordinator's rounds, as seen by one partition.
 	ListSagas(ctx context.Context, in *ListSagasRequest, opts ...grpc.CallOption) (*ListSagasResponse, error)
 	// Streams the current balances of the given accounts, followed by updates whenever they change. A slow client
@@ -297,6 +302,16 @@ func (c *ledgerClient) ListTransfers(ctx context.Context, in *ListTransfersReque
 	return out, nil
 }
 
+func (c *ledgerClient) ListTransfersWithSubaccounts(ctx context.Context, in *ListTransfersRequest, opts ...grpc.CallOption) (*ListTransfersResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ListTransfersResponse)
+	err := c.cc.Invoke(ctx, Ledger_ListTransfersWithSubaccounts_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *ledgerClient) ListSagas(ctx context.Context, in *ListSagasRequest, opts ...grpc.CallOption) (*ListSagasResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ListSagasResponse)
@@ -473,6 +488,10 @@ type LedgerServer interface {
 	// statement. The data comes from the node's projection. The call fails with UNAVAILABLE if the node has no
 	// projection, or if the projection does not reach the requested consistency in time.
 	ListTransfers(context.Context, *ListTransfersRequest) (*ListTransfersResponse, error)
+	// Like ListTransfers, for `account` and the accounts whose names begin with its name and a colon; at most 1,000. They
+	// are those of `ledger`, or else of the account's ledger. A transfer among them is listed once, with a change of zero.
+	// This is a call of its own, because a node before version 0.7 would ignore a field and answer another question.
+	ListTransfersWithSubaccounts(context.Context, *ListTransfersRequest) (*ListTransfersResponse, error)
 	// Lists the cross-partition transfers that are in progress outside the coordinator's rounds, as seen by one partition.
 	ListSagas(context.Context, *ListSagasRequest) (*ListSagasResponse, error)
 	// Streams the current balances of the given accounts, followed by updates whenever they change. A slow client
@@ -558,6 +577,9 @@ func (UnimplementedLedgerServer) GetConsistencyProof(context.Context, *GetConsis
 }
 func (UnimplementedLedgerServer) ListTransfers(context.Context, *ListTransfersRequest) (*ListTransfersResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListTransfers not implemented")
+}
+func (UnimplementedLedgerServer) ListTransfersWithSubaccounts(context.Context, *ListTransfersRequest) (*ListTransfersResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ListTransfersWithSubaccounts not implemented")
 }
 func (UnimplementedLedgerServer) ListSagas(context.Context, *ListSagasRequest) (*ListSagasResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListSagas not implemented")
@@ -893,6 +915,24 @@ func _Ledger_ListTransfers_Handler(srv interface{}, ctx context.Context, dec fun
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Ledger_ListTransfersWithSubaccounts_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ListTransfersRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(LedgerServer).ListTransfersWithSubaccounts(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Ledger_ListTransfersWithSubaccounts_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(LedgerServer).ListTransfersWithSubaccounts(ctx, req.(*ListTransfersRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Ledger_ListSagas_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ListSagasRequest)
 	if err := dec(in); err != nil {
@@ -1146,6 +1186,10 @@ var Ledger_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListTransfers",
 			Handler:    _Ledger_ListTransfers_Handler,
+		},
+		{
+			MethodName: "ListTransfersWithSubaccounts",
+			Handler:    _Ledger_ListTransfersWithSubaccounts_Handler,
 		},
 		{
 			MethodName: "ListSagas",

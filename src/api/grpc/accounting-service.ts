@@ -14,7 +14,14 @@ import { invalid } from '../../service/errors';
 import { type Read } from '../../service/ledger/reads';
 import { accountingStreams } from './streams/accounting-streams';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
-import { getDailyBalances, getStatement, parsePoint, parseTimeBasis, parseTimestamp } from './history-calls';
+import {
+  accountOrParent,
+  getDailyBalances,
+  getStatement,
+  parsePoint,
+  parseTimeBasis,
+  parseTimestamp,
+} from './history-calls';
 import { decodeConsistency } from './ledger-codec';
 
 export function accountingService(api: GrpcApi): UntypedServiceImplementation {
@@ -35,7 +42,13 @@ function accountingCalls(api: GrpcApi): UnaryHandlers<'partial'> {
     GetChart: async ({ ledger, account, consistency }, context) =>
       chartToWire(await getChart(node, { code: ledger, account }, decodeConsistency(consistency), context)),
     async GetTotals(request, context) {
-      const query = { ...request, at: request.at ? parsePoint(request.at) : undefined };
+      const { name: pattern, subaccounts } = accountOrParent('pattern', request.pattern, request.parent_account);
+      const query = {
+        ledger: request.ledger,
+        pattern,
+        subaccounts,
+        at: request.at ? parsePoint(request.at) : undefined,
+      };
       const { value, position } = await readTotals(node.ledger, query, decodeConsistency(request.consistency), context);
       return { ...value, position };
     },

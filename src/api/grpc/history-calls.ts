@@ -37,12 +37,12 @@ import { otherAccountsOf, requestIdOf } from '../../service/history/statement-ro
 import { checkedAccountName } from '../../service/ledger/readable';
 import {
   checkTransferQuery,
+  type ListOwner,
   pointBefore,
   pointOf,
   type TransferListRequest,
 } from '../../service/history/history-queries';
 import { transferViewOf } from '../../service/history/history-views';
-import { type AccountState } from '../../service/ledger/reads';
 import { type GrpcApi } from './grpc-api';
 import { decodeConsistency, HOLD_STATUSES, transferToWire } from './ledger-codec';
 
@@ -54,25 +54,35 @@ export async function getPastBalance(
 ): Promise<GetBalanceResponse<Int64>> {
   const query = { name: request.account, field: 'account', at: parsePoint(at) };
   const past = await readPastBalance(api.node.ledger, query, decodeConsistency(request.consistency), context);
-  return { balance: pastBalanceToWire(past.account, past.balance), grants: [], position: past.position };
+  const { name, ledger } = past.account.account;
+  return {
+    balance: pastBalanceToWire({ account: name, ledger: ledger.code }, past.balance),
+    grants: [],
+    position: past.position,
+  };
 }
 
 export async function listTransfers(
   api: GrpcApi,
   request: ListTransfersRequest,
   context: CallContext,
+  subaccounts = false,
 ): Promise<ListTransfersResponse<Int64>> {
   const { node } = api;
-  const checkedQuery = checkTransferQuery(node.ledger, parseListRequest(request), api.limits);
+  const checkedQuery = checkTransferQuery(
+    node.ledger,
+    Object.assign(parseListRequest(request), { subaccounts }),
+    api.limits,
+  );
   const consistency = (): Consistency => decodeConsistency(request.consistency);
-  const { account, answer, nextPageToken, position } = await readTransferPage(
+  const { owner, answer, nextPageToken, position } = await readTransferPage(
     node.ledger,
     checkedQuery,
     consistency,
     context,
   );
   const { transfers, opening, closing } = answer;
-  const bounds = account && opening && closing && { account, opening, closing };
+  const bounds = owner && opening && closing && { owner, opening, closing };
   const requests = request.with_hold_endings ? await holdRequestsOf(node.ledger, transfers, context.budget) : [];
   return {
     transfers: transfers.map((past, i): ListedTransfer<Int64> => {
@@ -90,8 +100,9 @@ export async function listTransfers(
     }),
     next_page_token: nextPageToken,
     position,
-    opening: bounds ? pastBalanceToWire(bounds.account, bounds.opening) : null,
-    closing: bounds ? pastBalanceToWire(bounds.account, bounds.closing) : null,
+    opening: bounds ? pastBalanceToWire(bounds.owner, bounds.opening) : null,
+    closing: bounds ? pastBalanceToWire(bounds.owner, bounds.closing) : null,
+    ...(owner?.accounts !== undefined && { accounts: owner.accounts }),
   };
 }
 
@@ -111,19 +122,28 @@ export async function getStatement(
   request: GetStatementRequest,
   context: CallContext,
 ): Promise<GetStatementResponse<Int64>> {
-  checkedAccountName(request.account, 'account');
+  const { name: account, subaccounts } = accountOrParent('account', request.account, request.parent_account);
+  checkedAccountName(account, 'account');
+  const { ledger = '' } = request;
+  if (ledger !== '' && !subaccounts)
+    throw invalid('ledger', 'FILTER_INVALID', 'Only a statement with subaccounts takes a ledger.');
   if (!['', 'transfer', 'transaction'].includes(request.group))
     throw invalid('group', 'FILTER_INVALID', 'group must be transfer or transaction.');
-  const list = { ...parseListRequest({ ...request, ...NO_FILTERS }), grouped: request.group === 'transaction' };
+  const list = {
+    ...parseListRequest({ ...request, ...NO_FILTERS, account, ledger }),
+    subaccounts,
+    grouped: request.group === 'transaction',
+  };
   const consistency = (): Consistency => decodeConsistency(request.consistency);
   const page = await readTransferPage(node.ledger, checkTransferQuery(node.ledger, list, limits), consistency, context);
-  const { account, answer } = page;
+  const { owner, answer } = page;
   return {
     rows: answer.transfers.map(statementRowToWire),
     next_page_token: page.nextPageToken,
     position: page.position,
-    opening: account && answer.opening ? pastBalanceToWire(account, answer.opening) : null,
-    closing: account && answer.closing ? pastBalanceToWire(account, answer.closing) : null,
+    opening: owner && answer.opening ? pastBalanceToWire(owner, answer.opening) : null,
+    closing: owner && answer.closing ? pastBalanceToWire(owner, answer.closing) : null,
+    ...(owner?.accounts !== undefined && { accounts: owner.accounts }),
   };
 }
 
@@ -164,11 +184,11 @@ export async function getDailyBalances(
   return { ledger: value.ledger, days, next_page_token: value.nextPageToken, position };
 }
 
-function pastBalanceToWire({ account }: AccountState, balance: PastBalance): Balance<Int64> {
+function pastBalanceToWire({ account, ledger }: ListOwner, balance: PastBalance): Balance<Int64> {
   return {
-    account: account.name,
+    account,
     handle: 0,
-    ledger: account.ledger.code,
+    ledger,
     debits_posted: balance.debitsPosted,
     credits_posted: balance.creditsPosted,
     debits_pending: balance.debitsPending ?? '',
@@ -195,12 +215,20 @@ function entryToWire(entry: NonNullable<Parameters<typeof transferViewOf>[0]['en
     side: entry.side === 'debit' ? Side.DEBIT : Side.CREDIT,
     change: entry.change,
     pending_change: entry.pendingChange,
+    accounts: [...(entry.accounts ?? [])],
     ...(entry.pendingBySide && {
       debits_pending_change: entry.pendingBySide.debit,
       credits_pending_change: entry.pendingBySide.credit,
     }),
     ...(entry.balance === undefined ? {} : { balance: entry.balance }),
   };
+}
+
+/** Chooses between the field that names a request's accounts, and `parent_account`. */
+export function accountOrParent(field: string, name: string, parent = ''): { name: string; subaccounts: boolean } {
+  if (parent === '') return { name, subaccounts: false };
+  if (name === '') return { name: parent, subaccounts: true };
+  throw invalid('parent_account', 'FILTER_INVALID', `Give either ${field} or parent_account, not both.`);
 }
 
 export function parseSide(side: number): 'debit' | 'credit' | undefined {

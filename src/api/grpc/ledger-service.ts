@@ -36,7 +36,7 @@ import {
   transferToWire,
   transferResult,
 } from './ledger-codec';
-import { getPastBalance, listTransfers, parseSide } from './history-calls';
+import { accountOrParent, getPastBalance, listTransfers, parseSide } from './history-calls';
 import { proofCalls } from './proofs';
 import { submitBatches } from './streams/submit-batches';
 import { watchBalancesStream } from './streams/watch-balances';
@@ -207,10 +207,14 @@ function transferReadHandlers(api: GrpcApi): UnaryHandlers {
     },
 
     ListTransfers: (request, context) => listTransfers(api, request, context),
+    ListTransfersWithSubaccounts: (request, context) => listTransfers(api, request, context, true),
 
     async ListHolds(request, context) {
+      const { name, subaccounts } = accountOrParent('account', request.account, request.parent_account);
       const page = {
-        account: request.account,
+        account: name,
+        subaccounts,
+        ledger: request.ledger ?? '',
         side: parseSide(request.side),
         size: request.page_size,
         token: request.page_token,

@@ -36,6 +36,18 @@ export const POINT_IN_TIME_PARAMETERS = {
   time_zone: TimeZoneParameter,
 };
 
+export const SUBACCOUNTS_PARAMETER = {
+  subaccounts: z
+    .boolean()
+    .default(false)
+    .describe('Also covers the accounts whose names begin with this name and a colon, in one ledger; at most 1,000.'),
+};
+
+export const SUBACCOUNTS_PARAMETERS = {
+  ...SUBACCOUNTS_PARAMETER,
+  ledger: optionalText('With `subaccounts`: their ledger. It is needed only if the account itself does not exist.'),
+};
+
 export const RANGE_PARAMETERS = {
   ...PAGE_PARAMETERS,
   from: optionalText('Start of the range, inclusive: an offset, a date or a time.'),
@@ -49,6 +61,7 @@ export const RANGE_PARAMETERS = {
 
 export const TRANSFER_FILTERS = {
   account: optionalText('Only transfers that debit or credit this account.'),
+  ...SUBACCOUNTS_PARAMETER,
   side: z.enum(['debit', 'credit']).optional().describe('Only this side of the account. Requires `account`.'),
   ledger: optionalText('Only transfers of this ledger.'),
   min_amount: optionalText('Minimum amount, inclusive.'),
@@ -86,9 +99,13 @@ export function parsePointInTime(query: URLSearchParams): HistoryPoint | undefin
 export function parseListRequest(query: URLSearchParams, account: string | undefined): TransferListRequest {
   const { from, to } = parseRange(query);
   if (!from && !to) zoneOf(query);
+  const subaccounts = parseSubaccounts(query);
+  if (account !== undefined && query.get('ledger') && !subaccounts)
+    throw invalid('ledger', 'QUERY_INVALID', 'Only a statement with subaccounts takes a ledger.');
   const text = (name: string): string => query.get(name) ?? '';
   return {
     account: account ?? text('account'),
+    subaccounts,
     side: text('side'),
     ids: query.getAll('id'),
     ledger: text('ledger'),
@@ -108,6 +125,10 @@ export function parseListRequest(query: URLSearchParams, account: string | undef
     pageSize: wholeNumber(query, 'page_size'),
     pageToken: text('page_token'),
   };
+}
+
+export function parseSubaccounts(query: URLSearchParams): boolean {
+  return enumParameter(query, 'subaccounts', ['true', 'false']) === 'true';
 }
 
 export function parseNewestFirst(query: URLSearchParams): boolean {

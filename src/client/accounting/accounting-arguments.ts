@@ -58,6 +58,7 @@ export const chartOptions = optionsOf<ChartOptions>({ ...COMMON_OPTION_FIELDS, a
 
 export const totalsOptions = optionsOf<TotalsOptions>({
   ...COMMON_OPTION_FIELDS,
+  subaccounts: flag,
   at: pointInTime,
   before: pointInTime,
   timeZone,
@@ -67,6 +68,8 @@ const PAGE_FIELDS = { ...COMMON_OPTION_FIELDS, by: oneOf('posting', 'effective')
 
 export const statementOptions = optionsOf<StatementOptions>({
   ...PAGE_FIELDS,
+  subaccounts: flag,
+  ledger: text,
   group: oneOf('transfer', 'transaction'),
   labels,
   newestFirst: flag,

@@ -73,6 +73,8 @@ export interface ChartOptions extends ReadOptions {
 }
 
 export interface TotalsOptions extends ReadOptions {
+  /** Sums the account that the pattern names, and the accounts below it; at most 1,000. */
+  readonly subaccounts?: boolean;
   /** Requests the totals at a point in the past, like the `at` option of `balance`. */
   readonly at?: PointInTime;
   /** Like `at`, but exclusive. */
@@ -84,7 +86,9 @@ export interface TotalsOptions extends ReadOptions {
 type StatementFilter = 'labels' | 'by' | 'newestFirst' | 'timeZone' | `${'from' | 'to'}${'Offset' | 'Time'}`;
 
 export interface StatementOptions
-  extends ReadOptions, Pick<ListTransfersOptions, StatementFilter | 'pageSize' | 'pageToken'> {
+  extends
+    ReadOptions,
+    Pick<ListTransfersOptions, StatementFilter | 'subaccounts' | 'ledger' | 'pageSize' | 'pageToken'> {
   /** Whether each row is a transfer or a whole transaction, which a page never splits. Default: `transfer`. */
   readonly group?: 'transfer' | 'transaction';
 }
@@ -118,6 +122,8 @@ export interface StatementPage {
   /** The balances before and after the whole range. Undefined if there is a filter by labels. */
   readonly opening: BalanceView | undefined;
   readonly closing: BalanceView | undefined;
+  /** With `subaccounts`: the number of accounts that are covered. */
+  readonly accounts?: number;
 }
 
 /** The accounts of a ledger whose names match a pattern, such as `sellers:*:payable`. */

@@ -13,6 +13,7 @@ export function statementPage(response: wire.GetStatementResponse): StatementPag
     position: positionOf(response.position),
     opening: opening === null ? undefined : balanceView(opening),
     closing: closing === null ? undefined : balanceView(closing),
+    ...(response.accounts !== undefined && { accounts: response.accounts }),
   };
 }
 

@@ -60,7 +60,11 @@ export const LOG_REASONS = {
     'Close some, or use another node. Operators can change --max-streams and --max-streams-per-caller.',
   ],
   FILTER_INVALID: ['INVALID_ARGUMENT', 'The filter contains a value that no record can have.', FIX_REQUEST_ADVICE],
-  FILTER_TOO_LARGE: ['INVALID_ARGUMENT', 'The filter has more than 1,000 items.', 'Use fewer items.'],
+  FILTER_TOO_LARGE: [
+    'INVALID_ARGUMENT',
+    'The filter has more than 1,000 items, or a read with subaccounts would cover more than 1,000 accounts.',
+    'Use fewer items, or name an account further down.',
+  ],
   FILTER_NOT_TAKEN: [
     'INVALID_ARGUMENT',
     'A read of a single record does not accept a filter.',

@@ -23,12 +23,14 @@ export function selectedAccountsSql(
   { end }: RangeEnds,
   values: Parameters,
 ): string {
-  const { ledger, pattern, prefix, name, afterName, onlyOpen } = query;
+  const { ledger, pattern, prefix, name, parent, afterName, onlyOpen } = query;
   const conditions = [`ledger = ${values.text(ledger)}`];
   if (pattern !== undefined) conditions.push(values.nameMatches(pattern));
   if (prefix) conditions.push(values.nameBeginsWith(prefix));
   if (pattern !== undefined || prefix) conditions.push(`NOT ${isInTransitSql(query, values)}`);
   if (name !== undefined) conditions.push(`name = ${values.text(name)}`);
+  if (parent !== undefined)
+    conditions.push(`(name = ${values.text(parent)} OR ${values.nameBeginsWith(parent + SEPARATOR)})`);
   if (afterName !== undefined) conditions.push(`name > ${values.text(afterName)}`);
   if (onlyOpen && end) conditions.push(isOpenSql(end));
   if (groups) {

@@ -7,6 +7,8 @@ import {
   type ListCursor,
   type HistoryPoint,
   type PastBalance,
+  type TimeBasis,
+  type TreeMember,
 } from '../../partitions/history';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
@@ -17,6 +19,10 @@ import { cutSql, timestampSql, INFINITE_TIME, offsetAtSql, offsetBeforeSql } fro
 /** An offset that is greater than the offset of any record. */
 export const MAX_OFFSET = Number.MAX_SAFE_INTEGER;
 
+const SEVERAL_ACCOUNTS_JOINS = `
+ CROSS JOIN unnest($2::text::bigint[]) wanted
+ CROSS JOIN LATERAL (SELECT * FROM ledger.accounts WHERE handle = wanted OFFSET 0) a
+  LEFT JOIN ledger.ledgers l ON l.code = a.ledger`;
 const ACCOUNT_JOINS = `
   LEFT JOIN ledger.accounts a ON a.handle = $2::text::bigint
   LEFT JOIN ledger.ledgers l ON l.code = a.ledger`;
@@ -37,9 +43,7 @@ const MIN_BALANCE_JOIN = `
  * The balance by posting order. Parameters: $1 partition, $2 account, $3 time or null, $4 the last offset (among the
  * records at that time, if there is one), $5 the last visible offset, or null for everything that has been projected.
  */
-const BALANCE_BY_POSTING: HistoryStatement = {
-  name: 'history balance by posting',
-  sql: `
+const byPostingSql = (accountJoins: string): string => `
 SELECT c.raft_index::text, c.log_offset::text AS reflected, greatest(p.at_offset, b.as_of_offset)::text AS at_offset, l.scale::text,
        (coalesce(a.opened_at <= p.moment, a.opened_offset <= p.at_offset)
         OR b.debits_posted + b.credits_posted + b.debits_pending + b.credits_pending > 0)::text AS is_open,
@@ -51,11 +55,11 @@ SELECT c.raft_index::text, c.log_offset::text AS reflected, greatest(p.at_offset
                                       ELSE ${cutSql('m.moment', '$4::text::bigint', 'c.partition')} END) AS at_offset
       FROM (SELECT ${timestampSql('$3')} AS moment, coalesce($5::text::bigint, c.log_offset) AS visible) m
     OFFSET 0) p
-  ${ACCOUNT_JOINS}
+  ${accountJoins}
  CROSS JOIN LATERAL ledger.totals_at(a.handle, p.moment, $4::text::bigint, p.at_offset, p.visible, false) b
   ${MIN_BALANCE_JOIN}
- WHERE c.partition = $1::text::integer`,
-};
+ WHERE c.partition = $1::text::integer`;
+const BALANCE_BY_POSTING: HistoryStatement = { name: 'history balance by posting', sql: byPostingSql(ACCOUNT_JOINS) };
 
 /**
  * Returns SQL that corrects the debit or credit total. The sums per day, hour and moment cannot tell individual
@@ -97,9 +101,7 @@ function timeAtSql(offset: string): string {
  * Parameters: $1 partition, $2 account, $3 time, $4 offset, $5 the last visible offset, or null for everything that has
  * been projected.
  */
-const BALANCE_BY_EFFECTIVE_TIME: HistoryStatement = {
-  name: 'history balance by effect',
-  sql: `
+const byEffectiveTimeSql = (accountJoins: string): string => `
 SELECT c.raft_index::text, c.log_offset::text AS reflected, p.reflected::text AS at_offset,
        (a.opened_offset <= p.reflected)::text AS is_open, l.scale::text,
        (b.debits_posted + counted.debits - recorded.debits + debit.debits)::text AS debits_posted,
@@ -111,13 +113,22 @@ SELECT c.raft_index::text, c.log_offset::text AS reflected, p.reflected::text AS
               FROM (SELECT ${timestampSql('$3')} AS moment, coalesce($5::text::bigint, c.log_offset) AS reflected) n) m
     OFFSET 0) p
  CROSS JOIN LATERAL (SELECT ${timeAtSql('p.whole')} AS whole_time, ${timeAtSql('p.reflected')} AS reflected_time OFFSET 0) h
-  ${ACCOUNT_JOINS}
+  ${accountJoins}
  CROSS JOIN LATERAL ledger.totals_at(a.handle, p.moment, $4::text::bigint, p.undated, p.reflected, true) b
  CROSS JOIN LATERAL ledger.dated_totals_until(a.handle, true, p.moment - interval '1 microsecond') counted
  CROSS JOIN LATERAL ledger.dated_totals_until(a.handle, false, h.whole_time) recorded
   ${correctionSql('debit')}
   ${correctionSql('credit')}
- WHERE c.partition = $1::text::integer`,
+ WHERE c.partition = $1::text::integer`;
+const BALANCE_BY_EFFECTIVE_TIME: HistoryStatement = {
+  name: 'history balance by effect',
+  sql: byEffectiveTimeSql(ACCOUNT_JOINS),
+};
+
+/** The same statements with a row for each account of the array $2. */
+const BALANCES_OF_ACCOUNTS: Record<TimeBasis, HistoryStatement> = {
+  posting: { name: 'history balances by posting', sql: byPostingSql(SEVERAL_ACCOUNTS_JOINS) },
+  effective: { name: 'history balances by effect', sql: byEffectiveTimeSql(SEVERAL_ACCOUNTS_JOINS) },
 };
 
 /** A historical balance, together with the log position and scale that it refers to. */
@@ -173,6 +184,43 @@ export async function balanceByEffectiveOrder(
     ? await database.rows(BALANCE_BY_POSTING, [String(group), String(account), null, offset, visibleOffsetText])
     : await database.rows(BALANCE_BY_EFFECTIVE_TIME, [String(group), String(account), time, offset, visibleOffsetText]);
   return row && balanceResult(row, false);
+}
+
+export type StoredTotals = Pick<PastBalance, `${'debits' | 'credits'}${'Posted' | 'Pending'}`>;
+
+/** An account with its newest projected state, which can be newer than the list. */
+export interface StoredMember extends TreeMember {
+  readonly openedOffset: number;
+  /** The offset of the last record that changed the totals. */
+  readonly changedOffset: number;
+  readonly totals: StoredTotals;
+}
+
+/** Returns the balances of several accounts at a position in order of time. */
+export async function balancesOfAccounts(
+  database: HistoryDatabase,
+  group: number,
+  accounts: readonly number[],
+  { by, place, visible }: { readonly by: TimeBasis; readonly place: ListCursor; readonly visible: number },
+): Promise<PastBalance[]> {
+  const parameters = [group, `{${accounts.join()}}`, place.time, place.offset, visible].map(String);
+  const rows = await database.rows(BALANCES_OF_ACCOUNTS[by], parameters);
+  return rows.map((row) => balanceResult(row, by === 'posting').balance);
+}
+
+/** The sum has no available amount, because no single payment could spend that of several accounts. */
+export function sumOfTotals(totals: readonly StoredTotals[], scale: number, by: TimeBasis): PastBalance {
+  const sumOf = (field: keyof StoredTotals): bigint =>
+    totals.reduce((sum, total) => sum + parseMinorUnits(total[field], scale), 0n);
+  const [debits, credits] = [sumOf('debitsPosted'), sumOf('creditsPosted')];
+  return {
+    debitsPosted: formatMinor(debits, scale),
+    creditsPosted: formatMinor(credits, scale),
+    debitsPending: by === 'posting' ? formatMinor(sumOf('debitsPending'), scale) : null,
+    creditsPending: by === 'posting' ? formatMinor(sumOf('creditsPending'), scale) : null,
+    posted: formatMinor(credits - debits, scale),
+    available: null,
+  };
 }
 
 /** Returns the balance after all transfers whose effective time is at or before `time`. */

@@ -11,11 +11,11 @@ import { parseRowLiterals } from './row-literals';
 import { COLUMN, kindOf, type StoredRow, storedRowSql, timeIn } from './transfer-row';
 import { type ListedRow } from './transfer-windows';
 
-/** For each transaction and deadline of the holds $2, reads the expiries of the account $3 up to the offset $4. */
+/** For each transaction and deadline of the holds $2, reads the expiries of the accounts $3 up to the offset $4. */
 const EXPIRIES_QUERY: HistoryStatement = {
   name: 'history expiries',
   sql: `
-SELECT string_agg(${storedRowSql('$3::text::bigint')}, chr(10) ORDER BY t.log_offset) AS rows
+SELECT string_agg(${storedRowSql('($3::bigint[])[1]')}, chr(10) ORDER BY t.log_offset) AS rows
   FROM (SELECT DISTINCT p.group_id, h.expires_at FROM unnest($2::text::bigint[]) wanted,
           LATERAL (SELECT * FROM ledger.holds WHERE partition = $1::text::integer AND number = wanted OFFSET 0) h,
           LATERAL (SELECT group_id FROM ledger.transfers WHERE partition = h.partition AND log_offset = h.log_offset OFFSET 0) p) g,
@@ -23,7 +23,7 @@ SELECT string_agg(${storedRowSql('$3::text::bigint')}, chr(10) ORDER BY t.log_of
        LATERAL (SELECT * FROM ledger.holds WHERE partition = $1::text::integer AND number = p.hold OFFSET 0) h,
        LATERAL (SELECT * FROM ledger.transfers WHERE partition = h.partition AND log_offset = h.ended_offset OFFSET 0) t
  WHERE h.log_offset = p.log_offset AND h.expires_at IS NOT DISTINCT FROM g.expires_at AND h.ended_offset <= $4::text::bigint
-   AND $3::text::bigint IN (t.debit_account, t.credit_account) AND t.kind IN ('expiry', 'arrival_expiry')
+   AND ARRAY[t.debit_account, t.credit_account] && $3::bigint[] AND t.kind IN ('expiry', 'arrival_expiry')
  GROUP BY g.group_id, g.expires_at`,
 };
 
@@ -37,8 +37,9 @@ export async function withExpiriesTogether(
   rows: readonly ListedRow[],
 ): Promise<readonly ListedRow[]> {
   const holds = rows.filter(({ row }) => kindOf(row) === 'expiry').map(({ row }) => row[COLUMN.hold]);
-  if (holds.length === 0 || query.account === undefined) return rows;
-  const parameters = [group, `{${holds.join()}}`, query.account, range.visible.offset].map(String);
+  const accounts = query.account === undefined ? range.members?.map(({ handle }) => handle) : [query.account];
+  if (holds.length === 0 || !accounts) return rows;
+  const parameters = [group, `{${holds.join()}}`, `{${accounts.join()}}`, range.visible.offset].map(String);
   const replacements = new Map<number, readonly StoredRow[]>();
   for (const found of await database.rows(EXPIRIES_QUERY, parameters)) {
     const legs = parseRowLiterals(found['rows'] ?? '').filter((row) => isInRange(row, query, range));

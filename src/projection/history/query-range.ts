@@ -4,6 +4,7 @@ import { type TextRow } from '../database';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { cutSql, timestampSql, offsetBeforeSql } from './sql-fragments';
+import { type StoredMember } from './balance-query';
 
 export const CHECKPOINT_QUERY: HistoryStatement = {
   name: 'history reached',
@@ -63,6 +64,8 @@ export interface QueryRange {
   readonly undatedCursor: number;
   /** The last offset of the range for transfers without an explicit effective time; undefined if the range is open. */
   readonly until: number | undefined;
+  /** The accounts of the query's tree, once they have been read. */
+  readonly members?: readonly StoredMember[];
 }
 
 /** What a list has to know about the projection before it can read rows. */
@@ -124,7 +127,7 @@ export async function resolveQueryRange(
 
 export function rangeIn(state: ProjectedState, query: PastTransfersQuery, times: TimeOffsets = {}): QueryRange {
   const { after, by, fromOffset = 0, newestFirst = false, toOffset = Infinity } = query;
-  const visible = after?.asOf ?? state.position;
+  const visible = after?.asOf ?? query.asOf ?? state.position;
   const start = Math.max(times.start ?? -1, fromOffset - 1);
   const end = Math.min(toOffset - 1, times.until ?? Infinity);
   const sortsShifted = state.firstShifted <= visible.offset && !needsLogOrder(query);

@@ -10,6 +10,7 @@ interface ValueTypes {
   readonly numeric: string;
   readonly integer: number;
   readonly bigint: number;
+  readonly 'bigint[]': readonly number[];
   readonly boolean: boolean;
   readonly jsonb: object | string;
 }
@@ -19,7 +20,7 @@ export interface NumberedSql<Input> {
   readonly valuesOf: (input: Input) => (string | null)[];
 }
 
-const PLACEHOLDER = /\$\[(\w+)\]::(\w+)/g;
+const PLACEHOLDER = /\$\[(\w+)\]::(\w+(?:\[\])?)/g;
 
 /** Returns the placeholder for a parameter's unparsed text, which is enough to test whether it has a value. */
 export function asText(placeholder: string): string {
@@ -46,7 +47,9 @@ export class Parameters<Input = void> {
     if (this.values.has(name)) throw new Error(`The SQL parameter ${name} is declared twice.`);
     this.values.set(name, (input) => {
       const value = valueOf(input);
-      return value === undefined ? null : typeof value === 'string' ? value : JSON.stringify(value);
+      if (value === undefined) return null;
+      if (typeof value === 'string') return value;
+      return type === 'bigint[]' ? `{${(value as readonly number[]).join()}}` : JSON.stringify(value);
     });
     return `$[${name}]::${type}`;
   }

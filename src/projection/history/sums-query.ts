@@ -62,7 +62,7 @@ async function readGroups(
   partition: number,
   query: SumsQuery,
 ): Promise<GroupSelection | undefined> {
-  if (query.name !== undefined || query.afterName !== undefined) return undefined;
+  if ((query.name ?? query.parent ?? query.afterName) !== undefined) return undefined;
   const rows = await database.rows(NAME_GROUPS_QUERY, [String(partition), query.ledger]);
   const groups = rows.map((row) => ({ number: parseSafeInteger(row['number']), pattern: row['pattern'] ?? '' }));
   return groups.length === 0 ? undefined : selectGroups(groups, query);

@@ -75,9 +75,11 @@ function subjectAndHoldJson({ subject, hold }: PastTransfer): string {
 }
 
 /** Also closes the transfer's object. */
-function entryJson({ side, change, pendingChange, balance }: StatementEntry, otherAccount: string): string {
-  const end = balance === undefined ? '","balance":null}}' : `","balance":"${balance}"}}`;
-  return `,"entry":{"side":"${side}","other_account":"${otherAccount}","change":"${change}","pending_change":"${pendingChange}${end}`;
+function entryJson(entry: StatementEntry, otherAccount: string): string {
+  const { side, change, pendingChange, balance, accounts } = entry;
+  const end = accounts ? `,"accounts":${JSON.stringify(accounts)}}}` : '}}';
+  const balanceJson = balance === undefined ? '","balance":null' : `","balance":"${balance}"`;
+  return `,"entry":{"side":"${side}","other_account":"${otherAccount}","change":"${change}","pending_change":"${pendingChange}${balanceJson}${end}`;
 }
 
 function holdJson({ amount, status, expiresAt, resolvedBy }: PastHold): string {

@@ -1,6 +1,7 @@
 /** Builds a page of transfers by merging one or more index scans in list order until the page is full. */
 import {
   type ListCursor,
+  MAX_TREE_ACCOUNTS,
   type PastBalance,
   type PastTransfer,
   type PastTransfersResult,
@@ -24,9 +25,11 @@ import { withCutResolved, withRanks } from './round-order';
 import { readRowDetails } from './row-details';
 import { countDated, MAX_SCOPE_WINDOW_ROWS, sparseCost, type SparseIndex } from './sparse-scans';
 import { INFINITE_TIME } from './sql-fragments';
-import { COLUMN, entryOf, type Mutable, type RowDetails, transferOf } from './transfer-row';
+import { COLUMN, entryOf, type Mutable, type RowDetails, transferOf, treeEntryOf } from './transfer-row';
 import { canReadInOnePass, compareInList, type ListedRow, readWindow } from './transfer-windows';
-import { type IndexScan } from './window-parameters';
+import { namesAndHandlesOf, readMembers, readTreeBalances } from './tree-members';
+import { maxTreeWindowRows } from './tree-scans';
+import { type Bounds, type IndexScan } from './window-parameters';
 
 /**
  * Number of rows that a scan reads per statement. The number starts small, and grows if the filters reject most rows.
@@ -65,7 +68,7 @@ class ScanCursor {
     private readonly group: number,
     private scan: IndexScan,
     private query: PastTransfersQuery,
-    { visible, start, undatedCursor: undated, until }: QueryRange,
+    { visible, start, undatedCursor: undated, until, members }: QueryRange,
   ) {
     this.scanLimit = Math.max(INITIAL_WINDOW_ROWS, query.limit + 1);
     const { after, by, fromTime, newestFirst = false, toTime } = query;
@@ -75,15 +78,15 @@ class ScanCursor {
       this.scanPosition = isByTime
         ? (after?.place ?? end)
         : { time: by === 'posting' ? 0 : INFINITE_TIME, offset: undated };
-      this.bounds = { until: isByTime ? fromTime : start, visible: visible.offset };
+      this.bounds = { until: isByTime ? fromTime : start, visible: visible.offset, members };
     } else {
       const rangeStart = { time: fromTime ?? 0, offset: -1 };
       this.scanPosition = isByTime ? (after?.place ?? rangeStart) : { time: 0, offset: undated };
-      this.bounds = { until: isByTime ? toTime : until, visible: visible.offset };
+      this.bounds = { until: isByTime ? toTime : until, visible: visible.offset, members };
     }
   }
 
-  private readonly bounds: { readonly until: number | undefined; readonly visible: number };
+  private readonly bounds: Omit<Bounds, 'after'>;
 
   get head(): ListedRow | undefined {
     return this.rows[0];
@@ -109,12 +112,14 @@ class ScanCursor {
     const sparse = !this.scan.sparse && sparseIndexFor(this.scan, this.query);
     if (sparse) await this.considerSparseIndex(sparse);
     if (this.scan.sparse === 'scope') this.scanLimit = Math.min(MAX_SCOPE_WINDOW_ROWS, this.scanLimit);
+    if (this.scan.index === 'tree') this.scanLimit = Math.min(maxTreeWindowRows(this.bounds.members), this.scanLimit);
     const scan =
       this.windowCount === 0 ? this.scan : { ...this.scan, countsLabels: false, readsClosing: false, isOnePass: false };
     const resultLimit = this.query.limit + 1;
     const windowLimits = { scanLimit: scan.isOnePass ? resultLimit : this.scanLimit, resultLimit };
     this.rowsRead += windowLimits.scanLimit;
-    const bounds = { until: this.bounds.until, visible: this.bounds.visible, after: this.scanPosition };
+    const { until, visible, members } = this.bounds;
+    const bounds = { until, visible, members, after: this.scanPosition };
     const { database, group, query } = this;
     const window = await readWindow(database, { group, scan, query, bounds, size: windowLimits });
     this.summary ??= window.summary;
@@ -173,7 +178,25 @@ export async function readTransfersIn(
   source: PageSource,
   query: PastTransfersQuery,
   range: QueryRange,
-): Promise<{ readonly page: PastTransfersResult; readonly state: ProjectedState | undefined }> {
+): Promise<PageAndState> {
+  const { tree } = query;
+  if (!tree) return scanTransfers(source, query, range);
+  const { members, state } = await readMembers(source, tree, range.visible.offset);
+  const isScanned = members.length <= MAX_TREE_ACCOUNTS && (members.length > 0 || query.refusedTo !== undefined);
+  const treeRange = { ...range, members: isScanned ? members : [] };
+  const [scanned, balances] = await Promise.all([
+    isScanned ? scanTransfers(source, query, treeRange) : { page: { asOf: range.visible, transfers: [] }, state },
+    includesAllMovements(query) ? readTreeBalances(source, tree, query, treeRange) : undefined,
+  ]);
+  return { page: Object.assign(scanned.page, balances, { members: namesAndHandlesOf(members) }), state };
+}
+
+interface PageAndState {
+  readonly page: PastTransfersResult;
+  readonly state: ProjectedState | undefined;
+}
+
+async function scanTransfers(source: PageSource, query: PastTransfersQuery, range: QueryRange): Promise<PageAndState> {
   const { database, group, names } = source;
   const readsClosing = startsWithClosingBalance(query);
   const startScans = async (usesLabelIndex: boolean): Promise<ScanCursor[]> => {
@@ -182,7 +205,7 @@ export async function readTransfersIn(
         new ScanCursor(
           database,
           group,
-          Object.assign(scan, { isOnePass: canReadInOnePass(scan, query) }),
+          Object.assign(scan, { isOnePass: canReadInOnePass(scan, query, range) }),
           query,
           range,
         ),
@@ -202,7 +225,9 @@ export async function readTransfersIn(
   const pageRows = { group, visible: range.visible.offset, account: query.account, rows: rows.map(({ row }) => row) };
   const details = await readRowDetails(database, names, pageRows);
   const balances = readsClosing ? balancesOfWholeHistory(summary, details.scale, range) : rangeBalances;
-  const transfers = transfersOf(rows, query, details, balances?.runningBalance);
+  const transfers = query.tree
+    ? treeTransfersOf(rows, query, { ...details, scale: query.tree.scale }, range)
+    : transfersOf(rows, query, details, balances?.runningBalance);
   const found: Mutable<PastTransfersResult> = { asOf: range.visible, transfers };
   if (next) found.next = next;
   if (balances) [found.opening, found.closing] = [balances.opening, balances.closing];
@@ -265,6 +290,23 @@ function transfersOf(
   });
 }
 
+function treeTransfersOf(
+  rows: readonly ListedRow[],
+  { grouped, side, refusedTo }: PastTransfersQuery,
+  details: RowDetails & { readonly scale: number },
+  { members = [] }: QueryRange,
+): PastTransfer[] {
+  const [handles, payees] = [new Set(members.map(({ handle }) => handle)), new Set(refusedTo)];
+  return rows.map(({ row, reversedBy }) => {
+    const transfer = transferOf(row, reversedBy, details, grouped);
+    const isPayee =
+      handles.has(transfer.creditHandle) || (transfer.result !== 'ok' && payees.has(transfer.creditAccount));
+    const sides = { debit: handles.has(transfer.debitHandle), credit: isPayee };
+    transfer.entry = treeEntryOf(row, transfer, sides, details.scale, side);
+    return transfer;
+  });
+}
+
 function planScans(
   query: PastTransfersQuery,
   range: QueryRange,
@@ -274,7 +316,7 @@ function planScans(
   const { account, by, ids, transactions, newestFirst = false, side } = query;
   const idIndex = ids ? 'ids' : transactions && 'transactions';
   const onlyIndex = query.refusedPayee ? 'refusedPayee' : (idIndex ?? (usesLabelIndex ? 'labels' : undefined));
-  const name = onlyIndex ?? (account === undefined ? 'all' : (side ?? 'bothSides'));
+  const name = onlyIndex ?? (query.tree ? 'tree' : account === undefined ? 'all' : (side ?? 'bothSides'));
   return (by === 'posting' ? [false] : [false, true]).map((hasEffectiveTime) => ({
     index: name === 'all' && !hasEffectiveTime ? narrowestIndex(query) : name,
     countsLabels: name === 'labels',

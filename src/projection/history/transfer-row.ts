@@ -6,6 +6,7 @@
 import { type PastHold, type PastTransfer, type StatementEntry } from '../../partitions/history';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { subjectSql } from '../schema/migrations/callers';
+import { netEntryOf } from './net-entry';
 import { formatAtScale, parseMinorUnits, parseSafeInteger } from './number-parsing';
 import { rowLiteralSql } from './row-literals';
 import { INFINITE_TIME } from './sql-fragments';
@@ -120,6 +121,8 @@ export interface RowDetails {
   amountOf(row: StoredRow): string;
 }
 
+type Side = StatementEntry['side'];
+
 export type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
 /** @param isGrouped whether an expiry counts as a part of the transaction that made its hold */
@@ -198,18 +201,38 @@ function holdFields(
  * @param hasBalance whether to include the row's posted balance, which is the one after the transfer in log order
  */
 export function entryOf(row: StoredRow, account: number, scale: number, hasBalance: boolean): Mutable<StatementEntry> {
-  const isPayer = Number(row[COLUMN.debitHandle]) === account;
+  const entry = entryOfSide(row, Number(row[COLUMN.debitHandle]) === account ? 'debit' : 'credit', scale);
+  if (hasBalance) entry.balance = formatAtScale(row[COLUMN.posted], scale);
+  return entry;
+}
+
+/**
+ * Builds the entry of a transfer for a tree of accounts. If both sides belong to the tree, they cancel out.
+ * @param listedSide the side to show in that case
+ */
+export function treeEntryOf(
+  row: StoredRow,
+  { debitAccount, creditAccount }: PastTransfer,
+  isInTree: Readonly<Record<Side, boolean>>,
+  scale: number,
+  listedSide: Side = 'debit',
+): StatementEntry {
+  const ofSide = (side: Side): StatementEntry =>
+    Object.assign(entryOfSide(row, side, scale), { accounts: [side === 'debit' ? debitAccount : creditAccount] });
+  if (!isInTree.debit || !isInTree.credit) return ofSide(isInTree.debit ? 'debit' : 'credit');
+  return netEntryOf([ofSide(listedSide), ofSide(listedSide === 'debit' ? 'credit' : 'debit')]);
+}
+
+function entryOfSide(row: StoredRow, side: Side, scale: number): Mutable<StatementEntry> {
   const isOk = row[COLUMN.result] === 'ok';
   const zero = formatMinor(0n, scale);
   const moved = isOk ? formatAtScale(row[COLUMN.moved], scale) : zero;
   const pending = isOk ? parseMinorUnits(row[COLUMN.held], scale) - parseMinorUnits(row[COLUMN.released], scale) : 0n;
-  const entry: Mutable<StatementEntry> = {
-    side: isPayer ? 'debit' : 'credit',
-    change: isPayer && moved !== zero ? `-${moved}` : moved,
+  return {
+    side,
+    change: side === 'debit' && moved !== zero ? `-${moved}` : moved,
     pendingChange: formatMinor(pending, scale),
   };
-  if (hasBalance) entry.balance = formatAtScale(row[COLUMN.posted], scale);
-  return entry;
 }
 
 export function optionalInteger(text: string | null | undefined): number | undefined {

@@ -11,19 +11,20 @@ import { batchTimeSql } from '../schema/migrations/shifted-records';
 import { closingBalanceSql } from './balance-query';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
-import { STATE_COLUMNS_SQL } from './query-range';
+import { type QueryRange, STATE_COLUMNS_SQL } from './query-range';
 import { transferInScopeSql } from './read-scope';
 import { parseRowLiterals } from './row-literals';
 import { sparseWindowSql } from './sparse-scans';
 import { cutSql, microsSql, offsetBeforeSql, timestampOfSql } from './sql-fragments';
 import { asText, type NumberedSql } from './sql-parameters';
 import { COLUMN, type StoredRow, storedRowSql, timeIn } from './transfer-row';
+import { isInTreeSql, isLargeTree, treeWindowSql } from './tree-scans';
 import {
   ACCOUNT,
   AFTER_OFFSET,
   AFTER_TIME,
   elementsSql,
-  FILTER_SETS,
+  filtersSqlOf,
   type FilterSet,
   filterSetOf,
   hasRareFilters,
@@ -34,6 +35,7 @@ import {
   LEDGER,
   MAX_AMOUNT,
   MIN_AMOUNT,
+  namesPayeeSql,
   PARTITION,
   RESULT_LIMIT,
   SCAN_LIMIT,
@@ -62,13 +64,13 @@ const INDEX_CONDITIONS: Record<Exclude<IndexScan['index'], 'labels'>, string> = 
   debit: `t.debit_account = ${KEYS.account}`,
   credit: `t.credit_account = ${KEYS.account}`,
   bothSides: `${KEYS.account} IN (t.debit_account, t.credit_account)`,
+  tree: isInTreeSql('t'),
   ids: `t.id = ANY (${elementsSql(KEYS.ids)})`,
   transactions: `t.group_id = ANY (${elementsSql(KEYS.transactions)})`,
   refused: `t.${IS_REFUSED_SQL}`,
-  // With one partition, a row with one of the excluded results names no payee's account either.
   refusedPayee: `t.unknown_credit = ${KEYS.refusedPayee} ->> 'name' AND t.${IS_REFUSED_SQL}
     AND t.credit_account IS DISTINCT FROM (${KEYS.refusedPayee} ->> 'handle')::bigint
-    AND t.result NOT IN ('linked_transfer_failed', 'exists_with_different_transfers', 'credit_account_not_found')`,
+    AND ${namesPayeeSql('t')}`,
   notPlain: `t.${IS_NOT_PLAIN_SQL}`,
 };
 
@@ -89,7 +91,8 @@ const EARLIER_LABELS_SQL = `CASE WHEN ${asText(LABELS_AT)} IS NOT NULL THEN (
  * Whether one aggregate can count a window and return its rows, which halves the work of Postgres. The window then
  * returns every row that passes the filters, so it should not be larger than the page.
  */
-export function canReadInOnePass(scan: IndexScan, query: PastTransfersQuery): boolean {
+export function canReadInOnePass(scan: IndexScan, query: PastTransfersQuery, { members }: QueryRange): boolean {
+  if (isLargeTree(members)) return false;
   return query.by === 'posting' && !scan.sortsShifted && !query.scope && !hasRareFilters(scan, query);
 }
 
@@ -178,24 +181,31 @@ function sortedWindowSql(condition: string, newestFirst: boolean): string {
 }
 
 /**
- * Limits a list to the transfers of one account or of a caller's scope. The end of a window can become a page
+ * Limits a list to the transfers of one account, of a tree or of a caller's scope. The end of a window can become a page
  * token. A window over the whole log ends at a mere log position, but the end of any other window would reveal the
  * labels, id or effective time of its last row. Such windows therefore count only the rows within the restriction.
  */
-type Restriction = 'none' | 'account' | 'scope';
+type Restriction = 'none' | 'account' | 'tree' | 'scope';
 
 const RESTRICTION_SQL: Record<Restriction, (row: string) => string> = {
   none: () => 'true',
   // IS TRUE keeps the planner from reading the whole account instead of using the scan's index.
   account: (row) => `(${ACCOUNT} IN (${row}.debit_account, ${row}.credit_account)) IS TRUE`,
+  tree: (row) => `${isInTreeSql(row)} IS TRUE`,
   scope: (row) => transferInScopeSql(SCOPE, row),
 };
 
-function restrictionOf({ index }: IndexScan, { account, scope }: PastTransfersQuery): Restriction {
+function restrictionOf({ index }: IndexScan, { account, tree, scope }: PastTransfersQuery): Restriction {
   if (scope) return 'scope';
-  return account !== undefined && (index === 'ids' || index === 'transactions' || index === 'labels')
-    ? 'account'
-    : 'none';
+  if (index !== 'ids' && index !== 'transactions' && index !== 'labels') return 'none';
+  return tree ? 'tree' : account === undefined ? 'none' : 'account';
+}
+
+/** What the text of a statement depends on, apart from its scan. */
+interface Variant {
+  readonly restriction: Restriction;
+  readonly filters: FilterSet;
+  readonly isLarge: boolean;
 }
 
 /**
@@ -205,7 +215,7 @@ function restrictionOf({ index }: IndexScan, { account, scope }: PastTransfersQu
 const MIN_ROWS_OF_COMMON_LABEL = 2_000;
 const LABEL_MATCHES_SQL = `m AS MATERIALIZED (SELECT * FROM ledger.transfers_with_labels(${KEYS.labels}, ${MIN_ROWS_OF_COMMON_LABEL}))`;
 
-function statementSql(scan: IndexScan, restriction: Restriction, filters: FilterSet): string {
+function statementSql(scan: IndexScan, { restriction, filters, isLarge }: Variant): string {
   const { index, sparse, hasEffectiveTime, sortsShifted, newestFirst, countsLabels } = scan;
   const range = rangeSql(scan);
   const columns = hasEffectiveTime ? ['effective_time', 'log_offset'] : ['log_offset'];
@@ -232,7 +242,7 @@ function statementSql(scan: IndexScan, restriction: Restriction, filters: Filter
   // Without statistics, the partition looks selective, and Postgres would read every row through the primary key.
   const partitionSql = `(t.partition = ${PARTITION})${hasEffectiveTime && !offsetsSql ? ' IS TRUE' : ''}`;
   const tableSql = index === 'ids' || index === 'transactions' ? rowsOfIdsSql(index) : 'ledger.transfers';
-  const filtersSql = `${FILTER_SETS[filters]} AND ${isWholeLog || sparse ? restrictionSql('t') : 'true'}`;
+  const filtersSql = `${filtersSqlOf(filters, index === 'tree' || restriction === 'tree')} AND ${isWholeLog || sparse ? restrictionSql('t') : 'true'}`;
   const rowSql = storedRowSql(
     ACCOUNT,
     filters === 'rare' ? `coalesce(${EARLIER_LABELS_SQL}, t.labels::text)` : undefined,
@@ -250,7 +260,9 @@ function statementSql(scan: IndexScan, restriction: Restriction, filters: Filter
     index === 'bothSides'
       ? `(${sideSql('debit')} UNION ALL ${sideSql('credit')}) t ORDER BY ${orderSql('t', newestFirst)} LIMIT ${SCAN_LIMIT}`
       : `${tableSql} t WHERE ${partitionSql} AND ${condition}`;
-  const scannedSql = `SELECT t.* FROM ${index === 'blocks' ? blockWindowSql(scan) : sourceSql}`;
+  const tree = { position: orderSql('t', false), order: orderSql('t', newestFirst), range, columns: usedSql, isLarge };
+  const treeSql = index === 'tree' && treeWindowSql({ ...tree, hasFilters: filters !== 'ok' });
+  const scannedSql = `SELECT t.* FROM ${treeSql || (index === 'blocks' ? blockWindowSql(scan) : sourceSql)}`;
   const matchesSql = `SELECT t.* FROM ${rowsSql} t WHERE ${filtersSql} ORDER BY ${listOrderSql} LIMIT ${RESULT_LIMIT}`;
   const endSql = `SELECT w.log_offset, ${endTimeSql} AS time
     FROM (SELECT partition, log_offset, time, effective_time FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) w OFFSET 0`;
@@ -298,18 +310,19 @@ SELECT ${STATE_COLUMNS_SQL}, e.seen::text, rows::text, ${REVERSALS_SQL} AS rever
 type WindowStatement = HistoryStatement & NumberedSql<WindowRequest>;
 const STATEMENTS = new Map<string, WindowStatement>();
 
-function cachedStatementOf(scan: IndexScan, query: PastTransfersQuery): WindowStatement {
+function cachedStatementOf({ scan, query, bounds }: WindowRequest): WindowStatement {
   const [restriction, filters] = [restrictionOf(scan, query), filterSetOf(scan, query)];
+  const isLarge = scan.index === 'tree' && isLargeTree(bounds.members);
   // Postgres keeps only 63 bytes of a name.
   const name =
     `history ${scan.sparse ?? scan.index}${scan.countsLabels ? ' counted' : ''}${restriction === 'none' ? '' : ` of ${restriction}`}` +
     `${scan.hasEffectiveTime ? ' dated' : ''}${scan.sortsShifted ? ' sorted' : ''}${scan.newestFirst ? ' desc' : ''}` +
-    ` ${filters}${scan.isOnePass ? ' once' : ''}${scan.readsClosing ? ' closing' : ''}`;
+    `${isLarge ? ' large' : ''} ${filters}${scan.isOnePass ? ' once' : ''}${scan.readsClosing ? ' closing' : ''}`;
   const statement = STATEMENTS.get(name) ?? {
     name,
     readsCheckpoint: true,
     isShort: scan.isOnePass === true,
-    ...WINDOW.build(statementSql(scan, restriction, filters)),
+    ...WINDOW.build(statementSql(scan, { restriction, filters, isLarge })),
   };
   STATEMENTS.set(name, statement);
   return statement;
@@ -326,7 +339,7 @@ export interface Window {
 
 export async function readWindow(database: HistoryDatabase, request: WindowRequest): Promise<Window> {
   const { scan, query, size } = request;
-  const statement = cachedStatementOf(scan, query);
+  const statement = cachedStatementOf(request);
   const [summary] = await database.rows(statement, statement.valuesOf(request));
   if (!summary) throw new Error('The query for a window of transfers returned no row; expected one.');
   return windowOf(summary, scan, query, size);

@@ -1,6 +1,8 @@
 /** Declares the parameters of the statements in transfer-windows.ts, and the filters that use them. */
 import { type ListCursor, type PastTransfersQuery } from '../../partitions/history';
+import { IS_REFUSED_SQL } from '../rows/transfer-parts';
 import { AMOUNT_SQL } from '../schema/migrations/amount-blocks';
+import { type StoredMember } from './balance-query';
 import { scopeParameter } from './read-scope';
 import { type SparseIndex, sparseKey } from './sparse-scans';
 import { asText, Parameters } from './sql-parameters';
@@ -17,6 +19,7 @@ export interface IndexScan {
     | 'debit'
     | 'credit'
     | 'bothSides'
+    | 'tree'
     | 'ids'
     | 'transactions'
     | 'labels'
@@ -48,6 +51,8 @@ export interface Bounds {
   readonly until: number | undefined;
   /** The last offset that is visible to the query. */
   readonly visible: number;
+  /** The accounts of the query's tree. */
+  readonly members?: readonly StoredMember[] | undefined;
 }
 
 export interface WindowSize {
@@ -102,11 +107,28 @@ export function elementsSql(jsonArray: string, cast = ''): string {
   return `ARRAY(SELECT jsonb_array_elements_text(${jsonArray})${cast})`;
 }
 
-const SIDE = WINDOW.declare('side', 'text', ({ query }) => query.side);
+export const SIDE = WINDOW.declare('side', 'text', ({ query }) => query.side);
 /** An incoming cross-partition transfer appears only in lists for its payee. */
 const ACCOUNT_FILTER = `(${asText(ACCOUNT)} IS NOT NULL OR NOT starts_with(t.kind, 'arrival_')) AND
        (${asText(ACCOUNT)} IS NULL OR t.debit_account = ${ACCOUNT} AND ${SIDE} IS DISTINCT FROM 'credit'
           OR t.credit_account = ${ACCOUNT} AND ${SIDE} IS DISTINCT FROM 'debit')`;
+
+/** With one partition, a row with one of the excluded results names no payee's account either. */
+export function namesPayeeSql(row: string): string {
+  return `${row}.result NOT IN ('linked_transfer_failed', 'exists_with_different_transfers', 'credit_account_not_found')`;
+}
+
+export const MEMBERS = WINDOW.declare('members', 'bigint[]', ({ bounds }) =>
+  bounds.members?.map(({ handle }) => handle),
+);
+export const REFUSED_TO = WINDOW.declare('refusedTo', 'jsonb', ({ query }) => query.refusedTo);
+
+export function isRefusedToTreeSql(row: string): string {
+  return `${row}.${IS_REFUSED_SQL} AND ${namesPayeeSql(row)} AND ${row}.unknown_credit = ANY (${elementsSql(REFUSED_TO)})`;
+}
+
+const TREE_FILTER = `(t.debit_account = ANY (${MEMBERS}) AND ${SIDE} IS DISTINCT FROM 'credit'
+          OR (t.credit_account = ANY (${MEMBERS}) OR ${isRefusedToTreeSql('t')}) AND ${SIDE} IS DISTINCT FROM 'debit')`;
 
 const RESULTS = WINDOW.declare('results', 'jsonb', ({ query }) => query.results);
 const RESULT_FILTER = ifGiven(RESULTS, `(SELECT ${RESULTS}) ? t.result`);
@@ -154,23 +176,25 @@ function allOf(...filters: string[]): string {
   return `\n       ${filters.join('\n   AND ')}`;
 }
 
-const COMMON_FILTERS = allOf(`t.kind <> 'crossing' AND ${ACCOUNT_FILTER}`, RESULT_FILTER, DATE_FILTER, LABEL_FILTER);
 const RARE_FILTERS = allOf(LEDGER_FILTER, KIND_FILTER, CODE_FILTER, AMOUNT_FILTER, ID_FILTER, MATCH_FILTER);
 
 /** Postgres sets up every expression of a plan for each run, so a list without some filters has a statement without them. */
-export const FILTER_SETS = {
-  ok: `t.kind <> 'crossing' AND t.result = 'ok'`,
-  common: COMMON_FILTERS,
-  rare: `${COMMON_FILTERS} AND ${RARE_FILTERS}`,
-};
-export type FilterSet = keyof typeof FILTER_SETS;
+export type FilterSet = 'ok' | 'common' | 'rare';
+
+export function filtersSqlOf(set: FilterSet, isTree: boolean): string {
+  if (set === 'ok') return `t.kind <> 'crossing' AND t.result = 'ok'`;
+  const ownerFilter = `t.kind <> 'crossing' AND ${isTree ? TREE_FILTER : ACCOUNT_FILTER}`;
+  const common = allOf(ownerFilter, RESULT_FILTER, DATE_FILTER, LABEL_FILTER);
+  return set === 'rare' ? `${common} AND ${RARE_FILTERS}` : common;
+}
 
 /** Returns the smallest set of conditions that has what the scan's index leaves to check. */
 export function filterSetOf(scan: IndexScan, query: PastTransfersQuery): FilterSet {
   if (hasRareFilters(scan, query)) return 'rare';
   const { by, labels, results } = query;
   const isOnlyOk = results?.length === 1 && results[0] === 'ok';
-  return scan.index === 'bothSides' && by === 'posting' && !labels && isOnlyOk ? 'ok' : 'common';
+  const isBothSides = scan.index === 'bothSides' || (scan.index === 'tree' && !query.side);
+  return isBothSides && by === 'posting' && !labels && isOnlyOk ? 'ok' : 'common';
 }
 
 export function hasRareFilters({ index }: IndexScan, query: PastTransfersQuery): boolean {

@@ -1415,6 +1415,8 @@ export interface GetStatementRequest<N = string> {
   page_size: number;
   page_token: string;
   consistency: Consistency<N> | null;
+  parent_account?: string;
+  ledger?: string;
 }
 
 export interface GetStatementRequestOut {
@@ -1430,6 +1432,8 @@ export interface GetStatementRequestOut {
   page_size?: number;
   page_token?: string;
   consistency?: ConsistencyOut | null;
+  parent_account?: string;
+  ledger?: string;
 }
 
 export interface GetStatementResponse<N = string> {
@@ -1438,6 +1442,7 @@ export interface GetStatementResponse<N = string> {
   position: ReadPosition<N> | null;
   opening: Balance<N> | null;
   closing: Balance<N> | null;
+  accounts?: number;
 }
 
 export interface GetStatementResponseOut {
@@ -1446,6 +1451,7 @@ export interface GetStatementResponseOut {
   position?: ReadPositionOut | null;
   opening?: BalanceOut | null;
   closing?: BalanceOut | null;
+  accounts?: number;
 }
 
 export interface GetTotalsRequest<N = string> {
@@ -1453,6 +1459,7 @@ export interface GetTotalsRequest<N = string> {
   pattern: string;
   at: PointInTime<N> | null;
   consistency: Consistency<N> | null;
+  parent_account?: string;
 }
 
 export interface GetTotalsRequestOut {
@@ -1460,6 +1467,7 @@ export interface GetTotalsRequestOut {
   pattern?: string;
   at?: PointInTimeOut | null;
   consistency?: ConsistencyOut | null;
+  parent_account?: string;
 }
 
 export interface GetTotalsResponse<N = string> {
@@ -1798,6 +1806,8 @@ export interface ListHoldsRequest<N = string> {
   page_size: number;
   page_token: string;
   consistency: Consistency<N> | null;
+  parent_account?: string;
+  ledger?: string;
 }
 
 export interface ListHoldsRequestOut {
@@ -1806,6 +1816,8 @@ export interface ListHoldsRequestOut {
   page_size?: number;
   page_token?: string;
   consistency?: ConsistencyOut | null;
+  parent_account?: string;
+  ledger?: string;
 }
 
 export interface ListHoldsResponse<N = string> {
@@ -1912,6 +1924,7 @@ export interface ListTransfersResponse<N = string> {
   position: ReadPosition<N> | null;
   opening: Balance<N> | null;
   closing: Balance<N> | null;
+  accounts?: number;
 }
 
 export interface ListTransfersResponseOut {
@@ -1920,6 +1933,7 @@ export interface ListTransfersResponseOut {
   position?: ReadPositionOut | null;
   opening?: BalanceOut | null;
   closing?: BalanceOut | null;
+  accounts?: number;
 }
 
 export interface ListedTransfer<N = string> {
@@ -3099,6 +3113,7 @@ export interface StatementEntry {
   balance?: string;
   debits_pending_change?: string;
   credits_pending_change?: string;
+  accounts: string[];
 }
 
 export interface StatementEntryOut {
@@ -3108,6 +3123,7 @@ export interface StatementEntryOut {
   balance?: string;
   debits_pending_change?: string;
   credits_pending_change?: string;
+  accounts?: string[];
 }
 
 export interface StatementRow<N = string> {
@@ -3619,6 +3635,7 @@ export interface LedgerDefinition extends ServiceDefinition {
   ListHolds: MethodDefinition<ListHoldsRequestOut, ListHoldsResponse>;
   ListSagas: MethodDefinition<ListSagasRequestOut, ListSagasResponse>;
   ListTransfers: MethodDefinition<ListTransfersRequestOut, ListTransfersResponse>;
+  ListTransfersWithSubaccounts: MethodDefinition<ListTransfersRequestOut, ListTransfersResponse>;
   OpenAccounts: MethodDefinition<OpenAccountsRequestOut, OpenAccountsResponse>;
   PostTransaction: MethodDefinition<FollowUpRequestOut, TransactionResponse>;
   ReverseTransaction: MethodDefinition<FollowUpRequestOut, TransactionResponse>;

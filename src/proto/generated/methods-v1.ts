@@ -50,6 +50,7 @@ export interface UnaryMethods {
   ListHolds: { request: ledger.ListHoldsRequest; complete: ledger.ListHoldsResponse<log.Int64>; partial: ledger.ListHoldsResponseOut };
   ListSagas: { request: ledger.ListSagasRequest; complete: ledger.ListSagasResponse<log.Int64>; partial: ledger.ListSagasResponseOut };
   ListTransfers: { request: ledger.ListTransfersRequest; complete: ledger.ListTransfersResponse<log.Int64>; partial: ledger.ListTransfersResponseOut };
+  ListTransfersWithSubaccounts: { request: ledger.ListTransfersRequest; complete: ledger.ListTransfersResponse<log.Int64>; partial: ledger.ListTransfersResponseOut };
   OpenAccounts: { request: ledger.OpenAccountsRequest; complete: ledger.OpenAccountsResponse<log.Int64>; partial: ledger.OpenAccountsResponseOut };
   PostTransaction: { request: ledger.FollowUpRequest; complete: ledger.TransactionResponse<log.Int64>; partial: ledger.TransactionResponseOut };
   ReverseTransaction: { request: ledger.FollowUpRequest; complete: ledger.TransactionResponse<log.Int64>; partial: ledger.TransactionResponseOut };

@@ -448,6 +448,7 @@ export const SCHEMA: object = {
                 GetCheckpoint: {"requestType":"GetCheckpointRequest","responseType":"GetCheckpointResponse"},
                 GetConsistencyProof: {"requestType":"GetConsistencyProofRequest","responseType":"GetConsistencyProofResponse"},
                 ListTransfers: {"requestType":"ListTransfersRequest","responseType":"ListTransfersResponse"},
+                ListTransfersWithSubaccounts: {"requestType":"ListTransfersRequest","responseType":"ListTransfersResponse"},
                 ListSagas: {"requestType":"ListSagasRequest","responseType":"ListSagasResponse"},
                 WatchBalances: {"requestType":"WatchBalancesRequest","responseType":"WatchBalancesResponse","responseStream":true},
                 SubmitBatches: {"requestType":"SubmitBatchRequest","requestStream":true,"responseType":"SubmitBatchResponse","responseStream":true},
@@ -1080,12 +1081,18 @@ export const SCHEMA: object = {
               },
             },
             ListTransfersResponse: {
+              oneofs: {
+                _accounts: {
+                  oneof: ["accounts"],
+                },
+              },
               fields: {
                 transfers: {"rule":"repeated","type":"ListedTransfer","id":1},
                 next_page_token: {"type":"string","id":2},
                 position: {"type":"ReadPosition","id":3},
                 opening: {"type":"Balance","id":4},
                 closing: {"type":"Balance","id":5},
+                accounts: {"type":"uint32","id":6,"options":{"proto3_optional":true}},
               },
             },
             ListedTransfer: {
@@ -1129,6 +1136,7 @@ export const SCHEMA: object = {
                 balance: {"type":"string","id":4,"options":{"proto3_optional":true}},
                 debits_pending_change: {"type":"string","id":5,"options":{"proto3_optional":true}},
                 credits_pending_change: {"type":"string","id":6,"options":{"proto3_optional":true}},
+                accounts: {"rule":"repeated","type":"string","id":7},
               },
             },
             GetTransferRequest: {
@@ -1439,12 +1447,22 @@ export const SCHEMA: object = {
               },
             },
             ListHoldsRequest: {
+              oneofs: {
+                _parent_account: {
+                  oneof: ["parent_account"],
+                },
+                _ledger: {
+                  oneof: ["ledger"],
+                },
+              },
               fields: {
                 account: {"type":"string","id":1},
                 side: {"type":"Side","id":2},
                 page_size: {"type":"uint32","id":3},
                 page_token: {"type":"string","id":4},
                 consistency: {"type":"Consistency","id":5},
+                parent_account: {"type":"string","id":6,"options":{"proto3_optional":true}},
+                ledger: {"type":"string","id":7,"options":{"proto3_optional":true}},
               },
             },
             ListHoldsResponse: {
@@ -2327,11 +2345,17 @@ export const SCHEMA: object = {
               },
             },
             GetTotalsRequest: {
+              oneofs: {
+                _parent_account: {
+                  oneof: ["parent_account"],
+                },
+              },
               fields: {
                 ledger: {"type":"string","id":1},
                 pattern: {"type":"string","id":2},
                 at: {"type":"PointInTime","id":3},
                 consistency: {"type":"Consistency","id":4},
+                parent_account: {"type":"string","id":5,"options":{"proto3_optional":true}},
               },
             },
             GetTotalsResponse: {
@@ -2357,6 +2381,12 @@ export const SCHEMA: object = {
                 _to_time: {
                   oneof: ["to_time"],
                 },
+                _parent_account: {
+                  oneof: ["parent_account"],
+                },
+                _ledger: {
+                  oneof: ["ledger"],
+                },
               },
               fields: {
                 account: {"type":"string","id":1},
@@ -2371,6 +2401,8 @@ export const SCHEMA: object = {
                 page_size: {"type":"uint32","id":10},
                 page_token: {"type":"string","id":11},
                 consistency: {"type":"Consistency","id":12},
+                parent_account: {"type":"string","id":13,"options":{"proto3_optional":true}},
+                ledger: {"type":"string","id":14,"options":{"proto3_optional":true}},
               },
             },
             StatementRow: {
@@ -2391,12 +2423,18 @@ export const SCHEMA: object = {
               },
             },
             GetStatementResponse: {
+              oneofs: {
+                _accounts: {
+                  oneof: ["accounts"],
+                },
+              },
               fields: {
                 rows: {"rule":"repeated","type":"StatementRow","id":1},
                 next_page_token: {"type":"string","id":2},
                 position: {"type":"ReadPosition","id":3},
                 opening: {"type":"Balance","id":4},
                 closing: {"type":"Balance","id":5},
+                accounts: {"type":"uint32","id":6,"options":{"proto3_optional":true}},
               },
             },
             GetDailyBalancesRequest: {

@@ -104,6 +104,7 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Ledger/GetTransfer': READ_EITHER_ACCOUNT,
   'ledger.v1.Ledger/GetProof': READ_EITHER_ACCOUNT,
   'ledger.v1.Ledger/ListTransfers': READ_LIST,
+  'ledger.v1.Ledger/ListTransfersWithSubaccounts': READ_ACCOUNTS,
   'ledger.v1.Ledger/ListAccounts': READ_LIST,
   'ledger.v1.Ledger/ListSagas': needsOnAllObjects('read'),
   'ledger.v1.Ledger/GetHead': NEEDS_CREDENTIALS,

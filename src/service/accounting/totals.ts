@@ -1,4 +1,4 @@
-/** Sums the balances of the accounts whose names match a pattern. */
+/** Sums the balances of the accounts whose names match a pattern, or of an account and its subaccounts. */
 import { type Consistency } from '../../group/node-port';
 import { WILDCARD } from '../../ledger/accounting/name-pattern';
 import { formatMinor } from '../../ledger/commands/amounts';
@@ -8,7 +8,8 @@ import { accountObject } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
 import { remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
 import { ApiError, invalid } from '../errors';
-import { type Read, readAt } from '../ledger/reads';
+import { currentSources, partitionsOfTree, readTreeMembers, resolveTree } from '../history/account-tree';
+import { type Read, readAt, type ReadPosition } from '../ledger/reads';
 import { checkedPattern } from './charts';
 import { checkLedgerCode, existingLedger } from './ledger-lookup';
 import { addSums, closingOf, NO_SUMS, partitionSums } from './partition-sums';
@@ -17,11 +18,14 @@ import { authorizeNames } from './readable-names';
 export interface TotalsRequest {
   readonly ledger: string;
   readonly pattern: string;
+  /** If true, `pattern` is the name of an account, and the accounts below it count too. `ledger` may then be empty. */
+  readonly subaccounts?: boolean;
   /** The point in the past to report. Undefined for the current totals. */
   readonly at: HistoryPoint | undefined;
 }
 
 export interface Totals {
+  readonly ledger: string;
   readonly accounts: number;
   readonly debits_posted: string;
   readonly credits_posted: string;
@@ -32,8 +36,41 @@ export async function readTotals(
   ledger: Ledger,
   request: TotalsRequest,
   consistency: Consistency,
-  { access, budget, quotaOwner }: CallContext,
+  context: CallContext,
 ): Promise<Read<Totals>> {
+  const { budget, quotaOwner } = context;
+  const select = request.subaccounts ? selectTree : selectPattern;
+  const { accounts, scale, position } = await select(ledger, request, consistency, context);
+  const query = { ...queryEndOf(request.at, ledger), ...accounts, depth: 0, limit: 1 };
+  const partitionResults = await withTimeout(
+    partitionSums(ledger, { ...query, caller: quotaOwner }, scale, remainingWorkMs(budget)),
+    remainingTimeoutMs(budget),
+    'read',
+  );
+  const sums = partitionResults.flat().reduce(addSums, NO_SUMS);
+  const formatAmount = (minor: bigint): string => formatMinor(minor, scale);
+  const value = {
+    ledger: accounts.ledger,
+    accounts: sums.accounts,
+    debits_posted: formatAmount(sums.debits),
+    credits_posted: formatAmount(sums.credits),
+    posted: formatAmount(closingOf(sums)),
+  };
+  return { value, position };
+}
+
+interface Selection {
+  readonly accounts: Pick<SumsQuery, 'ledger' | 'pattern' | 'parent'>;
+  readonly scale: number;
+  readonly position: ReadPosition;
+}
+
+async function selectPattern(
+  ledger: Ledger,
+  request: TotalsRequest,
+  consistency: Consistency,
+  { access, budget }: CallContext,
+): Promise<Selection> {
   checkLedgerCode(request.ledger);
   const pattern = checkedPattern(request.pattern, 'pattern');
   if (pattern.includes(WILDCARD)) authorizeNames(access, request.ledger, pattern.slice(0, pattern.indexOf(WILDCARD)));
@@ -41,21 +78,23 @@ export async function readTotals(
   const { value: view, position } = await readAt(ledger, consistency, budget, (reader) =>
     existingLedger(reader, request.ledger),
   );
-  const query = { ...queryEndOf(request.at, ledger), ledger: view.code, pattern, depth: 0, limit: 1 };
-  const partitionResults = await withTimeout(
-    partitionSums(ledger, { ...query, caller: quotaOwner }, view.scale, remainingWorkMs(budget)),
-    remainingTimeoutMs(budget),
-    'read',
-  );
-  const sums = partitionResults.flat().reduce(addSums, NO_SUMS);
-  const formatAmount = (minor: bigint): string => formatMinor(minor, view.scale);
-  const value = {
-    accounts: sums.accounts,
-    debits_posted: formatAmount(sums.debits),
-    credits_posted: formatAmount(sums.credits),
-    posted: formatAmount(closingOf(sums)),
-  };
-  return { value, position };
+  return { accounts: { ledger: view.code, pattern }, scale: view.scale, position };
+}
+
+async function selectTree(
+  ledger: Ledger,
+  { ledger: code, pattern }: TotalsRequest,
+  consistency: Consistency,
+  context: CallContext,
+): Promise<Selection> {
+  if (pattern.includes(WILDCARD))
+    throw invalid('pattern', 'FILTER_INVALID', 'Totals with subaccounts take the name of one account, without `*`.');
+  const tree = await resolveTree(ledger, { account: pattern, ledger: code }, consistency, context);
+  const { token, offset } = ledger.position();
+  // Sums always wait for the projection, so the accounts that are checked must be as recent.
+  const sources = currentSources(ledger, partitionsOfTree(ledger, tree), { level: 'LINEARIZABLE' });
+  await readTreeMembers(ledger, tree, sources, context);
+  return { accounts: { ledger: tree.ledger, parent: tree.name }, scale: tree.scale, position: { token, offset } };
 }
 
 function queryEndOf(

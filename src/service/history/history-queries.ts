@@ -6,6 +6,7 @@ import {
   type ListCursor,
   type TimeBasis,
   type PastTransfersQuery,
+  type PastTransfersResult,
 } from '../../partitions/history';
 import { normaliseAmount } from '../../ledger/commands/amounts';
 import { formatId, isLedgerCode } from '../../ledger/commands/identifiers';
@@ -18,8 +19,10 @@ import { type Ledger } from '../../partitions/ledger';
 import { checkedPageSize } from '../page-token';
 import { mayListRefusedPayments } from './account-refusals';
 import { encodeHistoryPageToken, decodeHistoryPageToken } from './history-page-token';
+import { type TreeRequest } from './account-tree';
+import { decodeTreePageToken, type TreePageToken } from './tree-page-token';
 import { checkedId, readableAccount } from '../ledger/readable';
-import { type AccountState } from '../ledger/reads';
+import { type AccountState, type ReadPosition } from '../ledger/reads';
 import { type Label } from '../../proto/generated/ledger-v1';
 import { labelFilterOf } from '../ledger/label-items';
 
@@ -36,6 +39,8 @@ const SIDES: readonly string[] = ['debit', 'credit'];
 /** The criteria of a transfer list. Absent criteria are empty or undefined. */
 export interface TransferListRequest extends Pick<PastTransfersQuery, 'reconciled' | 'labelsAt' | 'grouped'> {
   readonly account: string;
+  /** Whether the list also covers the accounts below `account`. Then `ledger` is their ledger. */
+  readonly subaccounts?: boolean;
   readonly side: string;
   readonly ids: readonly string[];
   readonly ledger: string;
@@ -68,7 +73,35 @@ export interface CheckedTransferQuery {
   nextToken(asOf: AsOf, next: ListCursor | undefined): string;
 }
 
-export function checkTransferQuery(ledger: Ledger, request: TransferListRequest, limits: Limits): CheckedTransferQuery {
+/** The account of a list, which for a list with subaccounts need not exist. */
+export interface ListOwner {
+  readonly account: string;
+  readonly ledger: string;
+  /** For a list with subaccounts: the number of accounts that it covers. */
+  readonly accounts?: number;
+}
+
+export interface TransferPage {
+  readonly owner: ListOwner | undefined;
+  readonly answer: PastTransfersResult;
+  readonly nextPageToken: string;
+  readonly position: ReadPosition;
+}
+
+/** A validated query for an account and its subaccounts. */
+export interface CheckedTreeQuery {
+  readonly hasFixedPosition: boolean;
+  readonly tree: TreeRequest;
+  readonly query: PastTransfersQuery;
+  readonly queryKey: string;
+  readonly token: TreePageToken | undefined;
+}
+
+export function checkTransferQuery(
+  ledger: Ledger,
+  request: TransferListRequest,
+  limits: Limits,
+): CheckedTransferQuery | CheckedTreeQuery {
   const limit = checkedPageSize(request.pageSize, limits);
   // V8 creates new hidden classes each time that a literal begins with a spread and adds fields.
   const filters = Object.assign({}, filtersOf(request, limits), rangeOf(request), {
@@ -79,6 +112,15 @@ export function checkTransferQuery(ledger: Ledger, request: TransferListRequest,
     ...(request.grouped && { grouped: true }),
   });
   const queryKey = JSON.stringify(Object.assign({}, filters, { account: request.account }));
+  if (request.subaccounts) {
+    if (request.account === '') throw filterError('account', 'A list with subaccounts requires an account.');
+    const { ledger: code = '', ...others } = filters;
+    const treeKey = `subaccounts ${queryKey}`;
+    const token = request.pageToken === '' ? undefined : decodeTreePageToken(ledger, request.pageToken, treeKey);
+    const query = { kind: 'transfers', ...others, limit } as const;
+    const tree = { account: request.account, ledger: code };
+    return { hasFixedPosition: token !== undefined, tree, query, queryKey: treeKey, token };
+  }
   const previousPageToken =
     request.pageToken === '' ? undefined : decodeHistoryPageToken(ledger, request.pageToken, queryKey);
   const isMerged = ledger.partitionCount > 1 && (request.account === '' || mayListRefusedPayments(filters));

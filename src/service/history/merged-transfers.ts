@@ -50,10 +50,7 @@ export async function mergedTransfers(
   count: number,
   queryPartition: PartitionQueryRunner,
 ): Promise<TransferWindow> {
-  if (query.fromOffset !== undefined || query.toOffset !== undefined) {
-    const message = 'Each partition of the ledger has its own offsets: specify times or an account.';
-    throw invalid('from_offset', 'FILTER_INVALID', message);
-  }
+  refuseOffsets(query, 'specify times or an account');
   const partitions = Array.from({ length: count }, (_, partition) => partition);
   const partitionPages = await Promise.all(
     partitions.map((partition) => readPartitionPage(partition, query, queryPartition)),
@@ -81,6 +78,11 @@ export async function mergedTransfers(
     return { asOf: { index: indexOf(row), offset: row.offset }, place: { time: row.time, offset: row.offset } };
   };
   return { answer, placeAfter };
+}
+
+export function refuseOffsets({ fromOffset, toOffset }: PastTransfersQuery, advice: string): void {
+  if (fromOffset === undefined && toOffset === undefined) return;
+  throw invalid('from_offset', 'FILTER_INVALID', `Each partition of the ledger has its own offsets: ${advice}.`);
 }
 
 /** Reads up to one page of transfers from one partition. */

@@ -74,7 +74,7 @@ export async function readableTransfers(query: PastTransfersQuery, scan: Readabl
 }
 
 /**
- * Whether a transfer matches the query. It applies the same filters as FILTER_SETS in
+ * Whether a transfer matches the query. It applies the same filters as
  * projection/history/window-parameters.ts.
  */
 export function matchesFilters(transfer: PastTransfer, query: PastTransfersQuery): boolean {

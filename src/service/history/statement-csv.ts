@@ -25,6 +25,8 @@ export interface StatementLine {
   readonly balance: string | undefined;
   readonly code: number;
   readonly userData: string;
+  /** Present if the statement covers subaccounts. */
+  readonly accounts?: readonly string[] | undefined;
   /** Present if the statement has the columns `description` and `labels`. */
   readonly details?: { readonly metadata: Buffer; readonly labels: Labels | undefined };
 }
@@ -43,11 +45,20 @@ const COLUMNS = [
   'code',
   'user_data',
 ];
-const DETAILED_COLUMNS = [...COLUMNS, 'description', 'labels'];
 const UTC = new Calendar();
 
-export function csvHeader(withDetails: boolean): string {
-  return csvLine(withDetails ? DETAILED_COLUMNS : COLUMNS);
+/** The options that add columns. */
+export interface CsvLayout {
+  readonly details?: boolean | undefined;
+  readonly subaccounts?: boolean | undefined;
+}
+
+function columnsOf({ details, subaccounts }: CsvLayout): string[] {
+  return [...COLUMNS, ...(subaccounts ? ['accounts'] : []), ...(details ? ['description', 'labels'] : [])];
+}
+
+export function csvHeader(layout: CsvLayout): string {
+  return csvLine(columnsOf(layout));
 }
 
 /** @param zone the zone in which times are written */
@@ -66,6 +77,7 @@ export function csvEntry({ details, ...line }: StatementLine, zone: Calendar = U
     balance ?? '',
     String(line.code),
     line.userData,
+    ...(line.accounts ? [escapeFormula(line.accounts.join('; '))] : []),
     ...(details ? [escapeFormula(descriptionOf(details.metadata)), jsonCell(details.labels ?? {})] : []),
   ]);
 }
@@ -87,8 +99,8 @@ function heldChangeOf({
  * Formats the CSV line of the opening or closing balance.
  * @param kind `opening` or `closing`
  */
-export function csvBalance(kind: string, posted: string, withDetails: boolean): string {
-  const columns = withDetails ? DETAILED_COLUMNS : COLUMNS;
+export function csvBalance(kind: string, posted: string, layout: CsvLayout): string {
+  const columns = columnsOf(layout);
   return csvLine(columns.map((column) => (column === 'kind' ? kind : column === 'balance' ? posted : '')));
 }
 

@@ -1,5 +1,6 @@
 /** Real nodes with two tenants: one voter, and members that do not vote, so that pausing one stops no writes. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { freePorts } from '../../../src/bench/free-ports';
@@ -26,6 +27,8 @@ export interface TenantClusterOptions {
   readonly partitions: number;
   /** If true, the members that do not vote hold only partition 0, which has no accounts. */
   readonly isSpread?: boolean;
+  readonly hasKeys?: boolean;
+  /** `embedded` selects the embedded Postgres. */
   readonly databaseUrl?: string;
   /** The name of a fault in planted-faults.cjs, which every node gets. */
   readonly fault?: string;
@@ -64,8 +67,10 @@ export class TenantCluster {
     const isFirst = this.nodes.length === 0;
     const first = isFirst ? ['--bootstrap'] : ['--start-join-addrs', this.leader.addresses.gossip];
     const flags = ['--cluster-name', this.name];
-    if (isFirst) flags.push('--partitions', String(partitions), '--database-url', databaseUrl);
+    const database = databaseUrl === 'embedded' ? [] : ['--database-url', databaseUrl];
+    if (isFirst) flags.push('--partitions', String(partitions), ...database);
     else flags.push('--non-voter', '--database-url', ownDatabaseUrl);
+    if (isFirst && this.options.hasKeys) flags.push('--placement-keys');
     if (this.options.isSpread) flags.push('--partition-replicas', '3');
     const joining = { first, again: isFirst ? [] : first };
     const node = new NodeProcess(`node-${this.nodes.length + 1}`, { rpc, gossip, http }, this.folder, flags, joining);
@@ -87,7 +92,8 @@ export class TenantCluster {
   async close(): Promise<void> {
     for (const caller of this.callers.values()) caller.close();
     await auditAndKill(this.nodes);
-    rmSync(this.folder, { recursive: true, force: true });
+    // An embedded Postgres outlives its killed node for a moment.
+    await rm(this.folder, { recursive: true, force: true, maxRetries: 10 });
   }
 }
 

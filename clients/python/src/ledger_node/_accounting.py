@@ -48,6 +48,11 @@ class StatementRow:
     message: pb.StatementRow = field(repr=False)
     """The generated message, which has the remaining fields."""
 
+    @property
+    def accounts(self) -> list[str]:
+        """With `subaccounts`: those of the covered accounts that the row concerns."""
+        return list(self.message.entry.accounts)
+
 
 def _statement_row_of(m: pb.StatementRow) -> StatementRow:
     return StatementRow(
@@ -113,6 +118,7 @@ class AccountingCalls:
         ledger: str,
         pattern: str,
         *,
+        subaccounts: bool = False,
         at: Time | None = None,
         before: Time | None = None,
         time_zone: str = "",
@@ -120,9 +126,18 @@ class AccountingCalls:
         consistency: Consistency | None = None,
         timeout: float | None = None,
     ) -> Totals:
-        """Sums the balances of the accounts that match a pattern, such as "wallets:*"."""
+        """Sums the balances of the accounts that match a pattern, such as "wallets:*".
+
+        With `subaccounts`, the pattern is the name of an account, and the accounts below it count too.
+        """
         point = point_in_time(at, before, time_zone, by_effective_time)
-        request = pb.GetTotalsRequest(ledger=ledger, pattern=pattern, at=point, consistency=consistency)
+        request = pb.GetTotalsRequest(
+            ledger=ledger,
+            pattern=None if subaccounts else pattern,
+            parent_account=pattern if subaccounts else None,
+            at=point,
+            consistency=consistency,
+        )
         m = await self._caller.call(_ACCOUNTING + "GetTotals", request, pb.GetTotalsResponse, "read", timeout)
         return Totals(m.accounts, Decimal(m.posted), Decimal(m.debits_posted), Decimal(m.credits_posted))
 
@@ -130,6 +145,8 @@ class AccountingCalls:
         self,
         account: str,
         *,
+        subaccounts: bool = False,
+        ledger: str = "",
         group: Literal["transfer", "transaction"] = "transfer",
         labels: Mapping[str, str] | None = None,
         since: Time | None = None,
@@ -141,9 +158,14 @@ class AccountingCalls:
         consistency: Consistency | None = None,
         timeout: float | None = None,
     ) -> AsyncGenerator[StatementRow, None]:
-        """Yields the statement of an account, with a row for each transfer or for each transaction."""
+        """Yields the statement of an account, with a row for each transfer or for each transaction.
+
+        With `subaccounts`, it also covers the accounts below `account`, in `ledger` or else in its own ledger.
+        """
         request = pb.GetStatementRequest(
-            account=account,
+            account=None if subaccounts else account,
+            parent_account=account if subaccounts else None,
+            ledger=ledger or None,
             group=group,
             labels=label_list(labels),
             from_time=microseconds(since, time_zone),

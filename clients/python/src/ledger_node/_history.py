@@ -65,14 +65,21 @@ class HistoryCalls:
         self,
         account: str,
         *,
+        subaccounts: bool = False,
+        ledger: str = "",
         side: Literal["any", "debit", "credit"] = "any",
         page_size: int = 1000,
         consistency: pb.Consistency | None = None,
         timeout: float | None = None,
     ) -> AsyncGenerator[PastTransfer, None]:
-        """Yields the open holds of an account, oldest first."""
+        """Yields the open holds of an account, oldest first. With `subaccounts`, those below it follow one by one."""
         request = pb.ListHoldsRequest(
-            account=account, side=f"SIDE_{side.upper()}", page_size=page_size, consistency=consistency
+            account=None if subaccounts else account,
+            parent_account=account if subaccounts else None,
+            ledger=ledger or None,
+            side=f"SIDE_{side.upper()}",
+            page_size=page_size,
+            consistency=consistency,
         )
         while True:
             page = await self._caller.call(LEDGER + "ListHolds", request, pb.ListHoldsResponse, "read", timeout)
@@ -86,6 +93,7 @@ class HistoryCalls:
         self,
         account: str = "",
         *,
+        subaccounts: bool = False,
         ledger: str = "",
         labels: Mapping[str, str] | None = None,
         kinds: Iterable[str] = (),
@@ -102,7 +110,10 @@ class HistoryCalls:
         consistency: pb.Consistency | None = None,
         timeout: float | None = None,
     ) -> AsyncGenerator[PastTransfer, None]:
-        """Yields the matching transfers of all pages, or an account's statement, from a node that has a projection."""
+        """Yields the matching transfers of all pages, or an account's statement, from a node that has a projection.
+
+        With `subaccounts`, the list also covers the accounts below `account`, in `ledger` or else in its own ledger.
+        """
         request = pb.ListTransfersRequest(
             account=account,
             ledger=ledger,
@@ -119,8 +130,9 @@ class HistoryCalls:
             page_size=page_size,
             consistency=consistency,
         )
+        method = LEDGER + ("ListTransfersWithSubaccounts" if subaccounts else "ListTransfers")
         while True:
-            page = await self._caller.call(LEDGER + "ListTransfers", request, pb.ListTransfersResponse, "read", timeout)
+            page = await self._caller.call(method, request, pb.ListTransfersResponse, "read", timeout)
             for listed in page.transfers:
                 yield transfer_of(listed.transfer, listed.entry)
             if not page.next_page_token:

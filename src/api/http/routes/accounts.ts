@@ -22,6 +22,7 @@ import { spendingLimitSpec } from '../../../service/ledger/spending-items';
 import { refuseItem, submitItems } from '../../../service/ledger/submit-items';
 import { ACCOUNT_VIEW } from '../json/account-json';
 import * as field from '../fields';
+import { parseSubaccounts, SUBACCOUNTS_PARAMETERS } from '../history-query';
 import { DEFAULT_LEDGER } from '../payment-ledger';
 import {
   CONSISTENCY_PARAMETERS,
@@ -268,10 +269,11 @@ export const ACCOUNT_ROUTES = [
   }),
   route('GET /api/v1/accounts/{name}/holds', {
     id: 'listHolds',
-    summary: 'List the open holds of an account, oldest first',
+    summary: 'List the open holds of an account, oldest first; with subaccounts, account by account',
     permission: READ_ACCOUNTS,
     query: {
       side: z.enum(['debit', 'credit']).optional().describe('Only holds from the account, or only holds for it.'),
+      ...SUBACCOUNTS_PARAMETERS,
       ...PAGE_PARAMETERS,
       ...CONSISTENCY_PARAMETERS,
     },
@@ -280,6 +282,8 @@ export const ACCOUNT_ROUTES = [
       const { params, query } = request;
       const page = {
         account: params.name,
+        subaccounts: parseSubaccounts(query),
+        ledger: query.get('ledger') ?? '',
         side: enumParameter(query, 'side', ['debit', 'credit']),
         size: wholeNumber(query, 'page_size'),
         token: query.get('page_token') ?? '',

@@ -1,13 +1,13 @@
 /** Historical balances, statements and lists of transfers (docs/history.md). */
 import { z } from 'zod';
 import { deadlineOf, withoutDeadline } from '../../../service/deadline';
-import { readPastBalance, readTransferPage, type TransferPage } from '../../../service/history/history-answers';
+import { readPastBalance, readTransferPage } from '../../../service/history/history-answers';
 import { type HistoryPoint, type PastBalance, type PastTransfer } from '../../../partitions/history';
 import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
 import { type Limits } from '../../../group/limits';
 import { type Ledger } from '../../../partitions/ledger';
 import { READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
-import { checkTransferQuery } from '../../../service/history/history-queries';
+import { checkTransferQuery, type TransferPage } from '../../../service/history/history-queries';
 import { otherAccountsOf, requestIdOf } from '../../../service/history/statement-rows';
 import { transfersJson } from '../../../projection/history/transfer-json';
 import { type AccountState, type ReadPosition } from '../../../service/ledger/reads';
@@ -19,8 +19,10 @@ import {
   parseListRequest,
   parseNewestFirst,
   parseShownZone,
+  parseSubaccounts,
   RANGE_PARAMETERS,
   refuseTimesAsOffsets,
+  SUBACCOUNTS_PARAMETERS,
   TRANSFER_FILTERS,
 } from '../history-query';
 import { type HttpRequest, route, type Services } from '../route';
@@ -65,6 +67,10 @@ const ENTRY_VIEW = view<PastTransfer>()({
     Text.nullable().describe('Posted balance after this entry; null if filters omit entries.'),
     ({ entry }) => entry?.balance ?? null,
   ],
+  accounts: [
+    z.array(Text).optional().describe('With `subaccounts`: those of the covered accounts that the entry concerns.'),
+    ({ entry }) => entry?.accounts,
+  ],
 });
 
 const PendingPartSchema = Decimal.optional().describe(
@@ -97,6 +103,7 @@ const STATEMENT_LINE_VIEW = view<PastTransfer>()({
 
 const RangeBalanceSchema = namedSchema('PastBalance', z.object(PAST_BALANCE_VIEW.shape)).optional();
 const PAGE_FIELDS = {
+  accounts: Integer.optional().describe('With `subaccounts`: the number of accounts that are covered.'),
   opening: RangeBalanceSchema,
   closing: RangeBalanceSchema,
   next_page_token: NextPageToken,
@@ -139,6 +146,7 @@ export const HISTORY_ROUTES = [
     permission: READ_ACCOUNTS,
     query: {
       ...RANGE_PARAMETERS,
+      ...SUBACCOUNTS_PARAMETERS,
       format: z
         .enum(['json', 'csv'])
         .default('json')
@@ -214,12 +222,12 @@ async function getStatement(
   const wantsAllPages = format === 'csv' && !query.has('page_size') && !query.has('page_token');
   const readPages = wantsAllPages ? readAllPages : readPage;
   const page = await readPages(node, limits, request, params.name);
-  if (!page.account) throw new Error('A statement has no account.');
+  if (!page.owner) throw new Error('A statement has no account.');
   if (format === 'csv') return csvReply(page, query, zone);
   const entries = page.answer.transfers.map((past) =>
     Object.assign(STATEMENT_LINE_VIEW.json(past), ENTRY_VIEW.json(past)),
   );
-  return ok(Object.assign(namesOf(page.account), { entries }, pageJson(page)));
+  return ok(Object.assign({}, page.owner, { entries }, pageJson(page)));
 }
 
 /**
@@ -233,12 +241,13 @@ function csvReply(
 ): Reply<string> {
   const { opening, closing, transfers } = answer;
   const details = enumParameter(query, 'details', ['true', 'false']) === 'true';
+  const layout = { details, subaccounts: parseSubaccounts(query) };
   const isFirstPage = !query.has('page_token');
-  const openingLine = opening ? csvBalance('opening', opening.posted, details) : '';
-  const closingLine = closing ? csvBalance('closing', closing.posted, details) : '';
+  const openingLine = opening ? csvBalance('opening', opening.posted, layout) : '';
+  const closingLine = closing ? csvBalance('closing', closing.posted, layout) : '';
   const [top, bottom] = parseNewestFirst(query) ? [closingLine, openingLine] : [openingLine, closingLine];
   const lines = transfers.map((past) => {
-    const { side = '', change = '', pendingChange = '', pendingBySide, balance } = past.entry ?? {};
+    const { side = '', change = '', pendingChange = '', pendingBySide, balance, accounts } = past.entry ?? {};
     const effectiveTime = past.effectiveTime ?? past.timestamp;
     const line = {
       ...past,
@@ -248,6 +257,7 @@ function csvReply(
       debitsPendingChange: pendingBySide?.debit,
       creditsPendingChange: pendingBySide?.credit,
       balance,
+      accounts,
       effectiveTime,
       id: requestIdOf(past),
       otherAccounts: otherAccountsOf(past),
@@ -255,7 +265,7 @@ function csvReply(
     };
     return csvEntry(line, zone);
   });
-  const body = [...(isFirstPage ? [csvHeader(details), top] : []), ...lines, ...(nextPageToken === '' ? [bottom] : [])];
+  const body = [...(isFirstPage ? [csvHeader(layout), top] : []), ...lines, ...(nextPageToken === '' ? [bottom] : [])];
   return text(body.join(''), 'text/csv; charset=utf-8', {
     'Ledger-Offset': String(position.offset),
     'Ledger-Token': position.token,
@@ -267,11 +277,11 @@ function namesOf({ account }: AccountState): AccountNames {
   return { account: account.name, ledger: account.ledger.code };
 }
 
-function pageJson({ answer, nextPageToken, position }: TransferPage): Json<z.ZodObject<typeof PAGE_FIELDS>> {
+function pageJson({ owner, answer, nextPageToken, position }: TransferPage): Json<z.ZodObject<typeof PAGE_FIELDS>> {
   const { opening, closing } = answer;
   const balances = opening &&
     closing && { opening: PAST_BALANCE_VIEW.json(opening), closing: PAST_BALANCE_VIEW.json(closing) };
-  return Object.assign(balances ?? {}, { next_page_token: nextPageToken }, position);
+  return Object.assign(balances ?? {}, { accounts: owner?.accounts, next_page_token: nextPageToken }, position);
 }
 
 function soleOtherAccountOf(past: PastTransfer): string {

@@ -3,7 +3,14 @@ import { z } from 'zod';
 import { READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { readReport, type ReportKind } from '../../../service/accounting/reports';
 import { readTotals } from '../../../service/accounting/totals';
-import { POINT_IN_TIME_PARAMETERS, parsePointInTime, parseTime, parseTimeBasis } from '../history-query';
+import {
+  POINT_IN_TIME_PARAMETERS,
+  parsePointInTime,
+  parseSubaccounts,
+  SUBACCOUNTS_PARAMETER,
+  parseTime,
+  parseTimeBasis,
+} from '../history-query';
 import { CONSISTENCY_PARAMETERS, consistencyOf, optionalText, wholeNumber } from '../query';
 import { ok } from '../reply';
 import { route, type Route } from '../route';
@@ -122,6 +129,7 @@ export const REPORT_ROUTES = [
         description: 'A name in which `*` stands for one segment.',
         examples: ['sellers:*:payable'],
       }),
+      ...SUBACCOUNTS_PARAMETER,
       ...POINT_IN_TIME_PARAMETERS,
       ...CONSISTENCY_PARAMETERS,
     },
@@ -130,7 +138,12 @@ export const REPORT_ROUTES = [
       const { query } = request;
       const selection = { ledger: query.get('ledger') ?? '', pattern: query.get('pattern') ?? '' };
       const at = parsePointInTime(query);
-      const { value, position } = await readTotals(node.ledger, { ...selection, at }, consistencyOf(query), request);
+      const { value, position } = await readTotals(
+        node.ledger,
+        { ...selection, at, subaccounts: parseSubaccounts(query) },
+        consistencyOf(query),
+        request,
+      );
       return ok({ ...selection, ...value, ...position });
     },
   }),

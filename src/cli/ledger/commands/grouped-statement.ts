@@ -7,6 +7,7 @@ import { consistencyOf } from '../consistency';
 import { type OtherBasisNote, rangeOf, type RangeOptions } from '../history-range';
 import { type Cell } from '../output';
 import { type Session } from '../session';
+import { type SubaccountFlags, subaccountsOf } from '../subaccount-options';
 import { throwIfInterrupted } from '../terminal';
 
 const PAGE_SIZE = 1_000;
@@ -15,21 +16,26 @@ export async function printGroupedStatement(
   session: Session,
   client: LedgerClient,
   name: string,
-  options: RangeOptions,
+  options: RangeOptions & SubaccountFlags,
   note: OtherBasisNote,
   zone: Calendar,
 ): Promise<void> {
   const { output, terminal } = session;
-  const { details, newestFirst } = options;
-  const query = { ...rangeOf(options), consistency: consistencyOf(options), pageSize: PAGE_SIZE };
+  const { details, newestFirst, subaccounts } = options;
+  const query = {
+    ...rangeOf(options),
+    ...subaccountsOf(options),
+    consistency: consistencyOf(options),
+    pageSize: PAGE_SIZE,
+  };
   const read = (pageToken: string): Promise<StatementPage> =>
     client.accounting.statement(name, { ...query, group: 'transaction', pageToken });
   const first = await session.waiting('waiting for the first page', () => read(''));
   rejectTimesParsedAsOffsets(options, first.position.offset);
   const isCsv = output.format === 'csv';
   const [top, bottom] = newestFirst ? (['closing', 'opening'] as const) : (['opening', 'closing'] as const);
-  const balanceLine = (end: typeof top): string => (first[end] ? csvBalance(end, first[end].posted, details) : '');
-  if (isCsv) terminal.stdout.write(csvHeader(details) + balanceLine(top));
+  const balanceLine = (end: typeof top): string => (first[end] ? csvBalance(end, first[end].posted, options) : '');
+  if (isCsv) terminal.stdout.write(csvHeader(options) + balanceLine(top));
   const rows: StatementRow[] = [];
   for (let page = first; ; page = await read(page.nextPageToken)) {
     note.add(page.rows);
@@ -41,11 +47,22 @@ export async function printGroupedStatement(
   if (isCsv) return void terminal.stdout.write(balanceLine(bottom));
   const { opening, closing, position } = first;
   const entries = rows.map((row) => ({ ...row, metadata: row.metadata.toString('base64') }));
-  const balanceRow = (end: typeof top): Cell[] => ['', '', end, '', '', '', '', first[end]?.posted];
+  const balanceRow = (end: typeof top): Cell[] => [
+    '',
+    '',
+    end,
+    '',
+    ...(subaccounts ? [''] : []),
+    '',
+    '',
+    '',
+    first[end]?.posted,
+  ];
   output.list(
     {
       account: name,
       ledger: opening?.ledger,
+      accounts: first.accounts,
       opening: opening?.posted,
       closing: closing?.posted,
       entries,
@@ -56,6 +73,7 @@ export async function printGroupedStatement(
       'id',
       'kind',
       'labels',
+      ...(subaccounts ? ['accounts'] : []),
       'other accounts',
       'on hold',
       'change',
@@ -87,6 +105,7 @@ function cellsOf(row: StatementRow, { by }: RangeOptions, zone: Calendar): Cell[
     Object.entries(row.labels)
       .map(([key, value]) => `${key}=${value}`)
       .join(', '),
+    ...(row.accounts ? [row.accounts.join(', ')] : []),
     row.otherAccounts.join(', '),
     heldText(row),
     row.change,

@@ -20,6 +20,7 @@ import {
 } from '../history-range';
 import { type Cell } from '../output';
 import { oneOf, type Session } from '../session';
+import { addSubaccountOptions, type SubaccountFlags, SUBACCOUNTS_HELP, subaccountsOf } from '../subaccount-options';
 import { throwIfInterrupted, UsageError } from '../terminal';
 import { addDailyBalancesCommand } from './daily-balances';
 import { printGroupedStatement } from './grouped-statement';
@@ -34,7 +35,7 @@ const SIDES = ['debit', 'credit'] as const;
 
 const GROUPS = ['transfer', 'transaction'] as const;
 
-interface StatementFlags extends RangeFlags {
+interface StatementFlags extends RangeFlags, SubaccountFlags {
   readonly group: (typeof GROUPS)[number];
   readonly localTimes: boolean;
 }
@@ -43,6 +44,7 @@ type ListOptions = WithPoints<ListFlags>;
 
 interface ListFlags extends RangeFlags {
   readonly account?: string;
+  readonly subaccounts?: boolean;
   readonly side?: (typeof SIDES)[number];
   readonly ledger?: string;
   readonly id?: string[];
@@ -57,10 +59,12 @@ interface ListFlags extends RangeFlags {
 
 export function addHistoryCommands(program: Command, session: () => Session): void {
   addRangeOptions(
-    program
-      .command('statement')
-      .description('list the transfers of an account with its opening, running and closing balances')
-      .argument('<name>'),
+    addSubaccountOptions(
+      program
+        .command('statement')
+        .description('list the transfers of an account with its opening, running and closing balances')
+        .argument('<name>'),
+    ),
   )
     .option('--group <transfer|transaction>', 'what each row stands for', oneOf('--group', GROUPS), 'transfer')
     .option('--local-times', 'write the times of CSV in your time zone, as the table does', false)
@@ -68,6 +72,7 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
   addDailyBalancesCommand(program, session);
   addRangeOptions(program.command('transfers').description('list transfers that match the filters, one page at a time'))
     .option('--account <name>', 'only transfers from or to this account')
+    .option('--subaccounts', `with --account: ${SUBACCOUNTS_HELP}`)
     .option(
       '--side <debit|credit>',
       'with --account: only its outgoing (debit) or incoming (credit) transfers',
@@ -125,7 +130,7 @@ function shownZone({ output }: Session, timeZone: string | undefined, localTimes
 }
 
 async function runStatement(session: Session, name: string, options: WithPoints<StatementFlags>): Promise<void> {
-  const query = { account: name, consistency: consistencyOf(options), ...rangeOf(options) };
+  const query = { account: name, ...subaccountsOf(options), consistency: consistencyOf(options), ...rangeOf(options) };
   const note = new OtherBasisNote(options);
   const zone = shownZone(session, options.timeZone, options.localTimes);
   await session.connected(async (client) => {
@@ -145,16 +150,17 @@ async function runStatement(session: Session, name: string, options: WithPoints<
 async function printCsv(
   session: Session,
   pages: AsyncIterable<TransferPage>,
-  { newestFirst, details }: RangeOptions,
+  { newestFirst, details, subaccounts }: RangeOptions & SubaccountFlags,
   zone: Calendar,
 ): Promise<void> {
   const { stdout } = session.terminal;
+  const layout = { details, subaccounts };
   let bottom: string | undefined;
   for await (const { closing, opening, transfers } of pages) {
     if (bottom === undefined) {
-      const openingLine = opening ? csvBalance('opening', opening.posted, details) : '';
-      const closingLine = closing ? csvBalance('closing', closing.posted, details) : '';
-      stdout.write(csvHeader(details) + (newestFirst ? closingLine : openingLine));
+      const openingLine = opening ? csvBalance('opening', opening.posted, layout) : '';
+      const closingLine = closing ? csvBalance('closing', closing.posted, layout) : '';
+      stdout.write(csvHeader(layout) + (newestFirst ? closingLine : openingLine));
       bottom = newestFirst ? openingLine : closingLine;
     }
     for (const transfer of transfers) stdout.write(csvEntry(statementLineOf(transfer, details), zone));
@@ -164,7 +170,15 @@ async function printCsv(
 
 function statementLineOf(transfer: ListedTransfer, withDetails: boolean): StatementLine {
   const { code, entry, id, offset, timestamp, userData } = transfer;
-  const { side = '', change = '', pendingChange = '', balance } = entry ?? {};
+  const {
+    side = '',
+    change = '',
+    pendingChange = '',
+    balance,
+    accounts,
+    debitsPendingChange,
+    creditsPendingChange,
+  } = entry ?? {};
   return {
     offset,
     timestamp,
@@ -175,7 +189,10 @@ function statementLineOf(transfer: ListedTransfer, withDetails: boolean): Statem
     otherAccounts: [counterpartyOf(transfer)],
     change,
     pendingChange,
+    debitsPendingChange,
+    creditsPendingChange,
     balance,
+    accounts,
     code,
     userData: String(userData),
     ...(withDetails && { details: { metadata: transfer.metadata, labels: transfer.labels } }),
@@ -186,7 +203,7 @@ function printStatement(
   { output }: Session,
   name: string,
   pages: readonly TransferPage[],
-  { by, newestFirst }: RangeOptions,
+  { by, newestFirst, subaccounts }: RangeOptions & SubaccountFlags,
   zone: Calendar,
 ): void {
   const [first] = pages;
@@ -202,16 +219,11 @@ function printStatement(
   };
   const times = showsBothTimes ? ['posted at', 'effective at'] : ['time'];
   const hasSubjects = entries.some(({ subject }) => subject !== undefined);
-  const balanceRow = (label: string, posted: string | undefined): (string | undefined)[] => [
-    '',
-    ...times.map(() => ''),
-    '',
-    label,
-    '',
-    '',
-    posted,
-    ...(hasSubjects ? [''] : []),
-  ];
+  const ifSubaccounts = (cell: string): string[] => (subaccounts ? [cell] : []);
+  const balanceRow = (label: string, posted: string | undefined): (string | undefined)[] => {
+    const [before, after] = [['', ...times.map(() => ''), ''], hasSubjects ? [''] : []];
+    return [...before, label, ...ifSubaccounts(''), '', '', posted, ...after];
+  };
   const balanceLines = [balanceRow('opening', opening?.posted), balanceRow('closing', closing?.posted)];
   const [top = [], bottom = []] = newestFirst ? balanceLines.reverse() : balanceLines;
   const rows = entries.map((transfer) => [
@@ -219,6 +231,7 @@ function printStatement(
     ...timesOf(transfer),
     transfer.id,
     kindOf(transfer),
+    ...ifSubaccounts(ownAccountOf(transfer)),
     counterpartyOf(transfer),
     transfer.entry?.change,
     transfer.entry?.balance,
@@ -228,6 +241,7 @@ function printStatement(
     {
       account: name,
       ledger: opening?.ledger,
+      accounts: first.accounts,
       opening: opening?.posted,
       closing: closing?.posted,
       entries: entries.map(entryJson),
@@ -238,6 +252,7 @@ function printStatement(
       ...(byEffectiveTime ? times.toReversed() : times),
       'id',
       'kind',
+      ...ifSubaccounts('account'),
       'other account',
       'change',
       'balance',
@@ -249,7 +264,7 @@ function printStatement(
 }
 
 function buildTransferQuery(options: ListOptions): ListTransfersOptions {
-  const { account, side, ledger, id, kind, result, code, minAmount, maxAmount, pageToken } = options;
+  const { account, subaccounts, side, ledger, id, kind, result, code, minAmount, maxAmount, pageToken } = options;
   const codes = code?.map(wholeNumberParser('--code', 0, 2 ** 32 - 1));
   const kinds = kind?.map(oneOf('--kind', KINDS)) as ListTransfersOptions['kinds'];
   return {
@@ -257,6 +272,7 @@ function buildTransferQuery(options: ListOptions): ListTransfersOptions {
     consistency: consistencyOf(options),
     ...definedFields({
       account,
+      subaccounts,
       side,
       ledger,
       ids: id,
@@ -335,6 +351,10 @@ function entryJson(transfer: ListedTransfer): object {
     metadata: metadata.toString('base64'),
     entry: entry ? { ...entry, balance: entry.balance ?? null } : null,
   };
+}
+
+function ownAccountOf({ creditAccount, debitAccount, entry }: ListedTransfer): string {
+  return entry?.side === 'debit' ? debitAccount : creditAccount;
 }
 
 function counterpartyOf({ creditAccount, debitAccount, entry }: ListedTransfer): string {

@@ -5,8 +5,9 @@ import { type ConsistencyOptions, addConsistencyOptions } from '../consistency';
 import { lookupOptionsOf } from '../lookup-options';
 import { timeText } from '../output';
 import { oneOf, type Session } from '../session';
+import { addSubaccountOptions, type SubaccountFlags, subaccountsOf } from '../subaccount-options';
 
-interface HoldsOptions extends ConsistencyOptions {
+interface HoldsOptions extends ConsistencyOptions, SubaccountFlags {
   readonly side?: 'debit' | 'credit';
   readonly limit: number;
   readonly pageToken?: string;
@@ -14,7 +15,9 @@ interface HoldsOptions extends ConsistencyOptions {
 
 export function addHoldsCommand(program: Command, session: () => Session): void {
   addConsistencyOptions(
-    program.command('holds').description('list the open holds of an account, oldest first').argument('<name>'),
+    addSubaccountOptions(
+      program.command('holds').description('list the open holds of an account, oldest first').argument('<name>'),
+    ),
   )
     .option(
       '--side <debit|credit>',
@@ -28,7 +31,7 @@ export function addHoldsCommand(program: Command, session: () => Session): void 
 
 async function listHolds(session: Session, name: string, options: HoldsOptions): Promise<void> {
   const { output } = session;
-  const query = { ...lookupOptionsOf(options), ...(options.side && { side: options.side }) };
+  const query = { ...lookupOptionsOf(options), ...subaccountsOf(options), ...(options.side && { side: options.side }) };
   const { transfers, nextPageToken, position } = await session.withClient((client) => client.listHolds(name, query));
   output.list(
     {

@@ -24,6 +24,7 @@ const BY_OPTION = '--by <posting|effective>';
 const parseTimeBasis = oneOf('--by', ['posting', 'effective']);
 
 interface TotalsFlags extends ConsistencyOptions, PastPointFlags {
+  readonly subaccounts?: boolean;
   readonly ledger?: string;
 }
 
@@ -61,7 +62,9 @@ export function addReportCommands(program: Command, session: () => Session): voi
       .option(...BEFORE_OPTION)
       .option(...TIME_ZONE_OPTION)
       .option(BY_OPTION, 'which time of a transfer --at or --before refers to (default: posting)', parseTimeBasis),
-  ).action((pattern: string, flags: TotalsFlags) => printTotals(session(), pattern, flags));
+  )
+    .option('--subaccounts', 'sum the account that the pattern names and those below it, such as NAME:bonus')
+    .action((pattern: string, flags: TotalsFlags) => printTotals(session(), pattern, flags));
   const reportCommand = program.command('report').description('print financial reports');
   for (const [name, definition] of Object.entries(REPORTS)) {
     const command = reportCommand
@@ -94,7 +97,8 @@ async function printTotals(session: Session, pattern: string, flags: TotalsFlags
   const consistency = consistencyOf(flags);
   const [ledger, sums] = await session.withClient(async (client) => {
     const code = flags.ledger ?? (await chosenLedger(client, undefined)).code;
-    const read = (when: typeof past) => client.accounting.totals(code, pattern, { consistency, ...when });
+    const read = (when: typeof past) =>
+      client.accounting.totals(code, pattern, { consistency, subaccounts: flags.subaccounts ?? false, ...when });
     const totals = await read(past);
     await noteEffectiveBalance(session, flags, totals.posted, read);
     return [code, totals] as const;

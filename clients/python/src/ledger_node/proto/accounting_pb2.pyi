@@ -99,16 +99,18 @@ class ChartResponse(_message.Message):
     def __init__(self, strict: bool = ..., accounts: _Optional[_Iterable[_Union[ChartEntrySpec, _Mapping]]] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
 
 class GetTotalsRequest(_message.Message):
-    __slots__ = ("ledger", "pattern", "at", "consistency")
+    __slots__ = ("ledger", "pattern", "at", "consistency", "parent_account")
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     PATTERN_FIELD_NUMBER: _ClassVar[int]
     AT_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    PARENT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     ledger: str
     pattern: str
     at: _ledger_pb2.PointInTime
     consistency: _ledger_pb2.Consistency
-    def __init__(self, ledger: _Optional[str] = ..., pattern: _Optional[str] = ..., at: _Optional[_Union[_ledger_pb2.PointInTime, _Mapping]] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ...) -> None: ...
+    parent_account: str
+    def __init__(self, ledger: _Optional[str] = ..., pattern: _Optional[str] = ..., at: _Optional[_Union[_ledger_pb2.PointInTime, _Mapping]] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ..., parent_account: _Optional[str] = ...) -> None: ...
 
 class GetTotalsResponse(_message.Message):
     __slots__ = ("accounts", "debits_posted", "credits_posted", "posted", "position")
@@ -125,7 +127,7 @@ class GetTotalsResponse(_message.Message):
     def __init__(self, accounts: _Optional[int] = ..., debits_posted: _Optional[str] = ..., credits_posted: _Optional[str] = ..., posted: _Optional[str] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
 
 class GetStatementRequest(_message.Message):
-    __slots__ = ("account", "group", "by", "from_offset", "to_offset", "from_time", "to_time", "newest_first", "labels", "page_size", "page_token", "consistency")
+    __slots__ = ("account", "group", "by", "from_offset", "to_offset", "from_time", "to_time", "newest_first", "labels", "page_size", "page_token", "consistency", "parent_account", "ledger")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
     BY_FIELD_NUMBER: _ClassVar[int]
@@ -138,6 +140,8 @@ class GetStatementRequest(_message.Message):
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    PARENT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
     account: str
     group: str
     by: _ledger_pb2.TimeBasis
@@ -150,7 +154,9 @@ class GetStatementRequest(_message.Message):
     page_size: int
     page_token: str
     consistency: _ledger_pb2.Consistency
-    def __init__(self, account: _Optional[str] = ..., group: _Optional[str] = ..., by: _Optional[_Union[_ledger_pb2.TimeBasis, str]] = ..., from_offset: _Optional[int] = ..., to_offset: _Optional[int] = ..., from_time: _Optional[int] = ..., to_time: _Optional[int] = ..., newest_first: bool = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ...) -> None: ...
+    parent_account: str
+    ledger: str
+    def __init__(self, account: _Optional[str] = ..., group: _Optional[str] = ..., by: _Optional[_Union[_ledger_pb2.TimeBasis, str]] = ..., from_offset: _Optional[int] = ..., to_offset: _Optional[int] = ..., from_time: _Optional[int] = ..., to_time: _Optional[int] = ..., newest_first: bool = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ..., parent_account: _Optional[str] = ..., ledger: _Optional[str] = ...) -> None: ...
 
 class StatementRow(_message.Message):
     __slots__ = ("id", "transaction", "kind", "labels", "entry", "other_accounts", "force", "offset", "timestamp", "effective_time", "code", "user_data", "metadata")
@@ -183,18 +189,20 @@ class StatementRow(_message.Message):
     def __init__(self, id: _Optional[str] = ..., transaction: _Optional[str] = ..., kind: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., entry: _Optional[_Union[_ledger_pb2.StatementEntry, _Mapping]] = ..., other_accounts: _Optional[_Iterable[str]] = ..., force: bool = ..., offset: _Optional[int] = ..., timestamp: _Optional[int] = ..., effective_time: _Optional[int] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ...) -> None: ...
 
 class GetStatementResponse(_message.Message):
-    __slots__ = ("rows", "next_page_token", "position", "opening", "closing")
+    __slots__ = ("rows", "next_page_token", "position", "opening", "closing", "accounts")
     ROWS_FIELD_NUMBER: _ClassVar[int]
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
     OPENING_FIELD_NUMBER: _ClassVar[int]
     CLOSING_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
     rows: _containers.RepeatedCompositeFieldContainer[StatementRow]
     next_page_token: str
     position: _ledger_pb2.ReadPosition
     opening: _ledger_pb2.Balance
     closing: _ledger_pb2.Balance
-    def __init__(self, rows: _Optional[_Iterable[_Union[StatementRow, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ..., opening: _Optional[_Union[_ledger_pb2.Balance, _Mapping]] = ..., closing: _Optional[_Union[_ledger_pb2.Balance, _Mapping]] = ...) -> None: ...
+    accounts: int
+    def __init__(self, rows: _Optional[_Iterable[_Union[StatementRow, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ..., opening: _Optional[_Union[_ledger_pb2.Balance, _Mapping]] = ..., closing: _Optional[_Union[_ledger_pb2.Balance, _Mapping]] = ..., accounts: _Optional[int] = ...) -> None: ...
 
 class GetDailyBalancesRequest(_message.Message):
     __slots__ = ("account", "ledger", "pattern", "from_day", "to_day", "time_zone", "by", "page_size", "page_token", "consistency")

@@ -765,18 +765,20 @@ class ListTransfersRequest(_message.Message):
     def __init__(self, account: _Optional[str] = ..., side: _Optional[_Union[Side, str]] = ..., ids: _Optional[_Iterable[str]] = ..., ledger: _Optional[str] = ..., kinds: _Optional[_Iterable[str]] = ..., results: _Optional[_Iterable[str]] = ..., codes: _Optional[_Iterable[int]] = ..., min_amount: _Optional[str] = ..., max_amount: _Optional[str] = ..., by: _Optional[_Union[TimeBasis, str]] = ..., from_offset: _Optional[int] = ..., to_offset: _Optional[int] = ..., from_time: _Optional[int] = ..., to_time: _Optional[int] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., newest_first: bool = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., with_hold_endings: bool = ...) -> None: ...
 
 class ListTransfersResponse(_message.Message):
-    __slots__ = ("transfers", "next_page_token", "position", "opening", "closing")
+    __slots__ = ("transfers", "next_page_token", "position", "opening", "closing", "accounts")
     TRANSFERS_FIELD_NUMBER: _ClassVar[int]
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
     OPENING_FIELD_NUMBER: _ClassVar[int]
     CLOSING_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
     transfers: _containers.RepeatedCompositeFieldContainer[ListedTransfer]
     next_page_token: str
     position: ReadPosition
     opening: Balance
     closing: Balance
-    def __init__(self, transfers: _Optional[_Iterable[_Union[ListedTransfer, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ..., opening: _Optional[_Union[Balance, _Mapping]] = ..., closing: _Optional[_Union[Balance, _Mapping]] = ...) -> None: ...
+    accounts: int
+    def __init__(self, transfers: _Optional[_Iterable[_Union[ListedTransfer, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ..., opening: _Optional[_Union[Balance, _Mapping]] = ..., closing: _Optional[_Union[Balance, _Mapping]] = ..., accounts: _Optional[int] = ...) -> None: ...
 
 class ListedTransfer(_message.Message):
     __slots__ = ("transfer", "entry", "changed_hold", "amount_held", "after_expiry", "keep_rest", "whole_transaction")
@@ -797,20 +799,22 @@ class ListedTransfer(_message.Message):
     def __init__(self, transfer: _Optional[_Union[TransferView, _Mapping]] = ..., entry: _Optional[_Union[StatementEntry, _Mapping]] = ..., changed_hold: _Optional[_Union[Hold, _Mapping]] = ..., amount_held: _Optional[str] = ..., after_expiry: bool = ..., keep_rest: bool = ..., whole_transaction: bool = ...) -> None: ...
 
 class StatementEntry(_message.Message):
-    __slots__ = ("side", "change", "pending_change", "balance", "debits_pending_change", "credits_pending_change")
+    __slots__ = ("side", "change", "pending_change", "balance", "debits_pending_change", "credits_pending_change", "accounts")
     SIDE_FIELD_NUMBER: _ClassVar[int]
     CHANGE_FIELD_NUMBER: _ClassVar[int]
     PENDING_CHANGE_FIELD_NUMBER: _ClassVar[int]
     BALANCE_FIELD_NUMBER: _ClassVar[int]
     DEBITS_PENDING_CHANGE_FIELD_NUMBER: _ClassVar[int]
     CREDITS_PENDING_CHANGE_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
     side: Side
     change: str
     pending_change: str
     balance: str
     debits_pending_change: str
     credits_pending_change: str
-    def __init__(self, side: _Optional[_Union[Side, str]] = ..., change: _Optional[str] = ..., pending_change: _Optional[str] = ..., balance: _Optional[str] = ..., debits_pending_change: _Optional[str] = ..., credits_pending_change: _Optional[str] = ...) -> None: ...
+    accounts: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, side: _Optional[_Union[Side, str]] = ..., change: _Optional[str] = ..., pending_change: _Optional[str] = ..., balance: _Optional[str] = ..., debits_pending_change: _Optional[str] = ..., credits_pending_change: _Optional[str] = ..., accounts: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class GetTransferRequest(_message.Message):
     __slots__ = ("id", "consistency", "page_size", "page_token")
@@ -1202,18 +1206,22 @@ class TransactionTotals(_message.Message):
     def __init__(self, held: _Optional[str] = ..., posted: _Optional[str] = ..., reversed: _Optional[str] = ...) -> None: ...
 
 class ListHoldsRequest(_message.Message):
-    __slots__ = ("account", "side", "page_size", "page_token", "consistency")
+    __slots__ = ("account", "side", "page_size", "page_token", "consistency", "parent_account", "ledger")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     SIDE_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    PARENT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
     account: str
     side: Side
     page_size: int
     page_token: str
     consistency: Consistency
-    def __init__(self, account: _Optional[str] = ..., side: _Optional[_Union[Side, str]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ...) -> None: ...
+    parent_account: str
+    ledger: str
+    def __init__(self, account: _Optional[str] = ..., side: _Optional[_Union[Side, str]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., parent_account: _Optional[str] = ..., ledger: _Optional[str] = ...) -> None: ...
 
 class ListHoldsResponse(_message.Message):
     __slots__ = ("transfers", "next_page_token", "position")

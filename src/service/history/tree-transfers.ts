@@ -1,0 +1,195 @@
+/**
+ * Lists the transfers of an account and its subaccounts. Each partition lists those of its own accounts, as of the state
+ * that the first page saw. Their rows are merged by time, and the running balance is carried from page to page, so the
+ * opening balance and the changes add up to the closing balance whatever is written meanwhile.
+ */
+import { type Consistency } from '../../group/node-port';
+import { formatMinor } from '../../ledger/commands/amounts';
+import {
+  type AccountTree,
+  type ListCursor,
+  type PastBalance,
+  type PastTransfer,
+  type PastTransfersQuery,
+  type PastTransfersResult,
+  timeOf,
+} from '../../partitions/history';
+import { type Ledger } from '../../partitions/ledger';
+import { sumOfTotals } from '../../projection/history/balance-query';
+import { parseMinorUnits } from '../../projection/history/number-parsing';
+import { type CallContext } from '../call-context';
+import { remainingTimeoutMs, remainingWorkMs, withDeadline, withTimeout } from '../deadline';
+import { mayListRefusedPayments } from './account-refusals';
+import {
+  allPartitions,
+  checkMembers,
+  currentSources,
+  partitionsOfTree,
+  readTreeMembers,
+  requireMembers,
+  resolveTree,
+  type TreeSource,
+} from './account-tree';
+import { type CheckedTreeQuery, type TransferPage } from './history-queries';
+import { queryForConcealment, withConcealedRefusals, withGlobalHandles } from './history-reads';
+import { refuseOffsets } from './merged-transfers';
+import { mayListRefusals } from './send-totals';
+import { withReadableAccounts } from './statement-rows';
+import { encodeTreePageToken, type PartitionCursor } from './tree-page-token';
+import { type PartitionRow, type ReadPartition, withPartsJoined } from './tree-parts';
+
+interface PartitionPage {
+  readonly cursor: PartitionCursor;
+  readonly result: PastTransfersResult;
+}
+
+export async function readTreePage(
+  ledger: Ledger,
+  list: CheckedTreeQuery,
+  consistency: Consistency,
+  caller: CallContext,
+): Promise<TransferPage> {
+  const budget = withDeadline(caller.budget, performance);
+  const context = { ...caller, budget };
+  const tree = await resolveTree(ledger, list.tree, consistency, context);
+  const { sources, refusedTo } = await sourcesOf(ledger, tree, list, consistency, context);
+  const wanted: PastTransfersQuery = { ...list.query, tree, caller: context.quotaOwner };
+  const conceals = mayListRefusals(wanted) && !context.access.grants.allowsAll('read');
+  const query = {
+    ...(conceals ? queryForConcealment(wanted) : wanted),
+    ...(refusedTo && { refusedTo }),
+    ...(sources.length > 1 && { merged: {} }),
+  };
+  const read: ReadPartition = ({ partition, needs }, request) =>
+    withTimeout(ledger.history(partition, request, needs, remainingWorkMs(budget)), remainingTimeoutMs(budget), 'read');
+  const allPages = await Promise.all(
+    sources.map(async (source, i): Promise<PartitionPage> => {
+      const { partition, asOf } = source;
+      const place = list.token?.cursors[i]?.place;
+      const result = await read(source, { ...query, ...(asOf && (place ? { after: { asOf, place } } : { asOf })) });
+      return { cursor: { partition, asOf: result.asOf, place }, result };
+    }),
+  );
+  const members = allPages.flatMap(({ result }) => result.members ?? []);
+  checkMembers(context.access, tree, members);
+  requireMembers(list.tree, tree, members);
+  const pages = allPages.filter(({ result }) => refusedTo !== undefined || result.members?.length);
+  const { rows, cursors, isEnd } = merge(await completed(ledger, pages, query, context), query);
+  const homes = pages.flatMap(({ cursor: { partition, asOf }, result }) =>
+    result.members?.length ? { partition, asOf, needs: asOf } : [],
+  );
+  const joined = await withPartsJoined(rows, query, { homes, members, read });
+  const { balance, ...statement } = withBalances(joined, allPages, tree, list);
+  const shown = conceals
+    ? await withConcealedRefusals(ledger, statement.transfers, wanted, context)
+    : statement.transfers;
+  const [{ cursor }] = allPages as [PartitionPage];
+  const { token, offset } =
+    sources.length > 1
+      ? ledger.position()
+      : { token: ledger.partition(cursor.partition).tokenFor(cursor.asOf.index), offset: cursor.asOf.offset };
+  return {
+    owner: { account: tree.name, ledger: tree.ledger, accounts: members.length },
+    answer: { ...statement, asOf: cursor.asOf, transfers: await withReadableAccounts(ledger, shown, context) },
+    nextPageToken: isEnd ? '' : encodeTreePageToken(ledger, { balance, cursors }, list.queryKey),
+    position: { token, offset },
+  };
+}
+
+/** A refusal is recorded only in its payer's partition, so refused payments to the accounts can be in any partition. */
+async function sourcesOf(
+  ledger: Ledger,
+  tree: AccountTree,
+  { query, token }: CheckedTreeQuery,
+  consistency: Consistency,
+  context: CallContext,
+): Promise<{ readonly sources: readonly TreeSource[]; readonly refusedTo?: readonly string[] }> {
+  const homes = partitionsOfTree(ledger, tree);
+  if (homes.length > 1) refuseOffsets(query, 'specify times');
+  const listsRefusedPayments = ledger.partitionCount > 1 && mayListRefusedPayments(query);
+  const sources: readonly TreeSource[] =
+    token?.cursors.map(({ partition, asOf }) => ({ partition, asOf, needs: asOf })) ??
+    currentSources(ledger, listsRefusedPayments ? allPartitions(ledger) : homes, consistency);
+  if (!listsRefusedPayments) return { sources };
+  const ofHomes = sources.filter(({ partition }) => homes.includes(partition));
+  return { sources, refusedTo: (await readTreeMembers(ledger, tree, ofHomes, context)).map(({ name }) => name) };
+}
+
+/** Gives the rows cluster-wide handles. A grouped statement shows none. */
+async function completed(
+  ledger: Ledger,
+  pages: readonly PartitionPage[],
+  { grouped }: PastTransfersQuery,
+  { budget }: CallContext,
+): Promise<readonly PartitionPage[]> {
+  if (ledger.partitionCount === 1 || grouped) return pages;
+  const { deadline } = withDeadline(budget, performance);
+  return Promise.all(
+    pages.map(async ({ cursor, result }) => ({
+      cursor,
+      result: { ...result, transfers: await withGlobalHandles(ledger, cursor.partition, result.transfers, deadline) },
+    })),
+  );
+}
+
+/** Takes rows in list order until the page is full, or until a partition that has further rows has run out. */
+function merge(
+  pages: readonly PartitionPage[],
+  query: PastTransfersQuery,
+): { readonly rows: PartitionRow[]; readonly cursors: PartitionCursor[]; readonly isEnd: boolean } {
+  const streams = pages.map(({ cursor, result }) => ({ cursor, ...result, taken: 0 }));
+  type Stream = (typeof streams)[number];
+  const isBefore = (a: Stream, b: Stream): boolean => {
+    const [x, y] = [a.transfers[a.taken] as PastTransfer, b.transfers[b.taken] as PastTransfer];
+    const order =
+      timeOf(x, query) - timeOf(y, query) ||
+      x.timestamp - y.timestamp ||
+      (a.ranks?.[a.taken] ?? 0) - (b.ranks?.[b.taken] ?? 0) ||
+      a.cursor.partition - b.cursor.partition;
+    return query.newestFirst ? order > 0 : order < 0;
+  };
+  const hasRows = ({ taken, transfers }: Stream): boolean => taken < transfers.length;
+  const rows: PartitionRow[] = [];
+  while (rows.length < query.limit && streams.every((stream) => hasRows(stream) || !stream.next)) {
+    let first: Stream | undefined;
+    for (const stream of streams) if (hasRows(stream) && (!first || isBefore(stream, first))) first = stream;
+    if (!first) break;
+    rows.push({ partition: first.cursor.partition, past: first.transfers[first.taken++] as PastTransfer });
+  }
+  const placeOf = (stream: Stream): ListCursor | undefined => {
+    if (stream.next && !hasRows(stream)) return stream.next;
+    const last = stream.transfers[stream.taken - 1];
+    return last ? (last.place ?? { time: timeOf(last, query), offset: last.offset }) : stream.cursor.place;
+  };
+  return {
+    // Whoever has the name of a refused payee now may not have had it then.
+    rows: rows.filter(({ past }) => past.result === 'ok' || past.entry?.side !== 'credit' || past.creditHandle !== 0),
+    cursors: streams.map((stream) => ({ ...stream.cursor, place: placeOf(stream) })),
+    isEnd: streams.every((stream) => !hasRows(stream) && !stream.next),
+  };
+}
+
+/** Adds the opening, running and closing balances, unless the filters exclude transfers that move money. */
+function withBalances(
+  transfers: readonly PastTransfer[],
+  pages: readonly PartitionPage[],
+  { scale }: AccountTree,
+  { query: { by, newestFirst }, token }: CheckedTreeQuery,
+): Pick<PastTransfersResult, 'transfers' | 'opening' | 'closing'> & { readonly balance: bigint } {
+  if (!pages.every(({ result }) => result.opening)) return { transfers, balance: 0n };
+  const sumOf = (end: 'opening' | 'closing'): PastBalance =>
+    sumOfTotals(
+      pages.flatMap(({ result }) => result[end] ?? []),
+      scale,
+      by,
+    );
+  const [opening, closing] = [sumOf('opening'), sumOf('closing')];
+  let balance = token?.balance ?? parseMinorUnits((newestFirst ? closing : opening).posted, scale);
+  for (const { entry } of transfers) {
+    if (!entry) throw new Error('A row in the list of an account tree has no entry.');
+    const change = parseMinorUnits(entry.change, scale);
+    Object.assign(entry, { balance: formatMinor(newestFirst ? balance : balance + change, scale) });
+    balance += newestFirst ? -change : change;
+  }
+  return { transfers, opening, closing, balance };
+}
