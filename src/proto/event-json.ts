@@ -4,11 +4,12 @@ import { type Event, type EventAccount, type EventTransfer, type Int64, type Lab
 
 export function eventJson(event: Event<Int64>): LedgerEvent {
   const { id, type, time, cursor } = event;
-  const balances = event.balances.map(({ account, ledger, posted, available = null }) => ({
+  const balances = event.balances.map(({ account, ledger, posted, available = null, spendable }) => ({
     account,
     ledger,
     posted,
     available,
+    ...(spendable !== undefined && { spendable }),
   }));
   const data = balances.length > 0 ? { ...dataOf(event), balances } : dataOf(event);
   return { id, type, time: timeText(Number(time)), cursor, data } as LedgerEvent;
@@ -94,6 +95,7 @@ function accountData(account: EventAccount<Int64>): AccountEventData {
     user_data,
     metadata,
     imported_time,
+    grant,
   } = account;
   const limits = (spending?.limits ?? []).map(({ amount = null, count = null, per, time_zone }) => ({
     amount,
@@ -114,6 +116,9 @@ function accountData(account: EventAccount<Int64>): AccountEventData {
     ...(user_data !== undefined && { user_data: String(user_data) }),
     ...(metadata !== undefined && { metadata: metadata.toString('base64') }),
     ...(imported_time !== undefined && { imported_time: Number(imported_time) }),
+    ...(grant && {
+      grant: { of: grant.of, expires_at: Number(grant.expires_at) || null, priority: grant.priority ?? 0 },
+    }),
     subject: account.subject || null,
     ...labelsOf(account),
   };

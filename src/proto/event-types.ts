@@ -61,6 +61,8 @@ interface EventBalances {
     readonly ledger: string;
     readonly posted: string;
     readonly available: string | null;
+    /** For the owner in a send from grants, if the reader may read all its unexpired grants. */
+    readonly spendable?: string;
   }[];
 }
 
@@ -130,6 +132,8 @@ export interface AccountEventData extends EventLabels {
   readonly user_data?: string;
   readonly metadata?: string;
   readonly imported_time?: number;
+  /** The terms, if the request has opened a grant. `expires_at` is null if it never expires. */
+  readonly grant?: { readonly of: string; readonly expires_at: number | null; readonly priority: number };
   readonly subject: string | null;
 }
 

@@ -65,10 +65,12 @@ function payersOfRecord({ command, outcome }: LogRecord): string[] {
 }
 
 export function typedEventOf(event: EventMessage, offset: number): WebhookEvent {
-  const { id, transfer, transaction, account } = event;
+  const { id, transfer, transaction, account, balances } = event;
   const payers = (transfer ? [transfer] : (transaction?.transfers ?? [])).flatMap((leg) =>
     leg.kind === 'reversal' ? [leg.debit_account, leg.credit_account] : leg.debit_account,
   );
+  // Sends that different grants have paid must not overtake each other, because each has the owner's `spendable`.
+  for (const balance of balances) if (balance.spendable !== undefined) payers.push(balance.account);
   return {
     id,
     offset,

@@ -12,8 +12,16 @@ const LABEL_FIELDS = {
   label_change: namedSchema('EventLabelChange', z.object({ set: LabelsJson, deleted: z.array(Text) })).optional(),
 };
 
+const spendable = Text.optional().describe(
+  'For the owner in a send from grants, if the reader may read all its unexpired grants.',
+);
 const balances = z
-  .array(namedSchema('EventBalance', z.object({ account: Text, ledger: Text, posted: Text, available: TextOrNull })))
+  .array(
+    namedSchema(
+      'EventBalance',
+      z.object({ account: Text, ledger: Text, posted: Text, available: TextOrNull, spendable }),
+    ),
+  )
   .optional()
   .describe('If the request set `return_balances`: the balances after it that the reader may read.');
 
@@ -102,6 +110,10 @@ const AccountData = namedSchema(
       user_data: UserData.optional(),
       metadata: Metadata.optional(),
       imported_time: Microseconds.optional(),
+      grant: z
+        .object({ of: Text, expires_at: Microseconds.nullable(), priority: Integer })
+        .optional()
+        .describe('The terms, if the request has opened a grant.'),
       subject,
       ...LABEL_FIELDS,
     })

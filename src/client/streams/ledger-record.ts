@@ -5,9 +5,16 @@
 import { formatMinor, u128FromBytes } from '../../ledger/commands/amounts';
 import { formatUuid } from '../../ledger/commands/identifiers';
 import { resultName } from '../../ledger/commands/result-codes';
+import { grantFieldsOf } from '../../proto/grant-fields';
 import { publishedPackage } from '../../proto/load';
 import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
-import { type LabelChange, type Labels, type LogRecord, type Outcome } from '../../proto/generated/ledger-v1';
+import {
+  type LabelChange,
+  type Labels,
+  type LoggedGrant,
+  type LogRecord,
+  type Outcome,
+} from '../../proto/generated/ledger-v1';
 import { type ResultName } from '../names';
 
 type WireFields = Readonly<Record<string, unknown>>;
@@ -109,10 +116,11 @@ export function decodeLedgerRecord(value: Buffer): LedgerRecord {
  * so that they look like those of any other transfer. The same applies to the request of a send, so `id` is the
  * id that the caller chose.
  */
-function commandFields({ transfer, request, starts, result, ...fields }: WireFields): PlainFields {
+function commandFields({ transfer, request, starts, result, grant, ...fields }: WireFields): PlainFields {
   return {
     ...(transfer ? plainFields(transfer as WireFields) : {}),
     ...plainFields(fields),
+    ...grantFieldsOf(grant as LoggedGrant | undefined),
     ...(request ? plainFields(request as WireFields) : {}),
     ...(Array.isArray(starts) ? { starts: starts.join(' ') } : {}),
     ...(typeof result === 'number' ? { result: resultName(result) } : {}),

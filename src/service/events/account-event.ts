@@ -24,8 +24,9 @@ export function accountEvent(
     ...definedFields({ min_balance: limitText(command.min), max_balance: limitText(command.max) }),
   };
   if (command.kind === 'open_account') {
-    const { userData, metadata, importedTime } = command;
-    const stored = definedFields({ user_data: userData.toString(), metadata, imported_time: importedTime });
+    const { userData, metadata, importedTime, grant: terms } = command;
+    const grant = terms && { of: terms.owner, expires_at: terms.expiresAt ?? 0, priority: terms.priority };
+    const stored = definedFields({ user_data: userData.toString(), metadata, imported_time: importedTime, grant });
     return { type: 'account.opened', account: { ...common, ...stored, label_change: null } };
   }
   const { closed, frozen, freezeLocked, limitsLocked, labels } = command;

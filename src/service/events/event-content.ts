@@ -7,7 +7,7 @@ import { type SplitRequest } from '../../ledger/commands/split-command';
 import { attributesByName } from '../../ledger/commands/transfer-attributes';
 import { TransferFlag } from '../../ledger/codecs/transfer-fields';
 import { type LabelChange, type Labels, withChange } from '../../ledger/labels/labels';
-import { type TransferView } from '../../ledger/reader';
+import { type SendGrants, type TransferView } from '../../ledger/reader';
 import { resultingBalances } from '../../ledger/resulting-balances';
 import { refusedSend } from '../../ledger/splits/refused-send';
 import { type EventType, type MoneyAction } from '../../proto/event-types';
@@ -26,6 +26,8 @@ import { type StoredTransfer } from './stored-rows';
 export interface Attempt {
   readonly from: readonly string[];
   readonly to: readonly string[];
+  /** The grants that the node has listed for a payer. The request does not name them, so the event does not either. */
+  readonly grants?: readonly string[];
   /** Each of these two is empty if it is not known. */
   readonly ledger: string;
   readonly amount: string;
@@ -39,9 +41,13 @@ export interface Refusal {
 }
 
 export type Leg = EventTransfer<Int64>;
-export type EventMessage = Event<Int64> & { readonly refusal?: Refusal | undefined };
+export type EventMessage = Event<Int64> & {
+  readonly refusal?: Refusal | undefined;
+  /** The grants whose balances are part of a `spendable` in `balances`. Their names never leave the node. */
+  readonly countedGrants?: readonly string[] | undefined;
+};
 export type EventContent = { readonly type: EventType } & Partial<
-  Pick<EventMessage, 'transfer' | 'transaction' | 'account' | 'period' | 'balances' | 'refusal'>
+  Pick<EventMessage, 'transfer' | 'transaction' | 'account' | 'period' | 'balances' | 'refusal' | 'countedGrants'>
 >;
 
 /** A transaction with several kinds of transfers is named after the first kind in this list. */
@@ -189,13 +195,20 @@ export function storedLeg(view: StoredTransfer): Leg {
   };
 }
 
-export function balancesAfter(views: readonly StoredTransfer[]): EventMessage['balances'] {
-  return resultingBalances(views).map(({ account, ledger: { code, scale }, posted, available }) => ({
+/** @param grants what the ledger has stored for the request, if that is a send from grants */
+export function balancesAfter(
+  views: readonly StoredTransfer[],
+  grants: SendGrants | undefined,
+): Pick<EventMessage, 'balances' | 'countedGrants'> {
+  const resulting = resultingBalances(views, grants);
+  const balances = resulting.map(({ account, ledger: { code, scale }, posted, available, spendable }) => ({
     account,
     ledger: code,
     posted: formatMinor(posted, scale),
     ...(available !== undefined && { available: formatMinor(available, scale) }),
+    ...(spendable !== undefined && { spendable: formatMinor(spendable, scale) }),
   }));
+  return { balances, countedGrants: resulting.find((balance) => balance.grants)?.grants };
 }
 
 export function expiredLeg(pending: StoredTransfer): Leg {

@@ -4,6 +4,7 @@ import { type EventMessage, type Leg } from './event-content';
 
 /** An estimate for a transfer, an account or a balance, without its labels and metadata. */
 const ITEM_BYTES = 600;
+const NAME_BYTES = 150;
 const LABEL_OVERHEAD_BYTES = 8;
 /**
  * Posts and reversals inherit labels, so a small request can have a huge event. The other fields of the largest
@@ -12,9 +13,11 @@ const LABEL_OVERHEAD_BYTES = 8;
 const MAX_DETAIL_BYTES = 4 * 1024 * 1024;
 const NO_METADATA = Buffer.alloc(0);
 
-export function sizeOf({ transfer, transaction, account, balances, refusal }: EventMessage): number {
+export function sizeOf({ transfer, transaction, account, balances, refusal, countedGrants }: EventMessage): number {
   let bytes = ITEM_BYTES * balances.length + labelBytes(transaction?.labels ?? []);
-  for (const { from, to } of refusal?.attempts ?? []) bytes += (ITEM_BYTES / 4) * (from.length + to.length);
+  bytes += NAME_BYTES * (countedGrants?.length ?? 0);
+  for (const { from, to, grants = [] } of refusal?.attempts ?? [])
+    bytes += NAME_BYTES * (from.length + to.length + grants.length);
   for (const item of transaction?.transfers ?? [transfer ?? account]) bytes += ITEM_BYTES + detailBytes(item ?? {});
   return Math.max(ITEM_BYTES, bytes);
 }

@@ -114,6 +114,7 @@ export class PageEvents {
         period = null,
         balances = [],
         refusal,
+        countedGrants,
       } = content;
       const suffix = type === 'account.opened' ? `-${slot === 0 ? debitHandle : creditHandle}` : '';
       // The id includes the time, because a restored cluster may use an offset again. SQL's `ledger.events` repeats it.
@@ -129,6 +130,7 @@ export class PageEvents {
         period,
         balances,
         refusal,
+        countedGrants,
       });
       return { event, next: positionOf(offset) + slot + 1, bytes: sizeOf(event) };
     });

@@ -16,10 +16,10 @@ export function readablePart(event: EventMessage, grants: Grants): EventMessage 
   const mayReadLeg = (leg: Leg): boolean =>
     (leg.result !== 'debit_account_not_found' && mayRead(leg.ledger, leg.debit_account)) ||
     (leg.result !== 'credit_account_not_found' && mayRead(leg.ledger, leg.credit_account));
-  const balances = event.balances.filter((balance: EventBalance) => mayRead(balance.ledger, balance.account));
+  const balances = readableBalances(event, mayRead);
   if (transaction) {
     // Only a request that was refused as a whole has an attempt with several payers. Its one transfer has the total.
-    const hidesTotal = refusal?.attempts.some((attempt) => attempt.from.length > 1 && !hasWholeSide(attempt, mayRead));
+    const hidesTotal = refusal?.attempts.some((one) => allPayersOf(one).length > 1 && !hasWholeSide(one, mayRead));
     // Clients parse every amount of a transfer, so the total is replaced by what was moved, which is zero.
     const transfers = transaction.transfers
       .filter(mayReadLeg)
@@ -42,8 +42,22 @@ export function readablePart(event: EventMessage, grants: Grants): EventMessage 
   return isReadable ? { ...event, balances } : undefined;
 }
 
-function hasWholeSide({ from, to, ledger }: Attempt, mayRead: MayRead): boolean {
-  return [from, to].some((side) => side.every((name) => mayRead(ledger, name)));
+/** `spendable` would reveal the balance of a grant to a reader who knows the other balances. */
+function readableBalances({ balances, countedGrants = [] }: EventMessage, mayRead: MayRead): EventBalance[] {
+  return balances
+    .filter(({ ledger, account }) => mayRead(ledger, account))
+    .map((balance) => {
+      const { spendable, ...rest } = balance;
+      return spendable === undefined || countedGrants.every((name) => mayRead(balance.ledger, name)) ? balance : rest;
+    });
+}
+
+function allPayersOf({ from, grants = [] }: Attempt): string[] {
+  return [...from, ...grants];
+}
+
+function hasWholeSide(attempt: Attempt, mayRead: MayRead): boolean {
+  return [allPayersOf(attempt), attempt.to].some((side) => side.every((name) => mayRead(attempt.ledger, name)));
 }
 
 /** An account sees the other side, but not who shares its own side. A payee of a share must not learn the total. */

@@ -63,7 +63,10 @@ function isFullyLogged(transfer: Transfer): transfer is TransferCommand {
 function planEmptySplit(request: SplitRequest, record: DecodedRecord): EventPlan {
   const { result, timestamp } = record.outcome;
   const content = emptySplitEvent(request, record);
-  if (result === ResultCode.OK) return content;
+  if (result === ResultCode.OK)
+    return request.returnBalances
+      ? (rows) => ({ ...content, ...balancesAfter([], rows.grantsOfSend(request.id)) })
+      : content;
   return (rows) =>
     withRefusal(content, { attempts: splitAttempts(request, timestamp, rows), labels: request.labels ?? {} });
 }
@@ -219,7 +222,9 @@ function storedEvent(
         views.map(legOf),
         views.map((view) => rows.referencedTransaction(view)),
       );
-  return content && legOf === storedLeg ? { ...content, balances: balancesAfter(views) } : content;
+  if (!content || legOf !== storedLeg) return content;
+  const grants = group && views[0]?.balances !== undefined ? rows.grantsOfSend(group.id) : undefined;
+  return { ...content, ...balancesAfter(views, grants) };
 }
 
 /** Each hold expires by a record of its own. The first hold of a transaction stands for all that expire with it. */

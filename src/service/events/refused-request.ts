@@ -1,7 +1,7 @@
 /** What a refused transaction asked for. The state stores only the transfer that failed, so this comes from the log. */
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type AccountRef, type ReferringCommand, type TransferCommand } from '../../ledger/commands/commands';
-import { type SplitRequest, payeesOf, payersOf } from '../../ledger/splits/split';
+import { type SplitRequest, namedPayersOf, payeesOf, payersOf } from '../../ledger/splits/split';
 import { type EventRequest } from '../../proto/generated/ledger-v1';
 import { type Attempt, type Refusal, type EventContent, atScale } from './event-content';
 import { type StoredRows } from './stored-rows';
@@ -24,10 +24,11 @@ export function transferAttempt(transfer: TransferCommand | ReferringCommand, ti
 
 /** Returns one attempt for each ledger, because the refund of an exchange has several. */
 export function splitAttempts({ order, amount, ledger }: SplitRequest, time: number, rows: StoredRows): Attempt[] {
-  const [payers, payees] = [payersOf(order), payeesOf(order)];
+  const [payers, payees] = [namedPayersOf(order), payeesOf(order)];
   if (order.action === 'send') {
     const { code = '', scale } = rows.ledgerAt(ledger, payers, time) ?? {};
-    return [{ from: payers, to: payees, ledger: code, amount: amountText(amount, scale) }];
+    const grants = payersOf(order).slice(payers.length);
+    return [{ from: payers, to: payees, grants, ledger: code, amount: amountText(amount, scale) }];
   }
   const ledgers = payers.map((payer) => rows.ledgerAt('', [payer], time));
   const scales = new Map(ledgers.map((one) => [one?.code, one?.scale]));

@@ -2,7 +2,13 @@ import { type AccountRef } from '../../ledger/commands/commands';
 import { type TransferId, normaliseId } from '../../ledger/commands/identifiers';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { invariant } from '../../ledger/invariant';
-import { type AccountView, type LedgerView, type TransactionView, type TransferView } from '../../ledger/reader';
+import {
+  type AccountView,
+  type LedgerView,
+  type SendGrants,
+  type TransactionView,
+  type TransferView,
+} from '../../ledger/reader';
 import { type TransferOrigin } from '../../ledger/transfer-origin';
 import { type PartsPage } from '../../ledger/transfer-parts';
 import { type Ledger } from '../../partitions/ledger';
@@ -60,6 +66,13 @@ export class StoredRows {
     const found = this.find(id, partition);
     if (!found) this.awaited.add(partition);
     return found;
+  }
+
+  /** Finds what a send from grants has stored. Its first record must be one of this partition. */
+  grantsOfSend(id: TransferId): SendGrants | undefined {
+    const reader = this.ledger.readerOf(this.partition);
+    if (reader.nextOffset <= this.lastOffset) this.awaited.add(this.partition);
+    return reader.grantsOfSend(id);
   }
 
   /** Finds an account that was open at this time. One that was opened later must not change an event. */

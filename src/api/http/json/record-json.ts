@@ -6,9 +6,10 @@ import { formatUuid } from '../../../ledger/commands/identifiers';
 import { resultName } from '../../../ledger/commands/result-codes';
 import { RecordType } from '../../../log/chunk';
 import { isObject } from '../../../platform/values';
+import { grantFieldsOf } from '../../../proto/grant-fields';
 import { publishedPackage } from '../../../proto/load';
 import { type LogRecordView } from '../../../group/node-port';
-import { type LabelChange, type Labels } from '../../../proto/generated/ledger-v1';
+import { type LabelChange, type Labels, type OpenAccount } from '../../../proto/generated/ledger-v1';
 
 type JsonScalar = string | number | boolean;
 type WireMessage = Readonly<Record<string, unknown>>;
@@ -56,6 +57,7 @@ function ledgerJson(value: Buffer, start: Buffer | undefined): object {
       ...embeddedTransferFields(start ? decode(start)['start_crossing'] : fields),
       ...scalarFields(fields as WireMessage),
       ...splitRequestFields(fields),
+      ...grantFieldsOf((fields as Partial<OpenAccount>).grant),
       ...labelFields(start ? decode(start)['start_crossing'] : fields),
       ...(command === 'undecodable' && bytes),
     },
