@@ -15,6 +15,7 @@ const LEDGERS_PER_PAGE = 1_000;
 const TRANSFERS_PER_TURN = 128;
 /** Later times may be rounded on their way through Postgres. */
 const MAX_EXACT_MICROS = 4e15;
+const MAX_ROUNDING_MICROS = 2;
 
 export async function findWrongLedger(rows: PartitionRows): Promise<string | undefined> {
   const { ledger } = rows.context;
@@ -72,7 +73,7 @@ export async function findWrongAccount(
   });
   const end = Math.min(last, views[limit - 1]?.handle ?? last);
   const accounts = new Map(views.filter(({ handle }) => handle <= end).map((view) => [view.handle, view]));
-  const sql = `SELECT handle, name, ledger, limits[1], limits[2]
+  const sql = `SELECT handle, name, ledger, limits[1], limits[2], grant_of, ${microsSql('grant_expires_at')}, grant_priority
                  FROM ledger.accounts a, LATERAL (SELECT ${limitsAtSql(String(offset))} OFFSET 0) l (limits)
                 WHERE handle BETWEEN ${first} AND ${end} AND opened_offset <= ${offset}`;
   for (const [handle, ...values] of await rows.read(sql, [], true)) {
@@ -85,9 +86,18 @@ export async function findWrongAccount(
   return missing && `accounts lacks ${missing.name}`;
 }
 
-function isSameAccount([name, code, ...limits]: Row, { ledger, ...account }: AccountView): boolean {
-  const [min, max] = limits.map((text) => minorUnitsOf(text ?? '', ledger.scale));
-  return name === account.name && code === ledger.code && min === account.minBalance && max === account.maxBalance;
+function isSameAccount([name, code, minText, maxText, ...terms]: Row, { ledger, ...account }: AccountView): boolean {
+  const [min, max] = [minText, maxText].map((text) => minorUnitsOf(text ?? '', ledger.scale));
+  const hasSameLimits = min === account.minBalance && max === account.maxBalance;
+  return name === account.name && code === ledger.code && hasSameLimits && isSameGrant(terms, account.grant);
+}
+
+function isSameGrant([owner, expiresAt, priority]: Row, grant: AccountView['grant']): boolean {
+  const expected = grant?.expiresAt;
+  const tolerance = (expected ?? 0) > MAX_EXACT_MICROS ? MAX_ROUNDING_MICROS : 0;
+  const isSameExpiry =
+    expected === undefined ? expiresAt === null : Math.abs(Number(expiresAt) - expected) <= tolerance;
+  return owner === (grant?.owner ?? null) && priority === (grant ? String(grant.priority) : null) && isSameExpiry;
 }
 
 /** Compares what a statement shows of the successful transfers, as far as this node still stores them. */

@@ -21,7 +21,7 @@ import { type RecordContext } from './record-context';
 import { type NewRows } from './table-rows';
 
 /** The fields of a new account other than its limits and closed flag. */
-type AccountExtras = Pick<OpenAccountCommand, 'userData' | 'metadata' | 'importedTime' | 'labels'>;
+type AccountExtras = Pick<OpenAccountCommand, 'userData' | 'metadata' | 'importedTime' | 'labels' | 'grant'>;
 
 /**
  * Writes rows for ledgers, accounts and account changes. This class applies no ledger rules, and only records what the
@@ -200,6 +200,11 @@ export class AccountRows {
     accounts.int8(offset);
     accounts.timestamptzOrNull(extras.importedTime);
     accounts.jsonOrNull(extras.labels);
+    const { grant } = extras;
+    if (!grant) return accounts.nulls(3);
+    accounts.text(grant.owner);
+    accounts.timestamptzOrNull(grant.expiresAt);
+    accounts.int4(grant.priority);
   }
 }
 

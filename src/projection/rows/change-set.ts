@@ -32,7 +32,7 @@ import { NewRows, type TableRows, type TransferTableRows } from './table-rows';
 import { TransferRows } from './transfer-rows';
 import { decidedRecord, legAt } from '../../ledger/splits/leg-records';
 import { refusedSend } from '../../ledger/splits/refused-send';
-import { type SplitRequest, payeesOf, payersOf } from '../../ledger/splits/split';
+import { type SplitRequest, namedPayersOf, payeesOf } from '../../ledger/splits/split';
 import { ChangedLabels } from './changed-labels';
 
 const EMPTY_BUFFER = Buffer.alloc(0);
@@ -369,7 +369,7 @@ export class ChangeSet {
 
   private addRefusedParties({ order }: SplitRequest, { offset }: RecordContext): void {
     const { refusedParties } = this.rows;
-    for (const name of new Set([...payersOf(order), ...payeesOf(order)])) {
+    for (const name of new Set([...namedPayersOf(order), ...payeesOf(order)])) {
       refusedParties.row();
       refusedParties.text(name);
       refusedParties.int8(offset);

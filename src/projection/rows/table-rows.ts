@@ -60,6 +60,9 @@ export const COLUMNS = {
     'opened_offset',
     'imported_time',
     'labels',
+    'grant_of',
+    'grant_expires_at',
+    'grant_priority',
   ],
   balances: [
     'account',
