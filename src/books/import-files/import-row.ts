@@ -1,6 +1,7 @@
 import { type Freeze } from '../../ledger/commands/freezes';
 import { type Labels } from '../../ledger/labels/labels';
 import { type ImportedSpendingLimit, type Lock } from './control-values';
+import { type ImportedGrant } from './grant-values';
 import { type InputRecord } from './input-records';
 
 /** The fields that the columns of a file can set. They have the names and meanings of the client's `TransferInput`. */
@@ -32,6 +33,7 @@ export interface ImportedAccountFields {
   readonly ledger: string;
   readonly minBalance?: string | null;
   readonly maxBalance?: string;
+  readonly grant?: ImportedGrant;
   readonly spendingLimits?: readonly ImportedSpendingLimit[];
   readonly labels?: Labels;
   readonly userData?: bigint;

@@ -13,6 +13,7 @@ import {
 } from './row-values';
 import { type TableOptions } from './formats/table-options';
 import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
+import { MAX_GRANT_PRIORITY } from '../../ledger/grants/grant-terms';
 import { areWithinLimits, type Labels } from '../../ledger/labels/labels';
 
 export type ImportKind = 'accounts' | 'transfers';
@@ -50,6 +51,12 @@ function readUint64(value: unknown): bigint {
   const number = BigInt(digits ?? readInteger(value));
   if (number <= MAX_U64) return number;
   throw new RowError('must be below 2^64');
+}
+
+function readGrantPriority(value: unknown): number {
+  const number = readInteger(value);
+  if (number <= MAX_GRANT_PRIORITY) return number;
+  throw new RowError(`must be from 0 to ${MAX_GRANT_PRIORITY}`);
 }
 
 function readBase64(value: unknown): Buffer {
@@ -134,6 +141,9 @@ export const JSON_COLUMNS: Readonly<Record<ImportKind, Columns>> = {
   accounts: new Map([
     ...ACCOUNT_COLUMNS,
     ['labels', ['labels', readLabels]],
+    ['grant_of', ['grantOf', readText]],
+    ['grant_expires_at', ['grantExpiryTime', readTimeValue]],
+    ['grant_priority', ['grantPriority', readGrantPriority]],
     ['closed', ['closed', readBoolean]],
     ['locked', ['lock', readLock]],
     ['frozen', ['frozen', readFreeze]],

@@ -3,6 +3,7 @@ import { UsageError } from '../../errors/command-errors';
 import { type AmountOwner } from './formats/amount-format';
 import { type ColumnUse, type HeaderMapping, isBlank, REFUSED_ROW_COLUMNS } from './profiles/column-mapping';
 import { csvFields } from './formats/csv-fields';
+import { grantOf, type GrantValues, withGrantColumns } from './grant-values';
 import { lineId } from './ids/derived-ids';
 import { headerOf, MAPPED_ACCOUNT_COLUMNS, MAPPED_COLUMNS } from './formats/file-header';
 import { type ImportRow, type ImportedAccountFields, type NamedTransfer, type VerbatimIds } from './import-row';
@@ -212,7 +213,8 @@ export class RowReader {
         : this.kind === 'transfers'
           ? MAPPED_COLUMNS
           : MAPPED_ACCOUNT_COLUMNS;
-      const values = readValues(columns, entries, record.line, table, this.options.zone);
+      const flatEntries = !table && this.kind === 'accounts' ? withGrantColumns(entries) : entries;
+      const values = readValues(columns, flatEntries, record.line, table, this.options.zone);
       if (table?.isLearning) table.amounts.noteOwner(record.line, ownerOf(values, this.options.ledger));
       if (this.kind === 'accounts') return { record, line, ...this.accountOf(values), transaction: '' };
       this.countUndated((field) =>
@@ -239,10 +241,18 @@ export class RowReader {
     frozen,
     closed,
     lock,
+    grantOf: owner,
+    grantExpiryTime,
+    grantPriority,
     ...values
   }: Record<string, unknown>): Pick<ImportRow, 'account' | 'controls'> {
     if (values['name'] === undefined) throw new RowError('name is missing');
-    const account = { ledger: this.options.ledger ?? 'USD', ...values } as unknown as ImportedAccountFields;
+    const grant = grantOf({ grantOf: owner, grantExpiryTime, grantPriority } as GrantValues);
+    const account = {
+      ledger: this.options.ledger ?? 'USD',
+      ...values,
+      ...(grant && { grant }),
+    } as unknown as ImportedAccountFields;
     const controls = definedFields({ frozen, closed, lock }) as NonNullable<ImportRow['controls']>;
     return Object.keys(controls).length === 0 ? { account } : { account, controls };
   }

@@ -97,7 +97,7 @@ function lockCell({ freezeLocked, limitsLocked }: ListedAccount['account']): Loc
 }
 
 export function accountExportRow(listedAccount: ListedAccount, withDetails: boolean): Cell[] {
-  const { closed, importedTime, maxBalance, metadata, minBalance, userData } = listedAccount.account;
+  const { closed, grant, importedTime, maxBalance, metadata, minBalance, userData } = listedAccount.account;
   return [
     ...accountListRow(listedAccount),
     minBalance ?? 'none',
@@ -111,5 +111,8 @@ export function accountExportRow(listedAccount: ListedAccount, withDetails: bool
     spendingCell(listedAccount.account),
     ...(withDetails ? [descriptionOf(metadata) || undefined] : []),
     lockCell(listedAccount.account),
+    grant?.of,
+    grant?.expiresAt ? timeText(grant.expiresAt) : undefined,
+    grant?.priority,
   ];
 }

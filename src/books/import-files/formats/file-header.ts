@@ -1,6 +1,7 @@
 /** Validates the header of a table for the kind of import, before any row is read. */
 import { UsageError } from '../../../errors/command-errors';
 import { ENTRY_TITLES } from '../entries/entry-columns';
+import { GRANT_COLUMNS } from '../grant-values';
 import { quoted } from '../option-text';
 import {
   columnName,
@@ -15,10 +16,13 @@ import { type Columns, LABEL_PREFIX } from '../row-values';
 import { STATEMENT_COLUMNS, withDefaultColumns } from '../statement/statement-fields';
 import { type TableOptions } from './table-options';
 
+/** Other systems' tables may use these titles for something else, so options can leave such a column out. */
+const LATER_COLUMNS = ['labels', 'force', ...GRANT_COLUMNS];
+
 /** All fields of a transfer, including the fields that can only be set through a mapping. */
 export const MAPPED_COLUMNS: Columns = new Map([...JSON_COLUMNS.transfers, ...STATEMENT_COLUMNS]);
 export const MAPPED_ACCOUNT_COLUMNS: Columns = new Map(
-  [...JSON_COLUMNS.accounts].filter(([name]) => ACCOUNT_COLUMNS.has(name) || name === 'labels'),
+  [...JSON_COLUMNS.accounts].filter(([name]) => ACCOUNT_COLUMNS.has(name) || LATER_COLUMNS.includes(name)),
 );
 /**
  * Fields that are never read from a column of a statement. They are derived from the statement's own account and the
@@ -90,9 +94,20 @@ function requireMappedColumns(titles: readonly string[], mapping: MappingRules):
   );
 }
 
-/** In other systems' tables, `labels` and `force` mean something else. Options then ignore these columns or use them. */
+/** Whether a column of `LATER_COLUMNS` sets the field of its name. It does not if options ignore it or use it otherwise. */
 function isOwnColumn(name: string, titles: readonly string[], mapping: MappingRules): boolean {
-  if (mapping.ignoresColumns || (name !== 'labels' && name !== 'force')) return false;
+  if (GRANT_COLUMNS.includes(name) && opensGrants(titles, mapping)) return true;
+  return LATER_COLUMNS.includes(name) && isLeftAlone(name, titles, mapping);
+}
+
+/** The terms of a grant can never change, so a table that opens grants must not lose one of them to an option. */
+function opensGrants(titles: readonly string[], mapping: MappingRules): boolean {
+  if (mapping.map.has('grant_of') || mapping.set.get('grant_of')) return true;
+  return titles.map(columnName).includes('grant_of') && isLeftAlone('grant_of', titles, mapping);
+}
+
+function isLeftAlone(name: string, titles: readonly string[], mapping: MappingRules): boolean {
+  if (mapping.ignoresColumns) return false;
   const number = titles.map(columnName).indexOf(name) + 1;
   return ![name, `${number}`, `#${number}`].some((reference) => namedColumns(mapping).has(reference));
 }

@@ -2,6 +2,7 @@
  * The CSV columns of `ledger transfers` and `ledger account list`. `ledger import` recognizes these files by their
  * headers, and scripts rely on the column positions, so add new columns at the end.
  */
+import { GRANT_COLUMNS } from '../grant-values';
 
 /** The columns that also appear in table output. */
 export const TRANSFER_LIST_COLUMNS = ['offset', 'time', 'id', 'kind', 'from', 'to', 'amount', 'ledger', 'result'];
@@ -38,6 +39,7 @@ export const ACCOUNT_EXPORT_COLUMNS = [
   'frozen',
   'spending_limits',
   'locked',
+  ...GRANT_COLUMNS,
 ];
 
 /** Returns the columns of an export. `--details` adds the metadata as text, which the import ignores. */
@@ -49,7 +51,7 @@ export function exportColumns(columns: readonly string[], withDetails: boolean):
 }
 
 /** The exports of earlier versions end before one of these columns. */
-const LATER_COLUMNS = ['labels', 'force', 'frozen', 'locked', 'spending_used', 'whole_transaction'];
+const LATER_COLUMNS = ['labels', 'force', 'frozen', 'locked', 'spending_used', 'whole_transaction', 'grant_of'];
 
 /** The headers that the import recognizes. */
 export const EXPORT_HEADERS = [TRANSFER_EXPORT_COLUMNS, ACCOUNT_EXPORT_COLUMNS]

@@ -10,6 +10,7 @@ import { pipeline } from 'node:stream/promises';
 import { unescapeCellStart, unescapeFormula } from '../../../text/spreadsheet-text';
 import { calendarMicros } from '../../../text/time-text';
 import { csvFields } from '../formats/csv-fields';
+import { GRANT_COLUMNS } from '../grant-values';
 import { type NamedTransfer } from '../import-row';
 import { type InputRecord, RecordSplitter, splitRecords } from '../input-records';
 import { UsageError } from '../../../errors/command-errors';
@@ -17,7 +18,16 @@ import { EXPORT_HEADERS, TRANSFER_EXPORT_COLUMNS } from './export-columns';
 import { type CountedPeriod, ExportSpending } from './export-spending';
 import { type ExportRow as Row, ExportTransactions } from './export-transactions';
 
-const ACCOUNT_FIELDS = ['ledger', 'min_balance', 'max_balance', 'user_data', 'metadata', 'imported_time', 'labels'];
+const ACCOUNT_FIELDS = [
+  'ledger',
+  'min_balance',
+  'max_balance',
+  'user_data',
+  'metadata',
+  'imported_time',
+  'labels',
+  ...GRANT_COLUMNS,
+];
 const CONTROL_FIELDS = ['closed', 'frozen', 'spending_limits', 'locked'];
 /** Columns to import. The excluded columns describe the transfer's outcome in the source ledger. */
 const TRANSFER_FIELDS = TRANSFER_EXPORT_COLUMNS.filter(

@@ -1,0 +1,107 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type EmbeddedLedger } from '../../../../src/embedded';
+import { startLedger } from '../../../support/embedded-ledger';
+import { ledger, matching } from '../run-command';
+
+const JUNE = Date.UTC(2099, 5, 1) * 1000;
+const folder = mkdtempSync(join(tmpdir(), 'ledger-grants-'));
+const refused = join(folder, 'refused');
+let target: EmbeddedLedger;
+
+beforeAll(async () => {
+  target = await startLedger();
+  await target.client.openAccounts([{ name: 'c', ledger: 'USD' }]);
+}, 60_000);
+
+afterAll(async () => {
+  await target.stop();
+  rmSync(folder, { recursive: true });
+});
+
+function importText(stdin: string, ...options: string[]) {
+  rmSync(refused, { force: true });
+  return ledger(['--addr', target.address, 'import', '-', '--refused', refused, ...options], { stdin });
+}
+
+async function termsOf(...names: string[]): Promise<unknown[]> {
+  const grants = await Promise.all(names.map(async (name) => (await target.client.account(name)).account.grant));
+  return grants.map((grant) => grant && [grant.of, grant.expiresAt, grant.priority]);
+}
+
+test('a table opens owners and their grants, with dates in its own format and zone', async () => {
+  const table = 'Name;Grant of;Grant expires at;Grant priority\nt;;;\nt:a;t;01.06.2099;0\nt:b;t;;\n';
+  for (let round = 0; round < 2; round++)
+    expect(await importText(table, '--time-zone', 'Europe/Berlin')).toMatchObject({ exitCode: 0 });
+  expect(await termsOf('t', 't:a', 't:b')).toEqual([undefined, ['t', JUNE - 7_200e6, 0], ['t', undefined, 50]]);
+});
+
+test('a JSON row has the columns, or the object of the HTTP API', async () => {
+  const rows = [
+    { name: 'c:flat', grant_of: 'c', grant_expires_at: JUNE, grant_priority: 3 },
+    { name: 'c:nested', grant: { of: 'c', expires_at: '2099-06-01T00:00:00Z', priority: 3 } },
+    { name: 'c:forever', grant: { of: 'c', expires_at: null } },
+    { name: 'c:plain', grant: null },
+  ];
+  expect(await importText(JSON.stringify(rows))).toMatchObject({ exitCode: 0 });
+  expect(await termsOf(...rows.map(({ name }) => name))).toEqual([
+    ['c', JUNE, 3],
+    ['c', JUNE, 3],
+    ['c', undefined, 50],
+    undefined,
+  ]);
+});
+
+test.each<[object, string]>([
+  [{ grant_priority: 0 }, 'grant_of is missing'],
+  [{ grant_expires_at: JUNE }, 'grant_of is missing'],
+  [{ grant: {} }, 'grant must be an object such as'],
+  [{ grant: 'c' }, 'grant must be an object such as'],
+  [{ grant: { of: 'c', expires: JUNE } }, 'is not a known column'],
+  [{ grant: { of: 'c', priority: 101 } }, 'grant_priority must be from 0 to 100'],
+  [{ grant: { of: 'c', expires_at: 'soon' } }, 'is not a valid time'],
+  [{ grant: { of: 'c' }, grant_of: 'c' }, 'another column already sets this field'],
+  [{ grant_of: 'c:bad:owner' }, 'grant_invalid'],
+])('a row with %j opens no account', async (fields, message) => {
+  expect(await importText(`${JSON.stringify({ name: 'c:bad', ...fields })}\n`)).toMatchObject({ exitCode: 1 });
+  expect(await readFile(refused, 'utf8')).toContain(message);
+  expect(await target.client.accountHandles(['c:bad'])).toEqual([]);
+});
+
+test('a grant that precedes its owner is refused, and can be imported from the refused rows', async () => {
+  expect(await importText('name,grant_of,grant_priority\nd:1,d,7\nd,,\n')).toMatchObject({
+    exitCode: 1,
+    stdout: matching('grant_invalid'),
+  });
+  expect(await importText(await readFile(refused, 'utf8'))).toMatchObject({ exitCode: 0 });
+  expect(await termsOf('d:1')).toEqual([['d', undefined, 7]]);
+});
+
+test.each([
+  ['ignored', '--ignore-columns'],
+  ['mapped', '--map', 'metadata_text=grant_of', '--map', 'user_data=grant_priority'],
+  ['filtered', '--only', 'grant_of=c', '--label', 'rank={grant_priority}'],
+])('columns that are %s by the options open an ordinary account', async (name, ...options) => {
+  expect(await importText(`name,grant_of,grant_priority\nc:${name},c,7\n`, ...options)).toMatchObject({ exitCode: 0 });
+  expect(await termsOf(`c:${name}`)).toEqual([undefined]);
+});
+
+test.each([
+  ['grant_of', '--only', 'grant_priority=7'],
+  ['customer', '--map', 'grant_of=customer', '--ignore-columns'],
+  ['other', '--set', 'grant_of=c', '--ignore-columns'],
+])('a table that opens grants with a column %s loses no term to its options', async (column, ...options) => {
+  const table = `name,${column},grant_expires_at,grant_priority\nc:${column},c,2099-06-01,7\n`;
+  expect(await importText(table, ...options)).toMatchObject({ exitCode: 0 });
+  expect(await termsOf(`c:${column}`)).toEqual([['c', JUNE, 7]]);
+});
+
+test('an export of version 0.6 is still recognized', async () => {
+  const header =
+    'account,handle,ledger,posted,available,min_balance,max_balance,closed,user_data,metadata,imported_time';
+  const text = `${header},labels,frozen,spending_limits,locked\nold,1,USD,0.00,5.00,-5.00,,false,0,,,,,,\n`;
+  expect(await importText(text)).toMatchObject({ exitCode: 0 });
+  expect((await target.client.account('old')).account).toMatchObject({ minBalance: '-5.00' });
+});
