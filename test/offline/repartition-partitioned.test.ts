@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { LedgerClient, partitionOfKey, placementKeyOf, type TransferInput } from '../../src/client';
+import { LedgerClient, partitionOfKey, placementKeyOf, type SendInput, type TransferInput } from '../../src/client';
 import { DirectorySource } from '../../src/offline/directory-source';
 import { repartition } from '../../src/offline/repartition/repartition';
 import { partitionOfHandle } from '../../src/placement/account-placement';
@@ -102,23 +102,26 @@ async function write(random: SeededRandom, caller: number, sent: [TransferInput,
  * Empties the first source of a send by a transaction that is still in flight, so that the send uses its second source. The
  * replay completes that transaction after the send.
  */
-async function sendDuringTransaction(round: number): Promise<void> {
+async function sendDuringTransaction(round: number): Promise<SendInput> {
   const [first, second, payee] = ['first', 'second', 'payee'].map((role) => `{shop-0}:${role}-${round}`);
   const outside = NAMES.find((name) => partitionOfKey(placementKeyOf(name), 3) !== partitionOfKey('shop-0', 3))!;
   await client.openAccounts([first, second, payee, `${outside}-${round}`].map((name) => ({ name, ledger: 'USD' })));
   for (const creditAccount of [first, second])
     await client.transfer({ debitAccount: 'bank', creditAccount, amount: '5' });
+  const send = {
+    id: `overlap-${round}`,
+    from: [{ account: first }, { account: second }],
+    amount: '5',
+    to: [{ account: payee, share: '100%' }],
+  };
   const [, sent] = await Promise.all([
     client.transaction({
       transfers: ['2', '3'].map((amount) => ({ debitAccount: first, creditAccount: `${outside}-${round}`, amount })),
     }),
-    client.send({
-      from: [{ account: first }, { account: second }],
-      amount: '5',
-      to: [{ account: payee, share: '100%' }],
-    }),
+    client.send(send),
   ]);
   expect(sent.result).toBe('ok');
+  return send;
 }
 
 async function placeOrders() {
@@ -192,7 +195,8 @@ test('a ledger with three partitions, placement keys, holds and reversals become
   const orders = await placeOrders();
   const refund = () => client.reverseTransaction('{shop-0}:rich', { id: '{shop-0}:refund', amount: '0.25' });
   expect(await refund()).toMatchObject({ result: 'ok', replayed: false });
-  for (let round = 0; round < 5; round++) await sendDuringTransaction(round);
+  const overlapping: SendInput[] = [];
+  for (let round = 0; round < 5; round++) overlapping.push(await sendDuringTransaction(round));
   const sent: [TransferInput, string][] = [];
   await Promise.all(Array.from({ length: CALLERS }, (_, i) => write(new SeededRandom(seed + i), i, sent)));
   const balances = async (): Promise<string[][]> =>
@@ -218,7 +222,8 @@ test('a ledger with three partitions, placement keys, holds and reversals become
   );
   for (const transaction of [SALE, CAPTURE])
     expect(await client.transaction(transaction)).toMatchObject({ result: 'ok', replayed: true });
-  for (const send of SENDS) expect(await client.send(send)).toMatchObject({ result: 'ok', replayed: true });
+  for (const send of [...SENDS, ...overlapping])
+    expect(await client.send(send)).toMatchObject({ result: 'ok', replayed: true });
   expect(await client.getTransaction('sale')).toMatchObject({ posted: '33.00' });
   await expectIdsStayUsed(orders);
   expect(await refund()).toMatchObject({ result: 'ok', replayed: true });

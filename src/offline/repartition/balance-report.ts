@@ -16,7 +16,7 @@ export interface LedgerReport {
 }
 
 /**
- * Checks that repartitioning has left the limits, metadata and balances of every account unchanged.
+ * Checks that repartitioning has left the limits, terms, metadata and balances of every account unchanged.
  * @throws StartupError if an account differs
  */
 export function compareAccounts(before: LedgerReader, after: LedgerReader): readonly LedgerReport[] {
@@ -56,7 +56,7 @@ function* accountsOf(ledger: LedgerReader): Generator<AccountView> {
 
 /** Serializes the fields that repartitioning must preserve. The handle, offsets and balance version may change. */
 function fingerprint(account: AccountView, balance: BalanceView): string {
-  const { name, ledger, minBalance, maxBalance, closed, userData, metadata, importedTime } = account;
+  const { name, ledger, minBalance, maxBalance, closed, userData, metadata, importedTime, grant } = account;
   const { debitsPosted, creditsPosted, debitsPending, creditsPending } = balance;
   const amounts = [minBalance, maxBalance, debitsPosted, creditsPosted, debitsPending, creditsPending, userData];
   const controls = [
@@ -74,5 +74,6 @@ function fingerprint(account: AccountView, balance: BalanceView): string {
     controls,
     metadata.toString('hex'),
     importedTime,
+    grant && [grant.owner, grant.expiresAt, grant.priority],
   ]);
 }

@@ -11,7 +11,7 @@ import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { kindOf, movesMoney } from '../../ledger/tables/cross-transfer-table';
 import { BatchKind } from '../../log/batch';
 import { RecordType } from '../../log/chunk';
-import { globalHandle } from '../../placement/account-placement';
+import { globalHandle, placementKeyOf } from '../../placement/account-placement';
 import { PartitionedReader } from '../../partitions/ledger-reader';
 import { StartupError } from '../../platform/startup-error';
 import { AccountingReplay } from './accounting-replay';
@@ -200,8 +200,8 @@ export class LedgerReplay {
       if (opened !== undefined) this.autoOpenAccount(opened);
       if (transfer) this.addTransfer(transfer);
     } else if (command.kind === 'transfer' || command.kind === 'refer') {
-      const isFollowUp = outcome.leg && !record.send && command.group?.index === 0;
-      const splitNote = isFollowUp ? this.splitNoteOf(partition, command.group.id) : undefined;
+      const isFirstLeg = outcome.leg && command.group?.index === 0;
+      const splitNote = isFirstLeg ? this.splitNoteOf(partition, command.group.id) : undefined;
       this.addTransfer({ command, outcome, subject, send: record.send, splitNote });
     } else if (command.kind === 'split') {
       const isFinal = this.old.length === 1 || (this.old[partition]?.rulesVersion ?? 0) >= COORDINATOR_VERSION;
@@ -246,6 +246,7 @@ export class LedgerReplay {
     switch (command.kind) {
       case 'open_account':
         assertNotReserved(command.name);
+        if (command.grant) assertStaysWithOwner(ledger, command.name, command.grant.owner);
         add(ledger.partitionOf(command.name), { ...command, guard }, subject);
         return true;
       case 'update_account': {
@@ -339,6 +340,17 @@ export class LedgerReplay {
       .map((position) => ({ ...position, nextOffset: translate(position.nextOffset) }));
     return { ...command, positions };
   }
+}
+
+function assertStaysWithOwner(ledger: NewLedger, grant: string, owner: string): void {
+  if (ledger.partitionOf(grant) === ledger.partitionOf(owner)) return;
+  const problem = `the grant "${grant}" and its owner "${owner}" would be in different partitions, but must be in one`;
+  const advice =
+    placementKeyOf(grant) === placementKeyOf(owner)
+      ? 'Add --placement-keys, which places both by the key in their names'
+      : 'Only a placement key in both names, as in "{c7}" and "{c7}:may", keeps them together. To divide this ' +
+        'ledger, export it and import it under such names';
+  throw new StartupError(`${problem}. ${advice}`, 1);
 }
 
 function withGlobalHandles(partition: number, outcome: OutcomeRow): OutcomeRow {

@@ -53,7 +53,7 @@ export interface DecidedTransfer {
   readonly time?: number | undefined;
   /** Only another round keeps the order of a round's requests in lists. */
   readonly isFromRound?: true;
-  /** If the transfer is the first leg of a split that is copied as its legs: the note of that split. */
+  /** If the transfer is the first leg of a split: its note, which is needed if the split is copied as its legs. */
   readonly splitNote?: Buffer | undefined;
   /** If the transfer is the first leg of a send: all records of that send. */
   readonly send?: readonly SplitCommand[] | undefined;
@@ -240,7 +240,7 @@ export class TransferPlacer {
   private placeSend(legs: Transfers): boolean {
     const { ledger } = this;
     const [{ send: [head, ...others] = [], subject }, { time }] = [legs[0], ledger];
-    if (!head?.request) return false;
+    if (!head?.request || dependsOnTime(head.request)) return false;
     const isRefused = legs.some(({ outcome }) => outcome.result !== ResultCode.OK);
     // Conditions that held at the time are dropped, and a retry is not compared with them.
     const hasFailedCondition = legs.some(({ outcome }) => outcome.result === ResultCode.CONDITION_FAILED);
@@ -391,6 +391,15 @@ export class TransferPlacer {
     if (ref && 'name' in ref) return ref.name;
     return handle === 0 ? undefined : this.oldReader.accountByHandle(handle)?.name;
   }
+}
+
+/**
+ * A request may get a slightly later time in the new partitions. By then, a grant may have expired, or a hold that counts
+ * towards `up_to`. The legs and the note of such a send do not depend on that, so they are copied in its place.
+ */
+function dependsOnTime({ order }: SplitRequest): boolean {
+  if (order.action !== 'send') return false;
+  return order.sources.some(({ grants }) => grants) || order.destinations.some(({ upTo }) => upTo !== undefined);
 }
 
 /** The legs of a split are logged without its conditions, so one that no account meets stands in for the failed one. */

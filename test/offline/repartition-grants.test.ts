@@ -1,0 +1,92 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { type LedgerClient } from '../../src/client';
+import { Rules } from '../../src/ledger/rules-versions';
+import { DirectorySource } from '../../src/offline/directory-source';
+import { repartition } from '../../src/offline/repartition/repartition';
+import { NodeFiles } from '../../src/platform/node-files';
+import { polledEvents } from '../events/event-ledger';
+import { portOf } from '../node/groups/streams';
+import { NodesInProcess } from '../node/node-in-process';
+import { eventually } from '../support/until';
+import { type CreditHistory, makeCreditHistory } from './credit-history';
+
+jest.setTimeout(240_000);
+
+const files = new NodeFiles();
+const clusters: NodesInProcess[] = [];
+let original: NodesInProcess;
+let history: CreditHistory;
+let alerts: unknown;
+
+function newCluster(): NodesInProcess {
+  return clusters[clusters.push(new NodesInProcess()) - 1]!;
+}
+
+async function whileRunning(cluster: NodesInProcess, work: (client: LedgerClient) => Promise<unknown>): Promise<void> {
+  await cluster.start('a', new Rules());
+  await eventually('the partitions', () => portOf(cluster.node('a')).cluster.readiness().ready);
+  const client = await cluster.client('a');
+  await work(client).finally(() => client.close());
+  await cluster.stop('a');
+}
+
+async function divide(from: NodesInProcess, to: NodesInProcess, partitions: number, placementKeys: boolean) {
+  const source = await DirectorySource.open(files, join(from.folder, 'a'), () => undefined);
+  const target = { nodeName: 'a', dataDir: join(to.folder, 'a'), partitions, placementKeys };
+  return repartition({ source, files, ...target, expectedBytes: 0, onProgress: () => undefined });
+}
+
+/** Returns the `spendable` in the event of each request that has one. */
+async function alertsOf(client: LedgerClient): Promise<object> {
+  const pairs = (await polledEvents(client)).flatMap(({ data }) =>
+    'transfers' in data
+      ? (data.balances ?? []).flatMap(({ spendable }) => (spendable ? [[data.id, spendable]] : []))
+      : [],
+  );
+  return Object.fromEntries(pairs);
+}
+
+beforeAll(async () => {
+  original = newCluster();
+  await whileRunning(original, async (client) => {
+    history = await makeCreditHistory(client);
+    alerts = await alertsOf(client);
+  });
+});
+
+afterAll(async () => {
+  for (const cluster of clusters) await cluster.close();
+});
+
+test('grants, their order, retries and events stay the same when a ledger is divided and joined again', async () => {
+  expect(alerts).toHaveProperty('mixed');
+  let from = original;
+  for (const partitions of [4, 3, 1]) {
+    const to = newCluster();
+    expect(await divide(from, to, partitions, true)).toMatchObject({ changedRefusals: 0 });
+    await whileRunning(to, async (client) => {
+      await history.expectSameAnswers(client);
+      await history.expectSameState(client);
+      expect(await alertsOf(client)).toEqual(alerts);
+    });
+    from = to;
+  }
+});
+
+test('without placement keys, the command names the grant that it would separate, and creates nothing', async () => {
+  const to = newCluster();
+  await expect(divide(original, to, 4, false)).rejects.toThrow(
+    /the grant "\{c7\}:\w+" and its owner "\{c7\}" would be in different partitions.*Add --placement-keys/,
+  );
+  expect(existsSync(join(to.folder, 'a'))).toBe(false);
+});
+
+test('if the names have no key, the command recommends names with one', async () => {
+  const from = newCluster();
+  const grants = ['may', 'june', 'july'].map((month) => ({ name: `c7:${month}`, grant: { of: 'c7' } }));
+  await whileRunning(from, (client) =>
+    client.openAccounts([{ name: 'c7' }, ...grants].map((account) => ({ ledger: 'USD', ...account }))),
+  );
+  await expect(divide(from, newCluster(), 4, true)).rejects.toThrow(/its owner "c7".*placement key in both names/);
+});
