@@ -20,6 +20,7 @@ import { loadLedgers } from './rows/ledger-cache';
 import { appliedVersion, migrate, REQUIRED_SCHEMA_VERSION } from './schema/migrate';
 import { areTransfersWatched, setReplicaIdentities } from './schema/replication';
 import { PartIndexer } from './rows/part-indexer';
+import { PendingLists } from './rows/pending-lists';
 import { sleep, yieldToEventLoop } from '../platform/waiting';
 import { hasOnlyRaftEntries } from '../log/continuity';
 import { type FetchedBatch, type FetchSource, type TrimmedStart } from '../log/fetched-batches';
@@ -109,6 +110,7 @@ export class ProjectionSession {
    */
   private reader: Queries;
   private readonly amountBlocks: AmountBlocks;
+  private readonly pendingLists: PendingLists;
 
   private constructor(
     private readonly database: Database,
@@ -124,6 +126,7 @@ export class ProjectionSession {
     this.epoch = epoch;
     this.reader = database;
     this.amountBlocks = new AmountBlocks(database, group);
+    this.pendingLists = new PendingLists(database);
   }
 
   /**
@@ -226,6 +229,7 @@ export class ProjectionSession {
    */
   async write(first: ChangeSet, supplier = EMPTY_SUPPLIER): Promise<void> {
     for (let changeSet: ChangeSet | undefined = first; changeSet;) {
+      await this.pendingLists.shortenIfDue();
       const isFarBehind: boolean =
         this.needsPart(changeSet) && supplier.backlog() >= this.parts.size * BULK_LOAD_BACKLOG_FRACTION;
       changeSet =
@@ -244,6 +248,7 @@ export class ProjectionSession {
    * @param isStillIdle returns false once this method should make way
    */
   async checkWhileIdle(isStillIdle: () => boolean): Promise<void> {
+    await this.pendingLists.shortenIfDue();
     while (this.indexer?.isBusy !== true && (await this.amountBlocks.extend(this.checkpoint.offset))) {
       await yieldToEventLoop();
       if (!isStillIdle()) break;

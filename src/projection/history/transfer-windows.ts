@@ -8,6 +8,7 @@ import { type TextRow } from '../database';
 import { IS_NOT_PLAIN_SQL, IS_REFUSED_SQL } from '../rows/transfer-parts';
 import { approximateSql, BLOCKS_END_SQL, OFFSETS_PER_BLOCK } from '../schema/migrations/amount-blocks';
 import { batchTimeSql } from '../schema/migrations/shifted-records';
+import { accountScanSql } from './account-scans';
 import { closingBalanceSql } from './balance-query';
 import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
@@ -254,15 +255,19 @@ function statementSql(scan: IndexScan, { restriction, filters, isLarge }: Varian
   const usedSql = scan.isOnePass
     ? columnsUsedIn(rowSql, filtersSql, scan.readsClosing ? CLOSING_BALANCE_SQL.aggregate : '')
     : 't.*';
+  const accountScan = { range, hasEffectiveTime, newestFirst, limit: SCAN_LIMIT };
   const sideSql = (side: 'debit' | 'credit'): string =>
-    `(SELECT ${usedSql} FROM ledger.transfers t WHERE ${partitionSql} AND ${INDEX_CONDITIONS[side]} AND ${restrictionSql('t')} AND ${windowSql})`;
-  const sourceSql =
-    index === 'bothSides'
-      ? `(${sideSql('debit')} UNION ALL ${sideSql('credit')}) t ORDER BY ${orderSql('t', newestFirst)} LIMIT ${SCAN_LIMIT}`
-      : `${tableSql} t WHERE ${partitionSql} AND ${condition}`;
-  const tree = { position: orderSql('t', false), order: orderSql('t', newestFirst), range, columns: usedSql, isLarge };
-  const treeSql = index === 'tree' && treeWindowSql({ ...tree, hasFilters: filters !== 'ok' });
-  const scannedSql = `SELECT t.* FROM ${treeSql || (index === 'blocks' ? blockWindowSql(scan) : sourceSql)}`;
+    accountScanSql({ ...accountScan, columns: usedSql, account: KEYS.account, side });
+  const order = orderSql('t', newestFirst);
+  const tree = { ...accountScan, position: orderSql('t', false), order, columns: usedSql, isLarge };
+  const sources: Partial<Record<IndexScan['index'], () => string>> = {
+    debit: () => `${sideSql('debit')} t`,
+    credit: () => `${sideSql('credit')} t`,
+    bothSides: () => `(${sideSql('debit')} UNION ALL ${sideSql('credit')}) t ORDER BY ${order} LIMIT ${SCAN_LIMIT}`,
+    tree: () => treeWindowSql({ ...tree, hasFilters: filters !== 'ok' }),
+    blocks: () => blockWindowSql(scan),
+  };
+  const scannedSql = `SELECT t.* FROM ${sources[index]?.() ?? `${tableSql} t WHERE ${partitionSql} AND ${condition}`}`;
   const matchesSql = `SELECT t.* FROM ${rowsSql} t WHERE ${filtersSql} ORDER BY ${listOrderSql} LIMIT ${RESULT_LIMIT}`;
   const endSql = `SELECT w.log_offset, ${endTimeSql} AS time
     FROM (SELECT partition, log_offset, time, effective_time FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) w OFFSET 0`;

@@ -3,17 +3,9 @@
  * credits, and only the rows of the first ones are fetched, so other accounts' transfers cost nothing.
  */
 import { IS_REFUSED_SQL } from '../rows/transfer-parts';
+import { type AccountScan, accountScanSql } from './account-scans';
 import { type StoredMember } from './balance-query';
-import {
-  isRefusedToTreeSql,
-  namesPayeeSql,
-  MEMBERS,
-  PARTITION,
-  REFUSED_TO,
-  SCAN_LIMIT,
-  SIDE,
-  WINDOW,
-} from './window-parameters';
+import { isRefusedToTreeSql, namesPayeeSql, MEMBERS, PARTITION, REFUSED_TO, SIDE, WINDOW } from './window-parameters';
 
 /** A window can read as many offsets from each account as it has rows, so it is smaller for a large tree. */
 const MAX_WINDOW_ROWS = { small: 1_024, large: 256 };
@@ -47,30 +39,27 @@ export function isInTreeSql(row: string): string {
   return `(${row}.debit_account = ANY (${MEMBERS}) OR ${row}.credit_account = ANY (${MEMBERS}) OR ${isRefusedToTreeSql(row)})`;
 }
 
-export interface TreeWindow {
+export interface TreeWindow extends Omit<AccountScan, 'account' | 'side'> {
   /** The columns by which the list is ordered. */
   readonly position: string;
   readonly order: string;
-  /** The condition for the rows `t` that the scan has yet to read. */
-  readonly range: string;
-  readonly columns: string;
   readonly isLarge: boolean;
   /** False if the list has both sides and no refusals. */
   readonly hasFilters: boolean;
 }
 
 /** Returns a FROM list with the rows `t` of a window. */
-export function treeWindowSql({ position, order, range, columns, isLarge, hasFilters }: TreeWindow): string {
-  const first = `ORDER BY ${order} LIMIT ${SCAN_LIMIT}`;
+export function treeWindowSql(window: TreeWindow): string {
+  const { position, order, range, columns, limit, isLarge, hasFilters } = window;
+  const first = `ORDER BY ${order} LIMIT ${limit}`;
   const ofSide = (side: 'debit' | 'credit'): string => {
-    const next = `SELECT ${position} FROM ledger.transfers t
-      WHERE t.${side}_account = a.handle AND t.log_offset BETWEEN a.first_offset AND a.last_offset AND ${range}`;
+    const ownRange = `t.log_offset BETWEEN a.first_offset AND a.last_offset AND ${range}`;
+    const next = (rows: string): string =>
+      accountScanSql({ ...window, columns: position, account: 'a.handle', side, range: ownRange, limit: rows });
     // Only the accounts whose next rows come first can have a row in the window.
-    const accounts = isLarge
-      ? `(SELECT a.* FROM ${ACCOUNTS_SQL}, LATERAL (${next} ORDER BY ${order} LIMIT 1) t ${first}) a`
-      : ACCOUNTS_SQL;
+    const accounts = isLarge ? `(SELECT a.* FROM ${ACCOUNTS_SQL}, LATERAL ${next('1')} t ${first}) a` : ACCOUNTS_SQL;
     const isWanted = hasFilters ? `WHERE coalesce(${SIDE}, '${side}') = '${side}'` : '';
-    return `(SELECT t.* FROM ${accounts}, LATERAL (${next} ${first}) t ${isWanted} ${first})`;
+    return `(SELECT t.* FROM ${accounts}, LATERAL ${next(limit)} t ${isWanted} ${first})`;
   };
   const refusals = `(SELECT t.* FROM jsonb_array_elements_text(${REFUSED_TO}) payee, LATERAL (
     SELECT ${position} FROM ledger.transfers t

@@ -43,6 +43,9 @@ export function absentPathSql(side: 'debit' | 'credit'): string {
   return `((CASE WHEN result = 'ok' THEN ledger ELSE '' END) || '/' || unknown_${side})`;
 }
 
+/** Every search by label reads the index's whole list of pending entries, so it is far shorter than the default of 4 MB. */
+export const PENDING_LIST_KB = 128;
+
 /**
  * The large indexes, keyed by name suffix. They are built after a bulk load, or later if a part lacks them. The account
  * indexes also serve balance lookups: the balance at an offset is stored in the account's last row up to that offset.
@@ -53,8 +56,7 @@ const LARGE_INDEXES = {
   credit: '(credit_account, log_offset)',
   // Without the offset in the key, Postgres stores the id of a transaction only once.
   group: '(group_id) WHERE group_id IS NOT NULL',
-  // Every search reads the whole list of pending entries, so it is shorter than the default of 4 MB.
-  labels: 'USING gin (labels jsonb_path_ops) WITH (gin_pending_list_limit = 1024) WHERE labels IS NOT NULL',
+  labels: `USING gin (labels jsonb_path_ops) WITH (gin_pending_list_limit = ${PENDING_LIST_KB}) WHERE labels IS NOT NULL`,
   time: 'USING brin (time)',
   refused: `(partition, log_offset) WHERE ${IS_REFUSED_SQL}`,
   refused_payee: `(unknown_credit, log_offset) WHERE ${IS_REFUSED_BY_NAME_SQL}`,
