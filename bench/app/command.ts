@@ -5,7 +5,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Command } from 'commander';
 import { Client } from 'pg';
-import { runClosedLoop } from '../../src/bench/load/closed-loop';
 import { parseBaseline, parseInteger, parseNames, parseSeconds } from '../arguments';
 import { startServerProcess } from '../ceilings/server-process';
 import { findProgram } from '../comparison/command';
@@ -20,6 +19,7 @@ import { onStep, sayResult } from '../progress';
 import { machine, machineText } from '../report';
 import { allEvents, walletEvents, webhookRate, whileWatching } from './event-loads';
 import { HISTORY_COST_COLUMNS, type ShopWithHistory, historyCostRows } from './history-costs';
+import { addCustomers, CLIENT_IN_FLIGHT, CUSTOMER_PAGES, customerPages, ordersWithHistory } from './history-loads';
 import {
   type Application,
   type LedgerApplication,
@@ -31,13 +31,17 @@ import {
 import { singleRequestLoads } from './single-requests';
 
 const TRANSFERS_PER_ORDER = 3;
-const CLIENT_IN_FLIGHT = 256;
 /** V8 has optimised a server's code only after several thousand requests. */
 const MAX_WARM_UP_SECONDS = 10;
 const GROWTH_FACTOR = 10;
 const PARTS = ['growth', 'requests', 'statements', 'events'];
 /** `--baseline` always runs this part. Naming it alone in `--parts` leaves out the others. */
 const BASELINE_PART = 'baseline';
+/** With `--baseline`: batched orders until the history has them, and pages from a table with outdated statistics. */
+const [HISTORY_ORDERS_PART, BURST_PART] = ['history-orders', 'burst'] as const;
+/** These parts read the pages of a customer with subaccounts, and search after new writes. */
+const [CUSTOMERS_PART, SEARCHES_PART] = ['customers', 'searches'] as const;
+const SEARCH_ROUNDS = 5;
 /** This part has the rows of `requests` that only write. */
 const ORDERS_PART = 'orders';
 /** This part needs nginx. */
@@ -80,7 +84,7 @@ export function addAppOptions(command: Command): Command {
     .option('--watchers <n>', 'event streams, each for one wallet', '1000')
     .option(
       '--parts <list>',
-      `the groups of loads to run; ${ORDERS_PART} runs only those rows of requests, ${PROXY_PART} sends orders through nginx, and ${SINGLE_PART} measures new connections and followers; ${COST_PARTS.join(' and ')} measure the cost of history at a low rate`,
+      `the groups of loads to run; ${ORDERS_PART} runs only those rows of requests, ${PROXY_PART} sends orders through nginx, and ${SINGLE_PART} measures new connections and followers; ${COST_PARTS.join(' and ')} measure the cost of history at a low rate; ${CUSTOMERS_PART} reads pages with subaccounts, and ${SEARCHES_PART} compares rounds of searches; ${HISTORY_ORDERS_PART} and ${BURST_PART} need --baseline`,
       PARTS.join(),
     )
     .option('--baseline <folder>', 'a built checkout of another version, whose newest 20 transfers are compared too')
@@ -100,7 +104,9 @@ export async function measureApp(flags: AppFlags, signal: AbortSignal): Promise<
       PROXY_PART,
       SINGLE_PART,
       ...COST_PARTS,
-      ...(baselineProgram ? [BASELINE_PART] : []),
+      CUSTOMERS_PART,
+      SEARCHES_PART,
+      ...(baselineProgram ? [BASELINE_PART, HISTORY_ORDERS_PART, BURST_PART] : []),
     ]),
     buyers,
     orders: Math.ceil(transfers / TRANSFERS_PER_ORDER),
@@ -117,6 +123,10 @@ export async function measureApp(flags: AppFlags, signal: AbortSignal): Promise<
   return `${table}\n\nMedians of ${rounds} alternating rounds of ${seconds} s. ${setting}`;
 }
 
+function tenthOf({ buyers, orders }: Sizes): Sizes {
+  return { buyers: Math.ceil(buyers / GROWTH_FACTOR), orders: Math.ceil(orders / GROWTH_FACTOR) };
+}
+
 class AppRun {
   private readonly cleanUps: (() => unknown)[] = [];
   private readonly rows: string[][] = [];
@@ -130,7 +140,8 @@ class AppRun {
       for (const part of COST_PARTS)
         if (options.parts.includes(part)) costRows.push(...(await this.measureHistoryCosts(part === 'history')));
       if (options.parts.includes(SINGLE_PART)) await this.measureSingleRequests();
-      if (options.parts.some((part) => part !== SINGLE_PART && !COST_PARTS.includes(part)))
+      if (options.parts.includes(BURST_PART)) await this.measureAfterBurst();
+      if (options.parts.some((part) => part !== SINGLE_PART && part !== BURST_PART && !COST_PARTS.includes(part)))
         await this.measureWithHistory();
       const rates = markdownTable(['load', 'per second', 'compared with', 'per second', 'ratio'], this.rows);
       if (costRows.length === 0) return rates;
@@ -144,7 +155,9 @@ class AppRun {
     const { options } = this;
     const { shop, firstCursor } = await this.startShop(options);
     const ledger = ledgerApplication(shop, options);
-    if (options.baselineProgram !== undefined) await this.measureBaseline(ledger, options.baselineProgram);
+    if (options.baselineProgram !== undefined) await this.measureBaseline(shop, options.baselineProgram);
+    if (options.parts.includes(CUSTOMERS_PART)) await this.measureCustomers(shop);
+    if (options.parts.includes(SEARCHES_PART)) await this.measureSearches(shop, ledger);
     if (options.parts.includes('statements')) await this.measureStatements(ledger);
     if (options.parts.includes('growth')) await this.measureGrowth(shop);
     if (options.parts.includes('requests') || options.parts.includes(ORDERS_PART)) await this.measureRequests(ledger);
@@ -187,12 +200,60 @@ class AppRun {
     return rows;
   }
 
-  private async measureBaseline(ledger: Application, program: string): Promise<void> {
+  private async measureBaseline(shop: Shop, program: string): Promise<void> {
+    const { options } = this;
     const earlierCleanUps = this.cleanUps.length;
-    const baseline = ledgerApplication((await this.startShop(this.options, program)).shop, this.options);
-    const loads = [ledger, baseline].map((application) => loadOf(application, 'newest', 16, this.options.signal));
-    await this.compare('newest 20 transfers, 16 connections', 'the baseline', loads);
+    const shops = [shop, (await this.startShop(options, program)).shop];
+    await this.compare('newest 20 transfers, 16 connections', 'the baseline', this.newestPagesOf(shops));
+    if (options.parts.includes(HISTORY_ORDERS_PART)) {
+      const loads = shops.map((one) => ordersWithHistory(one, options.signal));
+      await this.compare('batched orders, until the history has them', 'the baseline', loads);
+    }
     for (const cleanUp of this.cleanUps.splice(earlierCleanUps).reverse()) await cleanUp();
+  }
+
+  private newestPagesOf(shops: readonly Shop[]): Load[] {
+    return shops.map((shop) => loadOf(ledgerApplication(shop, this.options), 'newest', 16, this.options.signal));
+  }
+
+  /** Postgres has analyzed the tables before the first order, as autovacuum does if it happens to run then. */
+  private async measureAfterBurst(): Promise<void> {
+    const shops: Shop[] = [];
+    for (const program of [undefined, this.options.baselineProgram])
+      shops.push((await this.startShop(this.options, program, true)).shop);
+    await this.compare('newest 20 transfers with outdated statistics', 'the baseline', this.newestPagesOf(shops));
+    for (const cleanUp of this.cleanUps.splice(0).reverse()) await cleanUp();
+  }
+
+  private async measureCustomers(shop: Shop): Promise<void> {
+    const { signal } = this.options;
+    for (const page of CUSTOMER_PAGES) {
+      const loads = [true, false].map((subaccounts) => customerPages(shop, page, subaccounts, signal));
+      await this.compare(`${page[0]} of a customer with 10 accounts`, 'one account', loads);
+    }
+    const earlierCleanUps = this.cleanUps.length;
+    const shops = [shop, (await this.startShop(tenthOf(this.options))).shop];
+    const [page] = CUSTOMER_PAGES;
+    const loads = shops.map((one) => customerPages(one, page, true, signal));
+    await this.compare(`${page[0]} of that customer`, 'a tenth of the unrelated history', loads);
+    for (const cleanUp of this.cleanUps.splice(earlierCleanUps).reverse()) await cleanUp();
+  }
+
+  /** Each round follows a different number of new orders, so it finds the label index in another state. */
+  private async measureSearches(shop: Shop, ledger: Application): Promise<void> {
+    const { seconds, signal } = this.options;
+    const [orders, searches] = [ordersWithHistory(shop, signal), loadOf(ledger, 'search', 16, signal)];
+    onStep('searches after new writes');
+    await searches(Math.min(2 * seconds, MAX_WARM_UP_SECONDS));
+    const rates: Rate[] = [];
+    for (let round = 1; round <= SEARCH_ROUNDS; round++) {
+      await orders(0.3 * round);
+      rates.push(await searches(seconds));
+    }
+    signal.throwIfAborted();
+    rates.sort((a, b) => a.perSecond - b.perSecond);
+    const title = `slowest of ${SEARCH_ROUNDS} rounds of searches, each after new writes`;
+    this.addRow(title, rates.slice(0, 1), 'the fastest', rates.slice(-1));
   }
 
   private async measureStatements(ledger: LedgerApplication): Promise<void> {
@@ -202,8 +263,8 @@ class AppRun {
 
   /** The smaller ledger has a tenth of the buyers and orders, so a wallet has as many orders in both. */
   private async measureGrowth(shop: Shop): Promise<void> {
-    const { buyers, orders, signal } = this.options;
-    const sizes = { buyers: Math.ceil(buyers / GROWTH_FACTOR), orders: Math.ceil(orders / GROWTH_FACTOR) };
+    const { signal } = this.options;
+    const sizes = tenthOf(this.options);
     const earlierCleanUps = this.cleanUps.length;
     const shops = [shop, (await this.startShop(sizes)).shop];
     const base = 'a tenth of the unrelated history';
@@ -247,24 +308,13 @@ class AppRun {
   private async measureEvents(shop: Shop, ledger: Application, firstCursor: string): Promise<void> {
     const { watchers, rounds, seconds, signal } = this.options;
     const orders = loadOf(ledger, 'order', 64, signal);
-    const clientOrders: Load = async (duration) => {
-      const startedAt = performance.now();
-      const { items } = await runClosedLoop({
-        inFlight: CLIENT_IN_FLIGHT,
-        seconds: duration,
-        signal,
-        call: () => shop.order(),
-      });
-      if (!signal.aborted) await shop.untilProjected();
-      return { perSecond: (1_000 * items) / (performance.now() - startedAt) };
-    };
     await this.compare(`orders with ${figure(watchers)} watched accounts`, 'none', [
       whileWatching(shop, watchers, orders),
       orders,
     ]);
     const highest = await this.compare('one reader of all events', 'orders through the client', [
       allEvents(shop, firstCursor, signal),
-      clientOrders,
+      ordersWithHistory(shop, signal),
     ]);
     onStep('a webhook');
     const delivered = await webhookRate(shop, highest / 2, rounds * seconds, signal);
@@ -323,10 +373,21 @@ class AppRun {
     return service.address;
   }
 
-  private async startShop({ buyers, orders }: Sizes, program?: string): Promise<{ shop: Shop; firstCursor: string }> {
+  private async startShop(
+    { buyers, orders }: Sizes,
+    program?: string,
+    hasOldStatistics = false,
+  ): Promise<{ shop: Shop; firstCursor: string }> {
     const { signal } = this.options;
     onStep(`writing ${figure(orders)} orders to a ledger`);
-    const { url: database } = await this.startDatabase([]);
+    const { url: database } = await this.startDatabase(
+      hasOldStatistics ? ['alter system set autovacuum = off', 'select pg_reload_conf()'] : [],
+    );
+    const analyze = async (): Promise<void> => {
+      const client = new Client(database);
+      await client.connect();
+      await client.query('vacuum analyze').finally(() => client.end());
+    };
     const shop = await Shop.start({
       ...this.options,
       buyers,
@@ -336,6 +397,8 @@ class AppRun {
       flags: ['--webhook-allow', '127.0.0.1'],
     });
     this.cleanUps.push(() => shop.close());
+    if (hasOldStatistics) await analyze();
+    if (this.options.parts.includes(CUSTOMERS_PART)) await addCustomers(shop);
     const { nextCursor: firstCursor } = await shop.client.events.list({ after: 'latest' });
     const placeOrders = async (): Promise<void> => {
       while (shop.orders < orders && !signal.aborted) await shop.order();
@@ -344,9 +407,7 @@ class AppRun {
     signal.throwIfAborted();
     await shop.untilProjected();
     // The peer's tables were vacuumed too.
-    const client = new Client(database);
-    await client.connect();
-    await client.query('vacuum analyze').finally(() => client.end());
+    if (!hasOldStatistics) await analyze();
     return { shop, firstCursor };
   }
 }

@@ -107,7 +107,7 @@ function oldOrder(n: number, { orders }: Sizes): number {
 }
 
 /** Receives the whole page, and checks that its list is not empty. */
-async function list(pages: PageReader, path: string, field = 'transfers'): Promise<number> {
+export async function list(pages: PageReader, path: string, field = 'transfers'): Promise<number> {
   if (!(await pages.get(path)).includes(`"${field}":[{`)) throw new Error(`${path} should have found ${field}.`);
   return 1;
 }
