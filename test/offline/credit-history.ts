@@ -73,9 +73,19 @@ function repayment(id: string, amount: string, to: SendInput['to']): Request {
   return (client) => client.send({ id, amount, from: [{ account: 'bank' }], to });
 }
 
+/** The first payer, whose partition stores the send, is not the owner. */
+const sharedUsage = (payer: string): Request =>
+  usage(`shared with ${payer}`, '2', '{c7}:used', {
+    from: [
+      { account: payer, max: '1' },
+      { account: '{c7}', grants: true },
+    ],
+  });
+
 const LATER_REQUESTS: readonly (readonly [string, Request])[] = [
   ['ok', usage('job', '120', '{c7}:used', { pending: true })],
   ['ok', (client) => client.postTransaction('job', { id: 'job done', amount: '110' })],
+  ...['bank', '{a}:used', '{b}:used'].map((payer) => ['ok', sharedUsage(payer)] as const),
   ['ok', usage('mixed', '95', '{a}:used')],
   ['insufficient_funds', usage('too much', '500', '{c7}:used')],
   ['insufficient_funds', usage('too much elsewhere', '500', '{b}:used')],
