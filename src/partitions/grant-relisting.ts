@@ -2,17 +2,18 @@
 import { ResultCode } from '../ledger/commands/result-codes';
 import { type SplitRequest } from '../ledger/commands/split-command';
 import { ownerOf, withGrants, withListedGrants } from '../ledger/grants/grant-listing';
+import { invariant } from '../ledger/invariant';
 import { namedPayersOf } from '../ledger/splits/split';
-import { exponentialDelay } from '../platform/exponential-delay';
 import { pause } from '../platform/timers';
+import { type OutcomeRow } from '../ledger/records/outcome-row';
 import { type Ledger } from './ledger';
 
-const MIN_PAUSE_MS = 1;
-const MAX_PAUSE_MS = 50;
+/** Each further listing of one call waits this much longer. */
+const PAUSE_STEP_MS = 3;
 
 /** @param outcome the outcome of the send's first record */
-export function needsRelisting(outcome: object | undefined): boolean {
-  return outcome !== undefined && 'result' in outcome && outcome.result === ResultCode.GRANTS_CHANGED;
+export function needsRelisting({ result }: OutcomeRow): boolean {
+  return result === ResultCode.GRANTS_CHANGED;
 }
 
 /**
@@ -27,9 +28,9 @@ export async function relistGrants(
   timeoutMs: number,
 ): Promise<SplitRequest> {
   const { id, order } = request;
-  if (order.action !== 'send') return request;
+  invariant(order.action === 'send', 'Only a send can have grants.');
   // A dry run has the time of partition 0, so a grant may have expired only by the clock of its own partition so far.
-  const pauseMs = attempt === 0 ? 0 : Math.min(exponentialDelay(MIN_PAUSE_MS, MAX_PAUSE_MS, attempt), timeoutMs / 2);
+  const pauseMs = Math.min(attempt * PAUSE_STEP_MS, timeoutMs / 2);
   if (pauseMs > 0) await pause(ledger.time, pauseMs);
   const payers = namedPayersOf(order);
   const partitions = [...new Set(payers.map((name) => ledger.partitionOf(name)))];

@@ -52,9 +52,8 @@ async function send(id: string, text: string, fields = {}, ledger: Ledger = part
   const unlisted = sendRequest(id, withKeys(text), fields);
   let request: SplitRequest = await ledger.lookUp(TIMEOUT_MS, (reader) => listed(unlisted, reader));
   for (let attempt = 0; attempt < 3; attempt++) {
-    const outcomes = await partitions.submit(...recordsOf(request));
-    if (!needsRelisting(outcomes[0]))
-      return '*'.repeat(attempt) + withoutKeys(showSend(request, outcomes as OutcomeRow[]));
+    const outcomes = (await partitions.submit(...recordsOf(request))) as OutcomeRow[];
+    if (!needsRelisting(outcomes[0]!)) return '*'.repeat(attempt) + withoutKeys(showSend(request, outcomes));
     request = await relistGrants(ledger, request, attempt, TIMEOUT_MS);
   }
   throw new Error('The grants keep changing.');
@@ -119,6 +118,26 @@ test("a send that reuses the id of another owner's send does not list that owner
     TIMEOUT_MS,
   );
   expect(payersOf(request.order)).toEqual([NEAR]);
+});
+
+test.each([
+  [0, 1_000, [], 1_000],
+  [2, 1_000, [6], 994],
+  [30, 100, [50], 50],
+])('listing %i with %i ms left pauses for %j ms, and then has %i ms', async (attempt, timeoutMs, pauses, readMs) => {
+  const [paused, allowed] = [new Array<number>(), new Array<number>()];
+  const port = partitions.ledger.ofAccounts([OWNER]);
+  const after = (ms: number, end: () => void): void => void (paused.push(ms), end());
+  const read: typeof port.read = (consistency, ms, look) => (
+    allowed.push(ms),
+    port.read(consistency, TIMEOUT_MS, look)
+  );
+  const ledger = Object.create(partitions.ledger, {
+    time: { value: { after } },
+    ofAccounts: { value: () => ({ read }) },
+  });
+  await relistGrants(ledger, sendRequest('job', withKeys('1: c7 grants → far')), attempt, timeoutMs);
+  expect([paused, allowed]).toEqual([pauses, [readMs]]);
 });
 
 test('a grant that is opened before a send has its locks pays', async () => {

@@ -91,7 +91,7 @@ test("neither an owner's stored list nor its sends grow with its expired grants"
   const before = storedBytes();
   for (let round = 0; round < 20; round++, ledger.wait(5_000))
     ledger.do(...grants(50, `${round}-`, ledger.time + 2_000));
-  ledger.do(openGrant('c7:new'), openGrant('c7:expired', { expiresAt: 1 }));
+  ledger.do(openGrant('c7:new'), openGrant('c7:expired', { expiresAt: ledger.time }));
   expect(ledger.state.reader.counts().accounts).toBe(1_007);
   expect(storedBytes()).toBe(before + 10 + 'c7:new'.length);
   expect(ledger.send('120: c7 grants → used')).toBe('c7:may>used 100, c7:june>used 20');
