@@ -7,7 +7,7 @@ import { createLedger, LedgerUnderTest, openAccount, transfer, update } from '..
 import { listed, openGrant, sendRequest, submitSend } from '../money-flows/send-texts';
 
 /** The expiries of the two grants. */
-export const [MAY, JUNE] = [1_000_000_000, 2_000_000_000];
+export const [MAY, JUNE] = [10_000_000_000, 20_000_000_000];
 
 export const changeOf = (name: string, fields: object): Command => ({ ...update(name, {}), ...fields });
 

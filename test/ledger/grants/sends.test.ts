@@ -305,6 +305,13 @@ describe('with return_balances', () => {
     ]);
   });
 
+  test('a send whose first leg is refused has no balance', () => {
+    const ledger = new Customer();
+    ledger.do(frozen('used', 'credits'));
+    expect(ledger.send('1: c7 grants → used', 'job', BALANCES)).toBe('c7:may>used 1: credit_account_frozen');
+    expect(balancesOf(ledger, 'job')).toEqual([]);
+  });
+
   test('a send without grants stores none', () => {
     const ledger = new Customer();
     ledger.send('1: c7 → used', 'job', BALANCES);

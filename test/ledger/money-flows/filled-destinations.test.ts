@@ -55,6 +55,7 @@ test.each([
   ['all: eight, forty max 1 → fees up to 0, interest up to 0', 'eight>fees 5, eight>interest 3, forty>interest 1'],
   ['all: eight, bank → plan up to 100', 'eight>plan 8, bank>plan 62'],
   ['all: bank → plan up to 100', 'bank>plan 70'],
+  [`all: bank max ${NINES}, other max 1 → plan up to 100`, 'bank>plan 70'],
   ['all: bank → full up to 100', 'nothing'],
   ['all: eight keep 8 → fees up to 0', 'nothing'],
   ['all: bank → fees up to 0, rest', 'source_unlimited'],
@@ -73,6 +74,7 @@ test.each([
   [`all: other → rest up to ${NINES}`, `other>rest ${NINES}`],
   [`5: bank → fees up to ${NINES}, rest`, 'bank>fees 5'],
   ['1: bank → fees up to 0, fees up to 0, rest', 'malformed_record'],
+  ['all: bank → fees up to 0, fees up to 0', 'malformed_record'],
   ['9: bank → fees 1, fees up to 0, rest', 'malformed_record'],
   ['9: bank → rest 1, fees up to 0, rest', 'bank>rest 1, bank>fees 5, bank>rest 3'],
 ])('%s gives %s', (text, expected) => {

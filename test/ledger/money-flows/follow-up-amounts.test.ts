@@ -323,6 +323,7 @@ describeOrder(
 );
 
 describeOrder('hold a>c 60, hold b>c 40', [['adjust #1 20; void', 'force', 'a>c 60, b>c 40']], 6);
+describeOrder('hold a>b 5, hold b>c 5, hold d>b 5', [['', 'post 1/2', 'a>b 2, b>c 2, d>b 3']], 7);
 
 test('a forced post stays refused if its holds ended under version 5', () => {
   const order = new Order('hold a>c 60, hold b>c 40', 5).run('void');
@@ -457,8 +458,14 @@ describe('an amount with its ledger', () => {
     ['', 'void 10 JPY', 'a>c -60, b>c -40, A>B -10'],
     ['', 'force 11 JPY', 'pending_transfer_amount_exceeded'],
     ['void', 'force 5 JPY', 'a>c 30, b>c 20, A>B 5'],
+    ['post', 'force 5 JPY', 'pending_transfer_already_posted'],
     ['post 1/2 keep; void', 'force 1 JPY', 'a>c 6, b>c 4, A>B 1'],
     ['post 1/2 keep; void', 'force 6 JPY', 'pending_transfer_amount_exceeded'],
+  ]);
+
+  describeOrder('hold a>b 10, post #0, a>c 10', [
+    ['', 'reverse 10 USD', 'b>a 5, c>a 5'],
+    ['', 'reverse 21 USD', 'reversed_transfer_amount_exceeded'],
   ]);
 
   describeOrder('a>b 10, b>c 10', [

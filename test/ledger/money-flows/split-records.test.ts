@@ -22,7 +22,14 @@ import { splitRecordsAt } from '../../../src/ledger/splits/split-rules';
 import { NoteKind } from '../../../src/ledger/tables/note-table';
 import { decidedRecord } from '../../../src/ledger/splits/leg-records';
 import { refusedSend } from '../../../src/ledger/splits/refused-send';
-import { legCommand, payeesOf, payersOf, sendLegSelector, targetLegSelector } from '../../../src/ledger/splits/split';
+import {
+  legCommand,
+  namedPayersOf,
+  payeesOf,
+  payersOf,
+  sendLegSelector,
+  targetLegSelector,
+} from '../../../src/ledger/splits/split';
 import { readSplitRecord, requestDigest } from '../../../src/ledger/splits/split-codec';
 import { decodeSplitNote, encodeSplitNote, placedSplitNote } from '../../../src/ledger/splits/split-note';
 import { encodeValues, iterateChunks, RecordType, withSubject } from '../../../src/log/chunk';
@@ -199,6 +206,13 @@ describe('a record is malformed', () => {
   ])('if a refund has %j', (flaw) => {
     expect([isValid(refund), isValid({ ...refund, ...flaw })]).toEqual([true, false]);
   });
+
+  test.each<object>([
+    { ...send, listed_grants: ['c7:may'] },
+    { ...grantSend, listed_grants: [''] },
+  ])('if it reserves no record for the invalid list of grants in %j', (request) =>
+    expect(isValid(request, { size: 1 })).toBe(false),
+  );
 
   test.each<[string, number, object]>([
     ['sources', 32, send],
@@ -482,6 +496,7 @@ test('a leg has the accounts and the partition that its selector names, and the 
     timeoutMs: undefined,
   });
   for (const order of [SEND, REFUND]) expect([payersOf(order).join(), payeesOf(order).join()]).toEqual(['a,b', 'c,d']);
+  expect([WITH_GRANTS, REFUND].map((order) => namedPayersOf(order).join())).toEqual(['a,b,c7', 'a,b']);
 });
 
 test('deferred conditions are told from the others', () => {
