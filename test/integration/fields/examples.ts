@@ -16,7 +16,7 @@ export interface Names {
 }
 
 export interface Example {
-  /** These requests are always sent with gRPC. */
+  /** These requests are always sent with gRPC. A `Transfer` may be a list, for a transaction. */
   readonly before?: readonly Request[];
   readonly request: Request;
   readonly after?: readonly Request[];
@@ -51,6 +51,7 @@ export function accountExamples({ id, payer: account, handles }: Names): Example
   return [
     opening({ ...stored, ...limits, imported_time, spending_limits }),
     opening({ no_min_balance: true }),
+    opening({ name: `${account}:gift`, grant: { of: account, expires_at: imported_time, priority: 7 } }),
     update({ ...limits, min_change: LimitChange.SET, max_change: LimitChange.SET, labels, delete_labels: ['old'] }),
     update({ closed: true, frozen: 'debits', spending_limits }),
     update({ locked: true }),
@@ -95,6 +96,10 @@ export function sendExamples(names: Names): Example[] {
   ];
   const before = [send({ id: transaction, pending: true })];
   const post = (fields: Fields): Example => ({ before, request: ['FollowUpRequest', { id, transaction, ...fields }] });
+  const exchange = [
+    { id: `${id}-usd`, debit_account: payer, credit_account: payee, ledger: 'USD' },
+    { id: `${id}-points`, debit_account: `${id}-a`, credit_account: `${id}-b`, ledger: 'points' },
+  ].map((leg) => ({ ...leg, amount: '6', kind: TransferKind.PENDING, group: transaction }));
   const shared = { ...details, conditions: conditionsOf(names), return_balances: true };
   const from = [{ account: payer, max: '4' }, { account: `${id}-third` }];
   const to = [
@@ -107,10 +112,16 @@ export function sendExamples(names: Names): Example[] {
     { request: send({ to }), after: [send({ id: `${id}-refused`, amount: '1000' })] },
     { request: send({ amount: 'all', from: [{ account: payer, keep: '-9' }] }) },
     { request: send({ from }) },
+    { request: send({ amount: 'all', to: [{ account: payee, up_to: '3' }] }) },
+    {
+      before: [['AccountSpec', { name: `${payer}:gift`, ledger: 'USD', grant: { of: payer } }]],
+      request: send({ from: [{ account: payer, grants: true }], return_balances: true }),
+    },
     { request: send({ ledger: 'points', from: [{ account: `${id}-a` }], to: [{ account: `${id}-b` }] }) },
     { request: send({ dry_run: true }) },
     post({ ...shared, amount: '2', keep_rest: true }),
     { ...post({ share: '50%', divide: 'in_order' }), before: [send({ id: transaction, pending: true, from })] },
+    { ...post({ amount: '2', ledger: 'USD' }), before: [['Transfer', exchange]] },
     post({ dry_run: true }),
   ];
 }

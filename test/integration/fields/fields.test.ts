@@ -59,7 +59,8 @@ async function run(subject: Subject, index: number, write: Writer): Promise<Run>
   const response = await write(node, request);
   const records = await recordsFrom(nextOffset, id);
   for (const other of after) await writeWithGrpc(node, other);
-  return { request, records, key: request[0] === 'AccountUpdate' ? payer : (response?.transfers?.[0]?.id ?? id) };
+  const name = request[0] === 'AccountUpdate' ? payer : request[1].name;
+  return { request, records, key: name ?? response?.transfers?.[0]?.id ?? id };
 }
 
 const usedPaths = ([message, fields]: readonly [string, Fields]) =>

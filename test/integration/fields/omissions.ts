@@ -12,7 +12,7 @@ const USAGE = ['amount_left', 'count_left', 'resets_at'].map((name) => `spending
 const HOLD_STATE = ['number', 'amount', 'status', 'expires_at', 'resolved_by', 'changed_by'].map(
   (name) => `hold.${name}`,
 );
-const CURRENT_USAGE = { 'It depends on the time of reading.': USAGE };
+const CURRENT_USAGE = { 'It depends on the time of reading.': [...USAGE, 'grant_expired'] };
 const HOLD_NUMBER = { 'Callers identify a hold by the id of its transfer.': ['hold.number'] };
 
 export const NOT_WRITTEN: Record<keyof typeof WRITERS | 'all', Omissions> = {

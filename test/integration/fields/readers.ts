@@ -15,7 +15,12 @@ interface Reader {
 }
 
 const CLIENT_NAMES = { account: 'name', group: 'transaction', 'spending_limits.limits': 'spending_limits' };
+const VIEW_NAMES = { ...CLIENT_NAMES, grant_expired: 'grant.expired' };
 const JSON_NAMES = { ...CLIENT_NAMES, debit_account: 'from', credit_account: 'to' };
+
+const GRANT_COLUMNS = Object.fromEntries(
+  ['of', 'expires_at', 'priority'].map((name) => [`grant.${name}`, `grant_${name}`]),
+);
 
 async function sqlRow({ client }: NodeUnderTest, query: string, key: string): Promise<Fields> {
   return JSON.parse(String((await client.sql(query, { parameters: [key] })).rows[0]![0]));
@@ -51,13 +56,13 @@ export const READERS = {
   client: {
     account: async ({ client }, name) => (await client.account(name)).account,
     transfer: ({ client }, id) => client.getTransfer(id),
-    names: CLIENT_NAMES,
+    names: VIEW_NAMES,
   },
   lists: {
     account: async ({ client }, prefix) =>
       (await client.listAccounts({ prefix })).accounts.find(({ account }) => account.name === prefix)?.account,
     transfer: async ({ client }, id) => (await client.listTransfers({ ids: [id] })).transfers[0],
-    names: CLIENT_NAMES,
+    names: VIEW_NAMES,
   },
   SQL: {
     account: (node, name) =>
@@ -70,6 +75,7 @@ export const READERS = {
     transfer: (node, id) => sqlRow(node, 'SELECT to_jsonb(t)::text FROM ledger.transfer_history t WHERE id = $1', id),
     names: {
       ...CLIENT_NAMES,
+      ...GRANT_COLUMNS,
       group: 'group_id',
       offset: 'log_offset',
       timestamp: 'time',
@@ -100,7 +106,7 @@ export const READERS = {
       const row = csvRows(await exported(node, 'transfers')).find((each) => each.id === id)!;
       return { ...row, balancing: row.balancing_limit !== '' };
     },
-    names: { ...JSON_NAMES, timestamp: 'time', amount_moved: 'amount' },
+    names: { ...JSON_NAMES, ...GRANT_COLUMNS, timestamp: 'time', amount_moved: 'amount' },
   },
 } satisfies Record<string, Reader>;
 

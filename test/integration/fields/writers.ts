@@ -64,7 +64,7 @@ function convert(value: any, conversions: Conversions, rename = (name: string) =
 export const writeWithGrpc: Writer = (node, [message, fields]) => {
   if (message === 'AccountSpec') return node.grpc('OpenAccounts', { accounts: [fields] });
   if (message === 'AccountUpdate') return node.grpc('UpdateAccounts', { accounts: [fields] });
-  if (message === 'Transfer') return node.grpc('CreateTransfers', { transfers: [fields] });
+  if (message === 'Transfer') return node.grpc('CreateTransfers', { transfers: [fields].flat() });
   return node.grpc(message === 'SendRequest' ? 'Send' : 'PostTransaction', fields);
 };
 
