@@ -31,6 +31,8 @@ export interface StartedLine {
 
 const BUYERS = 2_000;
 const IN_FLIGHT = 256;
+/** This many orders fill more than two rounds of the coordinator, so a full one is always waiting. */
+const FULL_ROUNDS_IN_FLIGHT = 512;
 const WALLETS = 10_000;
 const PARTITIONS = 4;
 const TIMEOUT_MS = 120_000;
@@ -38,6 +40,15 @@ const ROWS_STEP = 'packed-8';
 
 export const COST_LINES = {
   orders: (options) => withShop(options, (shop) => ({ title: 'an order', run: loopOf(options, () => shop.order()) })),
+  'crossing-orders': (options) =>
+    withShop(
+      options,
+      (shop) => ({
+        title: `an order that crosses ${PARTITIONS} partitions, in full rounds`,
+        run: loopOf(options, () => shop.order(), FULL_ROUNDS_IN_FLIGHT),
+      }),
+      PARTITIONS,
+    ),
   refunds: (options) =>
     withOldOrders(options, 'a partial refund of an order', async (client, order, n) => {
       const { result } = await client.reverseTransaction(order, { id: `refund-${n}`, amount: '1.00' });
@@ -62,8 +73,12 @@ function loopOf({ signal }: LineOptions, call: () => Promise<number>, inFlight =
   return (seconds) => runClosedLoop({ inFlight, seconds, signal, call });
 }
 
-async function withShop(options: LineOptions, loadOf: (shop: Shop) => CostedLoad): Promise<StartedLine> {
-  const shop = await Shop.start({ ...options, partitions: 1, buyers: BUYERS, database: 'off', isSecure: false });
+async function withShop(
+  options: LineOptions,
+  loadOf: (shop: Shop) => CostedLoad,
+  partitions = 1,
+): Promise<StartedLine> {
+  const shop = await Shop.start({ ...options, partitions, buyers: BUYERS, database: 'off', isSecure: false });
   return { cluster: shop.cluster, loads: [loadOf(shop)], close: () => shop.close() };
 }
 

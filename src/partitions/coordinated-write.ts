@@ -28,7 +28,7 @@ export async function coordinate(requests: readonly WriteRequest[], writer: Rout
 }
 
 /** Returns the requests that the coordinator has left to the older rules. */
-function storeAnswers(requests: readonly WriteRequest[], rows: Buffer, writer: RoutedWriter): WriteRequest[] {
+export function storeAnswers(requests: readonly WriteRequest[], rows: Buffer, writer: RoutedWriter): WriteRequest[] {
   let next = 0;
   return requests.filter((request) => {
     const { first, commands } = request;

@@ -32,6 +32,9 @@ import { type WriteWindow } from './write-window';
  */
 export type PathCounts = Record<'local' | 'claimed' | 'plain' | 'coordinated', number>;
 
+/** The partition that a request is local to, or a key for the set of partitions that it crosses. */
+export type Destination = number | string;
+
 /** Measures what a call waits for. */
 export interface WaitRecorder {
   record(name: string, work: Promise<unknown>): void;
@@ -52,7 +55,7 @@ export interface WriteOptions {
   readonly checkSize?: ((bytes: number) => void) | undefined;
   /**
    * Called after each commit. From then on, an error of the write no longer means that nothing was done.
-   * @param call the index of the call of `submitLocal` that the commit concerns
+   * @param call the index of the call of `submitCombined` that the commit concerns
    */
   readonly onCommit?: ((call?: number) => void) | undefined;
 }
@@ -167,14 +170,14 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
    * @param records parts of a chunk's body, which together contain `count` records
    */
   submitRecords(records: readonly Buffer[], count: number, options: WriteOptions): Promise<RecordResults>;
-  /** Returns the partition that needs no other for this call, if it is one send or transaction and ids are placed. */
-  localPartitionOf(commands: readonly Command[]): number | undefined;
+  /** Returns the destination of a call that is one send or transaction, if the call may be combined with others. */
+  destinationOf(commands: readonly Command[]): Destination | undefined;
   /**
-   * Commits calls with the same `localPartitionOf` as one chunk. A call that the partition postpones gets a promise, so
-   * that it does not delay the others.
+   * Writes calls with the same `destinationOf` as one chunk, for their partition or for the coordinator. A call that needs
+   * further steps gets a promise, so that it does not delay the others.
    */
-  submitLocal(
-    partition: number,
+  submitCombined(
+    destination: Destination,
     calls: readonly (readonly Command[])[],
     options: WriteOptions,
   ): Promise<readonly (CommandResults | Promise<CommandResults>)[]>;

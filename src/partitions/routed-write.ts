@@ -3,7 +3,7 @@ import { decodeCommands, encodeCommands } from '../ledger/codecs/command-codec';
 import { type Command } from '../ledger/commands/commands';
 import { ResultCode } from '../ledger/commands/result-codes';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
-import { coordinate } from './coordinated-write';
+import { coordinate, storeAnswers } from './coordinated-write';
 import { writeDirectly, writeEncoded } from './direct-write';
 import { globalOutcomeOfLocalTransfer } from './global-outcomes';
 import { type CommandResults, type Outcome, type PackedResult, type RecordResults, type WriteOptions } from './ledger';
@@ -11,19 +11,15 @@ import { isCopiedToPartitions, ledgerNamedBy } from './ledger-setup';
 import { passToOlderRules } from './legacy/older-requests';
 import { asRow } from './packed-rows';
 import { writePackedRows } from './packed-write';
-import { RoutedWriter, type Routing } from './routed-writer';
+import { RoutedWriter } from './routed-writer';
 import { refusalsOfRequest } from './routing';
 import { WriteRequest, isUnfinished, mayHaveOtherIds, outcomesOf, unfinishedOf } from './write-request';
 
-type LocalResults = (CommandResults | Promise<CommandResults>)[];
+type CombinedResults = (CommandResults | Promise<CommandResults>)[];
 
 /** One call that writes to the ledger. Any step after a commit can fail; see `WriteOptions.onCommit`. */
 export class RoutedWrite {
-  private readonly writer: RoutedWriter;
-
-  constructor(routing: Routing, options: WriteOptions) {
-    this.writer = new RoutedWriter(routing, options);
-  }
+  constructor(private readonly writer: RoutedWriter) {}
 
   async submit(commands: readonly Command[]): Promise<CommandResults> {
     const mayBeDirect = commands.every(
@@ -49,13 +45,10 @@ export class RoutedWrite {
     return { outcomes, ...this.writer.summary() };
   }
 
-  /** See `Ledger.submitLocal`. */
-  async submitLocal(partition: number, calls: readonly (readonly Command[])[]): Promise<LocalResults> {
+  /** Commits calls that are local to the partition as one chunk. See `Ledger.submitCombined`. */
+  async submitLocal(partition: number, calls: readonly (readonly Command[])[]): Promise<CombinedResults> {
     const { writer } = this;
-    const requests = calls.map((commands) => new WriteRequest(0, commands));
-    const version = await writer.prepare();
-    const current = await passToOlderRules(requests, { stage: 'new', writer, version, isPostponed: false });
-    if (current.length < calls.length || current.some(({ commands, given }) => commands !== given))
+    if (!(await this.areCurrent(calls.map((commands) => new WriteRequest(0, commands)))))
       return calls.map((commands, call) => this.submitAlone(commands, call, false));
     const all = ([] as Command[]).concat(...calls);
     const onCommit = (rows: Buffer): void => {
@@ -85,10 +78,48 @@ export class RoutedWrite {
     });
   }
 
+  /** Hands calls that cross the same partitions to the coordinator as one. See `Ledger.submitCombined`. */
+  async submitCrossing(calls: readonly (readonly Command[])[]): Promise<CombinedResults> {
+    const { writer } = this;
+    const requests = calls.map((commands) => new WriteRequest(0, commands));
+    if (!(await this.areCurrent(requests)))
+      return calls.map((commands, call) => this.submitAlone(commands, call, false));
+    const all = ([] as Command[]).concat(...calls);
+    const rows = await writer.coordinate(writer.encode(all), all.length);
+    storeAnswers(requests, rows, writer);
+    const summary = writer.summary();
+    return requests.map((request, call) => {
+      const { outcomes } = request;
+      if (outcomes.some((outcome) => isUnfinished(outcome) || mayHaveOtherIds(outcome)))
+        return new RoutedWrite(writer.fork(this.optionsOf(call))).finishAlone(request);
+      writer.routing.pathCounts.coordinated++;
+      return { outcomes, offset: lastOffsetOf(outcomes), ...summary };
+    });
+  }
+
+  /** Whether combined calls can be written as they are. Otherwise each takes the ordinary path. */
+  private async areCurrent(requests: readonly WriteRequest[]): Promise<boolean> {
+    const { writer } = this;
+    const version = await writer.prepare();
+    const current = await passToOlderRules(requests, { stage: 'new', writer, version, isPostponed: false });
+    return current.length === requests.length && current.every(({ commands, given }) => commands === given);
+  }
+
+  private optionsOf(call: number): WriteOptions {
+    const { options, deadline } = this.writer;
+    return { ...options, deadline, onCommit: () => options.onCommit?.(call) };
+  }
+
   private submitAlone(commands: readonly Command[], call: number, isPostponed: boolean): Promise<CommandResults> {
-    const { routing, options, deadline } = this.writer;
-    const alone = new RoutedWrite(routing, { ...options, deadline, onCommit: () => options.onCommit?.(call) });
-    return alone.submitCommands(commands, isPostponed);
+    const writer = new RoutedWriter(this.writer.routing, this.optionsOf(call));
+    return new RoutedWrite(writer).submitCommands(commands, isPostponed);
+  }
+
+  /** Goes on with a request that a shared call of the coordinator has not settled. */
+  private async finishAlone(request: WriteRequest): Promise<CommandResults> {
+    this.writer.noteOffset(0, lastOffsetOf(request.outcomes));
+    await coordinate([request], this.writer);
+    return this.resultsAfterRetries([request]);
   }
 
   /** Transfers stay encoded unless one of them needs a claim or the coordinator. */
@@ -114,6 +145,12 @@ export class RoutedWrite {
     await this.write(requests, isPostponed);
     if (commands.some(({ kind }) => kind === 'update_account')) partitions.recentAccounts.clear();
     if (commands.some(({ kind }) => isCopiedToPartitions(kind))) await writer.copyLedgers();
+    return this.resultsAfterRetries(requests);
+  }
+
+  /** Repeats the refused requests whose first attempt is stored with other ids, and resolves to the results of all. */
+  private async resultsAfterRetries(requests: readonly WriteRequest[]): Promise<CommandResults> {
+    const { writer } = this;
     const results = this.resultsOf(outcomesOf(requests));
     if (!results.outcomes.some(mayHaveOtherIds)) return results;
     const retries = await passToOlderRules(requests, { stage: 'decided', writer });
@@ -142,4 +179,8 @@ export class RoutedWrite {
   private resultsOf(outcomes: readonly Outcome[]): CommandResults {
     return { outcomes, offset: this.writer.lastOffset, ...this.writer.summary() };
   }
+}
+
+function lastOffsetOf(outcomes: readonly Outcome[]): number {
+  return outcomes.reduce((last, outcome) => ('result' in outcome && outcome.offset >= 0 ? outcome.offset : last), -1);
 }

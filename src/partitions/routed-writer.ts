@@ -53,6 +53,14 @@ export class RoutedWriter extends CallWriter {
     if (callIndex >= this.lastWritten.callIndex) this.lastWritten = { callIndex, offset };
   }
 
+  /** Returns a writer for one of the calls that have shared this one's commits, and goes on alone. */
+  fork(options: WriteOptions): RoutedWriter {
+    const writer = new RoutedWriter(this.routing, { ...options, deadline: this.deadline });
+    writer.positions.push(...this.positions);
+    [writer.chunks, writer.time] = [this.chunks, this.time];
+    return writer;
+  }
+
   /** Waits until commands can be routed, and resolves to the rules version that all partitions have. */
   async prepare(needsAllPartitions = true): Promise<number> {
     const { partitions } = this;

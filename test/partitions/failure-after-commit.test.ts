@@ -33,7 +33,7 @@ function packedPayment(): Buffer {
 
 const WRITES: [string, () => Promise<unknown>][] = [
   ['commands', () => partitions.ledger.submit([pay(ID, 'd', 'h')], OPTIONS)],
-  ['local calls', () => partitions.ledger.submitLocal(1, [[pay(ID, 'd', 'h')]], OPTIONS)],
+  ['local calls', () => partitions.ledger.submitCombined(1, [[pay(ID, 'd', 'h')]], OPTIONS)],
   ['records', () => partitions.ledger.submitRecords([encodeCommands([pay(ID, 'd', 'h')])], 1, OPTIONS)],
   ['packed rows', () => partitions.ledger.submitRows(packedPayment(), OPTIONS)],
 ];

@@ -5,6 +5,7 @@
  * order. Consecutive similar calls may be handled together; see combined-calls/call-combiner.ts.
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
+import { type Destination } from '../../partitions/ledger';
 import { isOverloaded, tooLateError } from '../../errors/node-error';
 import { Deadline } from '../../platform/deadline';
 import {
@@ -162,9 +163,8 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   private startCalls(calls: readonly ArrivedCall[], keepsPlaces = true): void {
     const sharedContext = this.api.contextOf(this.call, this.api.stepBudget(this.call));
     const now = this.api.time.now();
-    // Calls that are local to different partitions cannot affect each other, so their combinations are open at the same
-    // time.
-    const combinations = new Map<number | undefined, ActiveCall[]>();
+    // Calls with different destinations keep no order, so their combinations are open at the same time.
+    const combinations = new Map<Destination | undefined, ActiveCall[]>();
     const runCombinations = (): void => {
       for (const combination of combinations.values()) void this.runCalls(combination, sharedContext);
       combinations.clear();
@@ -184,12 +184,12 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       }
       const activeCall = this.open(arrived, sharedContext.access);
       if (activeCall === undefined) continue;
-      const partition = this.combinerOf(activeCall.method)?.partitionOf?.(activeCall.request);
-      const combination = combinations.get(partition);
+      const destination = this.combinerOf(activeCall.method)?.destinationOf?.(activeCall.request);
+      const combination = combinations.get(destination);
       if (combination && this.canCombine(combination, activeCall)) combination.push(activeCall);
       else {
-        if (combination || partition === undefined || combinations.has(undefined)) runCombinations();
-        combinations.set(partition, [activeCall]);
+        if (combination || destination === undefined || combinations.has(undefined)) runCombinations();
+        combinations.set(destination, [activeCall]);
       }
     }
     runCombinations();

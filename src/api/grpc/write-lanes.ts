@@ -2,6 +2,7 @@
 import { NodeError } from '../../errors/node-error';
 import { PACKED_ROW_BYTES } from '../../ledger/codecs/packed-rows';
 import { normaliseName } from '../../ledger/commands/identifiers';
+import { payeesOf, payersOf } from '../../ledger/splits/split';
 import { type Ledger } from '../../partitions/ledger';
 import { transferAt } from '../../partitions/packed-rows';
 import { partitionOfHandle } from '../../placement/account-placement';
@@ -28,8 +29,11 @@ export function ledgerLanes(ledger: Ledger, request: unknown): Lanes {
     return true;
   };
   try {
-    if (request instanceof CheckedSend) lanes.add(request.partition ?? 0);
-    else if (request instanceof TranscodedTransfers) request.everyUse((_, name) => add(name));
+    if (request instanceof CheckedSend) {
+      const { destination, split } = request;
+      if (typeof destination === 'number') lanes.add(destination);
+      else [...payersOf(split.order), ...payeesOf(split.order)].forEach(add);
+    } else if (request instanceof TranscodedTransfers) request.everyUse((_, name) => add(name));
     else for (const account of accountsOf(request as DecodedRequest)) add(account);
   } catch (error) {
     // The node does not know yet how accounts are placed. The write itself waits for that.

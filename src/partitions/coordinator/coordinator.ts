@@ -18,6 +18,8 @@ const CHECK_TIMEOUT_MS = 2_000;
 const CLEAN_POLLS = 120;
 /** A call is answered this long before its deadline, so that the answer still reaches the caller. */
 const ANSWER_MARGIN_MS = 50;
+/** How long a busy request may hold up the other requests of a combined call. */
+const COMBINED_WAIT_MS = 500;
 
 type CoordinatorState =
   /** No call is open, and this node writes nothing. A call or an earlier epoch's leftovers begin an epoch on the leader. */
@@ -67,17 +69,25 @@ export class Coordinator {
     if (this.state.name === 'coordinating' && this.state.epoch.isOverloaded(timeoutMs)) throw overloadedError();
     const call = this.queue.open(write, this.options.partitions.time.now() + timeoutMs);
     this.currentEpoch().wake();
-    await waitAtMostOn(
-      this.options.partitions.time,
-      timeoutMs - Math.min(ANSWER_MARGIN_MS, timeoutMs / 4),
-      call.answered,
-    );
+    await this.untilAnswered(call, timeoutMs - Math.min(ANSWER_MARGIN_MS, timeoutMs / 4));
     const queued = this.queue.roundsAhead > 0 && call.isUntouched ? [...call.unanswered] : undefined;
     this.close(call);
     if (queued?.every(({ isInDoubt }) => !isInDoubt)) throw overloadedError();
     const others = Array.from(call.positions, ([group, index]) => ({ group, index }));
     return { index: 0, term: 0, baseOffset: 0, leader: '', time: call.time, outcomes: call.outcomes, others };
   };
+
+  /** A combined call with a busy request ends early. Its node then sends each undecided request again by itself. */
+  private async untilAnswered(call: Call, timeoutMs: number): Promise<void> {
+    const { time } = this.options.partitions;
+    const end = time.now() + timeoutMs;
+    let leftMs = timeoutMs;
+    for (; call.mayBeCombined && leftMs > 2 * COMBINED_WAIT_MS; leftMs = Math.max(0, end - time.now())) {
+      await waitAtMostOn(time, COMBINED_WAIT_MS, call.answered);
+      if (call.unanswered.size === 0 || call.isBusy) return;
+    }
+    await waitAtMostOn(time, leftMs, call.answered);
+  }
 
   private get isActive(): boolean {
     const { isLeader, partitions } = this.options;

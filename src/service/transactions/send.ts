@@ -20,7 +20,7 @@ import { type DecidedTransaction, type WriteServices, splitRecords } from './run
 import { grantListerOf, sendWithGrants } from './send-grants';
 import { type CheckedOrder, orderOf } from './send-order';
 import { fieldError, sharedFieldsOf } from './split-request';
-import { type Ledger } from '../../partitions/ledger';
+import { type Destination, type Ledger } from '../../partitions/ledger';
 import { remainingWorkMs } from '../deadline';
 
 type CheckedFields = ReturnType<typeof sharedFieldsOf>;
@@ -28,8 +28,8 @@ type CheckedFields = ReturnType<typeof sharedFieldsOf>;
 /** A valid send that has not been authorized yet. */
 export class CheckedSend {
   readonly records: readonly SplitCommand[];
-  /** With several partitions, the one that decides the send alone. */
-  partition: number | undefined;
+  /** Set with several partitions. */
+  destination: Destination | undefined;
 
   constructor(
     readonly split: SplitRequest,
@@ -81,8 +81,8 @@ export function knownSend(request: SendRequest, ledger: Ledger, access: Access):
   return send && !missingFeature(ledger, send.records) ? send : undefined;
 }
 
-/** Like `knownSend`, for a ledger with several partitions. Returns undefined unless the send is local to one of them. */
-export function localSend(request: SendRequest, ledger: Ledger, access: Access): CheckedSend | undefined {
+/** Like `knownSend`, for a ledger with several partitions. Returns undefined if it cannot be combined. */
+export function routedSend(request: SendRequest, ledger: Ledger, access: Access): CheckedSend | undefined {
   const isHeld = ({ account }: { account: string }): boolean =>
     ledger.holds(ledger.partitionOf(normaliseName(account) ?? ''));
   // The permission to force depends on the current limits of the accounts, which takes a read.
@@ -90,8 +90,8 @@ export function localSend(request: SendRequest, ledger: Ledger, access: Access):
     return undefined;
   if (request.from.some((source) => source.grants && !isHeld(source))) return undefined;
   const send = knownSend(request, ledger, access);
-  if (send) send.partition = ledger.localPartitionOf(send.records);
-  return send?.partition === undefined ? undefined : send;
+  if (send) send.destination = ledger.destinationOf(send.records);
+  return send?.destination === undefined ? undefined : send;
 }
 
 /** Validates the fields whose validity does not depend on the ledger's settings. */

@@ -4,6 +4,7 @@
  * result.
  */
 import { type Limits } from '../../../group/limits';
+import { type Destination } from '../../../partitions/ledger';
 import { type Access } from '../../../security/access';
 import { type CallContext } from '../../../service/call-context';
 import { type CallResult } from '../../../service/ledger/submit-items';
@@ -39,8 +40,8 @@ export interface CallCombiner<Request, Response> {
    * @param access the permissions of the stream
    */
   decode?(bytes: Buffer, access: Access): Request | undefined;
-  /** Returns the one of several partitions that the request is local to. Each partition has its own combinations. */
-  partitionOf?(request: Request): number | undefined;
+  /** With several partitions, returns those that the request needs. Each destination has its own combinations. */
+  destinationOf?(request: Request): Destination | undefined;
   /** Whether `next` may be in the combination that begins with `first`. */
   canJoin(first: Request, next: Request): boolean;
   /**

@@ -1,4 +1,5 @@
 /** Authorizes and commits the sends of concurrent calls together. */
+import { type Destination } from '../../../partitions/ledger';
 import { type SendRequest, type TransactionResponseOut } from '../../../proto/generated/ledger-v1';
 import { serverDefinition } from '../../../proto/load';
 import { MalformedRequest } from '../../../proto/malformed';
@@ -6,8 +7,9 @@ import { type Access } from '../../../security/access';
 import { type CallContext } from '../../../service/call-context';
 import { type SubmittedItems } from '../../../service/ledger/submit-items';
 import { splitResult } from '../../../service/transactions/run-transaction';
-import { CheckedSend, knownSend, localSend } from '../../../service/transactions/send';
+import { CheckedSend, knownSend, routedSend } from '../../../service/transactions/send';
 import { hasOutdatedGrants, sendWithCurrentGrants } from '../../../service/transactions/send-grants';
+import { answerOfOlderSplit } from '../../../service/transactions/submit-split';
 import { decidedToWire } from '../transaction-calls';
 import { type GrpcApi } from '../grpc-api';
 import { type CallAnswer, type CallCombiner, FailedCall, mapSettledCalls } from './call-combiner';
@@ -19,17 +21,18 @@ export class SendCombiner implements CallCombiner<CheckedSend, TransactionRespon
 
   decode(bytes: Buffer, access: Access): CheckedSend | undefined {
     const { limits, node, transfers } = this.api;
-    const mayBeLocal = node.ledger.partitionCount > 1 && node.ledger.reader.placesIds();
+    // The placement of accounts is unknown until the first ledger exists.
+    const isRouted = node.ledger.partitionCount > 1 && node.ledger.readerOf(0).ledgerByNumber(1) !== undefined;
     // A caller that may not send at all must be told so, and must not get the errors of validation.
-    if (!(mayBeLocal || transfers.canSubmitTogether) || !access.grants.allowsAny('transfer')) return undefined;
+    if (!(isRouted || transfers.canSubmitTogether) || !access.grants.allowsAny('transfer')) return undefined;
     const request = this.method.requestDeserialize(bytes) as SendRequest | MalformedRequest;
     if (request instanceof MalformedRequest || request.dry_run) return undefined;
-    const send = mayBeLocal ? localSend(request, node.ledger, access) : knownSend(request, node.ledger, access);
+    const send = isRouted ? routedSend(request, node.ledger, access) : knownSend(request, node.ledger, access);
     return send && send.count <= limits.batchItems ? send : undefined;
   }
 
-  partitionOf(request: object): number | undefined {
-    return request instanceof CheckedSend ? request.partition : undefined;
+  destinationOf(request: object): Destination | undefined {
+    return request instanceof CheckedSend ? request.destination : undefined;
   }
 
   canJoin(first: object, next: object): boolean {
@@ -37,17 +40,18 @@ export class SendCombiner implements CallCombiner<CheckedSend, TransactionRespon
   }
 
   async handle(sends: readonly CheckedSend[], context: CallContext): Promise<CallAnswer<TransactionResponseOut>[]> {
-    const calls = sends.map(({ records }) => records);
     const { node, transfers } = this.api;
+    const services = { ledger: node.ledger, transfers };
+    const calls = sends.map(({ records }) => records);
     return mapSettledCalls<SubmittedItems, TransactionResponseOut>(
       await transfers.submitTogether(calls, 'id', context),
       ({ outcomes, position }, i) => {
         const { split, records } = sends[i]!;
         const result = splitResult(split, records, { outcomes, balances: [], position });
-        if (!hasOutdatedGrants(result)) return decidedToWire(result);
-        return sendWithCurrentGrants({ ledger: node.ledger, transfers }, split, false, context)
-          .then(decidedToWire)
-          .catch((error: unknown) => new FailedCall(error));
+        const later = hasOutdatedGrants(result)
+          ? sendWithCurrentGrants(services, split, false, context)
+          : answerOfOlderSplit(services, split, result, false, context);
+        return later?.then(decidedToWire).catch((error: unknown) => new FailedCall(error)) ?? decidedToWire(result);
       },
     );
   }
