@@ -1370,7 +1370,10 @@ type GetReportRequest struct {
 	// balance shows the income and expenses of earlier years as retained earnings.
 	FiscalYearStart string `protobuf:"bytes,9,opt,name=fiscal_year_start,json=fiscalYearStart,proto3" json:"fiscal_year_start,omitempty"`
 	// The zone of that day, such as "Europe/Paris" or "+02:00". Default: UTC.
-	TimeZone      string `protobuf:"bytes,10,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	TimeZone string `protobuf:"bytes,10,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	// Set this instead of `ledger` for a report over several ledgers in one currency.
+	// A node before version 0.7 refuses the request with LEDGER_CODE_INVALID, because `ledger` is empty.
+	Conversion    *Conversion `protobuf:"bytes,11,opt,name=conversion,proto3,oneof" json:"conversion,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1475,6 +1478,130 @@ func (x *GetReportRequest) GetTimeZone() string {
 	return ""
 }
 
+func (x *GetReportRequest) GetConversion() *Conversion {
+	if x != nil {
+		return x.Conversion
+	}
+	return nil
+}
+
+type Conversion struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ledger whose unit and scale the report uses.
+	Base string `protobuf:"bytes,1,opt,name=base,proto3" json:"base,omitempty"` // rules: any
+	// A request needs one for each covered ledger with postings, apart from the base. A response has one for each ledger
+	// that was converted, including the base, ordered by code.
+	Rates []*ExchangeRate `protobuf:"bytes,2,rep,name=rates,proto3" json:"rates,omitempty"` // rules: any
+	// Only in a request: the ledgers to cover, at most 200. By default, these are all that the caller may read.
+	Ledgers       []string `protobuf:"bytes,3,rep,name=ledgers,proto3" json:"ledgers,omitempty"` // rules: any
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Conversion) Reset() {
+	*x = Conversion{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Conversion) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Conversion) ProtoMessage() {}
+
+func (x *Conversion) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Conversion.ProtoReflect.Descriptor instead.
+func (*Conversion) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *Conversion) GetBase() string {
+	if x != nil {
+		return x.Base
+	}
+	return ""
+}
+
+func (x *Conversion) GetRates() []*ExchangeRate {
+	if x != nil {
+		return x.Rates
+	}
+	return nil
+}
+
+func (x *Conversion) GetLedgers() []string {
+	if x != nil {
+		return x.Ledgers
+	}
+	return nil
+}
+
+type ExchangeRate struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Ledger string                 `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"` // rules: any
+	// What one unit of the ledger is worth in the base currency: a positive decimal, such as "0.0061".
+	Rate          string `protobuf:"bytes,2,opt,name=rate,proto3" json:"rate,omitempty"` // rules: any
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExchangeRate) Reset() {
+	*x = ExchangeRate{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExchangeRate) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExchangeRate) ProtoMessage() {}
+
+func (x *ExchangeRate) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExchangeRate.ProtoReflect.Descriptor instead.
+func (*ExchangeRate) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *ExchangeRate) GetLedger() string {
+	if x != nil {
+		return x.Ledger
+	}
+	return ""
+}
+
+func (x *ExchangeRate) GetRate() string {
+	if x != nil {
+		return x.Rate
+	}
+	return ""
+}
+
 type ReportRow struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -1494,7 +1621,7 @@ type ReportRow struct {
 
 func (x *ReportRow) Reset() {
 	*x = ReportRow{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1506,7 +1633,7 @@ func (x *ReportRow) String() string {
 func (*ReportRow) ProtoMessage() {}
 
 func (x *ReportRow) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1519,7 +1646,7 @@ func (x *ReportRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRow.ProtoReflect.Descriptor instead.
 func (*ReportRow) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{16}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ReportRow) GetName() string {
@@ -1580,7 +1707,8 @@ func (x *ReportRow) GetAmount() string {
 
 type GetReportResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Ordered by name. An account without a posting before the end of the range is left out.
+	// Ordered by name. An account without a posting before the end of the range is left out. In a base currency, a last
+	// row "rounding" of 0 accounts has what the rounded rows lack.
 	Rows []*ReportRow `protobuf:"bytes,1,rep,name=rows,proto3" json:"rows,omitempty"`
 	// One row for each type that occurs in the rows.
 	Types []*ReportRow `protobuf:"bytes,2,rep,name=types,proto3" json:"types,omitempty"`
@@ -1593,14 +1721,16 @@ type GetReportResponse struct {
 	Position  *ReadPosition      `protobuf:"bytes,6,opt,name=position,proto3" json:"position,omitempty"`
 	Uncovered *UncoveredAccounts `protobuf:"bytes,7,opt,name=uncovered,proto3" json:"uncovered,omitempty"`
 	// Present in a balance sheet.
-	Earnings      *Earnings `protobuf:"bytes,8,opt,name=earnings,proto3" json:"earnings,omitempty"`
+	Earnings *Earnings `protobuf:"bytes,8,opt,name=earnings,proto3" json:"earnings,omitempty"`
+	// Present in a report in a base currency.
+	Conversion    *Conversion `protobuf:"bytes,9,opt,name=conversion,proto3,oneof" json:"conversion,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *GetReportResponse) Reset() {
 	*x = GetReportResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1612,7 +1742,7 @@ func (x *GetReportResponse) String() string {
 func (*GetReportResponse) ProtoMessage() {}
 
 func (x *GetReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1625,7 +1755,7 @@ func (x *GetReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReportResponse.ProtoReflect.Descriptor instead.
 func (*GetReportResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{17}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetReportResponse) GetRows() []*ReportRow {
@@ -1684,6 +1814,13 @@ func (x *GetReportResponse) GetEarnings() *Earnings {
 	return nil
 }
 
+func (x *GetReportResponse) GetConversion() *Conversion {
+	if x != nil {
+		return x.Conversion
+	}
+	return nil
+}
+
 // The accounts with postings that match no entry of the chart. They are not part of the net income.
 type UncoveredAccounts struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1696,7 +1833,7 @@ type UncoveredAccounts struct {
 
 func (x *UncoveredAccounts) Reset() {
 	*x = UncoveredAccounts{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1708,7 +1845,7 @@ func (x *UncoveredAccounts) String() string {
 func (*UncoveredAccounts) ProtoMessage() {}
 
 func (x *UncoveredAccounts) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1721,7 +1858,7 @@ func (x *UncoveredAccounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncoveredAccounts.ProtoReflect.Descriptor instead.
 func (*UncoveredAccounts) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{18}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *UncoveredAccounts) GetAccounts() uint64 {
@@ -1750,7 +1887,7 @@ type Earnings struct {
 
 func (x *Earnings) Reset() {
 	*x = Earnings{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1762,7 +1899,7 @@ func (x *Earnings) String() string {
 func (*Earnings) ProtoMessage() {}
 
 func (x *Earnings) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1775,7 +1912,7 @@ func (x *Earnings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Earnings.ProtoReflect.Descriptor instead.
 func (*Earnings) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{19}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Earnings) GetYearStart() int64 {
@@ -1812,7 +1949,7 @@ type ClosePeriodRequest struct {
 
 func (x *ClosePeriodRequest) Reset() {
 	*x = ClosePeriodRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1824,7 +1961,7 @@ func (x *ClosePeriodRequest) String() string {
 func (*ClosePeriodRequest) ProtoMessage() {}
 
 func (x *ClosePeriodRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1837,7 +1974,7 @@ func (x *ClosePeriodRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePeriodRequest.ProtoReflect.Descriptor instead.
 func (*ClosePeriodRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{20}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ClosePeriodRequest) GetLedger() string {
@@ -1878,7 +2015,7 @@ type ClosePreview struct {
 
 func (x *ClosePreview) Reset() {
 	*x = ClosePreview{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1890,7 +2027,7 @@ func (x *ClosePreview) String() string {
 func (*ClosePreview) ProtoMessage() {}
 
 func (x *ClosePreview) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1903,7 +2040,7 @@ func (x *ClosePreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePreview.ProtoReflect.Descriptor instead.
 func (*ClosePreview) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{21}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ClosePreview) GetAlreadyClosed() bool {
@@ -1959,7 +2096,7 @@ type SignedSeal struct {
 
 func (x *SignedSeal) Reset() {
 	*x = SignedSeal{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1971,7 +2108,7 @@ func (x *SignedSeal) String() string {
 func (*SignedSeal) ProtoMessage() {}
 
 func (x *SignedSeal) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1984,7 +2121,7 @@ func (x *SignedSeal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedSeal.ProtoReflect.Descriptor instead.
 func (*SignedSeal) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{22}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *SignedSeal) GetClusterId() string {
@@ -2061,7 +2198,7 @@ type TypeTotal struct {
 
 func (x *TypeTotal) Reset() {
 	*x = TypeTotal{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2073,7 +2210,7 @@ func (x *TypeTotal) String() string {
 func (*TypeTotal) ProtoMessage() {}
 
 func (x *TypeTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2086,7 +2223,7 @@ func (x *TypeTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TypeTotal.ProtoReflect.Descriptor instead.
 func (*TypeTotal) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{23}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *TypeTotal) GetType() AccountType {
@@ -2118,7 +2255,7 @@ type ClosedPeriodInfo struct {
 
 func (x *ClosedPeriodInfo) Reset() {
 	*x = ClosedPeriodInfo{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2130,7 +2267,7 @@ func (x *ClosedPeriodInfo) String() string {
 func (*ClosedPeriodInfo) ProtoMessage() {}
 
 func (x *ClosedPeriodInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2143,7 +2280,7 @@ func (x *ClosedPeriodInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosedPeriodInfo.ProtoReflect.Descriptor instead.
 func (*ClosedPeriodInfo) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{24}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ClosedPeriodInfo) GetBefore() int64 {
@@ -2195,7 +2332,7 @@ type ClosePeriodResponse struct {
 
 func (x *ClosePeriodResponse) Reset() {
 	*x = ClosePeriodResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2207,7 +2344,7 @@ func (x *ClosePeriodResponse) String() string {
 func (*ClosePeriodResponse) ProtoMessage() {}
 
 func (x *ClosePeriodResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2220,7 +2357,7 @@ func (x *ClosePeriodResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePeriodResponse.ProtoReflect.Descriptor instead.
 func (*ClosePeriodResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{25}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ClosePeriodResponse) GetPeriod() *ClosedPeriodInfo {
@@ -2261,7 +2398,7 @@ type ListClosedPeriodsRequest struct {
 
 func (x *ListClosedPeriodsRequest) Reset() {
 	*x = ListClosedPeriodsRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2273,7 +2410,7 @@ func (x *ListClosedPeriodsRequest) String() string {
 func (*ListClosedPeriodsRequest) ProtoMessage() {}
 
 func (x *ListClosedPeriodsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2286,7 +2423,7 @@ func (x *ListClosedPeriodsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClosedPeriodsRequest.ProtoReflect.Descriptor instead.
 func (*ListClosedPeriodsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{26}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ListClosedPeriodsRequest) GetLedger() string {
@@ -2314,7 +2451,7 @@ type ListClosedPeriodsResponse struct {
 
 func (x *ListClosedPeriodsResponse) Reset() {
 	*x = ListClosedPeriodsResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2326,7 +2463,7 @@ func (x *ListClosedPeriodsResponse) String() string {
 func (*ListClosedPeriodsResponse) ProtoMessage() {}
 
 func (x *ListClosedPeriodsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2339,7 +2476,7 @@ func (x *ListClosedPeriodsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClosedPeriodsResponse.ProtoReflect.Descriptor instead.
 func (*ListClosedPeriodsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{27}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ListClosedPeriodsResponse) GetPeriods() []*ClosedPeriodInfo {
@@ -2367,7 +2504,7 @@ type GetBalanceProofRequest struct {
 
 func (x *GetBalanceProofRequest) Reset() {
 	*x = GetBalanceProofRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2379,7 +2516,7 @@ func (x *GetBalanceProofRequest) String() string {
 func (*GetBalanceProofRequest) ProtoMessage() {}
 
 func (x *GetBalanceProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2392,7 +2529,7 @@ func (x *GetBalanceProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalanceProofRequest.ProtoReflect.Descriptor instead.
 func (*GetBalanceProofRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{28}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GetBalanceProofRequest) GetAccount() string {
@@ -2424,7 +2561,7 @@ type GetBalanceProofResponse struct {
 
 func (x *GetBalanceProofResponse) Reset() {
 	*x = GetBalanceProofResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2436,7 +2573,7 @@ func (x *GetBalanceProofResponse) String() string {
 func (*GetBalanceProofResponse) ProtoMessage() {}
 
 func (x *GetBalanceProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2449,7 +2586,7 @@ func (x *GetBalanceProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalanceProofResponse.ProtoReflect.Descriptor instead.
 func (*GetBalanceProofResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{29}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetBalanceProofResponse) GetAccount() string {
@@ -2531,7 +2668,7 @@ type ReconcileRequest struct {
 
 func (x *ReconcileRequest) Reset() {
 	*x = ReconcileRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2543,7 +2680,7 @@ func (x *ReconcileRequest) String() string {
 func (*ReconcileRequest) ProtoMessage() {}
 
 func (x *ReconcileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2556,7 +2693,7 @@ func (x *ReconcileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconcileRequest.ProtoReflect.Descriptor instead.
 func (*ReconcileRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{30}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ReconcileRequest) GetAccount() string {
@@ -2674,7 +2811,7 @@ type ManualMatch struct {
 
 func (x *ManualMatch) Reset() {
 	*x = ManualMatch{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2686,7 +2823,7 @@ func (x *ManualMatch) String() string {
 func (*ManualMatch) ProtoMessage() {}
 
 func (x *ManualMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2699,7 +2836,7 @@ func (x *ManualMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ManualMatch.ProtoReflect.Descriptor instead.
 func (*ManualMatch) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{31}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ManualMatch) GetLine() string {
@@ -2734,7 +2871,7 @@ type ReconcileResponse struct {
 
 func (x *ReconcileResponse) Reset() {
 	*x = ReconcileResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2746,7 +2883,7 @@ func (x *ReconcileResponse) String() string {
 func (*ReconcileResponse) ProtoMessage() {}
 
 func (x *ReconcileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2759,7 +2896,7 @@ func (x *ReconcileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconcileResponse.ProtoReflect.Descriptor instead.
 func (*ReconcileResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{32}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReconcileResponse) GetSummary() *ReconciliationSummary {
@@ -2819,7 +2956,7 @@ type ReconciliationSummary struct {
 
 func (x *ReconciliationSummary) Reset() {
 	*x = ReconciliationSummary{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2831,7 +2968,7 @@ func (x *ReconciliationSummary) String() string {
 func (*ReconciliationSummary) ProtoMessage() {}
 
 func (x *ReconciliationSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2844,7 +2981,7 @@ func (x *ReconciliationSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciliationSummary.ProtoReflect.Descriptor instead.
 func (*ReconciliationSummary) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{33}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReconciliationSummary) GetAccount() string {
@@ -2908,7 +3045,7 @@ type ReconciliationReport struct {
 
 func (x *ReconciliationReport) Reset() {
 	*x = ReconciliationReport{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2920,7 +3057,7 @@ func (x *ReconciliationReport) String() string {
 func (*ReconciliationReport) ProtoMessage() {}
 
 func (x *ReconciliationReport) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2933,7 +3070,7 @@ func (x *ReconciliationReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciliationReport.ProtoReflect.Descriptor instead.
 func (*ReconciliationReport) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{34}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReconciliationReport) GetFirstDay() string {
@@ -2997,7 +3134,7 @@ type ReconciledBalances struct {
 
 func (x *ReconciledBalances) Reset() {
 	*x = ReconciledBalances{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3009,7 +3146,7 @@ func (x *ReconciledBalances) String() string {
 func (*ReconciledBalances) ProtoMessage() {}
 
 func (x *ReconciledBalances) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3022,7 +3159,7 @@ func (x *ReconciledBalances) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciledBalances.ProtoReflect.Descriptor instead.
 func (*ReconciledBalances) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{35}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ReconciledBalances) GetBank() string {
@@ -3084,7 +3221,7 @@ type AppliedCounts struct {
 
 func (x *AppliedCounts) Reset() {
 	*x = AppliedCounts{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3096,7 +3233,7 @@ func (x *AppliedCounts) String() string {
 func (*AppliedCounts) ProtoMessage() {}
 
 func (x *AppliedCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3109,7 +3246,7 @@ func (x *AppliedCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedCounts.ProtoReflect.Descriptor instead.
 func (*AppliedCounts) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{36}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *AppliedCounts) GetLabelled() uint32 {
@@ -3145,7 +3282,7 @@ type MatchedLine struct {
 
 func (x *MatchedLine) Reset() {
 	*x = MatchedLine{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[37]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3157,7 +3294,7 @@ func (x *MatchedLine) String() string {
 func (*MatchedLine) ProtoMessage() {}
 
 func (x *MatchedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[37]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3170,7 +3307,7 @@ func (x *MatchedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MatchedLine.ProtoReflect.Descriptor instead.
 func (*MatchedLine) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{37}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *MatchedLine) GetLine() uint32 {
@@ -3241,7 +3378,7 @@ type UnmatchedLine struct {
 
 func (x *UnmatchedLine) Reset() {
 	*x = UnmatchedLine{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[38]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3253,7 +3390,7 @@ func (x *UnmatchedLine) String() string {
 func (*UnmatchedLine) ProtoMessage() {}
 
 func (x *UnmatchedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[38]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3266,7 +3403,7 @@ func (x *UnmatchedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnmatchedLine.ProtoReflect.Descriptor instead.
 func (*UnmatchedLine) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{38}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *UnmatchedLine) GetLine() uint32 {
@@ -3329,7 +3466,7 @@ type UnmatchedTransfer struct {
 
 func (x *UnmatchedTransfer) Reset() {
 	*x = UnmatchedTransfer{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[39]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3341,7 +3478,7 @@ func (x *UnmatchedTransfer) String() string {
 func (*UnmatchedTransfer) ProtoMessage() {}
 
 func (x *UnmatchedTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[39]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3354,7 +3491,7 @@ func (x *UnmatchedTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnmatchedTransfer.ProtoReflect.Descriptor instead.
 func (*UnmatchedTransfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{39}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *UnmatchedTransfer) GetTransfer() string {
@@ -3389,7 +3526,7 @@ type RefusedLine struct {
 
 func (x *RefusedLine) Reset() {
 	*x = RefusedLine{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[40]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3401,7 +3538,7 @@ func (x *RefusedLine) String() string {
 func (*RefusedLine) ProtoMessage() {}
 
 func (x *RefusedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[40]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3414,7 +3551,7 @@ func (x *RefusedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedLine.ProtoReflect.Descriptor instead.
 func (*RefusedLine) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{40}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *RefusedLine) GetLine() uint32 {
@@ -3458,7 +3595,7 @@ type ExportJournalRequest struct {
 
 func (x *ExportJournalRequest) Reset() {
 	*x = ExportJournalRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[41]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3470,7 +3607,7 @@ func (x *ExportJournalRequest) String() string {
 func (*ExportJournalRequest) ProtoMessage() {}
 
 func (x *ExportJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[41]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3483,7 +3620,7 @@ func (x *ExportJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportJournalRequest.ProtoReflect.Descriptor instead.
 func (*ExportJournalRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{41}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ExportJournalRequest) GetLedger() string {
@@ -3549,7 +3686,7 @@ type JournalChunk struct {
 
 func (x *JournalChunk) Reset() {
 	*x = JournalChunk{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[42]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3561,7 +3698,7 @@ func (x *JournalChunk) String() string {
 func (*JournalChunk) ProtoMessage() {}
 
 func (x *JournalChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[42]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3574,7 +3711,7 @@ func (x *JournalChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalChunk.ProtoReflect.Descriptor instead.
 func (*JournalChunk) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{42}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *JournalChunk) GetData() []byte {
@@ -3732,7 +3869,7 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12+\n" +
 	"\x04days\x18\x02 \x03(\v2\x17.ledger.v1.DailyBalanceR\x04days\x12&\n" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x123\n" +
-	"\bposition\x18\x04 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xf6\x02\n" +
+	"\bposition\x18\x04 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xc1\x03\n" +
 	"\x10GetReportRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12)\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x15.ledger.v1.ReportKindR\x04kind\x12\x17\n" +
@@ -3744,10 +3881,22 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\vconsistency\x18\b \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12*\n" +
 	"\x11fiscal_year_start\x18\t \x01(\tR\x0ffiscalYearStart\x12\x1b\n" +
 	"\ttime_zone\x18\n" +
-	" \x01(\tR\btimeZoneB\a\n" +
+	" \x01(\tR\btimeZone\x12:\n" +
+	"\n" +
+	"conversion\x18\v \x01(\v2\x15.ledger.v1.ConversionH\x03R\n" +
+	"conversion\x88\x01\x01B\a\n" +
 	"\x05_fromB\x05\n" +
 	"\x03_toB\x05\n" +
-	"\x03_by\"\xe5\x01\n" +
+	"\x03_byB\r\n" +
+	"\v_conversion\"i\n" +
+	"\n" +
+	"Conversion\x12\x12\n" +
+	"\x04base\x18\x01 \x01(\tR\x04base\x12-\n" +
+	"\x05rates\x18\x02 \x03(\v2\x17.ledger.v1.ExchangeRateR\x05rates\x12\x18\n" +
+	"\aledgers\x18\x03 \x03(\tR\aledgers\":\n" +
+	"\fExchangeRate\x12\x16\n" +
+	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x12\n" +
+	"\x04rate\x18\x02 \x01(\tR\x04rate\"\xe5\x01\n" +
 	"\tReportRow\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12*\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x16.ledger.v1.AccountTypeR\x04type\x12\x1a\n" +
@@ -3756,7 +3905,7 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x06debits\x18\x05 \x01(\tR\x06debits\x12\x18\n" +
 	"\acredits\x18\x06 \x01(\tR\acredits\x12\x18\n" +
 	"\aclosing\x18\a \x01(\tR\aclosing\x12\x16\n" +
-	"\x06amount\x18\b \x01(\tR\x06amount\"\xee\x02\n" +
+	"\x06amount\x18\b \x01(\tR\x06amount\"\xb9\x03\n" +
 	"\x11GetReportResponse\x12(\n" +
 	"\x04rows\x18\x01 \x03(\v2\x14.ledger.v1.ReportRowR\x04rows\x12*\n" +
 	"\x05types\x18\x02 \x03(\v2\x14.ledger.v1.ReportRowR\x05types\x12*\n" +
@@ -3766,7 +3915,11 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x06closed\x18\x05 \x01(\bR\x06closed\x123\n" +
 	"\bposition\x18\x06 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12:\n" +
 	"\tuncovered\x18\a \x01(\v2\x1c.ledger.v1.UncoveredAccountsR\tuncovered\x12/\n" +
-	"\bearnings\x18\b \x01(\v2\x13.ledger.v1.EarningsR\bearnings\"E\n" +
+	"\bearnings\x18\b \x01(\v2\x13.ledger.v1.EarningsR\bearnings\x12:\n" +
+	"\n" +
+	"conversion\x18\t \x01(\v2\x15.ledger.v1.ConversionH\x00R\n" +
+	"conversion\x88\x01\x01B\r\n" +
+	"\v_conversion\"E\n" +
 	"\x11UncoveredAccounts\x12\x1a\n" +
 	"\baccounts\x18\x01 \x01(\x04R\baccounts\x12\x14\n" +
 	"\x05names\x18\x02 \x03(\tR\x05names\"h\n" +
@@ -3975,7 +4128,7 @@ func file_ledger_v1_accounting_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_accounting_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_ledger_v1_accounting_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_ledger_v1_accounting_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_ledger_v1_accounting_proto_goTypes = []any{
 	(ReportKind)(0),                   // 0: ledger.v1.ReportKind
 	(*ListLedgersRequest)(nil),        // 1: ledger.v1.ListLedgersRequest
@@ -3994,135 +4147,140 @@ var file_ledger_v1_accounting_proto_goTypes = []any{
 	(*DailyBalance)(nil),              // 14: ledger.v1.DailyBalance
 	(*GetDailyBalancesResponse)(nil),  // 15: ledger.v1.GetDailyBalancesResponse
 	(*GetReportRequest)(nil),          // 16: ledger.v1.GetReportRequest
-	(*ReportRow)(nil),                 // 17: ledger.v1.ReportRow
-	(*GetReportResponse)(nil),         // 18: ledger.v1.GetReportResponse
-	(*UncoveredAccounts)(nil),         // 19: ledger.v1.UncoveredAccounts
-	(*Earnings)(nil),                  // 20: ledger.v1.Earnings
-	(*ClosePeriodRequest)(nil),        // 21: ledger.v1.ClosePeriodRequest
-	(*ClosePreview)(nil),              // 22: ledger.v1.ClosePreview
-	(*SignedSeal)(nil),                // 23: ledger.v1.SignedSeal
-	(*TypeTotal)(nil),                 // 24: ledger.v1.TypeTotal
-	(*ClosedPeriodInfo)(nil),          // 25: ledger.v1.ClosedPeriodInfo
-	(*ClosePeriodResponse)(nil),       // 26: ledger.v1.ClosePeriodResponse
-	(*ListClosedPeriodsRequest)(nil),  // 27: ledger.v1.ListClosedPeriodsRequest
-	(*ListClosedPeriodsResponse)(nil), // 28: ledger.v1.ListClosedPeriodsResponse
-	(*GetBalanceProofRequest)(nil),    // 29: ledger.v1.GetBalanceProofRequest
-	(*GetBalanceProofResponse)(nil),   // 30: ledger.v1.GetBalanceProofResponse
-	(*ReconcileRequest)(nil),          // 31: ledger.v1.ReconcileRequest
-	(*ManualMatch)(nil),               // 32: ledger.v1.ManualMatch
-	(*ReconcileResponse)(nil),         // 33: ledger.v1.ReconcileResponse
-	(*ReconciliationSummary)(nil),     // 34: ledger.v1.ReconciliationSummary
-	(*ReconciliationReport)(nil),      // 35: ledger.v1.ReconciliationReport
-	(*ReconciledBalances)(nil),        // 36: ledger.v1.ReconciledBalances
-	(*AppliedCounts)(nil),             // 37: ledger.v1.AppliedCounts
-	(*MatchedLine)(nil),               // 38: ledger.v1.MatchedLine
-	(*UnmatchedLine)(nil),             // 39: ledger.v1.UnmatchedLine
-	(*UnmatchedTransfer)(nil),         // 40: ledger.v1.UnmatchedTransfer
-	(*RefusedLine)(nil),               // 41: ledger.v1.RefusedLine
-	(*ExportJournalRequest)(nil),      // 42: ledger.v1.ExportJournalRequest
-	(*JournalChunk)(nil),              // 43: ledger.v1.JournalChunk
-	(*Consistency)(nil),               // 44: ledger.v1.Consistency
-	(Rounding)(0),                     // 45: ledger.v1.Rounding
-	(*ReadPosition)(nil),              // 46: ledger.v1.ReadPosition
-	(AccountType)(0),                  // 47: ledger.v1.AccountType
-	(*SpendingLimit)(nil),             // 48: ledger.v1.SpendingLimit
-	(*PointInTime)(nil),               // 49: ledger.v1.PointInTime
-	(TimeBasis)(0),                    // 50: ledger.v1.TimeBasis
-	(*Label)(nil),                     // 51: ledger.v1.Label
-	(*StatementEntry)(nil),            // 52: ledger.v1.StatementEntry
-	(*Balance)(nil),                   // 53: ledger.v1.Balance
-	(Side)(0),                         // 54: ledger.v1.Side
+	(*Conversion)(nil),                // 17: ledger.v1.Conversion
+	(*ExchangeRate)(nil),              // 18: ledger.v1.ExchangeRate
+	(*ReportRow)(nil),                 // 19: ledger.v1.ReportRow
+	(*GetReportResponse)(nil),         // 20: ledger.v1.GetReportResponse
+	(*UncoveredAccounts)(nil),         // 21: ledger.v1.UncoveredAccounts
+	(*Earnings)(nil),                  // 22: ledger.v1.Earnings
+	(*ClosePeriodRequest)(nil),        // 23: ledger.v1.ClosePeriodRequest
+	(*ClosePreview)(nil),              // 24: ledger.v1.ClosePreview
+	(*SignedSeal)(nil),                // 25: ledger.v1.SignedSeal
+	(*TypeTotal)(nil),                 // 26: ledger.v1.TypeTotal
+	(*ClosedPeriodInfo)(nil),          // 27: ledger.v1.ClosedPeriodInfo
+	(*ClosePeriodResponse)(nil),       // 28: ledger.v1.ClosePeriodResponse
+	(*ListClosedPeriodsRequest)(nil),  // 29: ledger.v1.ListClosedPeriodsRequest
+	(*ListClosedPeriodsResponse)(nil), // 30: ledger.v1.ListClosedPeriodsResponse
+	(*GetBalanceProofRequest)(nil),    // 31: ledger.v1.GetBalanceProofRequest
+	(*GetBalanceProofResponse)(nil),   // 32: ledger.v1.GetBalanceProofResponse
+	(*ReconcileRequest)(nil),          // 33: ledger.v1.ReconcileRequest
+	(*ManualMatch)(nil),               // 34: ledger.v1.ManualMatch
+	(*ReconcileResponse)(nil),         // 35: ledger.v1.ReconcileResponse
+	(*ReconciliationSummary)(nil),     // 36: ledger.v1.ReconciliationSummary
+	(*ReconciliationReport)(nil),      // 37: ledger.v1.ReconciliationReport
+	(*ReconciledBalances)(nil),        // 38: ledger.v1.ReconciledBalances
+	(*AppliedCounts)(nil),             // 39: ledger.v1.AppliedCounts
+	(*MatchedLine)(nil),               // 40: ledger.v1.MatchedLine
+	(*UnmatchedLine)(nil),             // 41: ledger.v1.UnmatchedLine
+	(*UnmatchedTransfer)(nil),         // 42: ledger.v1.UnmatchedTransfer
+	(*RefusedLine)(nil),               // 43: ledger.v1.RefusedLine
+	(*ExportJournalRequest)(nil),      // 44: ledger.v1.ExportJournalRequest
+	(*JournalChunk)(nil),              // 45: ledger.v1.JournalChunk
+	(*Consistency)(nil),               // 46: ledger.v1.Consistency
+	(Rounding)(0),                     // 47: ledger.v1.Rounding
+	(*ReadPosition)(nil),              // 48: ledger.v1.ReadPosition
+	(AccountType)(0),                  // 49: ledger.v1.AccountType
+	(*SpendingLimit)(nil),             // 50: ledger.v1.SpendingLimit
+	(*PointInTime)(nil),               // 51: ledger.v1.PointInTime
+	(TimeBasis)(0),                    // 52: ledger.v1.TimeBasis
+	(*Label)(nil),                     // 53: ledger.v1.Label
+	(*StatementEntry)(nil),            // 54: ledger.v1.StatementEntry
+	(*Balance)(nil),                   // 55: ledger.v1.Balance
+	(Side)(0),                         // 56: ledger.v1.Side
 }
 var file_ledger_v1_accounting_proto_depIdxs = []int32{
-	44, // 0: ledger.v1.ListLedgersRequest.consistency:type_name -> ledger.v1.Consistency
-	45, // 1: ledger.v1.LedgerInfo.rounding:type_name -> ledger.v1.Rounding
+	46, // 0: ledger.v1.ListLedgersRequest.consistency:type_name -> ledger.v1.Consistency
+	47, // 1: ledger.v1.LedgerInfo.rounding:type_name -> ledger.v1.Rounding
 	2,  // 2: ledger.v1.ListLedgersResponse.ledgers:type_name -> ledger.v1.LedgerInfo
-	46, // 3: ledger.v1.ListLedgersResponse.position:type_name -> ledger.v1.ReadPosition
-	47, // 4: ledger.v1.ChartEntrySpec.type:type_name -> ledger.v1.AccountType
-	48, // 5: ledger.v1.ChartEntrySpec.spending_limits:type_name -> ledger.v1.SpendingLimit
+	48, // 3: ledger.v1.ListLedgersResponse.position:type_name -> ledger.v1.ReadPosition
+	49, // 4: ledger.v1.ChartEntrySpec.type:type_name -> ledger.v1.AccountType
+	50, // 5: ledger.v1.ChartEntrySpec.spending_limits:type_name -> ledger.v1.SpendingLimit
 	4,  // 6: ledger.v1.SetChartRequest.accounts:type_name -> ledger.v1.ChartEntrySpec
-	44, // 7: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
+	46, // 7: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
 	4,  // 8: ledger.v1.ChartResponse.accounts:type_name -> ledger.v1.ChartEntrySpec
-	46, // 9: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
-	49, // 10: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
-	44, // 11: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
-	46, // 12: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
-	50, // 13: ledger.v1.GetStatementRequest.by:type_name -> ledger.v1.TimeBasis
-	51, // 14: ledger.v1.GetStatementRequest.labels:type_name -> ledger.v1.Label
-	44, // 15: ledger.v1.GetStatementRequest.consistency:type_name -> ledger.v1.Consistency
-	51, // 16: ledger.v1.StatementRow.labels:type_name -> ledger.v1.Label
-	52, // 17: ledger.v1.StatementRow.entry:type_name -> ledger.v1.StatementEntry
+	48, // 9: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
+	51, // 10: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
+	46, // 11: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
+	48, // 12: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
+	52, // 13: ledger.v1.GetStatementRequest.by:type_name -> ledger.v1.TimeBasis
+	53, // 14: ledger.v1.GetStatementRequest.labels:type_name -> ledger.v1.Label
+	46, // 15: ledger.v1.GetStatementRequest.consistency:type_name -> ledger.v1.Consistency
+	53, // 16: ledger.v1.StatementRow.labels:type_name -> ledger.v1.Label
+	54, // 17: ledger.v1.StatementRow.entry:type_name -> ledger.v1.StatementEntry
 	11, // 18: ledger.v1.GetStatementResponse.rows:type_name -> ledger.v1.StatementRow
-	46, // 19: ledger.v1.GetStatementResponse.position:type_name -> ledger.v1.ReadPosition
-	53, // 20: ledger.v1.GetStatementResponse.opening:type_name -> ledger.v1.Balance
-	53, // 21: ledger.v1.GetStatementResponse.closing:type_name -> ledger.v1.Balance
-	50, // 22: ledger.v1.GetDailyBalancesRequest.by:type_name -> ledger.v1.TimeBasis
-	44, // 23: ledger.v1.GetDailyBalancesRequest.consistency:type_name -> ledger.v1.Consistency
+	48, // 19: ledger.v1.GetStatementResponse.position:type_name -> ledger.v1.ReadPosition
+	55, // 20: ledger.v1.GetStatementResponse.opening:type_name -> ledger.v1.Balance
+	55, // 21: ledger.v1.GetStatementResponse.closing:type_name -> ledger.v1.Balance
+	52, // 22: ledger.v1.GetDailyBalancesRequest.by:type_name -> ledger.v1.TimeBasis
+	46, // 23: ledger.v1.GetDailyBalancesRequest.consistency:type_name -> ledger.v1.Consistency
 	14, // 24: ledger.v1.GetDailyBalancesResponse.days:type_name -> ledger.v1.DailyBalance
-	46, // 25: ledger.v1.GetDailyBalancesResponse.position:type_name -> ledger.v1.ReadPosition
+	48, // 25: ledger.v1.GetDailyBalancesResponse.position:type_name -> ledger.v1.ReadPosition
 	0,  // 26: ledger.v1.GetReportRequest.kind:type_name -> ledger.v1.ReportKind
-	50, // 27: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
-	44, // 28: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
-	47, // 29: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
-	17, // 30: ledger.v1.GetReportResponse.rows:type_name -> ledger.v1.ReportRow
-	17, // 31: ledger.v1.GetReportResponse.types:type_name -> ledger.v1.ReportRow
-	17, // 32: ledger.v1.GetReportResponse.total:type_name -> ledger.v1.ReportRow
-	46, // 33: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
-	19, // 34: ledger.v1.GetReportResponse.uncovered:type_name -> ledger.v1.UncoveredAccounts
-	20, // 35: ledger.v1.GetReportResponse.earnings:type_name -> ledger.v1.Earnings
-	24, // 36: ledger.v1.ClosePreview.totals:type_name -> ledger.v1.TypeTotal
-	47, // 37: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
-	23, // 38: ledger.v1.ClosedPeriodInfo.seal:type_name -> ledger.v1.SignedSeal
-	24, // 39: ledger.v1.ClosedPeriodInfo.totals:type_name -> ledger.v1.TypeTotal
-	25, // 40: ledger.v1.ClosePeriodResponse.period:type_name -> ledger.v1.ClosedPeriodInfo
-	46, // 41: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
-	22, // 42: ledger.v1.ClosePeriodResponse.preview:type_name -> ledger.v1.ClosePreview
-	44, // 43: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
-	25, // 44: ledger.v1.ListClosedPeriodsResponse.periods:type_name -> ledger.v1.ClosedPeriodInfo
-	46, // 45: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
-	23, // 46: ledger.v1.GetBalanceProofResponse.seal:type_name -> ledger.v1.SignedSeal
-	54, // 47: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
-	32, // 48: ledger.v1.ReconcileRequest.match:type_name -> ledger.v1.ManualMatch
-	34, // 49: ledger.v1.ReconcileResponse.summary:type_name -> ledger.v1.ReconciliationSummary
-	38, // 50: ledger.v1.ReconcileResponse.matched:type_name -> ledger.v1.MatchedLine
-	39, // 51: ledger.v1.ReconcileResponse.only_at_bank:type_name -> ledger.v1.UnmatchedLine
-	40, // 52: ledger.v1.ReconcileResponse.only_in_ledger:type_name -> ledger.v1.UnmatchedTransfer
-	41, // 53: ledger.v1.ReconcileResponse.refused:type_name -> ledger.v1.RefusedLine
-	46, // 54: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
-	54, // 55: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
-	36, // 56: ledger.v1.ReconciliationSummary.balances:type_name -> ledger.v1.ReconciledBalances
-	37, // 57: ledger.v1.ReconciliationSummary.applied:type_name -> ledger.v1.AppliedCounts
-	35, // 58: ledger.v1.ReconciliationSummary.report:type_name -> ledger.v1.ReconciliationReport
-	44, // 59: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
-	1,  // 60: ledger.v1.Accounting.ListLedgers:input_type -> ledger.v1.ListLedgersRequest
-	5,  // 61: ledger.v1.Accounting.SetChart:input_type -> ledger.v1.SetChartRequest
-	6,  // 62: ledger.v1.Accounting.GetChart:input_type -> ledger.v1.GetChartRequest
-	8,  // 63: ledger.v1.Accounting.GetTotals:input_type -> ledger.v1.GetTotalsRequest
-	16, // 64: ledger.v1.Accounting.GetReport:input_type -> ledger.v1.GetReportRequest
-	21, // 65: ledger.v1.Accounting.ClosePeriod:input_type -> ledger.v1.ClosePeriodRequest
-	27, // 66: ledger.v1.Accounting.ListClosedPeriods:input_type -> ledger.v1.ListClosedPeriodsRequest
-	29, // 67: ledger.v1.Accounting.GetBalanceProof:input_type -> ledger.v1.GetBalanceProofRequest
-	31, // 68: ledger.v1.Accounting.Reconcile:input_type -> ledger.v1.ReconcileRequest
-	42, // 69: ledger.v1.Accounting.ExportJournal:input_type -> ledger.v1.ExportJournalRequest
-	10, // 70: ledger.v1.Accounting.GetStatement:input_type -> ledger.v1.GetStatementRequest
-	13, // 71: ledger.v1.Accounting.GetDailyBalances:input_type -> ledger.v1.GetDailyBalancesRequest
-	3,  // 72: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
-	7,  // 73: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
-	7,  // 74: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
-	9,  // 75: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
-	18, // 76: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
-	26, // 77: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
-	28, // 78: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
-	30, // 79: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
-	33, // 80: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
-	43, // 81: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
-	12, // 82: ledger.v1.Accounting.GetStatement:output_type -> ledger.v1.GetStatementResponse
-	15, // 83: ledger.v1.Accounting.GetDailyBalances:output_type -> ledger.v1.GetDailyBalancesResponse
-	72, // [72:84] is the sub-list for method output_type
-	60, // [60:72] is the sub-list for method input_type
-	60, // [60:60] is the sub-list for extension type_name
-	60, // [60:60] is the sub-list for extension extendee
-	0,  // [0:60] is the sub-list for field type_name
+	52, // 27: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
+	46, // 28: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
+	17, // 29: ledger.v1.GetReportRequest.conversion:type_name -> ledger.v1.Conversion
+	18, // 30: ledger.v1.Conversion.rates:type_name -> ledger.v1.ExchangeRate
+	49, // 31: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
+	19, // 32: ledger.v1.GetReportResponse.rows:type_name -> ledger.v1.ReportRow
+	19, // 33: ledger.v1.GetReportResponse.types:type_name -> ledger.v1.ReportRow
+	19, // 34: ledger.v1.GetReportResponse.total:type_name -> ledger.v1.ReportRow
+	48, // 35: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
+	21, // 36: ledger.v1.GetReportResponse.uncovered:type_name -> ledger.v1.UncoveredAccounts
+	22, // 37: ledger.v1.GetReportResponse.earnings:type_name -> ledger.v1.Earnings
+	17, // 38: ledger.v1.GetReportResponse.conversion:type_name -> ledger.v1.Conversion
+	26, // 39: ledger.v1.ClosePreview.totals:type_name -> ledger.v1.TypeTotal
+	49, // 40: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
+	25, // 41: ledger.v1.ClosedPeriodInfo.seal:type_name -> ledger.v1.SignedSeal
+	26, // 42: ledger.v1.ClosedPeriodInfo.totals:type_name -> ledger.v1.TypeTotal
+	27, // 43: ledger.v1.ClosePeriodResponse.period:type_name -> ledger.v1.ClosedPeriodInfo
+	48, // 44: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
+	24, // 45: ledger.v1.ClosePeriodResponse.preview:type_name -> ledger.v1.ClosePreview
+	46, // 46: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
+	27, // 47: ledger.v1.ListClosedPeriodsResponse.periods:type_name -> ledger.v1.ClosedPeriodInfo
+	48, // 48: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
+	25, // 49: ledger.v1.GetBalanceProofResponse.seal:type_name -> ledger.v1.SignedSeal
+	56, // 50: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
+	34, // 51: ledger.v1.ReconcileRequest.match:type_name -> ledger.v1.ManualMatch
+	36, // 52: ledger.v1.ReconcileResponse.summary:type_name -> ledger.v1.ReconciliationSummary
+	40, // 53: ledger.v1.ReconcileResponse.matched:type_name -> ledger.v1.MatchedLine
+	41, // 54: ledger.v1.ReconcileResponse.only_at_bank:type_name -> ledger.v1.UnmatchedLine
+	42, // 55: ledger.v1.ReconcileResponse.only_in_ledger:type_name -> ledger.v1.UnmatchedTransfer
+	43, // 56: ledger.v1.ReconcileResponse.refused:type_name -> ledger.v1.RefusedLine
+	48, // 57: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
+	56, // 58: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
+	38, // 59: ledger.v1.ReconciliationSummary.balances:type_name -> ledger.v1.ReconciledBalances
+	39, // 60: ledger.v1.ReconciliationSummary.applied:type_name -> ledger.v1.AppliedCounts
+	37, // 61: ledger.v1.ReconciliationSummary.report:type_name -> ledger.v1.ReconciliationReport
+	46, // 62: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
+	1,  // 63: ledger.v1.Accounting.ListLedgers:input_type -> ledger.v1.ListLedgersRequest
+	5,  // 64: ledger.v1.Accounting.SetChart:input_type -> ledger.v1.SetChartRequest
+	6,  // 65: ledger.v1.Accounting.GetChart:input_type -> ledger.v1.GetChartRequest
+	8,  // 66: ledger.v1.Accounting.GetTotals:input_type -> ledger.v1.GetTotalsRequest
+	16, // 67: ledger.v1.Accounting.GetReport:input_type -> ledger.v1.GetReportRequest
+	23, // 68: ledger.v1.Accounting.ClosePeriod:input_type -> ledger.v1.ClosePeriodRequest
+	29, // 69: ledger.v1.Accounting.ListClosedPeriods:input_type -> ledger.v1.ListClosedPeriodsRequest
+	31, // 70: ledger.v1.Accounting.GetBalanceProof:input_type -> ledger.v1.GetBalanceProofRequest
+	33, // 71: ledger.v1.Accounting.Reconcile:input_type -> ledger.v1.ReconcileRequest
+	44, // 72: ledger.v1.Accounting.ExportJournal:input_type -> ledger.v1.ExportJournalRequest
+	10, // 73: ledger.v1.Accounting.GetStatement:input_type -> ledger.v1.GetStatementRequest
+	13, // 74: ledger.v1.Accounting.GetDailyBalances:input_type -> ledger.v1.GetDailyBalancesRequest
+	3,  // 75: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
+	7,  // 76: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
+	7,  // 77: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
+	9,  // 78: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
+	20, // 79: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
+	28, // 80: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
+	30, // 81: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
+	32, // 82: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
+	35, // 83: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
+	45, // 84: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
+	12, // 85: ledger.v1.Accounting.GetStatement:output_type -> ledger.v1.GetStatementResponse
+	15, // 86: ledger.v1.Accounting.GetDailyBalances:output_type -> ledger.v1.GetDailyBalancesResponse
+	75, // [75:87] is the sub-list for method output_type
+	63, // [63:75] is the sub-list for method input_type
+	63, // [63:63] is the sub-list for extension type_name
+	63, // [63:63] is the sub-list for extension extendee
+	0,  // [0:63] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_accounting_proto_init() }
@@ -4138,21 +4296,22 @@ func file_ledger_v1_accounting_proto_init() {
 	file_ledger_v1_accounting_proto_msgTypes[9].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[11].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[15].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[21].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[28].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[19].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[23].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[30].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[34].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[35].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[32].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[36].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[37].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[38].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[41].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[39].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[40].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[43].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_accounting_proto_rawDesc), len(file_ledger_v1_accounting_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   43,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

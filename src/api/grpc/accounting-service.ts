@@ -6,9 +6,11 @@ import { type SignedSeal } from '../../proof/balance-proof';
 import * as wire from '../../proto/generated/ledger-v1';
 import { type ChartEntrySpec, getChart, setChart, type StoredChartSpec } from '../../service/accounting/charts';
 import { previewClose } from '../../service/accounting/close-preview';
+import { readConvertedReport } from '../../service/accounting/converted-reports';
 import { type ListedLedger, listLedgers } from '../../service/accounting/ledger-list';
 import { closePeriod, listClosedPeriods, type PeriodView, proveBalance } from '../../service/accounting/periods';
-import { readReport, REPORT_KINDS, type ReportRequest, type ReportRow } from '../../service/accounting/reports';
+import { REPORT_KINDS, type ReportRow } from '../../service/accounting/report-rows';
+import { readReport, type ReportRequest } from '../../service/accounting/reports';
 import { readTotals } from '../../service/accounting/totals';
 import { invalid } from '../../service/errors';
 import { type Read } from '../../service/ledger/reads';
@@ -54,7 +56,10 @@ function accountingCalls(api: GrpcApi): UnaryHandlers<'partial'> {
     },
     async GetReport(request, context) {
       const query = parseReportRequest(request);
-      const { value, position } = await readReport(node.ledger, query, decodeConsistency(request.consistency), context);
+      const consistency = decodeConsistency(request.consistency);
+      const { value, position } = await (request.conversion
+        ? readConvertedReport(node.ledger, query, request.conversion, consistency, context)
+        : readReport(node.ledger, query, consistency, context));
       const { rows, types, total } = value;
       return { ...value, rows: rows.map(rowToWire), types: types.map(rowToWire), total: rowToWire(total), position };
     },

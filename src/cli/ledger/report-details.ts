@@ -7,19 +7,19 @@ const CONCURRENT_READS = 100;
 
 export interface ReportDetails {
   readonly columns: readonly string[];
-  readonly cellsOf: (account: string) => Cell[];
+  readonly cellsOf: (row: Pick<ReportRow, 'name' | 'accounts'>) => Cell[];
 }
 
 export async function readReportDetails(
   client: LedgerClient,
-  ledger: string,
+  ledgers: readonly string[],
   rows: readonly ReportRow[],
 ): Promise<ReportDetails> {
   const cells = new Map<string, Cell[]>();
   const read = async ({ name }: ReportRow): Promise<void> => {
     try {
       const { account } = await client.account(name);
-      if (account.ledger === ledger)
+      if (ledgers.includes(account.ledger))
         cells.set(name, [
           descriptionOf(account.metadata) || undefined,
           account.labels && JSON.stringify(account.labels),
@@ -32,5 +32,9 @@ export async function readReportDetails(
   const singles = rows.filter(({ name, accounts }) => accounts === 1 && name !== '');
   for (let i = 0; i < singles.length; i += CONCURRENT_READS)
     await Promise.all(singles.slice(i, i + CONCURRENT_READS).map(read));
-  return { columns: ['description', 'labels'], cellsOf: (account) => cells.get(account) ?? [undefined, undefined] };
+  return {
+    columns: ['description', 'labels'],
+    // A row without accounts, such as that of rounding, may have the name of an account.
+    cellsOf: ({ name, accounts }) => (accounts > 0 ? cells.get(name) : undefined) ?? [undefined, undefined],
+  };
 }

@@ -93,6 +93,20 @@ export const dailyBalanceOptions = optionsOf<DailyBalanceOptions>({
   timeZone: text,
 });
 
+const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null && !Array.isArray(value);
+
+const rates = plain<Readonly<Record<string, string>>>(
+  'an object whose values are text, such as { JPY: "0.0061" } (a number may have lost digits)',
+  (value) =>
+    Object.prototype.toString.call(value) === '[object Object]' &&
+    Object.values(value as object).every((rate) => typeof rate === 'string'),
+);
+/** An empty list would reach the server as none, which means all ledgers. */
+const ledgers = plain<readonly string[]>(
+  'a list of one or more ledger codes',
+  (value) => Array.isArray(value) && value.length > 0 && listOf(name)(value) === undefined,
+);
+
 export const reportOptions = optionsOf<ReportOptions & BalanceSheetOptions>({
   ...COMMON_OPTION_FIELDS,
   from: time,
@@ -100,6 +114,8 @@ export const reportOptions = optionsOf<ReportOptions & BalanceSheetOptions>({
   by: oneOf('posting', 'effective'),
   depth: uint32,
   prefix: text,
+  rates,
+  ledgers,
   fiscalYearStart: text,
   timeZone: text,
 });
@@ -109,8 +125,6 @@ export const balanceProofOptions = optionsOf<BalanceProofOptions & ReadOptions>(
   before: time,
   timeZone,
 });
-
-const isObject = (value: unknown): boolean => typeof value === 'object' && value !== null && !Array.isArray(value);
 
 export const reconcileOptions = optionsOf<ReconcileOptions & ReadOptions>({
   ...COMMON_OPTION_FIELDS,

@@ -183,6 +183,13 @@ export interface ReportOptions extends ReadOptions {
   readonly prefix?: string;
   /** The zone of `from`, `to` and the fiscal year, such as `Europe/Paris` or `+02:00`. Default: UTC. */
   readonly timeZone?: string;
+  /**
+   * Converts other ledgers to the currency of the report's ledger. Each value is what one unit of that ledger is worth,
+   * as in `{ JPY: '0.0061' }`. A ledger with postings but no rate is refused with RATE_MISSING.
+   */
+  readonly rates?: Readonly<Record<string, string>>;
+  /** The ledgers that a report with `rates` covers. Default: all that the caller may read. */
+  readonly ledgers?: readonly string[];
 }
 
 export interface BalanceSheetOptions extends Omit<ReportOptions, 'from'> {
@@ -210,6 +217,7 @@ export interface ReportRow {
 }
 
 export interface Report {
+  /** With `rates`, a last row `rounding` of 0 accounts has what the rounded rows lack. */
   readonly rows: readonly ReportRow[];
   /** One row for each type that occurs in `rows`. */
   readonly types: readonly ReportRow[];
@@ -225,6 +233,11 @@ export interface Report {
   readonly uncovered?: { readonly accounts: number; readonly names: readonly string[] };
   /** In a report with a fiscal year, the net income from before that year and from within it. */
   readonly earnings?: { readonly yearStart: number; readonly retained: string; readonly currentYear: string };
+  /** In a report with `rates`, the rate of each ledger that it covers, ordered by code. */
+  readonly conversion?: {
+    readonly base: string;
+    readonly rates: readonly { readonly ledger: string; readonly rate: string }[];
+  };
 }
 
 export interface CloseOptions extends CallOptions {

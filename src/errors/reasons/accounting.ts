@@ -16,6 +16,16 @@ export const ACCOUNTING_REASONS = {
     'The report would have more than 10,000 rows.',
     'Give a smaller depth, or a prefix.',
   ],
+  CONVERSION_INVALID: [
+    'INVALID_ARGUMENT',
+    'The base currency, a rate or the list of ledgers of a report is not valid.',
+    'Follow the message. A rate is a positive decimal with a point, as in `JPY:0.0061`.',
+  ],
+  RATE_MISSING: [
+    'INVALID_ARGUMENT',
+    'A report in a base currency covers a ledger that has postings but no rate.',
+    'Give its rate, or choose the ledgers of the report with `ledgers`.',
+  ],
   PERIOD_NOT_FOUND: [
     'NOT_FOUND',
     'The ledger was not closed at this time.',

@@ -600,6 +600,18 @@ export interface ConsumerPositionOut {
   next_offset?: Int64;
 }
 
+export interface Conversion {
+  base: string;
+  rates: ExchangeRate[];
+  ledgers: string[];
+}
+
+export interface ConversionOut {
+  base?: string;
+  rates?: ExchangeRateOut[];
+  ledgers?: string[];
+}
+
 export interface CreateAccessKey {
   name: string;
   hash: Buffer;
@@ -1056,6 +1068,16 @@ export interface EventsResponseOut {
   newest_first?: boolean;
 }
 
+export interface ExchangeRate {
+  ledger: string;
+  rate: string;
+}
+
+export interface ExchangeRateOut {
+  ledger?: string;
+  rate?: string;
+}
+
 export type ExpireHold = object;
 
 export type ExpireHoldOut = object;
@@ -1365,6 +1387,7 @@ export interface GetReportRequest<N = string> {
   consistency: Consistency<N> | null;
   fiscal_year_start: string;
   time_zone: string;
+  conversion?: Conversion | null;
 }
 
 export interface GetReportRequestOut {
@@ -1378,6 +1401,7 @@ export interface GetReportRequestOut {
   consistency?: ConsistencyOut | null;
   fiscal_year_start?: string;
   time_zone?: string;
+  conversion?: ConversionOut | null;
 }
 
 export interface GetReportResponse<N = string> {
@@ -1389,6 +1413,7 @@ export interface GetReportResponse<N = string> {
   position: ReadPosition<N> | null;
   uncovered: UncoveredAccounts<N> | null;
   earnings: Earnings<N> | null;
+  conversion?: Conversion | null;
 }
 
 export interface GetReportResponseOut {
@@ -1400,6 +1425,7 @@ export interface GetReportResponseOut {
   position?: ReadPositionOut | null;
   uncovered?: UncoveredAccountsOut | null;
   earnings?: EarningsOut | null;
+  conversion?: ConversionOut | null;
 }
 
 export interface GetStatementRequest<N = string> {
@@ -3675,6 +3701,7 @@ export interface Messages {
   'ledger.v1.Conditions': MessageTypeDefinition<ConditionsOut, Conditions>;
   'ledger.v1.Consistency': MessageTypeDefinition<ConsistencyOut, Consistency>;
   'ledger.v1.ConsumerPosition': MessageTypeDefinition<ConsumerPositionOut, ConsumerPosition>;
+  'ledger.v1.Conversion': MessageTypeDefinition<ConversionOut, Conversion>;
   'ledger.v1.CreateAccessKey': MessageTypeDefinition<CreateAccessKeyOut, CreateAccessKey>;
   'ledger.v1.CreateLedger': MessageTypeDefinition<CreateLedgerOut, CreateLedger>;
   'ledger.v1.CreateLedgersRequest': MessageTypeDefinition<CreateLedgersRequestOut, CreateLedgersRequest>;
@@ -3702,6 +3729,7 @@ export interface Messages {
   'ledger.v1.EventTransfer': MessageTypeDefinition<EventTransferOut, EventTransfer>;
   'ledger.v1.EventsRequest': MessageTypeDefinition<EventsRequestOut, EventsRequest>;
   'ledger.v1.EventsResponse': MessageTypeDefinition<EventsResponseOut, EventsResponse>;
+  'ledger.v1.ExchangeRate': MessageTypeDefinition<ExchangeRateOut, ExchangeRate>;
   'ledger.v1.ExpireHold': MessageTypeDefinition<ExpireHoldOut, ExpireHold>;
   'ledger.v1.ExportJournalRequest': MessageTypeDefinition<ExportJournalRequestOut, ExportJournalRequest>;
   'ledger.v1.FinishCrossings': MessageTypeDefinition<FinishCrossingsOut, FinishCrossings>;

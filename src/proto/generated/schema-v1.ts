@@ -2485,6 +2485,9 @@ export const SCHEMA: object = {
                 _by: {
                   oneof: ["by"],
                 },
+                _conversion: {
+                  oneof: ["conversion"],
+                },
               },
               fields: {
                 ledger: {"type":"string","id":1},
@@ -2497,6 +2500,20 @@ export const SCHEMA: object = {
                 consistency: {"type":"Consistency","id":8},
                 fiscal_year_start: {"type":"string","id":9},
                 time_zone: {"type":"string","id":10},
+                conversion: {"type":"Conversion","id":11,"options":{"proto3_optional":true}},
+              },
+            },
+            Conversion: {
+              fields: {
+                base: {"type":"string","id":1},
+                rates: {"rule":"repeated","type":"ExchangeRate","id":2},
+                ledgers: {"rule":"repeated","type":"string","id":3},
+              },
+            },
+            ExchangeRate: {
+              fields: {
+                ledger: {"type":"string","id":1},
+                rate: {"type":"string","id":2},
               },
             },
             ReportRow: {
@@ -2512,6 +2529,11 @@ export const SCHEMA: object = {
               },
             },
             GetReportResponse: {
+              oneofs: {
+                _conversion: {
+                  oneof: ["conversion"],
+                },
+              },
               fields: {
                 rows: {"rule":"repeated","type":"ReportRow","id":1},
                 types: {"rule":"repeated","type":"ReportRow","id":2},
@@ -2521,6 +2543,7 @@ export const SCHEMA: object = {
                 position: {"type":"ReadPosition","id":6},
                 uncovered: {"type":"UncoveredAccounts","id":7},
                 earnings: {"type":"Earnings","id":8},
+                conversion: {"type":"Conversion","id":9,"options":{"proto3_optional":true}},
               },
             },
             UncoveredAccounts: {
@@ -3462,6 +3485,8 @@ export const FILES = [
       "GetDailyBalancesResponse",
       "ReportKind",
       "GetReportRequest",
+      "Conversion",
+      "ExchangeRate",
       "ReportRow",
       "GetReportResponse",
       "UncoveredAccounts",

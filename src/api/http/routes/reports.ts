@@ -1,8 +1,12 @@
 /** Totals over a pattern of names, and the financial reports. */
 import { z } from 'zod';
 import { READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
-import { readReport, type ReportKind } from '../../../service/accounting/reports';
+import { type Conversion } from '../../../service/accounting/conversion';
+import { readConvertedReport } from '../../../service/accounting/converted-reports';
+import { type ReportKind } from '../../../service/accounting/report-rows';
+import { readReport } from '../../../service/accounting/reports';
 import { readTotals } from '../../../service/accounting/totals';
+import { splitLedgerCodes, splitRates } from '../../../text/rates';
 import {
   POINT_IN_TIME_PARAMETERS,
   parsePointInTime,
@@ -11,7 +15,7 @@ import {
   parseTime,
   parseTimeBasis,
 } from '../history-query';
-import { CONSISTENCY_PARAMETERS, consistencyOf, optionalText, wholeNumber } from '../query';
+import { CONSISTENCY_PARAMETERS, consistencyOf, optionalList, optionalText, wholeNumber } from '../query';
 import { ok } from '../reply';
 import { route, type Route } from '../route';
 import { Decimal, Integer, Microseconds, namedSchema, POSITION_FIELDS, Text } from '../schemas';
@@ -51,8 +55,10 @@ const ReportRowSchema = namedSchema(
 export const ReportSchema = namedSchema(
   'Report',
   z.object({
-    ledger: Text,
-    rows: z.array(ReportRowSchema).describe('Ordered by name. At most 10,000.'),
+    ledger: Text.describe('The ledger, or the base currency.'),
+    rows: z
+      .array(ReportRowSchema)
+      .describe('Ordered by name. At most 10,000. A row `rounding` of 0 accounts may follow.'),
     types: z.array(ReportRowSchema).describe('One row for each type that occurs in `rows`.'),
     total: ReportRowSchema,
     net_income: Decimal.describe('Income minus expenses: within the range, or up to its end in a balance sheet.'),
@@ -64,12 +70,19 @@ export const ReportSchema = namedSchema(
       .object({ year_start: Microseconds, retained: Decimal, current_year: Decimal })
       .optional()
       .describe('In a report with a fiscal year, the net income from before that year and from within it.'),
+    conversion: z
+      .object({ base: Text, rates: z.array(z.object({ ledger: Text, rate: Decimal })) })
+      .optional()
+      .describe('In a report in a base currency, the rate of each ledger that it covers.'),
     ...POSITION_FIELDS,
   }),
 );
 
 const END_TIME_PARAMETERS = {
-  ...LEDGER_PARAMETER,
+  ledger: Text.optional().meta({ description: 'Code of the ledger. Give this or `base`.', examples: ['USD'] }),
+  base: optionalText('Code of the ledger into whose currency several ledgers are converted.'),
+  rates: optionalList('With `base`: what one unit of each other ledger is worth, such as `JPY:0.0061,USD:0.92`.'),
+  ledgers: optionalList('With `base`: the ledgers to cover, such as `EUR,JPY`. Default: all that you may read.'),
   to: optionalText('End of the range, exclusive: a date or a time.'),
   time_zone: optionalText('The zone of dates, and of times without an offset, such as Europe/Paris. Default: UTC.'),
   by: z.enum(['posting', 'effective']).default('effective').describe('Which time of a transfer counts.'),
@@ -77,6 +90,15 @@ const END_TIME_PARAMETERS = {
   prefix: optionalText('Only accounts whose names begin with this text.'),
   ...CONSISTENCY_PARAMETERS,
 };
+
+function parseConversion(query: URLSearchParams): Conversion | undefined {
+  if (!['base', 'rates', 'ledgers'].some((name) => query.has(name))) return undefined;
+  return {
+    base: query.get('base') ?? '',
+    rates: query.getAll('rates').flatMap(splitRates),
+    ledgers: query.getAll('ledgers').flatMap(splitLedgerCodes),
+  };
+}
 
 function reportRoute(kind: ReportKind, id: string, summary: string): Route {
   return route(`GET /api/v1/reports/${kind}`, {
@@ -112,8 +134,11 @@ function reportRoute(kind: ReportKind, id: string, summary: string): Route {
         depth: wholeNumber(query, 'depth'),
         prefix: query.get('prefix') ?? '',
       };
-      const { value, position } = await readReport(node.ledger, reportRequest, consistencyOf(query), request);
-      return ok({ ledger: reportRequest.ledger, ...value, ...position });
+      const conversion = parseConversion(query);
+      const { value, position } = await (conversion
+        ? readConvertedReport(node.ledger, reportRequest, conversion, consistencyOf(query), request)
+        : readReport(node.ledger, reportRequest, consistencyOf(query), request));
+      return ok({ ledger: conversion?.base ?? reportRequest.ledger, ...value, ...position });
     },
   });
 }

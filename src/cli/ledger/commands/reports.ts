@@ -1,7 +1,8 @@
 /** The `totals` and `report` commands. */
 import { type Command } from 'commander';
-import { type Accounting, type BalanceSheetOptions, type Report } from '../../../client';
+import { type Accounting, type BalanceSheetOptions, type Report, type ReportOptions } from '../../../client';
 import { definedFields } from '../../../platform/values';
+import { formatRates, splitLedgerCodes, splitRates } from '../../../text/rates';
 import { wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, consistencyOf, type ConsistencyOptions } from '../consistency';
 import { noteEffectiveBalance } from '../effective-balance-note';
@@ -32,6 +33,9 @@ type ReportFlags = ConsistencyOptions &
   ZonedRangeFlags &
   Pick<BalanceSheetOptions, 'fiscalYearStart' | 'by' | 'depth' | 'prefix'> & {
     readonly ledger?: string;
+    readonly base?: string;
+    readonly rates?: readonly string[];
+    readonly ledgers?: readonly string[];
     readonly details: boolean;
   };
 
@@ -85,9 +89,20 @@ export function addReportCommands(program: Command, session: () => Session): voi
         wholeNumberParser('--depth', 1, 64),
       )
       .option('--prefix <text>', 'only accounts whose names begin with this text')
+      .option('--base <code>', 'instead of --ledger: convert several ledgers to the currency of this one')
+      .option(
+        '--rates <list>',
+        'with --base: what one unit of each ledger is worth, such as JPY:0.0061,USD:0.92',
+        append,
+      )
+      .option('--ledgers <list>', 'with --base: the ledgers to cover, such as EUR,JPY (default: all)', append)
       .option(...DETAILS_OPTION);
     addConsistencyOptions(command).action((flags: ReportFlags) => report(session(), definition, flags));
   }
+}
+
+function append(value: string, earlier: readonly string[] = []): string[] {
+  return [...earlier, value];
 }
 
 async function printTotals(session: Session, pattern: string, flags: TotalsFlags): Promise<void> {
@@ -117,17 +132,43 @@ async function report(session: Session, { method, print }: ReportDefinition, fla
   const options = {
     ...zonedRange(flags),
     ...definedFields({ by, depth, prefix, fiscalYearStart }),
+    ...conversionOf(flags),
     consistency: consistencyOf(flags),
   };
   const [ledger, result] = await session.withClient(async (client) => {
-    const code = flags.ledger ?? (await chosenLedger(client, undefined)).code;
+    const code = flags.base ?? flags.ledger ?? (await chosenLedger(client, undefined)).code;
     return [code, await client.accounting[method](code, options)] as const;
   });
+  const ledgers = result.conversion?.rates.map((rate) => rate.ledger) ?? [ledger];
   const details =
     flags.details && session.output.format === 'csv'
-      ? await session.withClient((client) => readReportDetails(client, ledger, result.rows))
+      ? await session.withClient((client) => readReportDetails(client, ledgers, result.rows))
       : { columns: [], cellsOf: () => [] };
-  print(session.output, result, details);
+  const { conversion } = result;
+  const { format } = session.output;
+  print(session.output, result, conversion && format === 'csv' ? withRateColumns(details, conversion) : details);
+  if (conversion && format === 'table')
+    session.output.line(`Amounts are in ${conversion.base}, at the rates ${formatRates(conversion.rates)}.`);
+}
+
+function conversionOf({ ledger, base, rates, ledgers }: ReportFlags): Pick<ReportOptions, 'rates' | 'ledgers'> {
+  if (base === undefined) {
+    if (rates ?? ledgers) throw new UsageError('report: --rates and --ledgers need --base');
+    return {};
+  }
+  if (ledger !== undefined) throw new UsageError('report: give --ledger or --base, but not both');
+  const rateOf = new Map<string, string>();
+  for (const { ledger: code, rate } of (rates ?? []).flatMap(splitRates)) {
+    if (rateOf.has(code)) throw new UsageError(`report: --rates has more than one rate for ${code}`);
+    rateOf.set(code, rate);
+  }
+  return { rates: Object.fromEntries(rateOf), ...(ledgers && { ledgers: ledgers.flatMap(splitLedgerCodes) }) };
+}
+
+/** A CSV file has no place for a note, so each of its rows names the rates. */
+function withRateColumns(details: ReportDetails, { base, rates }: NonNullable<Report['conversion']>): ReportDetails {
+  const cells = [base, formatRates(rates)];
+  return { columns: [...details.columns, 'base', 'rates'], cellsOf: (row) => [...details.cellsOf(row), ...cells] };
 }
 
 /**
@@ -135,14 +176,14 @@ async function report(session: Session, { method, print }: ReportDefinition, fla
  */
 function printTrialBalance(output: Output, result: Report, details: ReportDetails): void {
   const rows = [...result.rows, ...(output.format === 'csv' ? [] : [{ ...result.total, name: 'total' }])];
-  const cells = rows.map(({ name, type, opening, debits, credits, closing }) => [
+  const cells = rows.map(({ name, type, accounts, opening, debits, credits, closing }) => [
     name,
     type ?? undefined,
     opening,
     debits,
     credits,
     closing,
-    ...details.cellsOf(name),
+    ...details.cellsOf({ name, accounts }),
   ]);
   output.list(result, ['account', 'type', 'opening', 'debits', 'credits', 'closing', ...details.columns], cells);
 }
@@ -166,13 +207,13 @@ function printByType(output: Output, result: Report, details: ReportDetails, las
   const cells = result.types.flatMap(({ type, amount }): Cell[][] => {
     const rows = result.rows
       .filter((row) => row.type === type)
-      .map((row) => [type ?? undefined, row.name, row.amount, ...details.cellsOf(row.name)]);
+      .map((row) => [type ?? undefined, row.name, row.amount, ...details.cellsOf(row)]);
     return isCsv ? rows : [...rows, [type ?? undefined, 'total', amount]];
   });
   output.list(
     result,
     ['type', 'account', 'amount', ...details.columns],
-    [...cells, ...lastRows.map((row) => [...row, ...details.cellsOf('')])],
+    [...cells, ...lastRows.map((row) => [...row, ...details.cellsOf({ name: '', accounts: 0 })])],
   );
   const { accounts = 0, names = [] } = result.uncovered ?? {};
   if (accounts === 0 || output.json) return;

@@ -253,7 +253,7 @@ class GetDailyBalancesResponse(_message.Message):
     def __init__(self, ledger: _Optional[str] = ..., days: _Optional[_Iterable[_Union[DailyBalance, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
 
 class GetReportRequest(_message.Message):
-    __slots__ = ("ledger", "kind", "to", "by", "depth", "prefix", "consistency", "fiscal_year_start", "time_zone")
+    __slots__ = ("ledger", "kind", "to", "by", "depth", "prefix", "consistency", "fiscal_year_start", "time_zone", "conversion")
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     FROM_FIELD_NUMBER: _ClassVar[int]
@@ -264,6 +264,7 @@ class GetReportRequest(_message.Message):
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
     FISCAL_YEAR_START_FIELD_NUMBER: _ClassVar[int]
     TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    CONVERSION_FIELD_NUMBER: _ClassVar[int]
     ledger: str
     kind: ReportKind
     to: int
@@ -273,7 +274,26 @@ class GetReportRequest(_message.Message):
     consistency: _ledger_pb2.Consistency
     fiscal_year_start: str
     time_zone: str
-    def __init__(self, ledger: _Optional[str] = ..., kind: _Optional[_Union[ReportKind, str]] = ..., to: _Optional[int] = ..., by: _Optional[_Union[_ledger_pb2.TimeBasis, str]] = ..., depth: _Optional[int] = ..., prefix: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ..., fiscal_year_start: _Optional[str] = ..., time_zone: _Optional[str] = ..., **kwargs) -> None: ...
+    conversion: Conversion
+    def __init__(self, ledger: _Optional[str] = ..., kind: _Optional[_Union[ReportKind, str]] = ..., to: _Optional[int] = ..., by: _Optional[_Union[_ledger_pb2.TimeBasis, str]] = ..., depth: _Optional[int] = ..., prefix: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ..., fiscal_year_start: _Optional[str] = ..., time_zone: _Optional[str] = ..., conversion: _Optional[_Union[Conversion, _Mapping]] = ..., **kwargs) -> None: ...
+
+class Conversion(_message.Message):
+    __slots__ = ("base", "rates", "ledgers")
+    BASE_FIELD_NUMBER: _ClassVar[int]
+    RATES_FIELD_NUMBER: _ClassVar[int]
+    LEDGERS_FIELD_NUMBER: _ClassVar[int]
+    base: str
+    rates: _containers.RepeatedCompositeFieldContainer[ExchangeRate]
+    ledgers: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, base: _Optional[str] = ..., rates: _Optional[_Iterable[_Union[ExchangeRate, _Mapping]]] = ..., ledgers: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class ExchangeRate(_message.Message):
+    __slots__ = ("ledger", "rate")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    RATE_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    rate: str
+    def __init__(self, ledger: _Optional[str] = ..., rate: _Optional[str] = ...) -> None: ...
 
 class ReportRow(_message.Message):
     __slots__ = ("name", "type", "accounts", "opening", "debits", "credits", "closing", "amount")
@@ -296,7 +316,7 @@ class ReportRow(_message.Message):
     def __init__(self, name: _Optional[str] = ..., type: _Optional[_Union[_record_pb2.AccountType, str]] = ..., accounts: _Optional[int] = ..., opening: _Optional[str] = ..., debits: _Optional[str] = ..., credits: _Optional[str] = ..., closing: _Optional[str] = ..., amount: _Optional[str] = ...) -> None: ...
 
 class GetReportResponse(_message.Message):
-    __slots__ = ("rows", "types", "total", "net_income", "closed", "position", "uncovered", "earnings")
+    __slots__ = ("rows", "types", "total", "net_income", "closed", "position", "uncovered", "earnings", "conversion")
     ROWS_FIELD_NUMBER: _ClassVar[int]
     TYPES_FIELD_NUMBER: _ClassVar[int]
     TOTAL_FIELD_NUMBER: _ClassVar[int]
@@ -305,6 +325,7 @@ class GetReportResponse(_message.Message):
     POSITION_FIELD_NUMBER: _ClassVar[int]
     UNCOVERED_FIELD_NUMBER: _ClassVar[int]
     EARNINGS_FIELD_NUMBER: _ClassVar[int]
+    CONVERSION_FIELD_NUMBER: _ClassVar[int]
     rows: _containers.RepeatedCompositeFieldContainer[ReportRow]
     types: _containers.RepeatedCompositeFieldContainer[ReportRow]
     total: ReportRow
@@ -313,7 +334,8 @@ class GetReportResponse(_message.Message):
     position: _ledger_pb2.ReadPosition
     uncovered: UncoveredAccounts
     earnings: Earnings
-    def __init__(self, rows: _Optional[_Iterable[_Union[ReportRow, _Mapping]]] = ..., types: _Optional[_Iterable[_Union[ReportRow, _Mapping]]] = ..., total: _Optional[_Union[ReportRow, _Mapping]] = ..., net_income: _Optional[str] = ..., closed: bool = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ..., uncovered: _Optional[_Union[UncoveredAccounts, _Mapping]] = ..., earnings: _Optional[_Union[Earnings, _Mapping]] = ...) -> None: ...
+    conversion: Conversion
+    def __init__(self, rows: _Optional[_Iterable[_Union[ReportRow, _Mapping]]] = ..., types: _Optional[_Iterable[_Union[ReportRow, _Mapping]]] = ..., total: _Optional[_Union[ReportRow, _Mapping]] = ..., net_income: _Optional[str] = ..., closed: bool = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ..., uncovered: _Optional[_Union[UncoveredAccounts, _Mapping]] = ..., earnings: _Optional[_Union[Earnings, _Mapping]] = ..., conversion: _Optional[_Union[Conversion, _Mapping]] = ...) -> None: ...
 
 class UncoveredAccounts(_message.Message):
     __slots__ = ("accounts", "names")

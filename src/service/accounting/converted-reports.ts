@@ -1,0 +1,99 @@
+/** Reports over several ledgers in one base currency, at rates that the caller gives. */
+import { type Consistency } from '../../group/node-port';
+import { type Books } from '../../ledger/accounting/accounting-table';
+import { type LedgerReader } from '../../ledger/reader';
+import { type Ledger } from '../../partitions/ledger';
+import { definedFields } from '../../platform/values';
+import { type Access } from '../../security/access';
+import { accountObject } from '../../security/permissions/objects';
+import { type CallContext } from '../call-context';
+import { withoutDeadline } from '../deadline';
+import { invalid } from '../errors';
+import { type Read, readAt } from '../ledger/reads';
+import { checkedRates, checkLedgerCount, type Conversion, conversionError } from './conversion';
+import { addConverted, NO_EXACT_SUMS, roundSums } from './converted-sums';
+import { existingLedger } from './ledger-lookup';
+import { authorizeNames } from './readable-names';
+import { buildReport, checkRowCount, type Report } from './report-rows';
+import { catchUpWithClose, chartOfRange, checkedQuery, readReportSums, type ReportRequest } from './reports';
+import { typeSums } from './type-sums';
+
+interface CoveredLedger {
+  readonly code: string;
+  readonly scale: number;
+  readonly books: Books;
+}
+
+/** Throws RATE_MISSING if a covered ledger has no rate, but has postings before the end of the range. */
+export async function readConvertedReport(
+  ledger: Ledger,
+  request: ReportRequest,
+  conversion: Conversion,
+  consistency: Consistency,
+  { access, budget, quotaOwner }: CallContext,
+): Promise<Read<Report>> {
+  if (request.ledger !== '') throw conversionError('ledger', 'Give a ledger or a base currency, but not both.');
+  const { base } = conversion;
+  const rates = checkedRates(conversion);
+  const query = checkedQuery(request);
+  const { value, position } = await readAt(ledger, consistency, budget, (reader) => ({
+    covered: coveredLedgers(reader, access, conversion, query.prefix),
+    scale: existingLedger(reader, base).scale,
+  }));
+  // Each query may need most of the default time, and an HTTP caller cannot ask for more.
+  const steps = { budget: budget.isDefault ? withoutDeadline(budget) : budget, quotaOwner };
+  const rated = value.covered.flatMap((each) => {
+    const rate = rates.get(each.code);
+    return rate === undefined ? [] : [{ ...each, ...chartOfRange(each.books, request.to), rate }];
+  });
+  if (rated.some(({ closed }) => closed)) await catchUpWithClose(ledger, consistency, budget);
+  const missing: string[] = [];
+  for (const { code, scale } of value.covered.filter(({ code }) => !rates.has(code))) {
+    const selection = { ledger: code, by: query.by, prefix: query.prefix, ...definedFields({ to: query.to }) };
+    const sumsOf = await typeSums(ledger, { ...selection, chart: undefined, scale }, steps);
+    if (sumsOf(undefined).accounts > 0) missing.push(code);
+  }
+  if (missing.length > 0) {
+    const message =
+      `These ledgers have postings but no rate: ${missing.join(', ')}. Give the value of one unit of each in ${base}, ` +
+      'or choose the ledgers of the report with "ledgers".';
+    throw invalid('rates', 'RATE_MISSING', message);
+  }
+  let exact = NO_EXACT_SUMS;
+  for (const each of rated) {
+    exact = addConverted(exact, await readReportSums(ledger, each, query, steps), each.rate);
+    checkRowCount(exact.sums.filter(({ accounts }) => accounts > 0));
+  }
+  const report = {
+    ...buildReport(query, roundSums(query.kind, exact, value.scale)),
+    closed: rated.length > 0 && rated.every(({ closed }) => closed),
+    conversion: { base, rates: rated.map(({ code, rate }) => ({ ledger: code, rate })) },
+  };
+  return { value: report, position };
+}
+
+/**
+ * Returns the ledgers of a report, ordered by code. A ledger in which the caller may read nothing under the prefix is
+ * left out unless the request names it. One that the caller may read only in part is refused, as in its own report.
+ */
+function coveredLedgers(
+  reader: LedgerReader,
+  access: Access,
+  { base, rates, ledgers }: Conversion,
+  prefix: string,
+): CoveredLedger[] {
+  const mayReadSome = (code: string, start: string): boolean =>
+    access.grants.allowsAnyWithPrefix('read', accountObject('read', code, start));
+  // The report reveals that the base exists, and its scale, even if it does not cover that ledger.
+  if (!mayReadSome(base, '')) authorizeNames(access, base, prefix);
+  const readable = reader.ledgers().filter(({ code }) => mayReadSome(code, prefix));
+  const named = rates.map(({ ledger }) => ledger).filter((code) => code !== base);
+  const codes = new Set(ledgers.length > 0 ? ledgers : [...readable.map(({ code }) => code), ...named]);
+  // An empty report would tell this caller that there are no postings.
+  if (codes.size === 0) codes.add(base);
+  checkLedgerCount(codes.size);
+  for (const code of codes) authorizeNames(access, code, prefix);
+  return [...codes]
+    .sort()
+    .map((code) => ({ code, scale: existingLedger(reader, code).scale, books: reader.books(code) }));
+}
