@@ -106,6 +106,8 @@ export interface PastTransfersQuery extends CallerQuery {
   readonly account?: number;
   /** Takes the place of `account`. The entries have no balance, and a transfer within the tree changes nothing. */
   readonly tree?: AccountTree;
+  /** With `asJson`, the entries of a tree do get balances. They continue from this one, in minor units, on a later page. */
+  readonly startBalance?: string;
   /** The names of the tree's accounts in all partitions, if refused payments to them are to be listed too. */
   readonly refusedTo?: readonly string[];
   readonly side?: 'debit' | 'credit';
@@ -362,6 +364,8 @@ export interface PastTransfersResult extends Partial<TreeResult> {
   readonly transfers: readonly PastTransfer[];
   /** The transfers as the HTTP API returns them. If this is set, `transfers` is empty. */
   readonly json?: string;
+  /** With the `json` of a tree: the balance at the end of the page, in minor units. */
+  readonly endBalance?: string;
   /** Where the next page begins; undefined for the last page. Any page can be shorter than `limit`, or even empty. */
   readonly next?: ListCursor;
   /** For a merged list: the rank of each transfer, followed by that of `next` if it has a `scannedTime`. */

@@ -197,6 +197,10 @@ async function expectFilteredLists(customer: string): Promise<void> {
   const members = membersOf(customer);
   const all = (await list('transfers?result=any&page_size=1000')).rows;
   const keyOf = ({ id, pending_id, kind }: any): string => `${kind} ${id || pending_id}`;
+  for (const newestFirst of [false, true]) {
+    const whole = await list(`transfers?account=${customer}&subaccounts=true&page_size=25&newest_first=${newestFirst}`);
+    expectToAddUp({ ...whole, rows: whole.rows.map(({ entry }: any) => entry) }, newestFirst);
+  }
   const filters: [string, (row: any) => boolean][] = [
     ['result=any', () => true],
     ['result=refused', ({ result }) => result !== 'ok'],

@@ -7,7 +7,6 @@ import {
   type PastTransfersResult,
   type PastTransfersQuery,
 } from '../../partitions/history';
-import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
 import { AccountNames } from './account-names';
 import {
@@ -23,6 +22,7 @@ import { type HistoryDatabase } from './history-database';
 import { parseMinorUnits } from './number-parsing';
 import { withCutResolved, withRanks } from './round-order';
 import { readRowDetails } from './row-details';
+import { addRunningBalances } from './running-balances';
 import { countDated, MAX_SCOPE_WINDOW_ROWS, sparseCost, type SparseIndex } from './sparse-scans';
 import { INFINITE_TIME } from './sql-fragments';
 import { COLUMN, entryOf, type Mutable, type RowDetails, transferOf, treeEntryOf } from './transfer-row';
@@ -188,7 +188,16 @@ export async function readTransfersIn(
     isScanned ? scanTransfers(source, query, treeRange) : { page: { asOf: range.visible, transfers: [] }, state },
     includesAllMovements(query) ? readTreeBalances(source, tree, query, treeRange) : undefined,
   ]);
-  return { page: Object.assign(scanned.page, balances, { members: namesAndHandlesOf(members) }), state };
+  const page: Mutable<PastTransfersResult> = Object.assign(scanned.page, balances, {
+    members: namesAndHandlesOf(members),
+  });
+  if (balances && query.asJson) {
+    const { newestFirst, startBalance } = query;
+    const first = (newestFirst ? balances.closing : balances.opening).posted;
+    const start = startBalance === undefined ? parseMinorUnits(first, tree.scale) : BigInt(startBalance);
+    page.endBalance = String(addRunningBalances(page.transfers, start, tree.scale, newestFirst));
+  }
+  return { page, state };
 }
 
 interface PageAndState {
@@ -277,17 +286,13 @@ function transfersOf(
   details: RowDetails & { readonly scale: number },
   runningBalance: bigint | undefined,
 ): PastTransfer[] {
-  return rows.map(({ row, reversedBy }) => {
+  const transfers = rows.map(({ row, reversedBy }) => {
     const transfer = transferOf(row, reversedBy, details, grouped);
-    if (account === undefined) return transfer;
-    const { scale } = details;
-    const entry = (transfer.entry = entryOf(row, account, scale, by === 'posting'));
-    if (runningBalance === undefined) return transfer;
-    const change = parseMinorUnits(entry.change, scale);
-    entry.balance = formatMinor(newestFirst ? runningBalance : runningBalance + change, scale);
-    runningBalance += newestFirst ? -change : change;
+    if (account !== undefined) transfer.entry = entryOf(row, account, details.scale, by === 'posting');
     return transfer;
   });
+  if (runningBalance !== undefined) addRunningBalances(transfers, runningBalance, details.scale, newestFirst);
+  return transfers;
 }
 
 function treeTransfersOf(

@@ -4,7 +4,6 @@
  * opening balance and the changes add up to the closing balance whatever is written meanwhile.
  */
 import { type Consistency } from '../../group/node-port';
-import { formatMinor } from '../../ledger/commands/amounts';
 import {
   type AccountTree,
   type ListCursor,
@@ -17,6 +16,7 @@ import {
 import { type Ledger } from '../../partitions/ledger';
 import { sumOfTotals } from '../../projection/history/balance-query';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
+import { addRunningBalances } from '../../projection/history/running-balances';
 import { type CallContext } from '../call-context';
 import { remainingTimeoutMs, remainingWorkMs, withDeadline, withTimeout } from '../deadline';
 import { mayListRefusedPayments } from './account-refusals';
@@ -43,11 +43,13 @@ interface PartitionPage {
   readonly result: PastTransfersResult;
 }
 
+/** @param prefersJson asks for the `json` of the page, unless this node has to merge or filter its rows */
 export async function readTreePage(
   ledger: Ledger,
   list: CheckedTreeQuery,
   consistency: Consistency,
   caller: CallContext,
+  prefersJson: boolean,
 ): Promise<TransferPage> {
   const budget = withDeadline(caller.budget, performance);
   const context = { ...caller, budget };
@@ -55,21 +57,16 @@ export async function readTreePage(
   const { sources, refusedTo } = await sourcesOf(ledger, tree, list, consistency, context);
   const wanted: PastTransfersQuery = { ...list.query, tree, caller: context.quotaOwner };
   const conceals = mayListRefusals(wanted) && !context.access.grants.allowsAll('read');
+  const asJson = prefersJson && sources.length === 1 && !conceals && !wanted.grouped;
   const query = {
     ...(conceals ? queryForConcealment(wanted) : wanted),
     ...(refusedTo && { refusedTo }),
     ...(sources.length > 1 && { merged: {} }),
+    ...(asJson && { asJson, ...(list.token && { startBalance: String(list.token.balance) }) }),
   };
   const read: ReadPartition = ({ partition, needs }, request) =>
     withTimeout(ledger.history(partition, request, needs, remainingWorkMs(budget)), remainingTimeoutMs(budget), 'read');
-  const allPages = await Promise.all(
-    sources.map(async (source, i): Promise<PartitionPage> => {
-      const { partition, asOf } = source;
-      const place = list.token?.cursors[i]?.place;
-      const result = await read(source, { ...query, ...(asOf && (place ? { after: { asOf, place } } : { asOf })) });
-      return { cursor: { partition, asOf: result.asOf, place }, result };
-    }),
-  );
+  const allPages = await readPages(sources, list, query, read);
   const members = allPages.flatMap(({ result }) => result.members ?? []);
   checkMembers(context.access, tree, members);
   requireMembers(list.tree, tree, members);
@@ -83,14 +80,24 @@ export async function readTreePage(
   const shown = conceals
     ? await withConcealedRefusals(ledger, statement.transfers, wanted, context)
     : statement.transfers;
-  const [{ cursor }] = allPages as [PartitionPage];
+  const [
+    {
+      cursor,
+      result: { json },
+    },
+  ] = allPages as [PartitionPage];
   const { token, offset } =
     sources.length > 1
       ? ledger.position()
       : { token: ledger.partition(cursor.partition).tokenFor(cursor.asOf.index), offset: cursor.asOf.offset };
   return {
     owner: { account: tree.name, ledger: tree.ledger, accounts: members.length },
-    answer: { ...statement, asOf: cursor.asOf, transfers: await withReadableAccounts(ledger, shown, context) },
+    answer: {
+      ...statement,
+      ...(json !== undefined && { json }),
+      asOf: cursor.asOf,
+      transfers: await withReadableAccounts(ledger, shown, context),
+    },
     nextPageToken: isEnd ? '' : encodeTreePageToken(ledger, { balance, cursors }, list.queryKey),
     position: { token, offset },
   };
@@ -113,6 +120,22 @@ async function sourcesOf(
   if (!listsRefusedPayments) return { sources };
   const ofHomes = sources.filter(({ partition }) => homes.includes(partition));
   return { sources, refusedTo: (await readTreeMembers(ledger, tree, ofHomes, context)).map(({ name }) => name) };
+}
+
+function readPages(
+  sources: readonly TreeSource[],
+  list: CheckedTreeQuery,
+  query: PastTransfersQuery,
+  read: ReadPartition,
+): Promise<PartitionPage[]> {
+  return Promise.all(
+    sources.map(async (source, i): Promise<PartitionPage> => {
+      const { partition, asOf } = source;
+      const place = list.token?.cursors[i]?.place;
+      const result = await read(source, { ...query, ...(asOf && (place ? { after: { asOf, place } } : { asOf })) });
+      return { cursor: { partition, asOf: result.asOf, place }, result };
+    }),
+  );
 }
 
 /** Gives the rows cluster-wide handles. A grouped statement shows none. */
@@ -184,12 +207,9 @@ function withBalances(
       by,
     );
   const [opening, closing] = [sumOf('opening'), sumOf('closing')];
-  let balance = token?.balance ?? parseMinorUnits((newestFirst ? closing : opening).posted, scale);
-  for (const { entry } of transfers) {
-    if (!entry) throw new Error('A row in the list of an account tree has no entry.');
-    const change = parseMinorUnits(entry.change, scale);
-    Object.assign(entry, { balance: formatMinor(newestFirst ? balance : balance + change, scale) });
-    balance += newestFirst ? -change : change;
-  }
+  const start = token?.balance ?? parseMinorUnits((newestFirst ? closing : opening).posted, scale);
+  const endOfJson = pages[0]?.result.endBalance;
+  const balance =
+    endOfJson === undefined ? addRunningBalances(transfers, start, scale, newestFirst) : BigInt(endOfJson);
   return { transfers, opening, closing, balance };
 }
