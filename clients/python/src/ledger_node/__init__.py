@@ -5,8 +5,9 @@ same id, and resume streams on another node. A call raises `Refused` if the ledg
 if there was no decision.
 """
 
-from ._accounting import DailyBalance, Report, ReportRow, StatementRow, Totals
+from ._accounting import DailyBalance, Earnings, Report, ReportRow, StatementRow, Totals
 from ._async_client import AsyncClient
+from ._books import AccountType, Chart, ChartEntry, ClosedPeriod, ClosePreview
 from ._client import Client
 from ._consistency import at_least, stale
 from ._credentials import Tls, token_file
@@ -39,15 +40,21 @@ from .proto.log_pb2 import RecordFilter
 __all__ = [
     "UNLIMITED",
     "Account",
+    "AccountType",
     "Amount",
     "AsyncClient",
     "Balance",
     "CallFailed",
+    "Chart",
+    "ChartEntry",
     "Client",
+    "ClosePreview",
+    "ClosedPeriod",
     "Condition",
     "Consistency",
     "DailyBalance",
     "Destination",
+    "Earnings",
     "Event",
     "EventPage",
     "EventRequest",

@@ -1,7 +1,7 @@
 """Totals, reports, journals and reconciliation. They need a projection, and accounting.proto documents their fields."""
 
 import codecs
-from collections.abc import AsyncGenerator, Mapping
+from collections.abc import AsyncGenerator, Iterable, Mapping
 from contextlib import aclosing
 from dataclasses import dataclass, field
 from datetime import date, datetime
@@ -9,15 +9,13 @@ from decimal import Decimal
 from typing import Literal
 
 from ._arguments import names_wrong_arguments
-from ._caller import Caller
-from ._errors import too_old
+from ._books import account_type_of
+from ._caller import ACCOUNTING, Caller
+from ._errors import CallFailed, too_old
 from ._inputs import point_in_time
-from ._values import Time, label_dict, label_list, microseconds, optional_decimal, time_of
+from ._values import Amount, Time, amount_text, label_dict, label_list, microseconds, names, optional_decimal, time_of
 from .proto import accounting_pb2 as pb
 from .proto.ledger_pb2 import BY_EFFECT, BY_POSTING, Consistency
-from .proto.record_pb2 import AccountType
-
-_ACCOUNTING = "/ledger.v1.Accounting/"
 
 
 @dataclass(slots=True)
@@ -94,6 +92,15 @@ class ReportRow:
 
 
 @dataclass(slots=True)
+class Earnings:
+    """The net income from before the fiscal year and from within it."""
+
+    year_start: datetime
+    retained: Decimal
+    current_year: Decimal
+
+
+@dataclass(slots=True)
 class Report:
     rows: list[ReportRow]
     types: list[ReportRow]
@@ -103,9 +110,38 @@ class Report:
     message: pb.GetReportResponse = field(repr=False)
     """The generated message, which has the remaining fields."""
 
+    @property
+    def earnings(self) -> Earnings | None:
+        """A balance sheet has them, and so does a trial balance with `fiscal_year_start`."""
+        if not self.message.HasField("earnings"):
+            return None
+        m = self.message.earnings
+        return Earnings(time_of(m.year_start), Decimal(m.retained), Decimal(m.current_year))
+
+    @property
+    def uncovered_accounts(self) -> int:
+        """How many accounts with postings the chart does not cover. They are not part of the net income."""
+        return self.message.uncovered.accounts
+
+    @property
+    def rates(self) -> dict[str, Decimal]:
+        """The rate of each ledger in a report in a base currency. Otherwise it is empty."""
+        return {each.ledger: Decimal(each.rate) for each in self.message.conversion.rates}
+
+
+def _conversion(base: str, rates: Mapping[str, Amount] | None, ledgers: Iterable[str] | None) -> pb.Conversion | None:
+    if rates is None and ledgers is None:
+        return None
+    codes = None if ledgers is None else names(ledgers)
+    # The server would read this as "all ledgers".
+    if codes == []:
+        raise ValueError("The argument ledgers must name at least one ledger.")
+    messages = [pb.ExchangeRate(ledger=code, rate=amount_text(rate)) for code, rate in (rates or {}).items()]
+    return pb.Conversion(base=base, rates=messages, ledgers=codes)
+
 
 def _row_of(m: pb.ReportRow) -> ReportRow:
-    type = AccountType.Name(m.type).lower() if m.type else None
+    type = account_type_of(m.type)
     return ReportRow(m.name, type, m.accounts, *map(Decimal, (m.opening, m.debits, m.credits, m.closing, m.amount)))
 
 
@@ -138,7 +174,7 @@ class AccountingCalls:
             at=point,
             consistency=consistency,
         )
-        m = await self._caller.call(_ACCOUNTING + "GetTotals", request, pb.GetTotalsResponse, "read", timeout)
+        m = await self._caller.call(ACCOUNTING + "GetTotals", request, pb.GetTotalsResponse, "read", timeout)
         return Totals(m.accounts, Decimal(m.posted), Decimal(m.debits_posted), Decimal(m.credits_posted))
 
     async def statement(
@@ -175,7 +211,7 @@ class AccountingCalls:
             page_size=page_size,
             consistency=consistency,
         )
-        method = _ACCOUNTING + "GetStatement"
+        method = ACCOUNTING + "GetStatement"
         while True:
             page = await self._caller.call(method, request, pb.GetStatementResponse, "read", timeout)
             for row in page.rows:
@@ -213,7 +249,7 @@ class AccountingCalls:
             page_size=page_size,
             consistency=consistency,
         )
-        method = _ACCOUNTING + "GetDailyBalances"
+        method = ACCOUNTING + "GetDailyBalances"
         while True:
             page = await self._caller.call(method, request, pb.GetDailyBalancesResponse, "read", timeout)
             for m in page.days:
@@ -233,14 +269,23 @@ class AccountingCalls:
         by_effective_time: bool = True,
         depth: int = 0,
         prefix: str = "",
+        rates: Mapping[str, Amount] | None = None,
+        ledgers: Iterable[str] | None = None,
         fiscal_year_start: str = "",
         time_zone: str = "",
         consistency: Consistency | None = None,
         timeout: float | None = None,
     ) -> Report:
-        """Returns a report. A `date` means the start of that day in `time_zone`, which is UTC by default."""
+        """Returns a report. A `date` means the start of that day in `time_zone`, which is UTC by default.
+
+        With `rates`, such as {"JPY": "0.0061"}, it converts `ledgers` to the currency of `ledger`. By default, these
+        are all that the caller may read. A last row "rounding" then has what the rounded rows lack.
+        """
+        conversion = _conversion(ledger, rates, ledgers)
         request = pb.GetReportRequest(
-            ledger=ledger,
+            # An older server would ignore the conversion, but it refuses a request without a ledger.
+            ledger=ledger if conversion is None else None,
+            conversion=conversion,
             kind=kind.upper(),
             to=microseconds(before, time_zone),
             by=BY_EFFECT if by_effective_time else BY_POSTING,
@@ -252,7 +297,12 @@ class AccountingCalls:
         )
         if since is not None:
             setattr(request, "from", microseconds(since, time_zone))
-        m = await self._caller.call(_ACCOUNTING + "GetReport", request, pb.GetReportResponse, "read", timeout)
+        try:
+            m = await self._caller.call(ACCOUNTING + "GetReport", request, pb.GetReportResponse, "read", timeout)
+        except CallFailed as error:
+            if conversion is not None and error.reason == "LEDGER_CODE_INVALID":
+                raise too_old("the base currency") from error
+            raise
         if kind != "income_statement" and fiscal_year_start and not m.HasField("earnings"):
             raise too_old("the start of the fiscal year")
         rows, types = list(map(_row_of, m.rows)), list(map(_row_of, m.types))
@@ -282,7 +332,7 @@ class AccountingCalls:
         if since is not None:
             setattr(request, "from", microseconds(since, time_zone))
         decoder = codecs.getincrementaldecoder("utf-8")()
-        chunks = self._caller.stream(_ACCOUNTING + "ExportJournal", request, pb.JournalChunk, "read", timeout)
+        chunks = self._caller.stream(ACCOUNTING + "ExportJournal", request, pb.JournalChunk, "read", timeout)
         async with aclosing(chunks):
             async for chunk in chunks:
                 if time_zone and not chunk.time_zone:
@@ -298,7 +348,7 @@ class AccountingCalls:
         writes = decides or request.apply
         with self._caller.session.accepted(writes):
             async for part in self._caller.stream(
-                _ACCOUNTING + "Reconcile", request, pb.ReconcileResponse, "idempotent" if writes else "read", timeout
+                ACCOUNTING + "Reconcile", request, pb.ReconcileResponse, "idempotent" if writes else "read", timeout
             ):
                 whole.MergeFrom(part)
         if decides and not whole.summary.HasField("applied"):

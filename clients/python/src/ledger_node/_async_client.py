@@ -12,6 +12,7 @@ from google.protobuf.message import Message
 from ._accounting import AccountingCalls
 from ._accounts import AccountCalls
 from ._arguments import names_wrong_arguments
+from ._books import BookCalls
 from ._caller import Caller, Kind, M
 from ._credentials import Tls, TokenCache
 from ._directory import Directory
@@ -23,7 +24,7 @@ from ._values import names
 
 
 @names_wrong_arguments
-class AsyncClient(AccountCalls, SettlementCalls, EventCalls, AccountingCalls, SqlCalls):
+class AsyncClient(AccountCalls, SettlementCalls, EventCalls, AccountingCalls, BookCalls, SqlCalls):
     """Share one client among the tasks of one event loop, so that it can batch their calls.
 
     Until that loop has ended, a call from another loop raises a RuntimeError and sends nothing.

@@ -28,6 +28,7 @@ M = TypeVar("M", bound=Message)
 # An `idempotent` write is safe to repeat. A `once` write is not repeated if it may have been applied.
 Kind = Literal["read", "idempotent", "once"]
 
+ACCOUNTING = "/ledger.v1.Accounting/"
 LEDGER = "/ledger.v1.Ledger/"
 LOG = "/log.v1.Log/"
 _BATCHED_READS = "GetAccount", "GetBalance", "GetBalances", "GetTransfer", "GetTransaction"
