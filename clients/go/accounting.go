@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"context"
+	"errors"
 	"io"
 	"iter"
 
@@ -41,9 +42,18 @@ func (c *Client) DailyBalances(ctx context.Context, request *ledgerv1.GetDailyBa
 	})
 }
 
-// Report returns a trial balance, a balance sheet or an income statement. It needs a projection.
+// Report returns a trial balance, a balance sheet or an income statement. For a report in a base currency, set Conversion
+// instead of Ledger. It needs a projection.
 func (c *Client) Report(ctx context.Context, request *ledgerv1.GetReportRequest) (*ledgerv1.GetReportResponse, error) {
+	// An older server would ignore the conversion, but it refuses a request without a ledger.
+	converts := request.GetConversion() != nil
+	if converts && request.Ledger != "" {
+		return nil, invalidArgument("Set Ledger or Conversion, but not both.")
+	}
 	report, err := call[ledgerv1.GetReportResponse](ctx, c, plan{method: ledgerv1.Accounting_GetReport_FullMethodName}, request)
+	if converts && errors.Is(err, ResultLedgerCodeInvalid) {
+		return nil, tooOld("the base currency")
+	}
 	if err == nil && request.Kind != ledgerv1.ReportKind_INCOME_STATEMENT && request.FiscalYearStart != "" && report.Earnings == nil {
 		return nil, tooOld("the start of the fiscal year")
 	}
