@@ -43,7 +43,7 @@ func TestKeepingTheBooks(t *testing.T) {
 	require(t, err == nil && len(chart.Accounts) == 2 && chart.Accounts[0].GetMinBalance() == "none", chart, err)
 	err = errors.Join(
 		client.OpenAccounts(ctx, &ledgerv1.AccountSpec{Name: "c7", Ledger: "EUR"},
-			&ledgerv1.AccountSpec{Name: "c7:may", Ledger: "EUR", Grant: &ledgerv1.GrantTerms{Of: "c7", ExpiresAt: proto.Uint64(end - 1)}}),
+			&ledgerv1.AccountSpec{Name: "c7:may", Ledger: "EUR", Grant: &ledgerv1.GrantTerms{Of: "c7", ExpiresAt: end - 1}}),
 		pay("EUR", "c7:may", "10"), pay("EUR", "sales:EUR", "98.50"), pay("JPY", "sales:JPY", "15894"))
 	require(t, err == nil, err)
 
