@@ -36,6 +36,17 @@ export class CreditShop {
     await this.fund(name, amount);
   }
 
+  /** Opens a grant with 7 and the first priority just before each of the next `count` commits of the owner's partition. */
+  openGrantsBeforeCommits(count: number): void {
+    const group = this.shop.groups[this.shop.ledger.partitionOf(OWNER)]!;
+    const open = async (): Promise<void> => {
+      group.beforeCommit = () => undefined;
+      await this.grant(`${OWNER}:promo-${count}`, 7, 5, 1);
+      if (--count > 0) group.beforeCommit = open;
+    };
+    group.beforeCommit = open;
+  }
+
   async fund(name: string, amount: number): Promise<void> {
     const [debit_account, credit_account] = amount > 0 ? ['mint', name] : [name, 'mint'];
     expect(await this.shop.pay([{ debit_account, credit_account, amount: String(Math.abs(amount)) }])).toBe('ok');

@@ -1,4 +1,5 @@
 /** What the node adds to the rules of grants: the list of grants, the defaults of follow-ups, and `spendable`. */
+import { systemClock } from '../../src/platform/environment';
 import { sendTogether } from '../support/service-calls';
 import { CreditShop, DAY_MS, JUNE, MAY, OWNER, paidBy, SHAPES, spendableIn } from './credit-shop';
 
@@ -68,15 +69,25 @@ describe.each(SHAPES)('sends with $partitions partitions', (shape) => {
     const answers = await Promise.all(await sendTogether(credits.shop.ledger, [local(10), old, local(25)]));
     expect(answers.map(paidBy)).toEqual([[`${JUNE} 10`], [`${MAY} 100`, `${JUNE} 20`], [`${JUNE} 20`, `${OWNER} 5`]]);
   });
+});
 
-  test('spend a grant that is opened while they are under way', async () => {
-    const group = credits.shop.groups[credits.shop.ledger.partitionOf(OWNER)]!;
+describe.each(SHAPES)('a send whose list of grants is outdated, with $partitions partitions', (shape) => {
+  const send = () => credits.spend(10, { id: '{c7} job', to: [{ account: '{c7}:used' }] });
+
+  beforeEach(async () => {
+    credits = await CreditShop.open(shape);
     await credits.shop.openAccounts(['{c7}:used']);
-    group.beforeCommit = () => {
-      group.beforeCommit = () => undefined;
-      return credits.grant('{c7}:promo', 7, 5, 1);
-    };
-    expect(paidBy(await credits.spend(10, { to: [{ account: '{c7}:used' }] }))).toEqual(['{c7}:promo 7', `${MAY} 3`]);
+  });
+
+  test('spends the grants that were opened meanwhile', async () => {
+    credits.openGrantsBeforeCommits(2);
+    expect(paidBy(await send())).toEqual(['{c7}:promo-2 7', '{c7}:promo-1 3']);
+  });
+
+  test('gives up after many attempts, and leaves its id unused', async () => {
+    credits.openGrantsBeforeCommits(33);
+    expect(paidBy(await send())).toBe('OVERLOADED');
+    expect(paidBy(await send())).toEqual(['{c7}:promo-33 7', '{c7}:promo-32 3']);
   });
 });
 
@@ -93,6 +104,13 @@ describe.each(SHAPES)('balances and follow-ups with $partitions partitions', (sh
     await credits.shop.expireAfter(DAY_MS);
     expect(await ownerBalance()).toMatchObject({ balance: { spendable: '550' }, grants: [{ account: JUNE }] });
     expect([await isExpired(MAY), await isExpired(JUNE), await isExpired(OWNER)]).toEqual([true, undefined, undefined]);
+    const { expires_at } = (await credits.call('GetAccount', { name: JUNE })).account.grant;
+    for (const time of [expires_at - 1, expires_at]) {
+      jest.spyOn(systemClock, 'wallMicros').mockReturnValue(time);
+      expect([await isExpired(JUNE), (await ownerBalance()).grants.length]).toEqual(
+        time < expires_at ? [undefined, 1] : [true, 0],
+      );
+    }
     expect(await credits.call('GetBalance', { account: OWNER })).not.toHaveProperty('balance.spendable');
     expect(await credits.call('GetBalance', { account: OWNER, grants: true, at: { offset: 1 } })).toMatchObject({
       error: 'QUERY_INVALID',

@@ -15,6 +15,7 @@ import { type CallContext } from '../call-context';
 import { noteRefusal, remainingWorkMs, withinBudget } from '../deadline';
 import { ItemError } from '../ledger/item-error';
 import { GRANTS, requireRules } from '../ledger/require-rules';
+import { retained } from '../limits/call-memory';
 import { type DecidedTransaction, type WriteServices, runSplit } from './run-transaction';
 
 /** A send lists its grants again at most this often. */
@@ -28,10 +29,9 @@ export async function sendWithGrants(
 ): Promise<DecidedTransaction> {
   const { ledger } = services;
   const { access, budget } = context;
-  // A replica of an older release could not even list the grants.
   await requireRules(ledger, GRANTS, budget);
   const listed = await ledger.lookUp(remainingWorkMs(budget), grantListerOf(request, access, isDryRun));
-  const result = listed && (await runSplit(services, listed, isDryRun, context));
+  const result = listed && (await runListed(services, listed, isDryRun, context));
   return result && !hasOutdatedGrants(result) ? result : sendWithCurrentGrants(services, request, isDryRun, context);
 }
 
@@ -61,6 +61,17 @@ export function grantListerOf(
   };
 }
 
+/** The list counts against the caller's buffer, because it can be far larger than the request. */
+function runListed(
+  services: WriteServices,
+  request: SplitRequest,
+  isDryRun: boolean,
+  context: CallContext,
+): Promise<DecidedTransaction> {
+  retained(context.budget.memory, () => request.order);
+  return runSplit(services, request, isDryRun, context);
+}
+
 export function hasOutdatedGrants({ outcome }: DecidedTransaction): boolean {
   return !(outcome instanceof ItemError) && needsRelisting(outcome);
 }
@@ -77,7 +88,7 @@ export async function sendWithCurrentGrants(
   try {
     for (let attempt = 0; attempt < MAX_RELISTINGS; attempt++) {
       const listing = relistGrants(services.ledger, request, attempt, remainingWorkMs(budget));
-      const result = await runSplit(services, await withinBudget(listing, budget, 'read'), isDryRun, context);
+      const result = await runListed(services, await withinBudget(listing, budget, 'read'), isDryRun, context);
       if (!hasOutdatedGrants(result)) return result;
     }
   } catch (error) {

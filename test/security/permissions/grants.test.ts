@@ -99,6 +99,20 @@ describe.each(SHAPES)('a send with grants and $partitions partitions', (shape) =
     expect(await call({ ...send, id: 'new' })).toEqual(HIDDEN_GRANT);
   });
 
+  test('can be repeated without the permission to force a later grant', async () => {
+    const send = credits.spending(120, { force: true });
+    const call = () => credits.call('Send', send, may('all transfer', ...each('force', OWNER, MAY, JUNE)));
+    await call();
+    await credits.grant('{c7}:later', 9, 5);
+    expect(paidBy(await call())).toEqual([`${MAY} 100`, `${JUNE} 20`]);
+  });
+
+  test('is refused, and not in doubt, if a foreign grant is opened while it is under way', async () => {
+    await credits.shop.openAccounts(['{c7}:used']);
+    credits.openGrantsBeforeCommits(1);
+    expect(await credits.spend(1, { to: [{ account: '{c7}:used' }] }, may(...SPEND, 'credit *'))).toEqual(HIDDEN_GRANT);
+  });
+
   test("says only that another tenant's id is taken", async () => {
     await credits.spend(120, { id: 'taken', return_balances: true });
     await credits.shop.openAccounts(['{c7}x']);
