@@ -249,6 +249,14 @@ describeUnless(missingCommit(RELEASE_WITH_RULES_7), 'with a follower of version 
     }
   });
 
+  test('that follower never answers a report in a base currency unconverted', async () => {
+    await expect(client.accounting.trialBalance('EUR', { rates: { JPY: '0.0061' } })).rejects.toThrow(
+      'too old for the option rates',
+    );
+    const response = await fetch(`http://${cluster.node(1).addresses.http}/api/v1/reports/income?base=EUR`);
+    expect(await response.json()).toMatchObject({ code: 'query_invalid' });
+  });
+
   test('every client settles a reservation without grants', () =>
     forAll(async (driver) => {
       const { step } = await newReservation('hold');
