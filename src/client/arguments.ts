@@ -316,9 +316,16 @@ export const spendingLimits = listOf(
   ),
 );
 
+/** In the request, zero means never, which is the opposite of what a caller who gives that time has asked for. */
+const expiry: Shape<Time> = (value) =>
+  time(value) ??
+  (Number(readTimeInput(value as Time)) === 0
+    ? { path: '', message: 'must not be 0. Leave it out if the grant never expires.' }
+    : undefined);
+
 const grant = objectOf<GrantInput>(
   'a grant',
-  { of: name, expiresAt: time, priority: uint32 },
+  { of: name, expiresAt: expiry, priority: uint32 },
   {
     required: ['of'],
     hints: { owner: 'of', expires: 'expiresAt', expiry: 'expiresAt' },

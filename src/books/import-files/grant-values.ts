@@ -32,6 +32,8 @@ export function withGrantColumns(entries: readonly Entry[]): Entry[] {
 
 /** Returns undefined for an ordinary account. Throws RowError. */
 export function grantOf(values: GrantValues): ImportedGrant | undefined {
+  if (values.grantExpiryTime === 0)
+    throw new RowError('grant_expires_at must not be 0; leave it empty if the grant never expires');
   const terms = definedFields({ expiresAt: values.grantExpiryTime, priority: values.grantPriority });
   if (values.grantOf !== undefined) return { of: values.grantOf, ...terms };
   if (Object.keys(terms).length === 0) return undefined;

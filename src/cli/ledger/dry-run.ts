@@ -40,16 +40,18 @@ export function printBalances(
   { balances, position }: Pick<DryRunOutcome, 'balances'> & Partial<Pick<DryRunOutcome, 'position'>>,
   omitted = 0,
 ): void {
+  const hasSpendable = balances.some(({ spendable }) => spendable !== undefined);
   output.line('');
   output.list(
     {},
-    ['account', 'ledger', 'posted', 'available', 'held'],
-    balances.map(({ account, ledger, posted, available, debitsPending }) => [
+    ['account', 'ledger', 'posted', 'available', 'held', ...(hasSpendable ? ['spendable'] : [])],
+    balances.map(({ account, ledger, posted, available, debitsPending, spendable }) => [
       account,
       ledger,
       posted,
       available ?? 'no limit',
       debitsPending,
+      ...(hasSpendable ? [spendable] : []),
     ]),
   );
   if (omitted > 0) output.line(`and ${omitted} more accounts; --output json has all of them`);

@@ -197,7 +197,7 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
   [ResultCode.DEBIT_ACCOUNT_NOT_FOUND]: notFound('The debit account does not exist.', true),
   [ResultCode.CREDIT_ACCOUNT_NOT_FOUND]: notFound('The credit account does not exist.', true),
   [ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER]: refusalDetails(
-    'The accounts are in different ledgers, or not in the ledger that the transfer names.',
+    'The accounts are in different ledgers, or not in the ledger that the transfer names. If a transaction is in several ledgers, the amount of a post, void or refund needs a ledger.',
   ),
   [ResultCode.DEBIT_ACCOUNT_CLOSED]: burningRefusal('The debit account is closed.'),
   [ResultCode.CREDIT_ACCOUNT_CLOSED]: burningRefusal('The credit account is closed.'),

@@ -38,12 +38,13 @@ export function spendableWith({ mayPay, available }: Funds, offersOfGrants: bigi
 export function spendableOf(reader: LedgerReader, owner: AccountView, time: number): Spendable {
   // A read of another node's partition finds no account until the answers have arrived, and is then repeated.
   const accounts = reader.grantsOf(owner.name, time).flatMap(({ name }) => reader.account(name) ?? []);
+  const funds = fundsOf(owner, balanceOf(reader, owner));
   const grants = accounts.map((account) => {
     const balance = balanceOf(reader, account);
-    return { account, balance, offer: offerOfGrant(fundsOf(account, balance)) };
+    return { account, balance, offer: funds.mayPay ? offerOfGrant(fundsOf(account, balance)) : 0n };
   });
   const offers = sumOf(grants.map(({ offer }) => offer));
-  return { grants, spendable: spendableWith(fundsOf(owner, balanceOf(reader, owner)), offers) };
+  return { grants, spendable: spendableWith(funds, offers) };
 }
 
 function balanceOf(reader: LedgerReader, { handle }: AccountView): BalanceView {

@@ -65,6 +65,8 @@ test('up_to may be negative, and a send of all needs no remaining destination', 
 test.each<[object, string, RegExp]>([
   [{}, 'account_name_invalid', /^grant\.of: /],
   [{ of: 'c7', expires_at: 1_900_000_000 }, 'json_invalid', /grant\.expires_at .* did you mean 2030/],
+  [{ of: 'c7', expires_at: 0 }, 'json_invalid', /expires_at must not be 0/],
+  [{ of: 'c7', expires_at: '0' }, 'json_invalid', /expires_at must not be 0/],
   [{ of: 'c7', expires_at: 'soon' }, 'json_invalid', /expires_at must be a time/],
   [{ of: 'c7', priority: 101 }, 'json_invalid', /priority must be .* 0 to 100/],
   [{ of: 'c7', expires: 1 }, 'field_unknown', /"expires" in grant/],
@@ -78,7 +80,7 @@ test("a grant appears in its account, in its owner's balance and in the balances
   const expires_at = Date.parse('2090-06-01T00:00:00+09:00') * 1_000;
   const may = await open('c7:may', { grant: { of: 'c7', expires_at: '2090-06-01' }, time_zone: 'Asia/Tokyo' });
   expect(may).toMatchObject({ status: 201, grant: { of: 'c7', expires_at, priority: 50 } });
-  expect((await open('c7:plan', { grant: { of: 'c7', priority: 0 } })).grant).toEqual({
+  expect((await open('c7:plan', { grant: { of: 'c7', expires_at: null, priority: 0 } })).grant).toEqual({
     of: 'c7',
     expires_at: null,
     priority: 0,

@@ -69,7 +69,9 @@ describe.each([
     await print(`account open ${may} --ledger ${code} ${terms}`);
     expect(await print(`account get ${may}`)).toMatch(/expires at +2090-05-31T22:00.*\nexpired +no\npriority +0\n/);
     await print(`send 130 --from ${issued} --to ${may} --up-to ${may}=100 --to ${owner}=remaining`);
-    const spent = await print(`send 40 --from ${owner} --grants ${owner} --to ${expired} --return-balances`);
+    const spend = `send 40 --from ${owner} --grants ${owner} --to ${expired} --return-balances`;
+    expect(await print(`${spend} --dry-run`)).toMatch(/held +spendable\n[^]*\} .* 90\.00/);
+    const spent = await print(spend);
     expect(spent).toMatch(/available +spendable\n[^]*\} +30\.00 +30\.00 +90\.00/);
     expect(await print(`balance ${owner} --grants`)).toMatch(/spendable +90\.00\n[^]*:may +0 +2090.* 60\.00 +60\.00/);
     expect(JSON.parse(await print(`--output json balance ${issued} --grants`))).toMatchObject({
@@ -78,11 +80,19 @@ describe.each([
     });
     for (const words of [
       `account open ${may} --priority 1`,
+      `account open ${may} --grant-of ${owner} --expires-at 0`,
       `send 1 --from ${owner} --grants ${may} --to ${expired}`,
       `send 1 --from ${owner} --to ${expired} --up-to ${expired}`,
       `balance ${owner} --grants --at 2020-01-01`,
     ])
       expect([words, (await run(words)).exitCode]).toEqual([words, 2]);
+  });
+
+  test('the client refuses an expiry of 0, which would mean never', async () => {
+    for (const expiresAt of [0, '0']) {
+      const opening = client.openAccounts([{ name: `${owner}:zero`, ledger: code, grant: { of: owner, expiresAt } }]);
+      await expect(opening).rejects.toThrow('grant.expiresAt must not be 0');
+    }
   });
 
   test('the command refunds an amount in one ledger', async () => {

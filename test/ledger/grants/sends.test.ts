@@ -138,6 +138,8 @@ test('a read has each unexpired grant with its balance and its offer', () => {
     ['c7:june 50 30', 530n],
     [500n],
   ]);
+  ledger.do(frozen('c7'));
+  expect(read(MAY)).toEqual(['c7:june 50 0', 0n]);
 });
 
 describe('the list of a send', () => {

@@ -89,6 +89,8 @@ def grant_message(grant: Grant | None) -> pb.GrantTerms | None:
     if grant is None:
         return None
     expires_at = microseconds(grant.expires_at, grant.time_zone)
+    if expires_at is not None and expires_at <= 0:  # In the request, zero means never.
+        raise ValueError("The expiry of a grant must be after 1970-01-01. Leave it out if the grant never expires.")
     return pb.GrantTerms(of=grant.of, expires_at=expires_at, priority=grant.priority)
 
 

@@ -64,7 +64,11 @@ const GrantRequest = requestBody(
       .unboundedText()
       .default('')
       .describe("The owner. The account's name must begin with this name and a colon."),
-    expires_at: field.time.describe(`${field.TIME_FORMS}. If omitted, the grant never expires.`),
+    expires_at: field.time
+      .unwrap()
+      .refine((micros) => micros !== '0', 'must not be 0. Leave it out if the grant never expires')
+      .optional()
+      .describe(`${field.TIME_FORMS}. If omitted, the grant never expires.`),
     priority: field.wholeNumber
       .max(MAX_GRANT_PRIORITY, `must be a whole number from 0 to ${MAX_GRANT_PRIORITY}`)
       .default(DEFAULT_GRANT_PRIORITY)
@@ -185,7 +189,7 @@ export const ACCOUNT_ROUTES = [
         no_min_balance: rest.no_min_balance || min === null,
         ...(typeof min === 'string' && { min_balance: min }),
         ...(typeof max === 'string' && { max_balance: max }),
-        ...(grant && { grant }),
+        ...(grant && { grant: { ...grant, expires_at: grant.expires_at ?? '0' } }),
       };
       const [item] = await accountOpeningItems(services.node.ledger, [spec], request);
       const openCommand = unwrapOrThrow(item!);

@@ -61,6 +61,7 @@ test.each<[object, string]>([
   [{ grant: 'c' }, 'grant must be an object such as'],
   [{ grant: { of: 'c', expires: JUNE } }, 'is not a known column'],
   [{ grant: { of: 'c', priority: 101 } }, 'grant_priority must be from 0 to 100'],
+  [{ grant: { of: 'c', expires_at: 0 } }, 'grant_expires_at must not be 0'],
   [{ grant: { of: 'c', expires_at: 'soon' } }, 'is not a valid time'],
   [{ grant: { of: 'c' }, grant_of: 'c' }, 'another column already sets this field'],
   [{ grant_of: 'c:bad:owner' }, 'grant_invalid'],
