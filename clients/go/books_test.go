@@ -1,6 +1,7 @@
 package ledger_test
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
@@ -20,7 +21,10 @@ func require(t *testing.T, holds bool, values ...any) {
 }
 
 func TestKeepingTheBooks(t *testing.T) {
-	ctx, client := t.Context(), ledgertest.Start(t).Client
+	// On a busy machine, the projection can take minutes to start.
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	defer cancel()
+	client := ledgertest.Start(t).Client
 	end, err := ledger.TimeIn("2024-12-01", time.UTC)
 	require(t, err == nil, err)
 	pay := func(code, to, amount string) error {

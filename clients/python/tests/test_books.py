@@ -13,6 +13,8 @@ from ledger_node.testing import TemporaryNode
 @pytest.fixture(scope="module")
 def client() -> Iterator[Client]:
     with TemporaryNode() as node:
+        # On a busy machine, the projection can take minutes to start.
+        node.client.report("USD", timeout=240)
         yield node.client
 
 
