@@ -1,12 +1,13 @@
 /** The console's amounts, statuses and actions for the manual's recipes, on one node with four partitions. */
-import { readFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { type Browser, type Page } from 'playwright-core';
 import { formatAmount, isPositive, negate, sum } from '../../src/console/format/money';
 import { DevNode } from '../docs/dev-node';
 import { fences, read } from '../docs/documents';
-import { runPython } from '../docs/example-runners';
-import { MISSING_PYTHON } from '../languages/toolchains';
+import { IMPORT_MONTH, pathWithLedger } from '../examples/prepaid-credits';
+import { CLIENTS_SCRIPT, MISSING_PYTHON, run } from '../languages/toolchains';
 import { describeUnless, testUnless } from '../support/optional-tests';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { accessibilityViolations, CHROMIUM, HEADLESS_SHELL, openBrowser, rightEdge, untilLoaded } from './browser';
@@ -198,27 +199,32 @@ function failedRefunds(): void {
   });
 }
 
-/** Runs the recipes against the test's node, which must outlive the program. */
+/** Runs the month of examples/prepaid-credits and then the recipes against the test's node, which must outlive the program. */
 async function runRecipes(): Promise<void> {
   const connect = `from ledger_node import Client
 node = TemporaryNode.__new__(TemporaryNode)
 node.url, node.client = "http://${node.http}", Client("${node.rpc}", timeout=120)
-node.stop = node.client.close`;
+node.stop = node.client.close
+${IMPORT_MONTH}
+run_month(["${node.rpc}"], node.advance_clock)`;
   const blocks = fences(read('docs/recipes.md')).filter(({ info }) => info === 'python run');
-  await runPython(
-    blocks.map(({ text }) => `${text.replace('node = TemporaryNode()', connect)}\n`),
-    tmpdir(),
-  );
+  const program = blocks.map(({ text }) => text.replace('node = TemporaryNode()', connect)).join('\n');
+  const cwd = mkdtempSync(join(tmpdir(), 'ledger-recipes-'));
+  const env = { ...process.env, PATH: pathWithLedger(cwd) };
+  await run(CLIENTS_SCRIPT, ['python', '-c', program], { cwd, env }).finally(() => rmSync(cwd, { recursive: true }));
 }
 
 /** The pages of the recipes that have holds or refunds. The test derives all other pages from the API. */
 const WITH_HOLDS: Readonly<Record<string, readonly string[]>> = {
   'transactions/sale-1': ['100.00 EUR Partly refunded', 'Release', 'Refund*'],
   'transactions/sale-2': ['200.00 EUR Delayed funds captured', 'Refund*'],
-  'transactions/job-1': ['300 CREDITS Partly captured', 'Refund*'],
-  'transactions/job-2': ['100 CREDITS Captured', 'Refund*'],
-  'transactions/job-3': ['100 CREDITS Expired', 'Capture late'],
-  'transactions/job-4': ['100 CREDITS Captured', 'Refund*'],
+  'transactions/job-1': ['150 CREDITS Partly captured', 'Refund*'],
+  'transactions/job-2': ['50 CREDITS Partly captured', 'Refund*'],
+  'transactions/job-3': ['100 CREDITS Refunded'],
+  'transactions/job-4': ['40 CREDITS Expired', 'Capture late'],
+  'transactions/job-5': ['60 CREDITS Refused'],
+  'transactions/job-6': ['30 CREDITS Captured', 'Refund*'],
+  'transactions/job-7': ['480 CREDITS Partly captured', 'Refund*'],
   'transactions/quote-1': ['100.00 EUR 2,000.00 MXN Expired', 'Capture late'],
   'transactions/quote-2': ['100.00 EUR 2,000.00 MXN Has refunds', 'Refund*'],
   'transactions/quote-2-accepted': ['100.00 EUR 2,000.00 MXN Has refunds', 'Refund*'],
@@ -277,7 +283,7 @@ async function checkLocalCsv(): Promise<void> {
 describeUnless(CHROMIUM ? undefined : 'there is no Chromium on PATH', 'the recipes in the console', () => {
   beforeAll(async () => {
     postgres = await startPostgres();
-    const flags = [`--database-url=${postgres.url}`, '--partitions', '4'];
+    const flags = [`--database-url=${postgres.url}`, '--partitions', '4', '--placement-keys'];
     [node, browser] = await Promise.all([DevNode.start({ hasDatabase: true, flags }), openBrowser([], HEADLESS_SHELL)]);
     await api('dev/clock', { advance_ms: 0 });
     await api('ledgers', { code: 'GBP', scale: 2 });

@@ -85,6 +85,8 @@ export const REPEATED_BY_TESTS: Record<string, string[]> = {
   'examples/distributed-signup': ['examples/distributed-signup/README.md#Distributed signup'],
   'console/demo': ['docs/console.md#The console'],
   'examples/go-ledger': ['examples/go-ledger/README.md#Migrate from the Go ledger'],
+  'examples/lender': ['examples/lender/README.md#Lender'],
+  'examples/prepaid-credits': ['examples/prepaid-credits/README.md#Prepaid credits'],
   'examples/marketplace': ['examples/marketplace/README.md#Marketplace'],
 };
 
