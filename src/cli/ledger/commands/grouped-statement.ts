@@ -68,17 +68,7 @@ export async function printGroupedStatement(
       entries,
       ...position,
     },
-    [
-      options.by === 'effective' ? 'effective at' : 'time',
-      'id',
-      'kind',
-      'labels',
-      ...(subaccounts ? ['accounts'] : []),
-      'other accounts',
-      'on hold',
-      'change',
-      'balance',
-    ],
+    columnsOf(options),
     [balanceRow(top), ...rows.map((row) => cellsOf(row, options, zone)), balanceRow(bottom)],
   );
   if (!output.json) output.note(`as of offset ${position.offset}`);
@@ -95,6 +85,20 @@ function heldText({ pendingChange, debitsPendingChange = '', creditsPendingChang
   if (isChange(debitsPendingChange) && isChange(creditsPendingChange))
     return `${creditsPendingChange} in, ${debitsPendingChange} out`;
   return isChange(pendingChange) ? pendingChange : '';
+}
+
+function columnsOf({ by, subaccounts }: RangeOptions & SubaccountFlags): string[] {
+  return [
+    by === 'effective' ? 'effective at' : 'time',
+    'id',
+    'kind',
+    'labels',
+    ...(subaccounts ? ['accounts'] : []),
+    'other accounts',
+    'on hold',
+    'change',
+    'balance',
+  ];
 }
 
 function cellsOf(row: StatementRow, { by }: RangeOptions, zone: Calendar): Cell[] {
