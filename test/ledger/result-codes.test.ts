@@ -77,6 +77,10 @@ test('the contract: which refusals burn the id, and their status in each API', (
     ['amount_not_divisible', 'FAILED_PRECONDITION', 422, false],
     ['setting_locked', 'FAILED_PRECONDITION', 422, false],
     ['exists_with_different_change', 'ALREADY_EXISTS', 409, false],
+    ['grant_invalid', 'FAILED_PRECONDITION', 422, false],
+    ['too_many_grants', 'FAILED_PRECONDITION', 422, false],
+    ['exists_with_different_grant', 'ALREADY_EXISTS', 409, false],
+    ['grants_changed', 'UNAVAILABLE', 503, false],
   ]);
 });
 

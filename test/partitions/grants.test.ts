@@ -197,6 +197,25 @@ test('a read shows a send from its commit point on', async () => {
   expect(results[1]).toBe(530n);
 });
 
+test('a local send that names a grant waits for a send through its owner', async () => {
+  const results = await overlapping(
+    [0, 'commit_round'],
+    () => send('job', '90: c7 grants → far'),
+    () => send(`${NEAR}sweep`, 'all: c7:may → near'),
+  );
+  expect(results).toEqual(['c7:may>far 90', 'c7:may>near 10']);
+});
+
+test('a local repayment waits for one from another partition', async () => {
+  await partitions.submit(pay('debt', NEAR, BANK, '10'));
+  const results = await overlapping(
+    [0, 'commit_round'],
+    () => send('first', '7: far → near up to 0, bank'),
+    () => send(`${NEAR}second`, 'all: c7 → near up to 0'),
+  );
+  expect(results).toEqual(['far>near 7', 'c7>near 3']);
+});
+
 test('two repayments from other partitions do not exceed a debt', async () => {
   await partitions.submit(pay('debt', NEAR, BANK, '10'));
   const repay = (id: string) => () => send(id, '7: far → near up to 0, bank');

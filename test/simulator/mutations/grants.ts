@@ -5,28 +5,24 @@ const SOURCE = 'docs/rules-of-money.md';
 /** Bugs in grants, and in destinations with `up_to`. */
 export const GRANT_MUTATIONS: readonly Mutation[] = [
   {
-    name: 'up-to-does-not-lock-its-account',
+    name: 'up-to-ignores-incoming-holds',
     source: SOURCE,
-    breaks: 'Overlapping requests fill an account beyond its `up_to`.',
-    races: ['--kinds', 'up-to,plain,refused'],
+    breaks: 'An account exceeds its `up_to` once the amounts that are on hold for it are posted.',
+    races: ['--kinds', 'up-to,hold'],
     edits: [
-      {
-        file: 'src/ledger/commands/access-set.ts',
-        original: `returnBalances || upTo !== undefined ? Use.EXCLUSIVE`,
-        replacement: `returnBalances ? Use.EXCLUSIVE`,
-      },
+      { file: 'src/ledger/splits/send-legs.ts', original: ` + accounts.creditsPending(handle);`, replacement: `;` },
     ],
   },
   {
-    name: 'send-does-not-lock-its-grants',
+    name: 'frozen-owner-spends-its-grants',
     source: SOURCE,
-    breaks: 'A send skips the part of a grant that a payment has on hold, although that payment is later refused.',
-    races: ['--kinds', 'spend-grants,fund-grant,sweep-grant'],
+    breaks: 'The grants of a closed or frozen owner pay.',
+    races: ['--kinds', 'spend-grants,block-grant'],
     edits: [
       {
-        file: 'src/ledger/commands/access-set.ts',
-        original: `this.addAccount({ name }, isExact ? Use.EXCLUSIVE : Use.DEBIT, most);`,
-        replacement: `this.addAccount({ name }, isListed ? Use.UNCHECKED : isExact ? Use.EXCLUSIVE : Use.DEBIT, most);`,
+        file: 'src/ledger/splits/send-legs.ts',
+        original: `if (refusal !== undefined) return refusal;`,
+        replacement: ``,
       },
     ],
   },
@@ -44,23 +40,10 @@ export const GRANT_MUTATIONS: readonly Mutation[] = [
     ],
   },
   {
-    name: 'outdated-list-of-grants-is-used',
-    source: SOURCE,
-    breaks: 'A send skips a grant that was opened after the node had listed the grants.',
-    races: ['--kinds', 'spend-grants,open-grant,fund-grant'],
-    edits: [
-      {
-        file: 'src/ledger/grants/grant-send.ts',
-        original: `account === name)) return undefined;`,
-        replacement: `account === name)) continue;`,
-      },
-    ],
-  },
-  {
-    name: 'retry-ignores-a-new-grant',
+    name: 'retry-uses-old-positions-of-grants',
     source: SOURCE,
     breaks: 'The legs of a retry refer to the positions that the grants had in the first attempt.',
-    races: ['--kinds', 'spend-grants,open-grant,repeat'],
+    races: ['--kinds', 'spend-grants,repeat,midnight'],
     edits: [
       {
         file: 'src/ledger/splits/split-rules.ts',
