@@ -1,15 +1,17 @@
 /** Grants and `up_to` with several partitions. Each test delays a record so that the critical order is certain. */
+import { QueryReader } from '../../src/group/queries/query-reader';
 import { type Command } from '../../src/ledger/commands/commands';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
 import { type SplitRequest } from '../../src/ledger/commands/split-command';
 import { spendableOf } from '../../src/ledger/grants/spendable';
+import { type SendGrants } from '../../src/ledger/reader';
 import { type OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { payersOf } from '../../src/ledger/splits/split';
 import { needsRelisting, relistGrants } from '../../src/partitions/grant-relisting';
 import { type Ledger } from '../../src/partitions/ledger';
 import { chunkOf } from '../../src/partitions/requests';
 import { partitionOfKey } from '../../src/placement/key-partition';
-import { createLedger, openAccount, pending, update } from '../ledger/ledger-under-test';
+import { createLedger, LedgerUnderTest, openAccount, pending, update } from '../ledger/ledger-under-test';
 import { recordsOf } from '../ledger/money-flows/flow-drawer';
 import { listed, openGrant, sendRequest, showSend } from '../ledger/money-flows/send-texts';
 import { FundedPartitions, pay } from './funded-partitions';
@@ -67,6 +69,11 @@ async function spendable(ledger: Ledger = partitions.ledger): Promise<bigint | u
   return value;
 }
 
+async function grantsOfSend(text: string, ledger: Ledger = partitions.ledger): Promise<SendGrants | undefined> {
+  const id = normaliseId(text)!;
+  return (await ledger.ofId(id).read(LINEARIZABLE, TIMEOUT_MS, (reader) => reader.grantsOfSend(id))).value;
+}
+
 /** Starts `first`, and starts `second` while a record of `first` is delayed. */
 async function overlapping<A, B>(
   [partition, kind]: readonly [number, Command['kind']],
@@ -95,9 +102,11 @@ test.each(['near', 'far'])('a retry of a send to %s gets its legs after an expir
   for (const ledger of [partitions.ledger, remoteNodeOf(partitions)]) {
     expect(await send('job', text, {}, ledger)).toBe(`*${legs} again`);
     expect(await spendable(ledger)).toBe(537n);
-    const id = normaliseId('job')!;
-    const { value } = await ledger.ofId(id).read(LINEARIZABLE, TIMEOUT_MS, (reader) => reader.grantsOfSend(id));
-    expect(value?.balance).toMatchObject({ account: OWNER, posted: 500n, spendable: 530n });
+    expect((await grantsOfSend('job', ledger))?.balance).toMatchObject({
+      account: OWNER,
+      posted: 500n,
+      spendable: 530n,
+    });
   }
 });
 
@@ -196,6 +205,69 @@ test('a read shows a send from its commit point on', async () => {
   const results = await overlapping([1, 'apply_round'], () => send('job', '120: c7 grants → far'), spendable);
   expect(results[1]).toBe(530n);
 });
+
+test("a lookup of a send's grants waits for its delivery", async () => {
+  const results = await overlapping(
+    [1, 'apply_round'],
+    () => send('job', '120: c7 grants → far'),
+    () => grantsOfSend('job'),
+  );
+  expect(results[1]?.names).toHaveLength(2);
+});
+
+test("a local send's grants are looked up in its own partition", async () => {
+  await send(`${NEAR}job`, '1: c7 grants → near');
+  partitions.groups[2]!.beforeRead = () => Promise.reject(new Error('The partition is down.'));
+  expect(await grantsOfSend(`${NEAR}job`)).toEqual({ owner: OWNER, names: [`${OWNER}:may`] });
+});
+
+test('a list of grants waits for a round that opens one, and for no other', async () => {
+  const count = async (): Promise<number> =>
+    (await partitions.ledger.ofGrants(OWNER).read(LINEARIZABLE, TIMEOUT_MS, (reader) => reader.grantsOf(OWNER))).value
+      .length;
+  const delivery = partitions.holdBack(1, 'apply_round');
+  const sent = send('job', '200: c7 grants → far');
+  await delivery.arrived;
+  expect(await count()).toBe(2);
+  delivery.release();
+  await sent;
+  // The opening follows a coordinated request with the same account, so the coordinator decides both.
+  const commands = [...recordsOf(sendRequest('next', withKeys('1: c7 → far'))), openGrant(`${OWNER}:promo`)];
+  expect(await overlapping([1, 'apply_round'], () => partitions.results(...commands), count)).toEqual([
+    ['ok', 'ok'],
+    3,
+  ]);
+});
+
+test("a read waits for the payee's partition of a payment from a grant", async () => {
+  const reads = jest.fn();
+  const read = (): Promise<unknown> => ((partitions.groups[2]!.beforeRead = reads), spendable());
+  const results = await overlapping(
+    [1, 'decide_crossing'],
+    () => partitions.results(pay('out', `${OWNER}:may`, FAR, '30')),
+    read,
+  );
+  expect([results, reads.mock.calls.length > 0]).toEqual([[['ok'], 620n], true]);
+});
+
+test.each([
+  [7, 7, 0],
+  [7, 8, 2],
+  [8, 7, 2],
+])(
+  'under rules version %i in partition 0 and %i in its own, a replica gets %i queries for grants',
+  (first, own, queries) => {
+    const answer = jest.fn();
+    const reader = new QueryReader(
+      1,
+      { answer, rulesVersion: () => own },
+      () => LedgerUnderTest.underRules(first).state.reader,
+    );
+    reader.grantsOf(OWNER);
+    reader.grantsOfSend(normaliseId('job')!);
+    expect(answer).toHaveBeenCalledTimes(queries);
+  },
+);
 
 test('a local send that names a grant waits for a send through its owner', async () => {
   const results = await overlapping(

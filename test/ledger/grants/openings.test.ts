@@ -4,6 +4,7 @@ import { type Command } from '../../../src/ledger/commands/commands';
 import { accessOf } from '../../../src/ledger/commands/definitions';
 import { LedgerState } from '../../../src/ledger/state';
 import { NoteKind, noteKey } from '../../../src/ledger/tables/note-table';
+import { NO_EFFECT } from '../../../src/partitions/coordinator/deliveries';
 import { openAccount } from '../ledger-under-test';
 import { openGrant } from '../money-flows/send-texts';
 import { chunkOf } from '../recordings/short-log';
@@ -97,6 +98,14 @@ test("neither an owner's stored list nor its sends grow with its expired grants"
   expect(ledger.send('120: c7 grants → used')).toBe('c7:may>used 100, c7:june>used 20');
 });
 
+test('a grant that the coordinator has opened is checked and stored at the time of its round', () => {
+  const ledger = new Customer();
+  ledger.do(...grants(98, 'a'));
+  const round: Command = { kind: 'apply_round', number: 1, time: MAY, effects: [NO_EFFECT], movedIds: [] };
+  expect(ledger.results(round, openGrant('c7:next'))).toEqual(['ok', 'ok']);
+  expect([ledger.grantNames().length, ledger.grantNames()[0]]).toEqual([100, 'c7:june']);
+});
+
 test('a dry run leaves no grant behind', () => {
   const ledger = new Customer();
   const hash = ledger.state.hash();
@@ -106,7 +115,7 @@ test('a dry run leaves no grant behind', () => {
   });
   expect([ledger.state.hash(), ledger.grantNames()]).toEqual([hash, ['c7:may', 'c7:june']]);
   ledger.do(openAccount('plain'));
-  expect(ledger.state.reader.account('plain')!.grant).toBeUndefined();
+  expect(Object.keys(ledger.state.reader.account('plain')!)).not.toContain('grant');
 });
 
 test('opening a grant locks its owner', () => {

@@ -1,7 +1,7 @@
 /** Destinations with `up_to`. The amounts follow docs/rules-of-money.md, "Send". */
 import { Use } from '../../../src/ledger/commands/access-set';
 import { type Command } from '../../../src/ledger/commands/commands';
-import { accessOf } from '../../../src/ledger/commands/definitions';
+import { accessOf, versionOf } from '../../../src/ledger/commands/definitions';
 import { type SplitRequest } from '../../../src/ledger/commands/split-command';
 import { createLedger, LedgerUnderTest, openAccount, pending, transfer } from '../ledger-under-test';
 import { recordsOf } from './flow-drawer';
@@ -122,4 +122,24 @@ test('an account with up_to is used exclusively, and depends on its incoming hol
   expect(accounts.map(({ use }) => use)).toEqual([Use.DEBIT, Use.EXCLUSIVE, Use.CREDIT]);
   expect(creditChecks.map(({ isExact }) => isExact)).toEqual([true, undefined]);
   expect([hasLargeAmount, accessTo(NINES).hasLargeAmount]).toEqual([false, true]);
+});
+
+test('the other accounts of a send are exclusive only with keep or return_balances', () => {
+  const accessTo = (text: string, fields = {}) => accessOf(recordsOf(sendRequest('send', text, fields)));
+  const text = 'all: eight max 3, forty keep 1 → rest';
+  expect(accessTo(text).accounts.map(({ use, amount }) => [use, amount])).toEqual([
+    [Use.DEBIT, { text: '3' }],
+    [Use.EXCLUSIVE, undefined],
+    [Use.CREDIT, undefined],
+  ]);
+  expect(accessTo(text, { returnBalances: true }).accounts.map(({ use }) => use)).toEqual(Array(3).fill(Use.EXCLUSIVE));
+  expect(accessTo(`all: bank max ${NINES} → rest`).hasLargeAmount).toBe(true);
+});
+
+test.each([
+  ['1: bank, eight → fees 1, rest', 4],
+  ['1: bank, eight → rest, fees up to 0', 8],
+  ['1: bank, eight grants → rest', 8],
+])('%s needs rules version %i', (text, version) => {
+  expect(versionOf(recordsOf(sendRequest('send', text))[0]!)).toBe(version);
 });

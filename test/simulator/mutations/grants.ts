@@ -2,30 +2,8 @@ import type { Mutation } from './mutation';
 
 const SOURCE = 'docs/rules-of-money.md';
 
-/** Bugs in grants, and in destinations with `up_to`. */
+/** Bugs in sends that spend grants. */
 export const GRANT_MUTATIONS: readonly Mutation[] = [
-  {
-    name: 'up-to-ignores-incoming-holds',
-    source: SOURCE,
-    breaks: 'An account exceeds its `up_to` once the amounts that are on hold for it are posted.',
-    races: ['--kinds', 'up-to,hold'],
-    edits: [
-      { file: 'src/ledger/splits/send-legs.ts', original: ` + accounts.creditsPending(handle);`, replacement: `;` },
-    ],
-  },
-  {
-    name: 'frozen-owner-spends-its-grants',
-    source: SOURCE,
-    breaks: 'The grants of a closed or frozen owner pay.',
-    races: ['--kinds', 'spend-grants,block-grant'],
-    edits: [
-      {
-        file: 'src/ledger/splits/send-legs.ts',
-        original: `if (refusal !== undefined) return refusal;`,
-        replacement: ``,
-      },
-    ],
-  },
   {
     name: 'round-forgets-grants',
     source: SOURCE,
