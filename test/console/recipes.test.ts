@@ -214,7 +214,7 @@ run_month(["${node.rpc}"], node.advance_clock)`;
   await run(CLIENTS_SCRIPT, ['python', '-c', program], { cwd, env }).finally(() => rmSync(cwd, { recursive: true }));
 }
 
-/** The pages of the recipes that have holds or refunds. The test derives all other pages from the API. */
+/** The pages of the recipes that have holds or partial refunds. The test derives all other pages from the API. */
 const WITH_HOLDS: Readonly<Record<string, readonly string[]>> = {
   'transactions/sale-1': ['100.00 EUR Partly refunded', 'Release', 'Refund*'],
   'transactions/sale-2': ['200.00 EUR Delayed funds captured', 'Refund*'],
@@ -222,7 +222,6 @@ const WITH_HOLDS: Readonly<Record<string, readonly string[]>> = {
   'transactions/job-2': ['50 CREDITS Partly captured', 'Refund*'],
   'transactions/job-3': ['100 CREDITS Refunded'],
   'transactions/job-4': ['40 CREDITS Expired', 'Capture late'],
-  'transactions/job-5': ['60 CREDITS Refused'],
   'transactions/job-6': ['30 CREDITS Captured', 'Refund*'],
   'transactions/job-7': ['480 CREDITS Partly captured', 'Refund*'],
   'transactions/quote-1': ['100.00 EUR 2,000.00 MXN Expired', 'Capture late'],
@@ -238,18 +237,21 @@ const WITH_HOLDS: Readonly<Record<string, readonly string[]>> = {
 async function expectedPage(route: string): Promise<readonly string[]> {
   const found = await api(route);
   const legs = found.transfers ?? [found];
-  if (found.net_totals?.posted) {
-    const isRefundable = isPositive(sum([found.net_totals.posted, negate(found.net_totals.reversed)]));
-    expect(WITH_HOLDS[route]?.includes('Refund*') ?? true).toBe(isRefundable);
-  }
+  const net = found.net_totals;
+  const isRefundable = net?.posted ? isPositive(sum([net.posted, negate(net.reversed)])) : undefined;
   const listed = WITH_HOLDS[route];
   if (listed) {
     const hasOpenHold = legs.some(({ hold }) => hold?.status === 'pending');
     expect(listed.includes('Release') || listed.includes('Void')).toBe(hasOpenHold);
+    if (isRefundable !== undefined) expect(listed.includes('Refund*')).toBe(isRefundable);
     return listed;
   }
-  const amount = formatAmount(found.net_totals?.posted ?? found.amount_moved);
-  return [`${amount} ${legs[0].ledger} Succeeded${legs[0].force ? ' Forced' : ''}`, 'Refund*'];
+  // The ids of a settlement and its refunds are derived, so they cannot be listed.
+  const [{ kind, ledger, force }] = legs;
+  if (kind === 'reversal') return [`${formatAmount(sum(legs.map((leg) => leg.amount_moved)))} ${ledger} Succeeded`];
+  const heading = (status: string): string =>
+    `${formatAmount(net?.posted ?? found.amount_moved)} ${ledger} ${status}${force ? ' Forced' : ''}`;
+  return isRefundable === false ? [heading('Refunded')] : [heading('Succeeded'), 'Refund*'];
 }
 
 async function checkRecipes(): Promise<void> {
