@@ -134,7 +134,7 @@ async function main(): Promise<void> {
     // From here on, the running node reports uncaught errors in its own log.
     stopReporting();
     const fillDemo = async (address: string, folder: string): Promise<{ statement?: string }> =>
-      (await import('./demo/fill-demo.js')).fillDemo(address, folder, config.database.kind !== 'off');
+      (await import('./demo/fill-demo.js')).fillDemo(address, folder, config.database.kind !== 'off', config);
     process.exitCode = await runNode(config, config.demo ? fillDemo : undefined);
   });
   try {

@@ -2,6 +2,7 @@ import { render } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { AccountPage } from './accounts/account-page';
 import { AccountsPage } from './accounts/accounts-page';
+import { CustomerPage } from './accounts/customer-page';
 import { monitorCluster } from './api/cluster-monitor';
 import { apiPath } from './api/http';
 import { type Access } from './api/types';
@@ -43,7 +44,8 @@ function CurrentPage({ segments: [page = '', name, part] }: { segments: readonly
         <DetailPage id={name} isTransaction={page === 'transactions'} />
       );
     case 'accounts':
-      return name === undefined ? <AccountsPage /> : <AccountPage name={name} />;
+      if (name === undefined) return <AccountsPage />;
+      return part === 'subaccounts' ? <CustomerPage name={name} /> : <AccountPage name={name} />;
     case 'books':
       return <BooksPage tab={name} />;
     case 'events':

@@ -388,6 +388,7 @@ const PAGES = [
   'accounts',
   'accounts?view=list',
   'accounts/customers:c103:cash',
+  'accounts/customers:c103/subaccounts',
   `accounts/${WALLET}`,
   `events?account=${WALLET}`,
   'books',

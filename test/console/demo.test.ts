@@ -13,6 +13,7 @@ async function checkControlsAndStatement(rpc: string, statement: string): Promis
     expect((await client.account('customers:c106:cash')).account.frozen).toBe('debits');
     expect((await client.account('customers:c107:cash')).account.spendingLimits).toMatchObject([{ amount: '200.00' }]);
     expect((await client.balance('customers:c108:cash')).available).toBe('-40.00');
+    expect((await client.balance('{acme}', { grants: true })).spendable).toBe('5550');
     expect(await client.accounting.reconcile('bank:eur', readFileSync(statement))).toMatchObject({
       onlyAtBank: [{ amount: '-9.50' }],
       onlyInLedger: [{ transfer: 'withdrawal-c107' }],

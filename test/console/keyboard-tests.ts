@@ -69,7 +69,7 @@ export function keyboard(): void {
     await page.keyboard.press('Control+k');
     await page.keyboard.type('customers:c101');
     await page.getByRole('option', { name: /bonus/ }).waitFor();
-    for (const key of ['ArrowDown', 'Enter']) await page.keyboard.press(key);
+    for (const key of ['ArrowDown', 'ArrowDown', 'Enter']) await page.keyboard.press(key);
     await page.waitForURL(/c101%3Abonus$/);
     await untilFocused(page.getByRole('main'));
   });

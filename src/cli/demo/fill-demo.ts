@@ -1,10 +1,23 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LedgerClient } from '../../client';
+import { GRANTS_VERSION } from '../../ledger/commands/versions';
 import { bankStatement } from './bank-statement';
+import { addCredits } from './credits-data';
 import { addControls, addShipments, writeMarketplaceData } from './marketplace-data';
 
 const TIMEOUT_MS = 300_000;
+
+interface DemoNode {
+  readonly partitions: number;
+  readonly placementKeys: boolean;
+  readonly maxRulesVersion?: number | undefined;
+}
+
+/** With several partitions, only a placement key keeps a grant with its owner. */
+function allowsGrants({ partitions, placementKeys, maxRulesVersion = GRANTS_VERSION }: DemoNode): boolean {
+  return maxRulesVersion >= GRANTS_VERSION && (partitions === 1 || placementKeys);
+}
 
 /**
  * Writes the demo data through the public API of the node at this gRPC address.
@@ -14,11 +27,13 @@ export async function fillDemo(
   address: string,
   folder: string,
   hasProjection: boolean,
+  node: DemoNode,
 ): Promise<{ statement?: string }> {
   const client = await LedgerClient.connect({ addresses: [address], timeoutMs: TIMEOUT_MS });
   try {
     await writeMarketplaceData(client);
     await addControls(client);
+    if (allowsGrants(node)) await addCredits(client);
     await addShipments(client);
     if (!hasProjection) return {};
     // The console needs the projection, so the demo is ready only once the projection has caught up.

@@ -36,7 +36,7 @@ interface Outcome {
 }
 
 /** Retries a write for as long as it is in progress between partitions. The write has an id, so retrying is safe. */
-async function retryUntilComplete(write: () => Promise<Outcome>): Promise<void> {
+export async function retryUntilComplete(write: () => Promise<Outcome>): Promise<void> {
   const deadline = performance.now() + MAX_WRITE_MS;
   let outcome = await write();
   while (['transfer_under_way', 'partition_unavailable'].includes(outcome.result) && performance.now() < deadline) {
@@ -46,7 +46,7 @@ async function retryUntilComplete(write: () => Promise<Outcome>): Promise<void> 
   assertSucceeded(outcome);
 }
 
-function assertSucceeded(outcome: Outcome): void {
+export function assertSucceeded(outcome: Outcome): void {
   if (outcome.result !== 'ok') throw new Error(`The demo data was refused with ${outcome.result}: ${outcome.message}`);
 }
 

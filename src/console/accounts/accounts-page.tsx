@@ -6,6 +6,7 @@ import { getPage, MAX_EMPTY_PAGES, usePageSource } from '../api/use-pages';
 import { loadDebitNormal, onNormalSide } from '../books/account-signs';
 import { loadLevel, type Tree, TreeRows, TreeTable } from '../books/name-tree';
 import { sentenceCase } from '../format/text';
+import { SweepAdvice } from '../grants/sweep-advice';
 import { LedgerPage } from '../shell/ledger-choice';
 import { setQuery, useRoute } from '../shell/router';
 import { Filter, labelParameters } from '../ui/fields';
@@ -16,6 +17,10 @@ import { AccountLink, Amount, Labels } from '../ui/values';
 import { AccountBadges } from './account-badges';
 
 const PAGE_SIZE = 100;
+const EMPTY_TITLES: Readonly<Record<string, string>> = {
+  overdrawn: 'No overdrawn accounts found',
+  unswept: 'No expired grants with money found',
+};
 
 const LIST_COLUMNS: readonly Column<Account>[] = [
   {
@@ -74,7 +79,9 @@ export function AccountList({
 }) {
   const { view, prefix, label } = useRoute().query;
   const overdrawn = view === 'overdrawn' || undefined;
-  const path = apiPath(['accounts'], { ledger, prefix, overdrawn, page_size: pageSize, ...labelParameters(label) });
+  const unswept = view === 'unswept' || undefined;
+  const filters = { ledger, prefix, overdrawn, unswept, ...labelParameters(label) };
+  const path = apiPath(['accounts'], { ...filters, page_size: pageSize });
   const pages = usePageSource(
     path,
     (token) => loadAccounts(ledger, path, token),
@@ -90,7 +97,7 @@ export function AccountList({
             columns={columnsFor(items)}
             rows={items}
             hasRowLinks
-            emptyState={<Empty title={overdrawn ? 'No overdrawn accounts found' : 'No accounts found'} />}
+            emptyState={<Empty title={EMPTY_TITLES[view ?? ''] ?? 'No accounts found'} />}
           />
         )}
       </Loading>
@@ -151,7 +158,8 @@ function AccountTree({ ledger }: { ledger: string }) {
 export function AccountsPage() {
   const { view, prefix, label } = useRoute().query;
   const isOverdrawn = view === 'overdrawn';
-  const isList = view === 'list' || isOverdrawn || prefix !== undefined || label !== undefined;
+  const isUnswept = view === 'unswept';
+  const isList = view === 'list' || isOverdrawn || isUnswept || prefix !== undefined || label !== undefined;
   return (
     <LedgerPage title="Accounts" actions={(ledger) => <OpenAccount ledger={ledger} />}>
       {(ledger) => (
@@ -161,16 +169,24 @@ export function AccountsPage() {
               <button aria-pressed={!isList} onClick={() => setQuery({ view: '', prefix: '', label: '' })}>
                 Tree
               </button>
-              <button aria-pressed={isList && !isOverdrawn} onClick={() => setQuery({ view: 'list' })}>
+              <button aria-pressed={isList && !isOverdrawn && !isUnswept} onClick={() => setQuery({ view: 'list' })}>
                 List
               </button>
               <button aria-pressed={isOverdrawn} onClick={() => setQuery({ view: 'overdrawn' })}>
                 Overdrawn
               </button>
+              <button aria-pressed={isUnswept} onClick={() => setQuery({ view: 'unswept' })}>
+                Unswept
+              </button>
             </div>
             <Filter label="Name begins with" name="prefix" />
             <Filter label="Label" name="label" placeholder="key=value" />
           </div>
+          {isUnswept && (
+            <p class="muted">
+              These grants have expired and still have money. <SweepAdvice />
+            </p>
+          )}
           {isList ? <AccountList ledger={ledger} /> : <AccountTree ledger={ledger} />}
         </>
       )}

@@ -1,36 +1,40 @@
 import { apiPath } from '../api/http';
 import { type Account, type Transfer, type TransferPage } from '../api/types';
 import { usePages } from '../api/use-pages';
-import { link } from '../shell/router';
+import { isZero } from '../format/money';
+import { requestLink } from '../transactions/transfer-groups';
 import { Card } from '../ui/layout';
 import { Empty, Loading, LoadMore } from '../ui/states';
 import { type Column, Table } from '../ui/table';
 import { AccountLink, Amount, Id, Time } from '../ui/values';
+import { type Subject, subjectParameters } from './statement-card';
 
 const PAGE_SIZE = 100;
 
-function columnsOf(name: string): Column<Transfer>[] {
+export function hasHolds({ balance }: Account): boolean {
+  return !(isZero(balance.debits_pending) && isZero(balance.credits_pending));
+}
+
+function columnsOf({ name, subaccounts }: Subject): Column<Transfer>[] {
+  const isOwn = (account: string): boolean => account === name || (!!subaccounts && account.startsWith(`${name}:`));
+  const directionOf = ({ from, to }: Transfer): string =>
+    isOwn(from) ? (isOwn(to) ? 'Between own accounts' : 'Outgoing') : 'Incoming';
+  const renderOwn = ({ from, to }: Transfer) => <AccountLink name={isOwn(from) ? from : to} />;
+  const renderOther = ({ from, to }: Transfer) => <AccountLink name={isOwn(from) ? to : from} />;
   return [
     {
       title: 'Hold',
-      cell: ({ request_id: id, transaction, from, to }) => (
+      cell: (hold) => (
         <>
-          <Id
-            id={transaction ?? id}
-            href={link(transaction === null ? ['transfers', id] : ['transactions', transaction])}
-          />
-          <small>{from === name ? 'Outgoing' : 'Incoming'}</small>
-          <small class="phone-only">
-            <AccountLink name={from === name ? to : from} />
-          </small>
+          <Id id={hold.transaction ?? hold.request_id} href={requestLink(hold)} />
+          <small>{directionOf(hold)}</small>
+          {subaccounts && <small class="phone-only">In {renderOwn(hold)}</small>}
+          <small class="phone-only">{renderOther(hold)}</small>
         </>
       ),
     },
-    {
-      title: 'Other account',
-      isOptional: true,
-      cell: ({ from, to }) => <AccountLink name={from === name ? to : from} />,
-    },
+    ...(subaccounts ? [{ title: 'Account', isOptional: true, cell: renderOwn }] : []),
+    { title: 'Other account', isOptional: true, cell: renderOther },
     {
       title: 'Expires',
       isOptional: true,
@@ -44,15 +48,15 @@ function columnsOf(name: string): Column<Transfer>[] {
   ];
 }
 
-export function OpenHolds({ account: { name } }: { account: Account }) {
-  const path = apiPath(['accounts', name, 'holds'], { page_size: PAGE_SIZE });
+export function OpenHolds({ subject }: { subject: Subject }) {
+  const path = apiPath(['accounts', subject.name, 'holds'], { ...subjectParameters(subject), page_size: PAGE_SIZE });
   const pages = usePages(path, (page: TransferPage) => page.transfers);
   const emptyState = <Empty title="No open holds" />;
   return (
     <Card title="Open holds">
       <Loading of={pages}>
         {({ items }) => (
-          <Table label="Open holds" columns={columnsOf(name)} rows={items} hasRowLinks emptyState={emptyState} />
+          <Table label="Open holds" columns={columnsOf(subject)} rows={items} hasRowLinks emptyState={emptyState} />
         )}
       </Loading>
       <LoadMore loadMore={pages.loadMore} />

@@ -106,26 +106,43 @@ function unitsOfShare(share: string, left: bigint): bigint {
   return (left * part) / whole;
 }
 
+/** Returns what is left of the payments in one ledger, and what their net payers can still get back. */
+function remainderIn(ledger: string | null, { payments, refunds }: DelayedSale) {
+  const ledgerPayments = payments.filter((payment) => payment.ledger === ledger);
+  const scale = scaleOf(ledgerPayments[0]!.amount_moved!);
+  const moved = (transfer: Transfer): bigint => toMinor(transfer.amount_moved!, scale);
+  const remainders = ledgerPayments
+    .map((transfer) => ({
+      transfer,
+      units: moved(transfer) - total(refunds.filter(({ reverses }) => reverses === transfer.request_id).map(moved)),
+    }))
+    .filter(({ units }) => units > 0n);
+  return { scale, remainders, left: total([...netReceived(remainders).values()].map(atLeastZero)) };
+}
+
+/** Converts an amount in one ledger to the share that all ledgers refund. */
+function shareOfAmount(amount: string, ledger: string | null, sale: DelayedSale): string {
+  const { left, scale } = remainderIn(ledger, sale);
+  return `${unitsOfAmount(amount, left, scale)}/${left || 1n}`;
+}
+
 /**
  * Returns the voids and then the reversals of a refund. Without an amount or a share, it refunds all that is left.
  * @throws an error for the user if the amount or the share cannot be refunded
  */
 export function refundSteps(
-  { payments, refunds, openDelays }: DelayedSale,
-  { amount = '', share = '' }: { readonly amount?: string; readonly share?: string },
+  sale: DelayedSale,
+  {
+    amount = '',
+    share = '',
+    ledger: amountLedger = '',
+  }: Readonly<Partial<Record<'amount' | 'share' | 'ledger', string>>>,
 ): RefundStep[] {
+  const { payments, openDelays } = sale;
+  const fraction = amount === '' ? share || '100%' : shareOfAmount(amount, amountLedger || payments[0]!.ledger, sale);
   return distinct(payments.map(({ ledger }) => ledger)).flatMap((ledger) => {
-    const ledgerPayments = payments.filter((payment) => payment.ledger === ledger);
-    const scale = scaleOf(ledgerPayments[0]!.amount_moved!);
-    const moved = (transfer: Transfer): bigint => toMinor(transfer.amount_moved!, scale);
-    const remainders = ledgerPayments
-      .map((transfer) => ({
-        transfer,
-        units: moved(transfer) - total(refunds.filter(({ reverses }) => reverses === transfer.request_id).map(moved)),
-      }))
-      .filter(({ units }) => units > 0n);
-    const left = total([...netReceived(remainders).values()].map(atLeastZero));
-    const units = amount === '' ? unitsOfShare(share || '100%', left) : unitsOfAmount(amount, left, scale);
+    const { scale, remainders, left } = remainderIn(ledger, sale);
+    const units = unitsOfShare(fraction, left);
     if (units === 0n && left > 0n) throw new Error(`This would refund nothing in ${ledger}. Enter more.`);
     const reversals = units === left ? remainders : divideAlongPayments(units, remainders);
     const delays = openDelays.filter((delay) => delay.ledger === ledger);

@@ -4,12 +4,13 @@ import { inParallel } from '../api/in-parallel';
 import { type Access, type Transfer } from '../api/types';
 import { useAccess, useIsAllowed } from '../api/use-access';
 import { useAsync } from '../api/use-loaded';
-import { formatAmount, halveAmount, isPositive } from '../format/money';
+import { isPositive } from '../format/money';
 import { isOpenHold, isPayment } from '../transactions/delays';
-import { delayEvents, type Payment, paymentTotals } from '../transactions/payment';
+import { delayEvents, ledgerTotals, type Payment, paymentTotals } from '../transactions/payment';
 import { distinct } from '../transactions/transfer-groups';
 import { type FormValues, WithDialog } from '../ui/dialog';
-import { Field } from '../ui/fields';
+import { Field, SelectField } from '../ui/fields';
+import { AmountFields } from './amount-fields';
 import { ChangeLabels } from './change-labels';
 import { type RefundStep, refundSteps } from './delayed-refund';
 import { ForceField } from './force-field';
@@ -23,13 +24,14 @@ function requestOf(
   values: FormValues,
   id: string,
 ): MoneyRequest {
-  const { amount = '', share = '', reason = '', order, keep, force } = values;
+  const { amount = '', ledger = '', share = '', reason = '', divide = '', keep, force } = values;
   const body = {
     request_id: id,
     ...(amount !== '' && { amount }),
+    ...(ledger !== '' && { ledger }),
     ...(share !== '' && { share }),
     ...(reason.trim() !== '' && { labels: { reason: reason.trim() } }),
-    ...(order !== undefined && { divide: 'in_order' }),
+    ...(divide !== '' && { divide }),
     ...(keep !== undefined && { keep_rest: true }),
     ...(force !== undefined && { force: true }),
   };
@@ -62,48 +64,25 @@ function useMayTransfer(transfers: readonly Transfer[], isReversed: boolean): bo
 }
 
 /**
- * The input field for the amount. `total` is undefined if the transfers are in several ledgers. In that case the action
- * takes a share instead.
+ * Offers `divide: in_order` if several accounts have paid, and none of them passes money on. If a grant has paid, the
+ * node keeps the order of the payers by default, and the proportional division is offered instead.
  */
-function AmountField({
-  total,
-  ledger,
-  mayExceed = false,
-}: {
-  total: string | undefined;
-  ledger: string | null | undefined;
-  mayExceed?: boolean;
-}) {
-  if (total === undefined)
-    return (
-      <Field
-        label="Share"
-        name="share"
-        placeholder="100%"
-        hint="A part of what is left in each currency, such as 50% or 1/3."
-      />
-    );
-  return (
-    <Field
-      label={`Amount in ${ledger}`}
-      name="amount"
-      initial={total}
-      hint={`At most ${formatAmount(total)}${mayExceed ? ', unless you force it' : ''}. Half is ${formatAmount(halveAmount(total))}.`}
-      isAmount
-      required
-    />
-  );
-}
-
-/** Offers `divide: in_order` if several accounts have paid, and none of them passes money on. */
 function OrderField({ payment, label }: { payment: Payment; label: string }) {
   const transfers = payment.delays.length > 0 ? payment.transfers.filter(isPayment) : payment.transfers;
   const payers = distinct(transfers.map(({ from }) => from));
   const ledgers = distinct(transfers.map(({ ledger }) => ledger));
   if (payers.length <= ledgers.length || transfers.some(({ to }) => payers.includes(to))) return null;
+  if (payment.grants.length > 0)
+    return (
+      <SelectField
+        label="Division"
+        name="divide"
+        options={{ '': label, proportional: 'In proportion to what each paid' }}
+      />
+    );
   return (
     <label class="check">
-      <input type="checkbox" name="order" /> {label}
+      <input type="checkbox" name="divide" value="in_order" /> {label}
     </label>
   );
 }
@@ -112,11 +91,11 @@ function dialogProps(payment: Payment, action: Action, title: string, close: () 
   return { title, close, requestOf: (values: FormValues, id: string) => requestOf(payment, action, values, id) };
 }
 
-/** Only a forced capture can follow the expiry of a hold. */
+/** Only a forced capture can follow the expiry of a hold. The node refuses it if a grant pays. */
 function LateCapture({ payment }: { payment: Payment }) {
   const expiredHolds = payment.transfers.filter(({ hold }) => hold?.status === 'expired');
   const mayCapture = useMayTransfer(expiredHolds, false);
-  if (!useIsAllowed('force') || !mayCapture) return null;
+  if (!useIsAllowed('force') || !mayCapture || payment.grants.length > 0) return null;
   const ledger = paymentTotals(payment)?.ledger;
   return (
     <WithDialog label="Capture late">
@@ -164,27 +143,27 @@ function Release({ payment, openDelays }: { payment: Payment; openDelays: readon
 
 function VoidAndCapture({ payment, isPrimary }: { payment: Payment; isPrimary: boolean }) {
   const totals = paymentTotals(payment);
-  const mayForce = useIsAllowed('force');
+  // The node refuses a forced capture that could overdraw a grant.
+  const mayForce = useIsAllowed('force') && payment.grants.length === 0;
   return (
     <>
       <WithDialog label="Void">
         {(close) => (
           <MoneyDialog {...dialogProps(payment, 'void', 'Void the hold', close)}>
             <p>The money on hold becomes available to the payer again.</p>
+            {!totals && <AmountFields payment={payment} of="held" />}
           </MoneyDialog>
         )}
       </WithDialog>
       <WithDialog label="Capture" isPrimary={isPrimary}>
         {(close) => (
           <MoneyDialog {...dialogProps(payment, 'post', 'Capture the hold', close)}>
-            <AmountField total={totals?.held} ledger={totals?.ledger} mayExceed={mayForce} />
-            {totals && (
-              <label class="check">
-                <input type="checkbox" name="keep" /> Keep the rest on hold
-              </label>
-            )}
+            <AmountFields payment={payment} of="held" mayExceed={mayForce} />
+            <label class="check">
+              <input type="checkbox" name="keep" /> Keep the rest on hold
+            </label>
             <OrderField payment={payment} label="Use up the first payer first" />
-            <ForceField />
+            {mayForce && <ForceField />}
           </MoneyDialog>
         )}
       </WithDialog>
@@ -199,7 +178,6 @@ interface RefundProps {
 }
 
 function Refund({ payment, payments, isPrimary }: RefundProps) {
-  const totals = paymentTotals(payment);
   const openDelays = payment.delays.filter(isOpenHold);
   const isDelayed = openDelays.length > 0;
   const compute = (values: FormValues, id: string): MoneyRequest =>
@@ -208,7 +186,7 @@ function Refund({ payment, payments, isPrimary }: RefundProps) {
     <WithDialog label="Refund" isPrimary={isPrimary}>
       {(close) => (
         <MoneyDialog {...dialogProps(payment, 'reverse', 'Refund', close)} compute={isDelayed ? compute : undefined}>
-          <AmountField total={totals?.refundable} ledger={totals?.ledger} />
+          <AmountFields payment={payment} of="refundable" />
           {payments.length > 1 && <p class="muted">Each payee gives back its share of the amount.</p>}
           {isDelayed ? (
             <p class="muted">The refund comes out of the delayed funds first.</p>
@@ -225,7 +203,6 @@ function Refund({ payment, payments, isPrimary }: RefundProps) {
 
 export function FollowUps({ payment }: { payment: Payment }) {
   const { transfers, isTransaction, holdEvents, delays } = payment;
-  const totals = paymentTotals(payment);
   const takenBack = new Set(delayEvents(payment));
   // For a single hold, leave out the hold's captures. Each capture is refunded from its own page.
   const refundableTransfers = [...transfers, ...(isTransaction ? holdEvents : [])].filter(
@@ -236,7 +213,8 @@ export function FollowUps({ payment }: { payment: Payment }) {
   const capturable = delays.length > 0 ? [] : transfers;
   const mayResolve = useMayTransfer(capturable.filter(isOpenHold), false);
   const mayRelease = useMayTransfer(openDelays, false);
-  const mayRefund = useMayTransfer(refundableTransfers, true) && (!totals || isPositive(totals.refundable));
+  const mayRefund =
+    useMayTransfer(refundableTransfers, true) && ledgerTotals(payment).some(({ refundable }) => isPositive(refundable));
   const mayLabel = useMayTransfer(transfers, false) && payment.result === 'ok';
   const isCaptureNext = mayResolve && !transfers.some(isPayment);
   return (

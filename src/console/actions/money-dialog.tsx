@@ -7,6 +7,7 @@ import { reloadAll } from '../api/use-loaded';
 import { loadDebitNormal, onNormalSide } from '../books/account-signs';
 import { isPositive } from '../format/money';
 import { sentenceCase } from '../format/text';
+import { loadGrantsAmong } from '../grants/grant-reads';
 import { FormDialog, type FormValues } from '../ui/dialog';
 import { Notice } from '../ui/states';
 import { type Column, Table } from '../ui/table';
@@ -41,6 +42,7 @@ interface DryRun {
     readonly ledger: string;
     readonly posted: string;
     readonly available: string | null;
+    readonly spendable?: string;
   }[];
 }
 
@@ -49,10 +51,24 @@ interface Review {
   readonly content: string;
   readonly request: MoneyRequest;
   readonly dryRun: DryRun;
+  /** The payees that are expired grants. */
+  readonly expiredPayees: readonly string[];
 }
 
 const BALANCE_COLUMNS: readonly Column<DryRun['balances'][number]>[] = [
-  { title: 'Account', cell: ({ account }) => <Name name={account} /> },
+  {
+    title: 'Account',
+    cell: ({ account, spendable, ledger }) => (
+      <>
+        <Name name={account} />
+        {spendable !== undefined && (
+          <small>
+            Spendable with grants: <Amount value={spendable} ledger={ledger} />
+          </small>
+        )}
+      </>
+    ),
+  },
   {
     title: 'Available',
     isNumber: true,
@@ -72,7 +88,16 @@ async function withNormalBalances(dryRun: DryRun): Promise<DryRun> {
   return { ...dryRun, balances };
 }
 
-function Preview({ review: { dryRun, request } }: { review: Review }) {
+/** A refund goes back to the grant that paid, even if that has expired since. */
+async function expiredPayeesOf({ result, transfers }: DryRun, { parties }: MoneyRequest): Promise<string[]> {
+  const payees = transfers.flatMap(
+    (leg, i) => (isPositive(leg.amount_moved ?? '') && (leg.to ?? parties?.[i]?.to)) || [],
+  );
+  const grants = await loadGrantsAmong(result === 'ok' ? payees : []);
+  return grants.filter((account) => account.grant_expired).map(({ name }) => name);
+}
+
+function Preview({ review: { dryRun, request, expiredPayees } }: { review: Review }) {
   const { result, message, replayed, transfers, balances } = dryRun;
   if (result !== 'ok')
     return (
@@ -114,7 +139,12 @@ function Preview({ review: { dryRun, request } }: { review: Review }) {
           : 'This is a dry run. Nothing changes until you confirm.'}
       </Notice>
       {overdrawn.length > 0 && <Notice tone="warning">This leaves {overdrawn.join(', ')} overdrawn.</Notice>}
-      <Table label="Transfers" columns={columns} rows={legs} />
+      {expiredPayees.length > 0 && (
+        <Notice tone="warning">
+          Money goes to an expired grant, where its owner cannot spend it: {expiredPayees.join(', ')}.
+        </Notice>
+      )}
+      <Table label="Transfers" columns={columns} rows={legs} emptyState={<p>This moves no money.</p>} />
       <Table label="Balances afterwards" columns={BALANCE_COLUMNS} rows={balances} />
     </>
   );
@@ -178,7 +208,8 @@ export function MoneyDialog({ title, close, requestOf, compute = requestOf, chil
     // A computed request that the ledger now refuses may be out of date, and must not block the next attempt.
     const isFinal = dryRun.replayed || (compute !== requestOf && OUTDATED_RESULTS.includes(dryRun.result));
     if (isFinal && !['ok', 'transfer_under_way'].includes(dryRun.result)) forgetId(content);
-    setReview({ id, content, request, dryRun: await withNormalBalances(dryRun) });
+    const [shown, expiredPayees] = await Promise.all([withNormalBalances(dryRun), expiredPayeesOf(dryRun, request)]);
+    setReview({ id, content, request, dryRun: shown, expiredPayees });
   };
   return (
     <FormDialog

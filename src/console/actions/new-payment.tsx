@@ -1,6 +1,7 @@
 import { useState } from 'preact/hooks';
 import { apiPath } from '../api/http';
 import { useIsAllowed } from '../api/use-access';
+import { useRulesObstacle } from '../api/use-rules';
 import { link } from '../shell/router';
 import { type FormValues, WithDialog } from '../ui/dialog';
 import { Field, parseLabels } from '../ui/fields';
@@ -9,10 +10,14 @@ import { ForceField } from './force-field';
 import { MoneyDialog, type MoneyRequest } from './money-dialog';
 import { TIME_ZONE, ZONE_PARAMETER } from '../format/time-zone';
 
-/** Builds a destination. `part` is a share such as `85%` or `1/3`, a fixed amount, or empty for the remainder. */
-function destinationOf(account: string, part: string): object {
-  if (part === '') return { account, share: 'remaining' };
-  return /[%/]|^remaining$/.test(part) ? { account, share: part } : { account, amount: part };
+/**
+ * Builds a destination. `part` is a share such as `85%` or `1/3`, or a fixed amount. Without a part, the destination is
+ * filled up to the balance `upTo`, or else gets the remainder.
+ */
+function destinationOf(account: string, part: string, upTo: string): object {
+  const destination = { account, ...(upTo !== '' && { up_to: upTo }) };
+  if (part === '') return upTo === '' ? { account, share: 'remaining' } : destination;
+  return /[%/]|^remaining$/.test(part) ? { ...destination, share: part } : { ...destination, amount: part };
 }
 
 /**
@@ -21,21 +26,72 @@ function destinationOf(account: string, part: string): object {
  */
 function requestOf(values: FormValues, id: string, payees: number): MoneyRequest {
   const fieldValue = (name: string): string => values[name]?.trim() ?? '';
-  const to = Array.from({ length: payees }, (_, i) => destinationOf(fieldValue(`to-${i}`), fieldValue(`part-${i}`)));
+  const to = Array.from({ length: payees }, (_, i) =>
+    destinationOf(fieldValue(`to-${i}`), fieldValue(`part-${i}`), fieldValue(`up-to-${i}`)),
+  );
+  const source = { account: fieldValue('from'), ...(values['grants'] !== undefined && { grants: true }) };
   const body = {
     id,
     labels: parseLabels(fieldValue('labels')),
-    send: { amount: fieldValue('amount'), from: [{ account: fieldValue('from') }], to },
+    send: { amount: fieldValue('amount'), from: [source], to },
     ...(fieldValue('date') !== '' && { effective_time: fieldValue('date'), ...ZONE_PARAMETER }),
     ...(values['hold'] !== undefined && { kind: 'pending' }),
     ...(values['force'] !== undefined && { force: true }),
   };
   const call = [apiPath(['transactions']), body] as const;
-  return { dryRun: call, commit: call, href: link(['transactions', id]) };
+  // A dry run has the payer's `spendable` only with `return_balances`.
+  const dryRun = source.grants ? ([call[0], { ...body, return_balances: true }] as const) : call;
+  return { dryRun, commit: call, href: link(['transactions', id]) };
 }
 
-function PaymentDialog({ from, close }: { from: string; close: () => void }) {
+interface NewPaymentProps {
+  readonly label?: string;
+  readonly from?: string;
+  readonly to?: string;
+  /** Whether the form begins with the choice to spend the payer's grants. */
+  readonly withGrants?: boolean;
+}
+
+function Payees({ first, count, hasUpTo }: { first: string; count: number; hasUpTo: boolean }) {
+  return (
+    <>
+      {Array.from({ length: count }, (_, i) => (
+        <div key={i} class={count > 1 && hasUpTo ? 'field-row payee' : 'field-row'}>
+          <Field
+            label={i === 0 ? 'To account' : `To account ${i + 1}`}
+            name={`to-${i}`}
+            initial={i === 0 ? first : ''}
+            isAccount
+            required
+          />
+          {count > 1 && (
+            <Field label={`Share ${i + 1}`} name={`part-${i}`} placeholder={hasUpTo ? 'Optional' : 'The rest'} />
+          )}
+          {hasUpTo && (
+            <Field
+              label={count > 1 ? `Up to balance ${i + 1}` : 'Up to balance'}
+              name={`up-to-${i}`}
+              placeholder="No limit"
+              isAmount
+            />
+          )}
+        </div>
+      ))}
+      {count > 1 && <small>A share is a percentage such as 85% or a fixed amount. Leave one empty for the rest.</small>}
+      {hasUpTo && (
+        <small>
+          Payees are filled in order up to their balance, in credits minus debits, so 0 repays a debt. Leave one payee
+          without a limit for the rest, or enter the amount “all” to pay only what they lack.
+        </small>
+      )}
+    </>
+  );
+}
+
+function PaymentDialog({ from = '', to = '', withGrants = false, close }: NewPaymentProps & { close: () => void }) {
   const [payees, setPayees] = useState(1);
+  const [hasUpTo, setHasUpTo] = useState(false);
+  const obstacle = useRulesObstacle();
   const changePayees = (count: number): void => {
     setPayees(count);
     focusAfterRender(() => document.querySelector(`dialog [name="to-${count - 1}"]`));
@@ -44,17 +100,9 @@ function PaymentDialog({ from, close }: { from: string; close: () => void }) {
     <MoneyDialog title="New payment" close={close} requestOf={(values, id) => requestOf(values, id, payees)}>
       <div class="field-row">
         <Field label="From account" name="from" initial={from} isAccount required />
-        <Field label="Amount" name="amount" placeholder="0.00" isAmount required />
+        <Field label="Amount" name="amount" placeholder="0.00" isAmount allowsAll required />
       </div>
-      {Array.from({ length: payees }, (_, i) => (
-        <div key={i} class="field-row">
-          <Field label={i === 0 ? 'To account' : `To account ${i + 1}`} name={`to-${i}`} isAccount required />
-          {payees > 1 && <Field label={`Share ${i + 1}`} name={`part-${i}`} placeholder="The rest" />}
-        </div>
-      ))}
-      {payees > 1 && (
-        <small>A share is a percentage such as 85% or a fixed amount. Leave one empty for the rest.</small>
-      )}
+      <Payees first={to} count={payees} hasUpTo={hasUpTo} />
       <div class="actions">
         <button type="button" class="plain" onClick={() => changePayees(payees + 1)}>
           Split with another account
@@ -65,6 +113,19 @@ function PaymentDialog({ from, close }: { from: string; close: () => void }) {
           </button>
         )}
       </div>
+      <label class="check">
+        <input type="checkbox" name="grants" defaultChecked={withGrants} disabled={obstacle !== undefined} /> Spend the
+        payer’s grants first
+      </label>
+      <label class="check">
+        <input
+          type="checkbox"
+          disabled={obstacle !== undefined}
+          onChange={({ currentTarget }) => setHasUpTo(currentTarget.checked)}
+        />{' '}
+        Fill the payees only up to a balance
+      </label>
+      {obstacle !== undefined && <small>These two options are not available. {obstacle}</small>}
       <Field
         label={`Date (${TIME_ZONE})`}
         name="date"
@@ -80,11 +141,11 @@ function PaymentDialog({ from, close }: { from: string; close: () => void }) {
   );
 }
 
-export function NewPayment({ from = '' }: { from?: string }) {
+export function NewPayment({ label, ...initial }: NewPaymentProps) {
   if (!useIsAllowed('transfer')) return null;
   return (
-    <WithDialog label="New payment" isPrimary>
-      {(close) => <PaymentDialog from={from} close={close} />}
+    <WithDialog label={label ?? 'New payment'} isPrimary={label === undefined}>
+      {(close) => <PaymentDialog {...initial} close={close} />}
     </WithDialog>
   );
 }

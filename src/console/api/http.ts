@@ -79,6 +79,14 @@ export function getIfExists<T>(path: string): Promise<T | undefined> {
   });
 }
 
+/** Like `getIfExists`, but also resolves to undefined if the caller may not read the object. */
+export function getIfReadable<T>(path: string): Promise<T | undefined> {
+  return getIfExists<T>(path).catch((error: unknown) => {
+    if (isForbidden(error)) return undefined;
+    throw error;
+  });
+}
+
 function headers(): HeadersInit {
   const token = sessionStorage.getItem(TOKEN_KEY);
   return token === null ? {} : { Authorization: `Bearer ${token}` };

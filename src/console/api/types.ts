@@ -4,6 +4,7 @@
  */
 import type { EventSchema } from '../../api/http/event-schema';
 import type { AccountPageSchema } from '../../api/http/routes/accounts';
+import type { BalanceSchema, BalancesSchema } from '../../api/http/routes/balances';
 import type { ChartSchema } from '../../api/http/routes/charts';
 import type * as cluster from '../../api/http/routes/cluster';
 import type * as history from '../../api/http/routes/history';
@@ -24,6 +25,9 @@ export type Health = Json<typeof cluster.HealthSchema>;
 export type Access = Json<typeof cluster.AccessSchema>;
 export type Accounts = Json<typeof AccountPageSchema>;
 export type Account = Accounts['accounts'][number];
+export type Balance = Json<typeof BalanceSchema>;
+export type Balances = Json<typeof BalancesSchema>;
+export type GrantBalance = NonNullable<Balance['grants']>[number];
 export type Chart = Json<typeof ChartSchema>;
 export type SpendingLimit = Account['spending_limits'][number];
 export type LedgerEvent = Json<typeof EventSchema>;

@@ -25,13 +25,13 @@ export function BooksPage({ tab = '' }: { tab: string | undefined }) {
     );
   return (
     <LedgerPage title="Books">
-      {(ledger) => (
+      {(ledger, codes) => (
         <>
           <Tabs label="Reports" tabs={tabs} />
           {currentTab === 'periods' ? (
             <PeriodsView ledger={ledger} />
           ) : (
-            <ReportView kind={currentTab} ledger={ledger} />
+            <ReportView kind={currentTab} ledger={ledger} codes={codes} />
           )}
         </>
       )}

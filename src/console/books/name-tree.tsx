@@ -4,12 +4,14 @@ import { useState } from 'preact/hooks';
 import { apiPath, CallError, get, type Parameters } from '../api/http';
 import { type Accounts, type Report, type ReportRow } from '../api/types';
 import { useAsync } from '../api/use-loaded';
+import { negate } from '../format/money';
 import { countWithNoun } from '../format/text';
 import { link } from '../shell/router';
 import { focusAfterRender } from '../ui/focus';
 import { Icon } from '../ui/icon';
 import { Loading } from '../ui/states';
 import { classOf, type Column } from '../ui/table';
+import { type Conversion } from './base-currency';
 
 const SEPARATOR = ':';
 const ROWS_PER_STEP = 100;
@@ -19,6 +21,8 @@ export interface Tree {
   readonly ledger: string;
   readonly report: string;
   readonly parameters: Parameters;
+  /** Set if the report covers several ledgers, with `ledger` as their base currency. */
+  readonly conversion?: Conversion | undefined;
   /** The columns after the name. */
   readonly columns: readonly Column<ReportRow>[];
   /** The query parameters for the links to accounts. */
@@ -30,6 +34,8 @@ export interface Tree {
 export interface Level {
   readonly report: Report;
   readonly rows: readonly ReportRow[];
+  /** What the converted rows lack to reach their total. It belongs to no account. */
+  readonly rounding: ReportRow | undefined;
   /**
    * The names of the first few accounts below this level. These names are usually enough to distinguish leaves from
    * branches without another request.
@@ -38,16 +44,20 @@ export interface Level {
   readonly hasAllNames: boolean;
 }
 
-export async function loadLevel(
-  { ledger, report: kind, parameters, withUnused }: Tree,
-  prefix: string,
-): Promise<Level> {
+export function reportPath({ ledger, report, parameters, conversion }: Tree, level: Parameters = {}): string {
+  return apiPath(['reports', report], { ...parameters, ...(conversion?.parameters ?? { ledger }), ...level });
+}
+
+export async function loadLevel(tree: Tree, prefix: string): Promise<Level> {
+  const { ledger, conversion, withUnused } = tree;
   const depth = prefix.split(SEPARATOR).length;
-  const [report, { accounts, next_page_token: next }] = await Promise.all([
-    get<Report>(apiPath(['reports', kind], { ...parameters, ledger, prefix, depth })),
-    get<Accounts>(apiPath(['accounts'], { ledger, prefix, page_size: MAX_LOADED_NAMES })),
+  const [report, { accounts: listed, next_page_token: next }] = await Promise.all([
+    get<Report>(reportPath(tree, { prefix, depth })),
+    get<Accounts>(apiPath(['accounts'], { ledger: conversion ? '' : ledger, prefix, page_size: MAX_LOADED_NAMES })),
   ]);
-  const rows = [...report.rows];
+  const accounts = listed.filter((account) => conversion?.ledgers.includes(account.ledger) ?? true);
+  const rounding = conversion && report.rows.find((row) => row.name === 'rounding' && row.accounts === 0);
+  const rows = report.rows.filter((row) => row !== rounding);
   const listedNames = new Set(rows.map(({ name }) => name));
   const zeroAmount = report.total.opening.replace(/^-?\d+/, '0').replaceAll(/\d/g, '0');
   for (const account of withUnused ? accounts : []) {
@@ -66,7 +76,7 @@ export async function loadLevel(
     listedNames.add(name);
   }
   rows.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-  return { report, rows, names: accounts.map(({ name }) => name), hasAllNames: next === '' };
+  return { report, rows, rounding, names: accounts.map(({ name }) => name), hasAllNames: next === '' };
 }
 
 export function TreeTable({ tree, label, children }: { tree: Tree; label: string; children: ComponentChildren }) {
@@ -106,7 +116,19 @@ interface RowsProps {
   readonly type?: ReportRow['type'] | undefined;
 }
 
-export function TreeRows({ tree, level, type }: RowsProps) {
+/**
+ * The node gives the rounding a type with a credit balance. Within a branch it belongs to the type of the branch's rows,
+ * because they add up to the branch only with it.
+ */
+function roundingOf({ rows, rounding }: Level, type: RowsProps['type'], depth: number): ReportRow | undefined {
+  if (!rounding || type === undefined) return rounding;
+  if (depth === 0) return rounding.type === type ? rounding : undefined;
+  if (rows.some((row) => row.type !== type)) return undefined;
+  return type === 'asset' || type === 'expense' ? { ...rounding, amount: negate(rounding.amount) } : rounding;
+}
+
+export function TreeRows({ tree, level, type, depth = 0 }: RowsProps & { depth?: number }) {
+  const rounding = roundingOf(level, type, depth);
   const [count, setCount] = useState(ROWS_PER_STEP);
   const rows = level.rows.filter((row) => type === undefined || row.type === type);
   const showMore = (button: Element): void => {
@@ -126,6 +148,14 @@ export function TreeRows({ tree, level, type }: RowsProps) {
               Show more of the {countWithNoun(rows.length - count, 'other row')}
             </button>
           </td>
+        </tr>
+      )}
+      {rounding && (
+        <tr>
+          <th scope="row" style={{ '--depth': depth }}>
+            <span class="leaf muted">Rounding</span>
+          </th>
+          <Cells tree={tree} row={rounding} />
         </tr>
       )}
     </>
@@ -176,8 +206,9 @@ function TreeRow({ tree, level: { names, hasAllNames }, type, row }: RowsProps &
 
 function Branch({ tree, name, type }: Omit<RowsProps, 'level'> & { name: string }) {
   const prefix = name + SEPARATOR;
-  const level = useAsync(JSON.stringify([tree.report, tree.ledger, tree.parameters]), () => loadLevel(tree, prefix));
-  if (level.value && level.value.rows.length > 0) return <TreeRows tree={tree} level={level.value} type={type} />;
+  const level = useAsync(reportPath(tree), () => loadLevel(tree, prefix));
+  if (level.value && level.value.rows.length > 0)
+    return <TreeRows tree={tree} level={level.value} type={type} depth={name.split(SEPARATOR).length} />;
   const isTooLarge = level.error instanceof CallError && level.error.code === 'report_too_large';
   return (
     <tr>

@@ -5,6 +5,7 @@ import { useIsAllowed } from '../api/use-access';
 import { reloadAll, useLoaded } from '../api/use-loaded';
 import { countWithNoun, formatCount } from '../format/text';
 import { dayAfter, dayOf, monthRange } from '../format/time';
+import { SweepAdvice } from '../grants/sweep-advice';
 import { link } from '../shell/router';
 import { FormDialog, type FormValues, WithDialog } from '../ui/dialog';
 import { Field } from '../ui/fields';
@@ -43,6 +44,22 @@ async function closeAndSeal(path: string, request: Review['request']): Promise<u
   }
 }
 
+/** The node stops counting at this number. */
+const MAX_COUNTED_GRANTS = 100_000;
+
+function UnsweptGrants({ preview: { ledger, unswept_grants: count } }: { preview: ClosePreview }) {
+  return (
+    <Notice tone="warning">
+      <a href={link(['accounts'], { ledger, view: 'unswept' })}>
+        {count >= MAX_COUNTED_GRANTS && 'At least '}
+        {countWithNoun(count, 'expired grant')}
+      </a>{' '}
+      still {count === 1 ? 'has' : 'have'} money. <SweepAdvice /> Do that before you close, or the expiry is booked in a
+      later period.
+    </Notice>
+  );
+}
+
 function Preview({ preview }: Pick<Review, 'preview'>) {
   if (preview instanceof CallError) return <Notice tone="info">There is no dry run: {preview.message}</Notice>;
   const { ledger, accounts, uncovered_accounts: uncovered, already_closed: isClosed, totals } = preview;
@@ -65,6 +82,7 @@ function Preview({ preview }: Pick<Review, 'preview'>) {
           the chart first.
         </Notice>
       )}
+      {preview.unswept_grants > 0 && !isClosed && <UnsweptGrants preview={preview} />}
     </>
   );
 }

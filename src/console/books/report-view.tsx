@@ -1,5 +1,5 @@
 import { Fragment } from 'preact';
-import { apiPath, get, getIfExists, saveAsDownload } from '../api/http';
+import { apiPath, CallError, get, getIfExists, saveAsDownload } from '../api/http';
 import { inParallel } from '../api/in-parallel';
 import { type Account, type Report, type ReportRow } from '../api/types';
 import { useAsync } from '../api/use-loaded';
@@ -7,14 +7,15 @@ import { csvLine } from '../format/csv';
 import { sum } from '../format/money';
 import { decodeBase64 } from '../format/text';
 import { dayAfter, monthRange } from '../format/time';
-import { setQuery, useRoute } from '../shell/router';
+import { type Route, setQuery, useRoute } from '../shell/router';
 import { Filter } from '../ui/fields';
 import { Card } from '../ui/layout';
-import { Empty, Loading, TaskButton } from '../ui/states';
+import { Empty, Loading, Notice, TaskButton } from '../ui/states';
 import { type Column } from '../ui/table';
 import { Amount, Badge } from '../ui/values';
 import { TYPE_TITLES } from './account-types';
-import { Cells, type Level, loadLevel, type Tree, TreeRows, TreeTable } from './name-tree';
+import { AppliedRates, ConversionChoice, conversionOf } from './base-currency';
+import { Cells, type Level, loadLevel, reportPath, type Tree, TreeRows, TreeTable } from './name-tree';
 import { TIME_ZONE, ZONE_PARAMETER } from '../format/time-zone';
 
 export const REPORT_TITLES = {
@@ -128,8 +129,9 @@ async function descriptionAndLabels({ name, accounts }: ReportRow): Promise<stri
 }
 
 /** Saves the report as a file with a line for each account. */
-async function exportReport({ report: kind, ledger, parameters }: Tree, withDetails: boolean): Promise<void> {
-  const report = await get<Report>(apiPath(['reports', kind], { ...parameters, ledger }));
+async function exportReport(tree: Tree, withDetails: boolean): Promise<void> {
+  const { report: kind, ledger } = tree;
+  const report = await get<Report>(reportPath(tree));
   const fields = [
     'name',
     'type',
@@ -137,20 +139,27 @@ async function exportReport({ report: kind, ledger, parameters }: Tree, withDeta
   ] as const;
   const detailColumns = withDetails ? ['description', 'labels'] : [];
   const details = withDetails ? await inParallel(report.rows, descriptionAndLabels) : [];
+  const rates = report.conversion?.rates.map((one) => `${one.ledger}:${one.rate}`).join();
+  const [unitColumns, unit] =
+    rates === undefined
+      ? [['ledger'], [ledger]]
+      : [
+          ['base', 'rates'],
+          [ledger, rates],
+        ];
   const lines = [
-    csvLine([...fields, 'ledger', ...detailColumns]),
-    ...report.rows.map((row, i) => csvLine([...fields.map((field) => row[field]), ledger, ...(details[i] ?? [])])),
+    csvLine([...fields, ...unitColumns, ...detailColumns]),
+    ...report.rows.map((row, i) => csvLine([...fields.map((field) => row[field]), ...unit, ...(details[i] ?? [])])),
     ...earningsLines(report).map(([title, amount]) =>
-      csvLine([title, 'equity', amount, ledger, ...detailColumns.map(() => '')]),
+      csvLine([title, 'equity', amount, ...unit, ...detailColumns.map(() => '')]),
     ),
   ];
   saveAsDownload(new Blob(lines, { type: 'text/csv' }), `${kind}.csv`);
 }
 
-export function ReportView({ kind, ledger }: { kind: ReportKind; ledger: string }) {
-  const { query } = useRoute();
+function treeOf(kind: ReportKind, ledger: string, codes: readonly string[], query: Route['query']): Tree {
   const [from, to] = [kind === 'balance-sheet' ? '' : query['from'], query['to'] ?? ''];
-  const tree: Tree = {
+  return {
     ledger,
     report: kind,
     parameters: {
@@ -159,10 +168,25 @@ export function ReportView({ kind, ledger }: { kind: ReportKind; ledger: string 
       ...ZONE_PARAMETER,
       fiscal_year_start: kind === 'balance-sheet' ? query['year_start'] : '',
     },
+    conversion: conversionOf(query, ledger, codes),
     columns: columnsOf(kind, ledger),
     accountQuery: { from, to },
   };
-  const topLevel = useAsync(JSON.stringify([ledger, tree.parameters]), () => loadLevel(tree, ''));
+}
+
+/** Returns what the user has to change in the rates, if that is why the report was refused. */
+function rateProblemOf(error: Error | undefined): string | undefined {
+  if (!(error instanceof CallError)) return undefined;
+  // The first sentence names the ledgers. The rest is advice for callers of the API.
+  if (error.code === 'rate_missing') return `${error.message.split('. ')[0]}. Type their rates, or leave them out.`;
+  return error.code === 'conversion_invalid' ? error.message : undefined;
+}
+
+export function ReportView({ kind, ledger, codes }: { kind: ReportKind; ledger: string; codes: readonly string[] }) {
+  const tree = treeOf(kind, ledger, codes, useRoute().query);
+  const topLevel = useAsync(reportPath(tree), () => loadLevel(tree, ''));
+  const rateProblem = rateProblemOf(topLevel.error);
+  const leftOut = codes.filter((code) => tree.conversion?.ledgers.includes(code) === false);
   const uncovered = topLevel.value?.report.uncovered;
   const aside = (
     <>
@@ -181,19 +205,25 @@ export function ReportView({ kind, ledger }: { kind: ReportKind; ledger: string 
   return (
     <>
       <Period kind={kind} />
-      <Card title={REPORT_TITLES[kind]} aside={aside}>
-        <Loading of={topLevel}>
-          {(level) =>
-            level.rows.length === 0 ? (
-              emptyState
-            ) : (
-              <TreeTable tree={tree} label={REPORT_TITLES[kind]}>
-                <Sections tree={tree} level={level} />
-              </TreeTable>
-            )
-          }
-        </Loading>
-      </Card>
+      <ConversionChoice base={ledger} codes={codes} />
+      {rateProblem !== undefined ? (
+        <Notice tone="warning">{rateProblem}</Notice>
+      ) : (
+        <Card title={REPORT_TITLES[kind]} aside={aside}>
+          <Loading of={topLevel}>
+            {(level) =>
+              level.rows.length === 0 ? (
+                emptyState
+              ) : (
+                <TreeTable tree={tree} label={REPORT_TITLES[kind]}>
+                  <Sections tree={tree} level={level} />
+                </TreeTable>
+              )
+            }
+          </Loading>
+          {topLevel.value && <AppliedRates report={topLevel.value.report} leftOut={leftOut} />}
+        </Card>
+      )}
       {uncovered && uncovered.accounts > 0 && (
         <p class="muted">
           The chart does not cover some accounts ({uncovered.accounts} in all), so the net income leaves them out. Their

@@ -45,7 +45,11 @@ function settingsOf(account: Extract<Data, { name: string }>): Pair[] {
     const bounds = [amount !== null && formatAmount(amount), count !== null && countWithNoun(count, 'payment')];
     return `${bounds.filter(Boolean).join(' and ')} per ${per}`;
   });
+  const { grant } = account;
   return [
+    ['grant of', grant?.of],
+    ['expires', grant && (grant.expires_at === null ? 'never' : formatTime(grant.expires_at / 1_000))],
+    ['priority', grant?.priority.toString()],
     ['minimum', balanceLimit(account.min_balance)],
     ['maximum', balanceLimit(account.max_balance)],
     ['closed', account.closed === undefined ? undefined : account.closed ? 'yes' : 'no'],

@@ -14,6 +14,15 @@ import { MetricCharts } from './metric-charts';
 import { PartitionTable } from './partition-table';
 import { StorageTable } from './storage-table';
 
+function rulesText(report: Cluster | undefined): string {
+  const group = report?.groups[0];
+  if (!group) return '–';
+  const { rules_version: version, rules_known: known } = group;
+  const limit = group.max_rules_version ?? known;
+  if (limit >= known) return version < known ? `${version}, knows ${known}` : String(version);
+  return `${version}, ${version > limit ? 'too late to hold' : 'held'} at ${limit}`;
+}
+
 function nodeColumns(state: ClusterState): Column<Member>[] {
   const reportOf = ({ name }: Member): Cluster | undefined => state.nodes.get(name)?.cluster;
   const renderStatus = (member: Member) => {
@@ -38,6 +47,7 @@ function nodeColumns(state: ClusterState): Column<Member>[] {
     },
     { title: 'Status', cell: renderStatus },
     { title: 'Version', isOptional: true, cell: (member) => reportOf(member)?.node.version ?? '–' },
+    { title: 'Rules', isOptional: true, cell: (member) => rulesText(reportOf(member)) },
     { title: 'Partitions', isNumber: true, isOptional: true, cell: (member) => reportOf(member)?.groups.length ?? '–' },
     {
       title: 'Entries behind',

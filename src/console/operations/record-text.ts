@@ -38,6 +38,7 @@ const FIELD_LABELS: Readonly<Record<string, string>> = {
   hold: 'hold at offset',
   timeout_ms: 'timeout',
   amount_minor: 'minor units',
+  amount_ledger: 'amount in',
   amount_moved: 'moved',
   amount_held: 'held',
   value_base64: 'value',
@@ -74,7 +75,7 @@ function valueText(name: string, value: unknown, ledger: unknown): string {
   if (name === 'timeout_ms') return formatDuration(Number(text));
   if (TIME_FIELD_PATTERN.test(name) && /^\d+$/.test(text)) return formatTime(Number(text) / 1_000);
   if (name === 'amount_minor') return formatAmount(text);
-  if (name.startsWith('amount')) return [formatAmount(text), ledger].join(' ').trim();
+  if (name.startsWith('amount') && name !== 'amount_ledger') return [formatAmount(text), ledger].join(' ').trim();
   if (BYTES_FIELD_PATTERN.test(name) && /^([\w+/]{4})*([\w+/]{2}[\w+/=]=)?$/.test(text))
     return decodeBase64(text).replace(/^0x[\da-f]+$/, shortId);
   return /^[\da-f-]{36}$/.test(text) ? shortId(text) : text;
@@ -111,7 +112,10 @@ export function describeRecord({
     value_base64: bytes,
     caller: subject,
   })
-    .filter(([, field]) => field && !(typeof field === 'string' && /^0(\.0+)?$/.test(field)))
+    .filter(
+      ([name, field]) =>
+        (field || name === 'grant_priority') && !(typeof field === 'string' && /^0(\.0+)?$/.test(field)),
+    )
     .map(
       ([name, field]) =>
         [FIELD_LABELS[name] ?? name.replaceAll('_', ' '), valueText(name, field, outcome?.['ledger'])] as [

@@ -27,7 +27,8 @@ async function loadLedgers(): Promise<readonly string[]> {
 interface LedgerPageProps {
   readonly title: string;
   readonly actions?: (ledger: string) => ComponentChildren;
-  readonly children: (ledger: string) => ComponentChildren;
+  /** `codes` has the codes of all ledgers, once they are loaded. */
+  readonly children: (ledger: string, codes: readonly string[]) => ComponentChildren;
 }
 
 /** A page about a single ledger. It shows the ledger in the URL or, by default, the ledger that was chosen last. */
@@ -63,7 +64,7 @@ export function LedgerPage({ title, actions, children }: LedgerPageProps) {
               Create one with <code>ledger create-ledger</code>.
             </Empty>
           ) : (
-            children(ledger)
+            children(ledger, codes)
           )
         }
       </Loading>

@@ -1,8 +1,9 @@
 /** The search box on every page. It follows the combobox pattern of WAI-ARIA. */
 import { type ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { customerLink } from '../accounts/customer';
 import { apiPath, CallError, get, getIfExists } from '../api/http';
-import { type Account, type SearchResults, type Transfer } from '../api/types';
+import { type Account, type Accounts, type SearchResults, type Transfer } from '../api/types';
 import { useAsync, useDebounced } from '../api/use-loaded';
 import { normalBalanceOf } from '../books/account-signs';
 import { parseAmount } from '../format/money';
@@ -12,6 +13,7 @@ import { Amount, Badge, shortId } from '../ui/values';
 import { link } from './router';
 
 const MAX_ID_BYTES = 64;
+const WITH_SUBACCOUNTS = 'With subaccounts';
 
 interface Match {
   readonly href: string;
@@ -48,12 +50,37 @@ async function lookUpTransaction(id: string): Promise<Match[]> {
   ];
 }
 
+/** Returns the first part of a name that ends with the text. The braces of a placement key need not be typed. */
+function parentNamed(text: string, name: string): string | undefined {
+  const plain = (value: string): string => `:${value.replaceAll(/[{}]/g, '').toLowerCase()}`;
+  const segments = name.split(':');
+  return segments.map((_, i) => segments.slice(0, i + 1).join(':')).find((part) => plain(part).endsWith(plain(text)));
+}
+
+/** Offers the page with subaccounts for each name that the text spells out, if several accounts were found under it. */
+function customerMatches(text: string, accounts: readonly Account[]): Match[] {
+  const members = new Map<string, { title: string; names: Set<string> }>();
+  for (const { name, ledger } of accounts) {
+    const title = parentNamed(text, name);
+    if (title === undefined) continue;
+    const href = customerLink(title, ledger);
+    if (!members.get(href)?.names.add(name)) members.set(href, { title, names: new Set([name]) });
+  }
+  return [...members]
+    .filter(([, { names }]) => names.size > 1)
+    .map(([href, { title }]) => ({ href, icon: 'accounts', title, detail: WITH_SUBACCOUNTS }));
+}
+
 async function findMatches(text: string): Promise<Match[]> {
   if (text === '') return [];
-  const { accounts, transfers } = await get<SearchResults>(apiPath(['search'], { q: text })).catch((error: unknown) => {
-    if (error instanceof CallError && error.code === 'no_projection') return lookUp(text);
-    throw error;
-  });
+  const [{ accounts, transfers }, below] = await Promise.all([
+    get<SearchResults>(apiPath(['search'], { q: text })).catch((error: unknown) => {
+      if (error instanceof CallError && error.code === 'no_projection') return lookUp(text);
+      throw error;
+    }),
+    // The search returns only the closest matches, so c70 and c71 can displace the subaccounts of c7.
+    get<Accounts>(apiPath(['accounts'], { prefix: `${text}:`, page_size: 2 })),
+  ]);
   const balances = await Promise.all(accounts.map(normalBalanceOf));
   const matches: Match[] = [
     ...accounts.map(({ name, ledger }, i) => ({
@@ -62,6 +89,7 @@ async function findMatches(text: string): Promise<Match[]> {
       title: name,
       detail: <Amount value={balances[i]!} ledger={ledger} />,
     })),
+    ...customerMatches(text, [...accounts, ...below.accounts]),
     ...groupTransfers(transfers).map(({ id, href, transfers: legs }) => ({
       href,
       icon: 'transactions' as const,
@@ -73,7 +101,8 @@ async function findMatches(text: string): Promise<Match[]> {
       ),
     })),
   ];
-  if (!matches.some(({ title }) => title === text)) matches.push(...(await lookUpTransaction(text)));
+  if (!matches.some(({ title, detail }) => title === text && detail !== WITH_SUBACCOUNTS))
+    matches.push(...(await lookUpTransaction(text)));
   if (/^[^=]+=/.test(text))
     matches.push({
       href: link(['transactions'], { label: text }),

@@ -12,7 +12,7 @@ import { AccountLink, Amount, Badge, Id, Labels, Time } from '../ui/values';
 import { DelayTable } from './delay-table';
 import { isPayment } from './delays';
 import { FlowDiagram } from './flow-diagram';
-import { loadPayment, type Payment, paymentStatus, paymentTotals } from './payment';
+import { ledgerTotals, loadPayment, type Payment, paymentStatus } from './payment';
 import { Refusal } from './refusal';
 import { Timeline } from './timeline';
 import { Totals } from './transaction-table';
@@ -80,7 +80,7 @@ function originFacts(first: Transfer | undefined, origin: Transfer | undefined):
   return [[first.kind === 'reversal' ? 'Refund of' : 'Hold', originLink]];
 }
 
-function factsOf({ id, isTransaction, result, timestamp, labels, transfers, origin }: Payment): Fact[] {
+function factsOf({ id, isTransaction, result, timestamp, labels, transfers, grants, origin }: Payment): Fact[] {
   const [first] = mainTransfers(transfers);
   return [
     ['Id', <Id id={id} />],
@@ -90,6 +90,15 @@ function factsOf({ id, isTransaction, result, timestamp, labels, transfers, orig
     ['Effective', first?.effective_time && <Time micros={first.effective_time} withSeconds />],
     ['Recorded', <Time micros={timestamp} withSeconds />],
     ['Requested by', first && (first.subject ?? 'An anonymous caller')],
+    [
+      'Paid by grants',
+      grants.length > 0 &&
+        grants.map((name) => (
+          <div key={name}>
+            <AccountLink name={name} />
+          </div>
+        )),
+    ],
     ['Labels', Object.keys(labels).length > 0 && <Labels labels={labels} page="transactions" />],
     ...(first && !isTransaction ? transferFacts(first) : originFacts(first, origin)),
   ];
@@ -100,17 +109,23 @@ function factsOf({ id, isTransaction, result, timestamp, labels, transfers, orig
  * heading then does not say where the money is.
  */
 function Balance({ payment }: { payment: Payment }) {
-  const totals = paymentTotals(payment);
-  if (!totals) return null;
-  const hasHoldsBeside = payment.transfers.some(isPayment) && !(isZero(totals.held) && isZero(totals.delayed));
+  const totals = ledgerTotals(payment);
+  const hasAny = (field: 'held' | 'delayed'): boolean => totals.some((one) => !isZero(one[field]));
+  const hasHoldsBeside = payment.transfers.some(isPayment) && (hasAny('held') || hasAny('delayed'));
   if (!hasHoldsBeside && payment.holdEvents.length + payment.refunds.length === 0) return null;
-  const renderAmount = (value: string) => <Amount value={value} ledger={totals.ledger} />;
+  const renderAmounts = (field: 'held' | 'delayed' | 'paid' | 'refunded' | 'refundable') => (
+    <span class="totals">
+      {totals.map((one) => (
+        <Amount key={one.ledger} value={one[field]} ledger={one.ledger} />
+      ))}
+    </span>
+  );
   const facts: Fact[] = [
-    ['Still on hold', !isZero(totals.held) && renderAmount(totals.held)],
-    ['Not available yet', !isZero(totals.delayed) && renderAmount(totals.delayed)],
-    ['Paid', renderAmount(totals.paid)],
-    ['Refunded', renderAmount(totals.refunded)],
-    ['Net', renderAmount(totals.refundable)],
+    ['Still on hold', hasAny('held') && renderAmounts('held')],
+    ['Not available yet', hasAny('delayed') && renderAmounts('delayed')],
+    ['Paid', renderAmounts('paid')],
+    ['Refunded', renderAmounts('refunded')],
+    ['Net', renderAmounts('refundable')],
   ];
   return <Facts look="stats" facts={facts} />;
 }

@@ -4,6 +4,7 @@ import { apiPath, CallError, get, getIfExists, isForbidden } from '../api/http';
 import { inParallel } from '../api/in-parallel';
 import { type Transfer, type TransferPage } from '../api/types';
 import { isPositive, negate, sum } from '../format/money';
+import { grantNamesAmong } from '../grants/grant-reads';
 import { delaysOf, isOpenHold, isPayment } from './delays';
 import { loadRefusedLegs } from './refused-legs';
 import {
@@ -25,7 +26,7 @@ export interface Payment {
   readonly result: string;
   readonly timestamp: number;
   readonly labels: Transfer['labels'];
-  /** The transfers of the payment. Empty for a split payment that was refused before it was divided. */
+  /** The transfers of the payment. Empty for a send that moved nothing, or was refused before it was divided. */
   readonly transfers: readonly Transfer[];
   /** Whether the transaction was refused, and only the transfer that caused this could be read. */
   readonly mayLackTransfers?: boolean;
@@ -34,6 +35,8 @@ export interface Payment {
   readonly refunds: readonly Transfer[];
   /** The holds that delay the payment's money. For a single transfer, they come from its transaction. */
   readonly delays: readonly Transfer[];
+  /** The payers that are grants, as far as the caller may read them. */
+  readonly grants: readonly string[];
   /**
    * If the transaction is a capture, a void or a refund, this is the earlier transfer that the transaction's first
    * transfer refers to.
@@ -41,7 +44,7 @@ export interface Payment {
   readonly origin: Transfer | undefined;
 }
 
-type PaymentSummary = Omit<Payment, 'holdEvents' | 'refunds' | 'delays' | 'origin'>;
+type PaymentSummary = Omit<Payment, 'holdEvents' | 'refunds' | 'delays' | 'grants' | 'origin'>;
 
 /** Maximum number of ids per request, so that the ids fit into a URL. */
 const IDS_PER_LIST = 50;
@@ -161,13 +164,16 @@ export async function loadPayment(id: string, isTransaction: boolean, refusedAt?
   const [first] = mainTransfers(summary.transfers);
   const refundsOf = (transfers: readonly Transfer[]): Promise<Transfer[]> =>
     lookUpTransfers(transfers.flatMap((transfer) => transfer.reversed_by));
-  const [holdEvents, refunds, delays, [origin]] = await Promise.all([
+  const [holdEvents, refunds, delays, grants, [origin]] = await Promise.all([
     lookUpTransfers(summary.transfers.flatMap(({ hold }) => [hold?.changed_by ?? [], hold?.resolved_by ?? []].flat())),
     refundsOf(summary.transfers),
     loadDelays(summary),
+    grantNamesAmong(
+      isTransaction && summary.result === 'ok' ? distinct(summary.transfers.map(({ from }) => from)) : [],
+    ),
     lookUpTransfers(isTransaction ? [first?.reverses ?? first?.pending_id ?? []].flat() : []),
   ]);
-  return { ...summary, holdEvents, refunds: [...refunds, ...(await refundsOf(holdEvents))], delays, origin };
+  return { ...summary, holdEvents, refunds: [...refunds, ...(await refundsOf(holdEvents))], delays, grants, origin };
 }
 
 /** Returns the holds that are meant to be captured, whether or not they are still open. */
@@ -219,8 +225,25 @@ export function paymentTotals(payment: Payment): PaymentTotals | undefined {
   return { ledger, held, delayed, paid, refunded, refundable: sum([paid, negate(refunded)]) };
 }
 
+/** Returns the totals of each ledger of a payment. */
+export function ledgerTotals(payment: Payment): PaymentTotals[] {
+  return distinct(payment.transfers.map(({ ledger }) => ledger)).flatMap((ledger) => {
+    const part = (list: 'transfers' | 'holdEvents' | 'refunds' | 'delays'): Transfer[] =>
+      payment[list].filter((transfer) => transfer.ledger === ledger);
+    const lists = {
+      transfers: part('transfers'),
+      holdEvents: part('holdEvents'),
+      refunds: part('refunds'),
+      delays: part('delays'),
+    };
+    return paymentTotals({ ...payment, ...lists }) ?? [];
+  });
+}
+
 export function paymentStatus(payment: Payment): Status {
   if (payment.result !== 'ok') return { tone: 'bad', text: 'Refused' };
+  // A send of `all` succeeds without transfers if its payees are full or its payers are empty.
+  if (payment.transfers.length === 0) return { tone: 'neutral', text: 'Nothing moved' };
   const totals = paymentTotals(payment);
   if (delayEvents(payment).some(isPayment)) return DELAY_CAPTURED;
   // Amounts in several ledgers have no total, and the refunds of a captured hold are not listed with the hold.

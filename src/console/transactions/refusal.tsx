@@ -2,6 +2,7 @@ import { apiPath } from '../api/http';
 import { type Transfer } from '../api/types';
 import { useLoaded } from '../api/use-loaded';
 import { sentenceCase } from '../format/text';
+import { hasGrants, useSpendable } from '../grants/grant-reads';
 import { Notice } from '../ui/states';
 import { AccountLink, Amount } from '../ui/values';
 import { type Payment } from './payment';
@@ -28,11 +29,13 @@ function AvailableAtRefusal({ transfer: { from, offset, ledger } }: { transfer: 
   // The available balance only supplements the explanation. It is left out if the caller may not read the account's
   // history.
   const { value } = useLoaded<{ available: string | null }>(apiPath(['accounts', from, 'balance'], { at: offset }));
+  const { value: spendable } = useSpendable(from);
   if (typeof value?.available !== 'string') return null;
   return (
     <>
       {' '}
-      <AccountLink name={from} /> had <Amount value={value.available} ledger={ledger} /> available at that moment.
+      <AccountLink name={from} /> had <Amount value={value.available} ledger={ledger} /> available at that moment
+      {(spendable === 'hidden' || hasGrants(spendable)) && ', not counting its grants'}.
     </>
   );
 }

@@ -22,6 +22,8 @@ interface FieldProps {
   readonly hint?: string;
   readonly required?: boolean;
   readonly isAmount?: boolean;
+  /** Whether the amount can also be the word `all`. */
+  readonly allowsAll?: boolean;
   /** Whether the names of accounts are suggested. */
   readonly isAccount?: boolean;
 }
@@ -39,13 +41,14 @@ export function Field({
   hint,
   required,
   isAmount,
+  allowsAll,
   isAccount,
 }: FieldProps) {
   const id = useId();
   const input = useRef<HTMLInputElement>(null);
   const amountAttributes = isAmount && {
-    pattern: '-?[0-9]+([.][0-9]+)?',
-    title: 'An amount such as 1250.50',
+    pattern: `-?[0-9]+([.][0-9]+)?${allowsAll ? '|all' : ''}`,
+    title: `An amount such as 1250.50${allowsAll ? ', or “all”' : ''}`,
     class: 'amount',
   };
   return (
@@ -72,9 +75,10 @@ export function Field({
 interface SelectFieldProps extends Pick<FieldProps, 'label' | 'name' | 'hint' | 'initial'> {
   /** The title of each option, by value. Without `initial`, the first option is selected. */
   readonly options: Readonly<Record<string, string>>;
+  readonly onChange?: (value: string) => void;
 }
 
-export function SelectField({ label, name, hint, initial, options }: SelectFieldProps) {
+export function SelectField({ label, name, hint, initial, options, onChange }: SelectFieldProps) {
   const id = useId();
   const select = useRef<HTMLSelectElement>(null);
   // The value is set only once, so that a refresh of the page's data keeps what the user has chosen.
@@ -84,7 +88,13 @@ export function SelectField({ label, name, hint, initial, options }: SelectField
   return (
     <div class="field">
       <label for={id}>{label}</label>
-      <select ref={select} id={id} name={name} aria-describedby={hint && `${id}-hint`}>
+      <select
+        ref={select}
+        id={id}
+        name={name}
+        aria-describedby={hint && `${id}-hint`}
+        onChange={({ currentTarget }) => onChange?.(currentTarget.value)}
+      >
         {Object.entries(options).map(([value, title]) => (
           <option key={value} value={value}>
             {title}

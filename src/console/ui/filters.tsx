@@ -5,6 +5,8 @@ import { focusAfterRender } from './focus';
 
 interface FilterGroupProps {
   readonly look?: '' | 'compact' | 'compact inset';
+  /** The parameters of the page's URL that are not set in this group. */
+  readonly ignored?: readonly string[];
   readonly children: ComponentChildren;
 }
 
@@ -12,8 +14,8 @@ interface FilterGroupProps {
  * The filters of a list. On a phone they would push the list off the screen, so they are hidden behind a button, which
  * shows the values that are set.
  */
-export function FilterGroup({ look = '', children }: FilterGroupProps) {
-  const values = Object.values(useRoute().query);
+export function FilterGroup({ look = '', ignored = [], children }: FilterGroupProps) {
+  const values = Object.entries(useRoute().query).flatMap(([name, value]) => (ignored.includes(name) ? [] : [value]));
   const group = useRef<HTMLDivElement>(null);
   const [isCollapsed, setCollapsed] = useState(true);
   const expand = (): void => {

@@ -36,6 +36,11 @@ export function Amount({
   );
 }
 
+/** An amount that is null if there is no limit. */
+export function Limit({ value, ledger }: { value: string | null; ledger: string }) {
+  return value === null ? <>No limit</> : <Amount value={value} ledger={ledger} />;
+}
+
 export function Time({ micros, withSeconds = false }: { micros: number; withSeconds?: boolean }) {
   const ms = Math.floor(micros / 1_000);
   const isoTime = new Date(ms).toISOString();

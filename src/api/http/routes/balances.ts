@@ -37,7 +37,7 @@ function amountFieldsAllSetTo<T>(value: T): Record<(typeof AMOUNT_FIELDS)[number
 
 const NO_BALANCE = { ledger: null, ...amountFieldsAllSetTo(null), version: 0 };
 
-const BalancesSchema = namedSchema(
+export const BalancesSchema = namedSchema(
   'Balances',
   z.object({
     balances: z
@@ -54,7 +54,7 @@ const BalancesSchema = namedSchema(
   }),
 );
 
-const BalanceSchema = namedSchema(
+export const BalanceSchema = namedSchema(
   'Balance',
   z
     .object(PAST_BALANCE_VIEW.shape)

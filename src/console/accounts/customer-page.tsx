@@ -1,0 +1,269 @@
+/** The page of an account together with all accounts below it. */
+import { NewPayment } from '../actions/new-payment';
+import { type Account } from '../api/types';
+import { useAsync } from '../api/use-loaded';
+import { onNormalSide } from '../books/account-signs';
+import { isZero, sum } from '../format/money';
+import { countWithNoun, formatCount } from '../format/text';
+import { type GrantRow, GrantTable } from '../grants/grant-table';
+import { OpenGrant } from '../grants/open-grant';
+import { SweepAdvice, unsweptAmountOf } from '../grants/sweep-advice';
+import { link, setQuery, useRoute } from '../shell/router';
+import { SelectFilter } from '../ui/fields';
+import { Card, type Fact, Facts, Page } from '../ui/layout';
+import { Empty, Loading, Notice } from '../ui/states';
+import { type Column, LongTable } from '../ui/table';
+import { AccountLink, Amount, Badge, CopyButton, Limit } from '../ui/values';
+import { AccountBadges } from './account-badges';
+import { type Customer, loadCustomer, MAX_ACCOUNTS } from './customer';
+import { hasHolds, OpenHolds } from './open-holds';
+import { StatementCard, type Subject, useStatement } from './statement-card';
+
+const REFRESH_MS = 15_000;
+
+function isAllDebitNormal({ accounts, isDebitNormal }: Customer): boolean {
+  return accounts.every(({ name }) => isDebitNormal(name));
+}
+
+/** A sum is shown only if it covers every account. With several owners, each row has its own spendable amount. */
+function statsOf(customer: Customer): Fact[] {
+  const { accounts, ledger, coverage, spendable } = customer;
+  const [owner] = spendable.size === 1 ? spendable.values() : [];
+  const spendableFact: Fact = [
+    'Spendable',
+    typeof owner === 'object' && <Limit value={owner.spendable} ledger={ledger} />,
+  ];
+  if (coverage !== 'all') return [spendableFact];
+  const totalOf = (field: 'posted' | 'debits_pending' | 'credits_pending'): string =>
+    sum(accounts.map(({ balance }) => balance[field]));
+  const renderAmount = (value: string) => <Amount value={value} ledger={ledger} />;
+  const unswept = sum(accounts.flatMap((account) => unsweptAmountOf(account) ?? []));
+  return [
+    spendableFact,
+    ['Total balance', renderAmount(onNormalSide(totalOf('posted'), isAllDebitNormal(customer)))],
+    ['Of which expired', !isZero(unswept) && renderAmount(unswept)],
+    ['Outgoing holds', renderAmount(totalOf('debits_pending'))],
+    ['Incoming holds', renderAmount(totalOf('credits_pending'))],
+  ];
+}
+
+function accountColumns({ ledger, isDebitNormal, spendable }: Customer): Column<Account>[] {
+  const renderAmount = (value: string) => <Amount value={value} ledger={ledger} />;
+  const renderSpendable = ({ name }: Account) => {
+    const owner = spendable.get(name);
+    if (spendable.size < 2 || typeof owner !== 'object') return null;
+    return (
+      <small>
+        Spendable with grants: <Limit value={owner.spendable} ledger={ledger} />
+      </small>
+    );
+  };
+  return [
+    {
+      title: 'Account',
+      cell: (account) => (
+        <>
+          <AccountLink name={account.name} /> <AccountBadges account={account} />
+          {renderSpendable(account)}
+        </>
+      ),
+    },
+    {
+      title: 'Outgoing holds',
+      isNumber: true,
+      isOptional: true,
+      cell: (one) => renderAmount(one.balance.debits_pending),
+    },
+    {
+      title: 'Available',
+      isNumber: true,
+      isOptional: true,
+      cell: ({ balance }) => <Limit value={balance.available} ledger={ledger} />,
+    },
+    {
+      title: 'Balance',
+      isNumber: true,
+      cell: ({ name, balance }) => renderAmount(onNormalSide(balance.posted, isDebitNormal(name))),
+    },
+  ];
+}
+
+/** Lists the unexpired grants of each owner in the order in which they are spent, and then the expired ones, newest first. */
+function grantRows({ accounts, spendable }: Customer): GrantRow[] {
+  const listed = [...spendable.values()].flatMap((owner) => (typeof owner === 'object' ? owner.grants : []));
+  const offers = new Map(listed.map((grant) => [grant.account, grant.spendable]));
+  const grants = accounts.flatMap((account) => (account.grant ? [{ ...account.grant, account }] : []));
+  const expiryOf = (grant: (typeof grants)[number]): number => grant.expires_at ?? Number.MAX_SAFE_INTEGER;
+  const unexpired = grants
+    .filter(({ account }) => !account.grant_expired)
+    .sort((a, b) => a.of.localeCompare(b.of) || a.priority - b.priority || expiryOf(a) - expiryOf(b));
+  const expired = grants.filter(({ account }) => account.grant_expired).sort((a, b) => expiryOf(b) - expiryOf(a));
+  return [...unexpired, ...expired].map(({ account, expires_at, priority }) => ({
+    account: account.name,
+    expires_at,
+    priority,
+    posted: account.balance.posted,
+    spendable: offers.get(account.name),
+    isExpired: account.grant_expired,
+    badges: <AccountBadges account={account} isAmongGrants />,
+  }));
+}
+
+function Grants({ customer }: { customer: Customer }) {
+  const rows = grantRows(customer);
+  if (rows.length === 0) return null;
+  return (
+    <Card title="Grants" aside={<span class="muted">In the order of spending</span>}>
+      <GrantTable rows={rows} ledger={customer.ledger} />
+      {customer.accounts.some(unsweptAmountOf) && (
+        <p class="card-note">
+          An expired grant still has money, which its owner cannot spend. <SweepAdvice />
+        </p>
+      )}
+    </Card>
+  );
+}
+
+interface HistoryProps {
+  readonly subject: Subject;
+  readonly accounts: readonly Account[];
+  readonly isDebitNormal: boolean;
+}
+
+function History({ subject, accounts, isDebitNormal }: HistoryProps) {
+  const pages = useStatement(subject);
+  return (
+    <>
+      {accounts.some(hasHolds) && <OpenHolds subject={subject} />}
+      <StatementCard subject={subject} pages={pages} isDebitNormal={isDebitNormal} />
+    </>
+  );
+}
+
+function HistoryOfOneAccount({ customer: { accounts, coverage, isDebitNormal } }: { customer: Customer }) {
+  const chosen = useRoute().query['account'];
+  const account = accounts.find(({ name }) => name === chosen) ?? accounts[0]!;
+  const hasStatement = coverage !== 'no_projection';
+  const options = accounts.map(({ name }, i) => [i === 0 ? '' : name, name] as const);
+  return (
+    <>
+      <div class="choice">
+        <SelectFilter
+          label={`Show the holds${hasStatement ? ' and the statement' : ''} of`}
+          name="account"
+          options={options}
+        />
+      </div>
+      {hasStatement ? (
+        <History subject={account} accounts={[account]} isDebitNormal={isDebitNormal(account.name)} />
+      ) : (
+        <OpenHolds subject={account} />
+      )}
+    </>
+  );
+}
+
+function CustomerDetails({ customer }: { customer: Customer }) {
+  const { name, ledger, accounts, coverage } = customer;
+  const stats = statsOf(customer).filter(([, value]) => value);
+  const ordinary = accounts.filter(({ grant }) => !grant);
+  const isDebitNormal = isAllDebitNormal(customer);
+  const hasMixedSigns = !isDebitNormal && accounts.some((account) => customer.isDebitNormal(account.name));
+  return (
+    <>
+      {coverage !== 'all' && (
+        <Notice tone="info">
+          {coverage === 'forbidden'
+            ? `You may read only ${countWithNoun(accounts.length, 'account')} of ${name}, so there are no totals and no combined statement.`
+            : 'This node has no projection, so there are no totals and no statements.'}
+        </Notice>
+      )}
+      {stats.length > 0 && <Facts look="stats" facts={stats} />}
+      {coverage === 'all' && hasMixedSigns && (
+        <p class="muted">The accounts have different types, so the total and the statement are credits minus debits.</p>
+      )}
+      {ordinary.length > 0 && (
+        <Card title="Accounts">
+          <LongTable label="Accounts" columns={accountColumns(customer)} rows={ordinary} hasRowLinks />
+        </Card>
+      )}
+      <Grants customer={customer} />
+      {coverage === 'all' ? (
+        <History subject={{ name, ledger, subaccounts: true }} accounts={accounts} isDebitNormal={isDebitNormal} />
+      ) : (
+        <HistoryOfOneAccount customer={customer} />
+      )}
+    </>
+  );
+}
+
+function CustomerActions({ customer: { name, ledger, ledgers, accounts, spendable } }: { customer: Customer }) {
+  const [onlyOwner] = spendable.size === 1 ? spendable.keys() : [];
+  const payer = accounts.find((account) => account.name === (onlyOwner ?? name));
+  return (
+    <>
+      {ledgers.length > 1 && (
+        <select
+          aria-label="Ledger"
+          value={ledger}
+          onChange={(event) => setQuery({ ledger: event.currentTarget.value, account: '' })}
+        >
+          {ledgers.map((code) => (
+            <option key={code}>{code}</option>
+          ))}
+        </select>
+      )}
+      {payer && <OpenGrant owner={payer} />}
+      {payer && !payer.closed && <NewPayment from={payer.name} withGrants={payer.name === onlyOwner} />}
+    </>
+  );
+}
+
+function NoCustomer({ name, reason }: { name: string; reason: 'none' | 'too_many' }) {
+  const { ledger } = useRoute().query;
+  return (
+    <Card>
+      {reason === 'none' ? (
+        <Empty title="No accounts found">
+          You can read no account {ledger && `in ${ledger} `}that has this name or is below it.
+        </Empty>
+      ) : (
+        <Empty title={`${name} has more than ${formatCount(MAX_ACCOUNTS)} accounts`}>
+          <a href={link(['accounts'], { ledger, prefix: `${name}:` })}>List them page by page</a>
+        </Empty>
+      )}
+    </Card>
+  );
+}
+
+export function CustomerPage({ name }: { name: string }) {
+  const { ledger } = useRoute().query;
+  const loaded = useAsync(`${name} ${ledger}`, () => loadCustomer(name, ledger), REFRESH_MS);
+  const customer = typeof loaded.value === 'object' ? loaded.value : undefined;
+  return (
+    <Page
+      title={`${name} with subaccounts`}
+      heading={
+        <>
+          {name} <Badge tone="neutral">With subaccounts</Badge>
+        </>
+      }
+      above={
+        <>
+          <a href={link(['accounts'], { ledger: customer?.ledger })}>Accounts</a> /{' '}
+          <span class="id">
+            {name}
+            <CopyButton text={name} />
+          </span>
+        </>
+      }
+      actions={customer && <CustomerActions customer={customer} />}
+    >
+      <Loading of={loaded}>
+        {(found) =>
+          typeof found === 'object' ? <CustomerDetails customer={found} /> : <NoCustomer name={name} reason={found} />
+        }
+      </Loading>
+    </Page>
+  );
+}

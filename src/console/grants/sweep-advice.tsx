@@ -1,0 +1,16 @@
+import { type Account } from '../api/types';
+import { isPositive, negate, sum } from '../format/money';
+
+/** Returns what `ledger sweep` would move out of an account, or undefined if that is nothing. */
+export function unsweptAmountOf({ grant_expired: isExpired, balance }: Account): string | undefined {
+  const amount = sum([balance.posted, negate(balance.debits_pending)]);
+  return isExpired && isPositive(amount) ? amount : undefined;
+}
+
+export function SweepAdvice() {
+  return (
+    <>
+      To move such money to an account of your choice, run <code class="command">npx ledger sweep --to ACCOUNT</code>.
+    </>
+  );
+}

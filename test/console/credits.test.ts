@@ -1,0 +1,391 @@
+/** Grants, `up_to`, a customer's page and several currencies in the console, on one node with four partitions. */
+import { readFileSync } from 'node:fs';
+import { type Browser, type Page } from 'playwright-core';
+import { addCredits } from '../../src/cli/demo/credits-data';
+import { LedgerClient } from '../../src/client';
+import { DevNode } from '../docs/dev-node';
+import { describeUnless } from '../support/optional-tests';
+import { start as startPostgres, type TestPostgres } from '../support/postgres';
+import { accessibilityViolations, CHROMIUM, HEADLESS_SHELL, openBrowser, rightEdge, untilLoaded } from './browser';
+
+const DESKTOP = { width: 1280, height: 860 };
+const PHONE = { width: 375, height: 800 };
+const ACME = encodeURIComponent('{acme}');
+
+let postgres: TestPostgres;
+let node: DevNode;
+let client: LedgerClient;
+let browser: Browser;
+let page: Page;
+const errors: string[] = [];
+
+async function api(path: string, body?: object, target = node): Promise<any> {
+  const init = body && { method: 'POST', body: JSON.stringify(body) };
+  const response = await fetch(`http://${target.http}/api/v1/${path}`, init);
+  if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
+  return response.json();
+}
+
+const button = (name: string) => page.getByRole('button', { name, exact: true }).last();
+const field = (name: string) => page.getByLabel(name, { exact: true }).last();
+const oneLine = (text: string): string => text.replaceAll(/\s+/g, ' ').trim();
+const textOf = async (selector: string) => oneLine(await page.locator(selector).innerText());
+const rowsOf = async (name: string) =>
+  (await page.locator(`table[aria-label="${name}"] tbody tr`).allInnerTexts()).map(oneLine);
+const untilHeading = (name: string | RegExp) => page.getByRole('heading', { level: 1, name, exact: true }).waitFor();
+const balancesOf = (...names: string[]) => Promise.all(names.map(async (name) => (await client.balance(name)).posted));
+
+async function visit(route: string, target = node): Promise<void> {
+  await page.goto('about:blank');
+  await page.goto(`http://${target.http}/#/${route}`);
+  // The second node has no projection, so the statement of an account never loads there.
+  await (target === node ? untilLoaded(page) : page.getByRole('heading', { level: 1 }).waitFor());
+}
+
+async function fill(values: Record<string, string>): Promise<void> {
+  for (const [label, value] of Object.entries(values)) await field(label).fill(value);
+}
+
+async function review(): Promise<void> {
+  await button('Review').click();
+  await button('Confirm').waitFor();
+}
+
+async function confirm(): Promise<void> {
+  await button('Confirm').click();
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+}
+
+/** Checks accessibility, and the width on a phone. With CONSOLE_PICTURES=FOLDER, also saves both screenshots. */
+async function checkLooks(name: string, within = 'html'): Promise<void> {
+  const folder = process.env['CONSOLE_PICTURES'];
+  expect(await page.locator('.failure').allTextContents()).toEqual([]);
+  expect(await accessibilityViolations(page, within)).toEqual([]);
+  for (const size of [PHONE, DESKTOP]) {
+    await page.setViewportSize(size);
+    if (folder) await page.screenshot({ path: `${folder}/${name}-${size.width}.png`, fullPage: within === 'html' });
+    expect(await rightEdge(page)).toBeLessThanOrEqual(size.width);
+  }
+}
+
+/** Books an exchange of 98.50 EUR and a fee of 1.50 for 15,894 JPY between new accounts. */
+async function exchange(id: string, fields = {}, more: object[] = [], target = node): Promise<void> {
+  const ledgers = { eur: 'EUR', 'fx:eur': 'EUR', fee: 'EUR', 'fx:jpy': 'JPY', jpy: 'JPY' };
+  for (const [name, ledger] of Object.entries(ledgers))
+    await api('accounts', { name: `${id}:${name}`, ledger, min_balance: null }, target);
+  const leg = (from: string, to: string, amount: string) => ({
+    from: `${id}:${from}`,
+    to: `${id}:${to}`,
+    amount,
+    ...fields,
+  });
+  const transfers = [leg('eur', 'fx:eur', '98.50'), leg('eur', 'fee', '1.50'), leg('fx:jpy', 'jpy', '15894'), ...more];
+  await api('transactions', { id, transfers }, target);
+}
+
+function customers(): void {
+  test('the search leads to a customer, with its balances, grants, holds and history', async () => {
+    await visit('');
+    await page.getByRole('combobox', { name: 'Search' }).fill('acme');
+    await page.getByRole('option', { name: /With subaccounts/ }).click();
+    await untilHeading('{acme} With subaccounts');
+    await untilLoaded(page);
+    expect(await textOf('.stats')).toMatch(/^Spendable 5,550 .*balance 5,910 .*expired 60 .*Outgoing holds 300 /);
+    expect(await rowsOf('Grants')).toEqual([
+      expect.stringMatching(/^{acme}:promotion .* 10 0 CREDITS 0 CREDITS$/),
+      expect.stringMatching(/^{acme}:plan .* 50 550 CREDITS 850 CREDITS$/),
+      expect.stringMatching(/^{acme}:trial Expired .* 60 CREDITS$/),
+    ]);
+    expect(await rowsOf('Open holds')).toEqual([
+      expect.stringMatching(/^acme-job-3 Outgoing {acme}:plan credits:used/),
+    ]);
+    expect((await rowsOf('Statement'))[1]).toMatch(/^acme-job-2 .* −400 CREDITS 5,910 CREDITS$/);
+    await checkLooks('customer');
+    const [file] = await Promise.all([page.waitForEvent('download'), button('Export CSV').click()]);
+    expect(readFileSync(await file.path(), 'utf8')).toMatch(/acme-trial[^]*acme-purchase/);
+  });
+
+  test('an owner shows what it can spend, and a grant its terms and its customer', async () => {
+    await visit(`accounts/${ACME}`);
+    await page.getByText('Spendable5,550 CREDITS').waitFor();
+    await checkLooks('owner');
+    await visit(`accounts/${ACME}:trial`);
+    await untilHeading('{acme}:trial Expired grant');
+    expect(await textOf('.card-note')).toMatch(/still has 60 CREDITS.*ledger sweep/);
+    await checkLooks('grant');
+    await page.getByRole('link', { name: 'All accounts of {acme}' }).click();
+    await untilHeading('{acme} With subaccounts');
+  });
+
+  test('a name that is no account has a page for each ledger, and a mistyped name has none', async () => {
+    await exchange('two');
+    await visit('accounts/two:fee');
+    await page.getByRole('link', { name: 'All accounts of two' }).click();
+    await page.getByText('Between own accounts').last().waitFor();
+    expect(await rowsOf('Accounts')).toHaveLength(3);
+    await field('Ledger').selectOption('JPY');
+    await page.getByRole('row', { name: /^two:jpy.*15,894 JPY/ }).waitFor();
+    await visit('accounts/tow/subaccounts');
+    await page.getByText('No accounts found').waitFor();
+  });
+
+  test('the dry run of a close leads to the grants that are not swept', async () => {
+    await visit('books/periods?ledger=CREDITS');
+    for (const name of ['Close a period', 'Review']) await button(name).click();
+    await page.getByText(/1 expired grant still has money.*ledger sweep/).waitFor();
+    await checkLooks('close', 'dialog');
+    await page.getByRole('link', { name: '1 expired grant' }).click();
+    await page.getByRole('link', { name: '{acme}:trial' }).waitFor();
+    expect(await rowsOf('Accounts')).toHaveLength(1);
+    await checkLooks('unswept');
+  });
+}
+
+function grants(): void {
+  test('a grant is opened, funded, spent before its owner, and refunded last', async () => {
+    await api('accounts', { name: '{c7}', ledger: 'CREDITS' });
+    await api('transfers', { id: 'c7-buy', from: 'credits:sold', to: '{c7}', amount: '500' });
+    await visit(`accounts/${encodeURIComponent('{c7}')}`);
+    await button('Open a grant').click();
+    await fill({ Name: 'may', 'Last day (UTC)': '2020-05-31', Priority: '0' });
+    await checkLooks('open-grant', 'dialog');
+    await button('Open').click();
+    await page.getByText('The last day is already over').waitFor();
+    await fill({ 'Last day (UTC)': '2090-05-31' });
+    await button('Open').click();
+    await untilHeading('{c7}:may Grant');
+    const terms = { of: '{c7}', expiresAt: Date.parse('2090-06-01') * 1_000, priority: 0 };
+    expect((await client.account('{c7}:may')).account.grant).toMatchObject(terms);
+    await button('Fund').click();
+    await fill({ 'From account': 'credits:given', Amount: '100' });
+    await review();
+    await confirm();
+    await visit(`accounts/${encodeURIComponent('{c7}')}/subaccounts`);
+    await button('New payment').click();
+    await fill({ Amount: '120', 'To account': 'credits:used' });
+    await review();
+    expect(await textOf('dialog')).toContain('Spendable with grants: 480 CREDITS');
+    await checkLooks('spend-grants', 'dialog');
+    await confirm();
+    await button('Refund').click();
+    await fill({ 'Amount in CREDITS': '30' });
+    expect(await field('Division').inputValue()).toBe('');
+    await review();
+    await confirm();
+    expect(await balancesOf('{c7}:may', '{c7}')).toEqual(['10', '500']);
+  });
+
+  test('a hold on a grant offers no force, and a refund to an expired grant comes with a warning', async () => {
+    await visit('transactions/acme-job-3');
+    await button('Capture').click();
+    expect(await page.locator('dialog [name=force]').count()).toBe(0);
+    await visit('transfers/acme-job-1');
+    await button('Refund').click();
+    await review();
+    expect(await textOf('dialog')).toContain('expired grant, where its owner cannot spend it: {acme}:trial');
+  });
+
+  test('debts are repaid in order, and a payment that finds no debt says that nothing moved', async () => {
+    for (const name of ['bank', 'fees', 'interest'])
+      await api('accounts', { name: `loan:${name}`, ledger: 'EUR', min_balance: null });
+    for (const [name, amount] of Object.entries({ fees: '5', interest: '10' }))
+      await api('transfers', { id: `loan-${name}`, from: `loan:${name}`, to: 'loan:bank', amount });
+    const repay = async (): Promise<void> => {
+      await visit('accounts/loan:bank');
+      for (const name of ['New payment', 'Split with another account']) await button(name).click();
+      await field('Fill the payees only up to a balance').check();
+      await fill({ Amount: 'all', 'To account': 'loan:fees', 'To account 2': 'loan:interest' });
+      await fill({ 'Up to balance 1': '0', 'Up to balance 2': '-3' });
+    };
+    await repay();
+    await checkLooks('up-to', 'dialog');
+    await review();
+    await confirm();
+    expect(await balancesOf('loan:fees', 'loan:interest')).toEqual(['0.00', '-3.00']);
+    await repay();
+    await review();
+    expect(await textOf('dialog')).toContain('This moves no money.');
+    await confirm();
+    await untilHeading(/Nothing moved$/);
+  });
+}
+
+function currencies(): void {
+  const enterAmount = async (action: string, ledger: string, amount: string): Promise<void> => {
+    await button(action).click();
+    await field('Enter').selectOption(ledger);
+    await fill({ [`Amount in ${ledger}`]: amount });
+  };
+
+  test('an exchange is refunded by an amount in either currency', async () => {
+    await exchange('paid');
+    await visit('transactions/paid');
+    await enterAmount('Refund', 'EUR', '30.00');
+    await checkLooks('refund-in-one-currency', 'dialog');
+    await review();
+    await confirm();
+    await page.getByText('Refunded30.00 EUR4,768 JPY').first().waitFor();
+    await enterAmount('Refund', 'JPY', '5000');
+    await review();
+    await confirm();
+    expect(await balancesOf('paid:eur', 'paid:jpy')).toEqual(['-38.55', '6126']);
+    await checkLooks('exchange');
+  });
+
+  test('an exchange on hold is voided and captured by an amount', async () => {
+    await exchange('held', { kind: 'pending' });
+    await visit('transactions/held');
+    await enterAmount('Void', 'EUR', '50');
+    await review();
+    await confirm();
+    await page.getByText('Still on hold50.00 EUR7,947 JPY').waitFor();
+    await enterAmount('Capture', 'JPY', '5000');
+    await review();
+    await confirm();
+    expect(await balancesOf('held:jpy')).toEqual(['5000']);
+  });
+
+  test('a delayed exchange is refunded by an amount as the API would divide it', async () => {
+    await exchange('late', {}, [{ from: 'late:jpy', to: 'late:fx:jpy', amount: '15894', kind: 'pending' }]);
+    await visit('transactions/late');
+    await enterAmount('Refund', 'EUR', '30');
+    await review();
+    await confirm();
+    expect(await balancesOf('late:eur', 'late:jpy')).toEqual(['-70.00', '11126']);
+  });
+}
+
+function baseCurrency(): void {
+  test('a report in a base currency refuses a missing rate, names its rates, and adds up', async () => {
+    for (const [code, amount] of Object.entries({ GBP: '0.01', CHF: '0.01' })) {
+      await api('ledgers', { code, scale: 2, auto_open: true, default_min_balance: null });
+      const accounts = [
+        { pattern: 'cash:*', type: 'asset' },
+        { pattern: 'capital:*', type: 'equity' },
+      ] as const;
+      await client.accounting.setChart(code, { accounts: [...accounts] });
+      for (const name of ['a', 'b'])
+        await api('transfers', {
+          id: code + name,
+          from: `cash:${code}-${name}`,
+          to: `capital:${code}`,
+          amount,
+          ledger: code,
+        });
+    }
+    await visit('books/balance-sheet?ledger=GBP&without=EUR,JPY');
+    await field('Include the other ledgers, converted to GBP').check();
+    await page
+      .getByRole('alert')
+      .filter({ hasText: /no rate: CHF, CREDITS/ })
+      .waitFor();
+    await checkLooks('base-missing-rate');
+    await field('Leave out CREDITS').check();
+    const enterRate = async (rate: string): Promise<void> => {
+      await field('1 CHF in GBP').fill(rate);
+      await page.keyboard.press('Enter');
+    };
+    await enterRate('1,4');
+    await page.getByRole('alert').filter({ hasNotText: 'no rate' }).waitFor();
+    await enterRate('1.4');
+    await page.getByText(/^Converted at 1 CHF = 1.4 GBP. The report leaves out/).waitFor();
+    await button('cash').click();
+    await page.getByRole('link', { name: 'cash:CHF-a' }).waitFor();
+    expect((await rowsOf('Balance sheet')).slice(1, 7)).toEqual([
+      'cash4 accounts 0.05 GBP',
+      ...['CHF-a', 'CHF-b', 'GBP-a', 'GBP-b', 'Rounding'].map((name) => `${name} 0.01 GBP`),
+    ]);
+    await checkLooks('base-currency');
+    const [file] = await Promise.all([page.waitForEvent('download'), button('Export CSV').click()]);
+    expect(readFileSync(await file.path(), 'utf8')).toContain('cash:CHF-a,asset,0.01,GBP,"CHF:1.4,GBP:1"');
+    await field('Ledger').selectOption('CHF');
+    await page
+      .getByRole('alert')
+      .filter({ hasText: /no rate: GBP/ })
+      .waitFor();
+  });
+}
+
+async function checkHeldRules(): Promise<void> {
+  const held = await DevNode.start({ flags: ['--max-rules-version', '7'] });
+  try {
+    for (const [code, scale] of Object.entries({ EUR: 2, JPY: 0 })) await api('ledgers', { code, scale }, held);
+    await exchange('old', {}, [], held);
+    const reason = /holds the cluster at version 7 with --max-rules-version/;
+    await visit('cluster', held);
+    await page.getByRole('cell', { name: '7, held at 7' }).waitFor();
+    await visit('accounts/old/subaccounts', held);
+    await page.getByText('This node has no projection').first().waitFor();
+    expect(await rowsOf('Accounts')).toHaveLength(3);
+    await visit('accounts/old:eur', held);
+    await button('Open a grant').click();
+    await page.getByText(reason).waitFor();
+    await button('Cancel').click();
+    await button('New payment').click();
+    await page.getByText(reason).waitFor();
+    expect(await field('Spend the payer’s grants first').isDisabled()).toBe(true);
+    await visit('transactions/old', held);
+    await button('Refund').click();
+    await page.getByText(reason).waitFor();
+    await fill({ Share: '50%' });
+    await checkLooks('held-rules', 'dialog');
+    await review();
+    await confirm();
+    expect((await api('accounts/old:jpy/balance', undefined, held)).posted).toBe('7947');
+  } finally {
+    await held.stop();
+  }
+}
+
+async function checkPartialReader(): Promise<void> {
+  const accessToken = await client.createAccessKey('root');
+  const admin = await LedgerClient.connect({ addresses: [node.rpc], accessToken, timeoutMs: 60_000 });
+  try {
+    const key = await admin.createAccessKey('desk');
+    const rules = ['{acme}', '{acme}:plan'].map((name) => `p, desk, account/CREDITS/${name}, read\n`);
+    await admin.setAccessPolicy(`p, root, *, admin\np, root, *, read\n${rules.join('')}`);
+    await page.addInitScript(`if (location.host) sessionStorage.setItem('token', ${JSON.stringify(key)})`);
+    await visit(`accounts/${ACME}/subaccounts`);
+    await page.getByText('You may read only 2 accounts of {acme}').waitFor();
+    expect(await page.locator('.stats').count()).toBe(0);
+    await field('Show the holds and the statement of').selectOption('{acme}:plan');
+    await page.getByRole('table', { name: 'Open holds' }).waitFor();
+    await untilLoaded(page);
+    expect((await rowsOf('Statement'))[1]).toMatch(/^acme-job-2 .* −150 CREDITS 850 CREDITS$/);
+    expect(await textOf('main')).not.toMatch(/promotion|trial/);
+    await checkLooks('customer-partial');
+    await visit(`accounts/${ACME}`);
+    await page.getByText('has grants that you may not read').waitFor();
+  } finally {
+    await admin.close();
+  }
+}
+
+describeUnless(CHROMIUM ? undefined : 'there is no Chromium on PATH', 'credits and currencies in the console', () => {
+  beforeAll(async () => {
+    postgres = await startPostgres();
+    const flags = [`--database-url=${postgres.url}`, '--partitions', '4', '--placement-keys'];
+    [node, browser] = await Promise.all([DevNode.start({ hasDatabase: true, flags }), openBrowser([], HEADLESS_SHELL)]);
+    client = await LedgerClient.connect({ addresses: [node.rpc], timeoutMs: 60_000 });
+    await addCredits(client);
+    for (const [code, scale] of Object.entries({ EUR: 2, JPY: 0 })) await api('ledgers', { code, scale });
+    page = await browser.newPage({ reducedMotion: 'reduce', locale: 'en-US', viewport: DESKTOP });
+    page.setDefaultTimeout(60_000);
+    page.on('pageerror', (error) => errors.push(error.message));
+  });
+
+  afterAll(async () => {
+    await browser?.close();
+    await client?.close();
+    await node?.stop();
+    await postgres?.stop();
+    expect(errors).toEqual([]);
+  });
+
+  customers();
+  grants();
+  currencies();
+  baseCurrency();
+  test('while the rules are held at version 7, the console works and says what is not available', checkHeldRules);
+  test('a caller who may read only some accounts of a customer sees those, and no totals', checkPartialReader);
+});
