@@ -184,6 +184,26 @@ function grants(): void {
     await review();
     expect(await textOf('dialog')).toContain('expired grant, where its owner cannot spend it: {acme}:trial');
   });
+}
+
+function repayments(): void {
+  test('a delayed sale that a grant has paid is refunded to the owner first', async () => {
+    await api('accounts', { name: '{c8}', ledger: 'CREDITS', min_balance: null });
+    await api('accounts', { name: '{c8}:may', ledger: 'CREDITS', grant: { of: '{c8}' } });
+    await api('transfers', { id: 'c8-may', from: 'credits:given', to: '{c8}:may', amount: '100' });
+    const transfers = [
+      { from: '{c8}:may', to: 'credits:used', amount: '100' },
+      { from: '{c8}', to: 'credits:used', amount: '20' },
+      { from: 'credits:used', to: '{c8}', amount: '120', kind: 'pending' },
+    ];
+    await api('transactions', { id: 'c8-sale', transfers });
+    await visit('transactions/c8-sale');
+    await button('Refund').click();
+    await fill({ 'Amount in CREDITS': '30' });
+    await review();
+    await confirm();
+    expect(await balancesOf('{c8}:may', '{c8}')).toEqual(['10', '0']);
+  });
 
   test('debts are repaid in order, and a payment that finds no debt says that nothing moved', async () => {
     for (const name of ['bank', 'fees', 'interest'])
@@ -384,6 +404,7 @@ describeUnless(CHROMIUM ? undefined : 'there is no Chromium on PATH', 'credits a
 
   customers();
   grants();
+  repayments();
   currencies();
   baseCurrency();
   test('while the rules are held at version 7, the console works and says what is not available', checkHeldRules);

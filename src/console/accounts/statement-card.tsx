@@ -63,8 +63,13 @@ function statementColumns({ ledger, subaccounts }: Subject, by: TimeBasis, isDeb
       </>
     );
   };
-  const renderOthers = ({ other_account: name, other_accounts: names = [name] }: Entry) =>
-    names.length > 0 ? <Parties names={names} /> : subaccounts && <span class="muted">Between own accounts</span>;
+  const renderOthers = (entry: Entry) => {
+    const { other_account: name, other_accounts: names = [name], accounts = [] } = entry;
+    if (names.length > 0) return <Parties names={names} />;
+    // The list is also empty if the caller may not read the other accounts.
+    const isInternal = accounts.length > 1 && isZero(entry.change) && isZero(entry.pending_change);
+    return isInternal && <span class="muted">Between own accounts</span>;
+  };
   const renderOwn = ({ accounts = [] }: Entry) => accounts.length > 0 && <Parties names={accounts} />;
   const balance = (entry: Entry) =>
     entry.balance !== null && <Amount value={onNormalSide(entry.balance, isDebitNormal)} ledger={ledger} />;

@@ -22,6 +22,8 @@ export interface DelayedSale {
   readonly payments: readonly Transfer[];
   readonly refunds: readonly Transfer[];
   readonly openDelays: readonly Transfer[];
+  /** The payers that are grants. */
+  readonly grants: readonly string[];
 }
 
 const total = (values: readonly bigint[]): bigint => values.reduce((a, b) => a + b, 0n);
@@ -71,6 +73,19 @@ function divideAlongPayments(units: bigint, remainders: readonly Part[]): Part[]
     waiting = waiting.filter(({ transfer }) => transfer.from !== payer);
   }
   return remainders.map(({ transfer }) => ({ transfer, units: divided.get(transfer)! }));
+}
+
+/** Gives each payee's part back to its last payer first, so that grants are refunded last, as the node does. */
+function lastPayersFirst(parts: readonly Part[], remainders: readonly Part[]): Part[] {
+  const owed = new Map<string, bigint>();
+  for (const { transfer, units } of parts) owed.set(transfer.to, (owed.get(transfer.to) ?? 0n) + units);
+  const reordered = [...remainders].reverse().map(({ transfer, units: left }) => {
+    const wanted = owed.get(transfer.to)!;
+    const units = wanted < left ? wanted : left;
+    owed.set(transfer.to, wanted - units);
+    return { transfer, units };
+  });
+  return reordered.reverse();
 }
 
 /** Takes what each payee gives back off its delays. The earliest goes first, so that a reserve lasts longest. */
@@ -144,7 +159,10 @@ export function refundSteps(
     const { scale, remainders, left } = remainderIn(ledger, sale);
     const units = unitsOfShare(fraction, left);
     if (units === 0n && left > 0n) throw new Error(`This would refund nothing in ${ledger}. Enter more.`);
-    const reversals = units === left ? remainders : divideAlongPayments(units, remainders);
+    const parts = units === left ? remainders : divideAlongPayments(units, remainders);
+    // Money that passed through an account must go back the way it came.
+    const isDirect = remainders.every(({ transfer }) => !remainders.some((one) => one.transfer.to === transfer.from));
+    const reversals = sale.grants.length > 0 && isDirect ? lastPayersFirst(parts, remainders) : parts;
     const delays = openDelays.filter((delay) => delay.ledger === ledger);
     return [...voidsFor(reversals, delays, scale), ...reversals.reverse()]
       .filter((part) => part.units > 0n)

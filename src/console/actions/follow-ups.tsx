@@ -63,11 +63,17 @@ function useMayTransfer(transfers: readonly Transfer[], isReversed: boolean): bo
   return isRestricted ? (answers?.every(({ transfer }) => transfer) ?? false) : everywhere.includes('transfer');
 }
 
+const ORDER_TITLES = {
+  post: { inOrder: 'Use up the first payer first', withGrants: 'Grants pay first' },
+  reverse: { inOrder: 'Pay back the last payer first', withGrants: 'Grants are paid back last' },
+};
+
 /**
  * Offers `divide: in_order` if several accounts have paid, and none of them passes money on. If a grant has paid, the
  * node keeps the order of the payers by default, and the proportional division is offered instead.
  */
-function OrderField({ payment, label }: { payment: Payment; label: string }) {
+function OrderField({ payment, action }: { payment: Payment; action: keyof typeof ORDER_TITLES }) {
+  const { inOrder, withGrants } = ORDER_TITLES[action];
   const transfers = payment.delays.length > 0 ? payment.transfers.filter(isPayment) : payment.transfers;
   const payers = distinct(transfers.map(({ from }) => from));
   const ledgers = distinct(transfers.map(({ ledger }) => ledger));
@@ -77,12 +83,12 @@ function OrderField({ payment, label }: { payment: Payment; label: string }) {
       <SelectField
         label="Division"
         name="divide"
-        options={{ '': label, proportional: 'In proportion to what each paid' }}
+        options={{ '': withGrants, proportional: 'In proportion to what each paid' }}
       />
     );
   return (
     <label class="check">
-      <input type="checkbox" name="divide" value="in_order" /> {label}
+      <input type="checkbox" name="divide" value="in_order" /> {inOrder}
     </label>
   );
 }
@@ -162,7 +168,7 @@ function VoidAndCapture({ payment, isPrimary }: { payment: Payment; isPrimary: b
             <label class="check">
               <input type="checkbox" name="keep" /> Keep the rest on hold
             </label>
-            <OrderField payment={payment} label="Use up the first payer first" />
+            <OrderField payment={payment} action="post" />
             {mayForce && <ForceField />}
           </MoneyDialog>
         )}
@@ -181,7 +187,11 @@ function Refund({ payment, payments, isPrimary }: RefundProps) {
   const openDelays = payment.delays.filter(isOpenHold);
   const isDelayed = openDelays.length > 0;
   const compute = (values: FormValues, id: string): MoneyRequest =>
-    transactionOf(refundSteps({ payments, refunds: payment.refunds, openDelays }, values), values, id);
+    transactionOf(
+      refundSteps({ payments, refunds: payment.refunds, openDelays, grants: payment.grants }, values),
+      values,
+      id,
+    );
   return (
     <WithDialog label="Refund" isPrimary={isPrimary}>
       {(close) => (
@@ -191,7 +201,7 @@ function Refund({ payment, payments, isPrimary }: RefundProps) {
           {isDelayed ? (
             <p class="muted">The refund comes out of the delayed funds first.</p>
           ) : (
-            <OrderField payment={payment} label="Pay back the last payer first" />
+            <OrderField payment={payment} action="reverse" />
           )}
           <Field label="Reason" name="reason" hint="It becomes the label “reason” of the refund." />
           <ForceField />

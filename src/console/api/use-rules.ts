@@ -13,7 +13,7 @@ function obstacleOf({ cluster, nodes }: ClusterState): string | undefined {
       isAnswering && (groups[0]?.max_rules_version ?? Infinity) < NEEDED_VERSION,
   );
   const cause = holder
-    ? `${holder.cluster.node.name} holds the cluster at version ${version} with --max-rules-version`
+    ? `the node ${holder.cluster.node.name} holds the cluster at version ${version} with --max-rules-version`
     : `the cluster stays at version ${version} until all nodes are upgraded and none has a lower --max-rules-version`;
   return `This needs rules version ${NEEDED_VERSION}, but ${cause}.`;
 }
