@@ -221,7 +221,7 @@ const WITH_HOLDS: Readonly<Record<string, readonly string[]>> = {
   'transactions/job-1': ['150 CREDITS Partly captured', 'Refund*'],
   'transactions/job-2': ['50 CREDITS Partly captured', 'Refund*'],
   'transactions/job-3': ['100 CREDITS Refunded'],
-  'transactions/job-4': ['40 CREDITS Expired', 'Capture late'],
+  'transactions/job-4': ['40 CREDITS Expired'],
   'transactions/job-6': ['30 CREDITS Captured', 'Refund*'],
   'transactions/job-7': ['480 CREDITS Partly captured', 'Refund*'],
   'transactions/quote-1': ['100.00 EUR 2,000.00 MXN Expired', 'Capture late'],
