@@ -298,7 +298,7 @@ describe.each([
     expect((await client.balance(`${code}:income:1`)).posted).toBe('9.00');
     await client.openAccounts([{ name: 'till', ledger: code, metadata: Buffer.from('Front desk') }]);
     expect(await print('account list --prefix=till --output=csv --details')).toMatch(
-      /,description,locked,grant_of,grant_expires_at,grant_priority\n.*,Front desk,,,,\n$/,
+      /,description,locked\n.*,Front desk,\n$/,
     );
   });
 

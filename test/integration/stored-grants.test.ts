@@ -16,6 +16,8 @@ jest.setTimeout(TIMEOUT_MS);
 const KEYS = ['--partitions', '4', '--placement-keys'];
 const NO_ROWS = ['--database-url', 'off'];
 const OWNERS_PARTITION = partitionOfKey('c7', 4);
+const TERMS = `ledger_${OWNERS_PARTITION}.grant_terms`;
+const IS_NAMED_SQL = `account = (SELECT handle FROM ledger_${OWNERS_PARTITION}.accounts WHERE name = $1)`;
 const folder = mkdtempSync(join(tmpdir(), 'ledger-grants-'));
 const archive = join(folder, 'archive');
 
@@ -50,11 +52,11 @@ async function command(address: string, words: string[], stdin = ''): Promise<st
   return result.stdout;
 }
 
-test('the view of accounts has the terms, by which SQL finds the order of spending', async () => {
+test('the view of grants has the terms, by which SQL finds the order of spending', async () => {
   await client.listTransfers();
   const { rows } = await sql.query(`
     SELECT account, (extract(epoch FROM grant_expires_at) * 1e6)::float8 AS expiry, grant_priority AS priority
-      FROM ledger.account_balances WHERE grant_of IN ('{c7}', '{c8}') AND coalesce(grant_expires_at > now(), true)
+      FROM ledger.grant_balances WHERE grant_of IN ('{c7}', '{c8}') AND coalesce(grant_expires_at > now(), true)
      ORDER BY grant_of, grant_priority, grant_expires_at, handle`);
   const owners = await Promise.all(['{c7}', '{c8}'].map((name) => client.balance(name, { grants: true })));
   const grants = owners.flatMap((owner) => owner.grants ?? []);
@@ -79,18 +81,17 @@ test('the record of an opening has the terms, for consumers and over HTTP', asyn
 });
 
 test('the audit notices each wrong term', async () => {
-  const table = `ledger_${OWNERS_PARTITION}.accounts`;
   const changes = [
-    ['{c7}:june', 'grant_of', 'NULL'],
+    ['{c7}:june', 'grant_of', `'{c8}'`],
     ['{c7}:june', 'grant_expires_at', `grant_expires_at + interval '1 millisecond'`],
     ['{c7}:bonus', 'grant_expires_at', 'now()'],
     ['{c7}:bonus', 'grant_priority', '0'],
   ];
   for (const [name, column, value] of changes) {
-    const { rows } = await sql.query(`SELECT ${column}::text AS saved FROM ${table} WHERE name = $1`, [name]);
-    await sql.query(`UPDATE ${table} SET ${column} = ${value} WHERE name = $1`, [name]);
+    const { rows } = await sql.query(`SELECT ${column}::text AS saved FROM ${TERMS} WHERE ${IS_NAMED_SQL}`, [name]);
+    await sql.query(`UPDATE ${TERMS} SET ${column} = ${value} WHERE ${IS_NAMED_SQL}`, [name]);
     const { differences } = await client.audit();
-    await sql.query(`UPDATE ${table} SET ${column} = $2 WHERE name = $1`, [name, rows[0].saved]);
+    await sql.query(`UPDATE ${TERMS} SET ${column} = $2 WHERE ${IS_NAMED_SQL}`, [name, rows[0].saved]);
     expect(differences).toMatchObject([{ message: expect.stringContaining(`accounts for ${name} differs`) }]);
   }
   expect(await client.audit()).toMatchObject({ differences: [], unchecked: [] });
@@ -127,13 +128,13 @@ test('a backup and the archive restore the grants and the answers, also from a s
 test('verify compares the terms with the log, and a rebuild corrects them', async () => {
   await cluster.stop(0);
   const place = ['--data-dir', cluster.node(0).dataDir, '--database-url', postgres.url];
-  await sql.query(`UPDATE ledger_${OWNERS_PARTITION}.accounts SET grant_priority = 7 WHERE name = '{c7}:june'`);
+  await sql.query(`UPDATE ${TERMS} SET grant_priority = 7 WHERE ${IS_NAMED_SQL}`, ['{c7}:june']);
   const { code, stdout } = await runCommand(['verify', '--projection', '--json', ...place]);
   expect([code, stdout.split('\n').filter((line) => line.includes('"damage"'))]).toEqual([
     1,
     [expect.stringContaining('has grant_priority 7 in the rows; the state has grant_priority 50')],
   ]);
   expect(await runCommand(['rebuild-projection', ...place])).toMatchObject({ code: 0 });
-  const { rows } = await sql.query(`SELECT grant_priority FROM ledger.accounts WHERE name = '{c7}:june'`);
+  const { rows } = await sql.query(`SELECT grant_priority FROM ledger.grant_balances WHERE account = '{c7}:june'`);
   expect(rows).toEqual([{ grant_priority: 50 }]);
 });

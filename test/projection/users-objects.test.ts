@@ -1,3 +1,5 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { type Database } from '../../src/projection/database';
 import { rebuild } from '../../src/projection/rebuild';
 import { partRanges } from '../../src/projection/rows/transfer-parts';
@@ -139,4 +141,44 @@ test('a migration keeps the options of the views that it replaces', async () => 
   await migrate(database);
   const optionsSql = `SELECT reloptions FROM pg_class WHERE oid = 'ledger.account_balances'::regclass`;
   expect(await valuesOf(optionsSql)).toEqual(['{security_barrier=true}']);
+});
+
+const RELEASED_STEPS = schemaSteps('LOGGED').slice(
+  0,
+  Object.keys(JSON.parse(readFileSync(join(__dirname, 'released-migrations.json'), 'utf8'))).length,
+);
+
+test('an upgrade adds no column, which would stop a subscriber or change the result of SELECT *', async () => {
+  const columnsSql = `SELECT table_name || ': ' || string_agg(column_name, ' ' ORDER BY ordinal_position)
+                        FROM information_schema.columns WHERE table_schema = 'ledger' GROUP BY table_name`;
+  await migrate(database, RELEASED_STEPS);
+  const released = await valuesOf(columnsSql);
+  await migrate(database);
+  expect(released.join()).toContain('account_balances: account ledger');
+  expect(await valuesOf(columnsSql)).toEqual(expect.arrayContaining(released));
+});
+
+test.each([
+  ['DISABLE', 't'],
+  ['ENABLE', 'f'],
+])('only a role that reads every account gets the terms of grants (%s ROW LEVEL SECURITY)', async (mode, mayRead) => {
+  const steps = schemaSteps('LOGGED');
+  await migrate(
+    database,
+    steps.slice(
+      0,
+      steps.findIndex(({ name }) => name === 'the terms of grants'),
+    ),
+  );
+  await database.script(
+    `GRANT SELECT ON ledger.accounts TO PUBLIC; ALTER TABLE ledger.accounts ${mode} ROW LEVEL SECURITY`,
+  );
+  await migrate(database);
+  expect(await valuesOf(`SELECT has_table_privilege('public', 'ledger.grant_terms', 'SELECT')`)).toEqual([mayRead]);
+});
+
+test('terms that the restore by an older release has left belong to no account', async () => {
+  await rebuildFrom(historyOf('a'));
+  await database.script(`INSERT INTO ledger.grant_terms VALUES (2, 'epoch', 'bank', NULL, 50)`);
+  expect(await valuesOf('SELECT account FROM ledger.grant_balances')).toEqual([]);
 });

@@ -1,4 +1,5 @@
 /** Compares the rows of ledgers, accounts and transfers with what the ledger itself stores. */
+import { JOIN_GRANT_TERMS_SQL } from '../../projection/schema/migrations/grants';
 import { isDeepStrictEqual } from 'node:util';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { normaliseId } from '../../ledger/commands/identifiers';
@@ -74,7 +75,7 @@ export async function findWrongAccount(
   const end = Math.min(last, views[limit - 1]?.handle ?? last);
   const accounts = new Map(views.filter(({ handle }) => handle <= end).map((view) => [view.handle, view]));
   const sql = `SELECT handle, name, ledger, limits[1], limits[2], grant_of, ${microsSql('grant_expires_at')}, grant_priority
-                 FROM ledger.accounts a, LATERAL (SELECT ${limitsAtSql(String(offset))} OFFSET 0) l (limits)
+                 FROM ledger.accounts a ${JOIN_GRANT_TERMS_SQL}, LATERAL (SELECT ${limitsAtSql(String(offset))} OFFSET 0) l (limits)
                 WHERE handle BETWEEN ${first} AND ${end} AND opened_offset <= ${offset}`;
   for (const [handle, ...values] of await rows.read(sql, [], true)) {
     const account = accounts.get(Number(handle));

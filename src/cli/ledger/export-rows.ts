@@ -96,7 +96,7 @@ function lockCell({ freezeLocked, limitsLocked }: ListedAccount['account']): Loc
   return limitsLocked && 'limits';
 }
 
-export function accountExportRow(listedAccount: ListedAccount, withDetails: boolean): Cell[] {
+export function accountExportRow(listedAccount: ListedAccount, withDetails: boolean, withGrants: boolean): Cell[] {
   const { closed, grant, importedTime, maxBalance, metadata, minBalance, userData } = listedAccount.account;
   return [
     ...accountListRow(listedAccount),
@@ -111,8 +111,6 @@ export function accountExportRow(listedAccount: ListedAccount, withDetails: bool
     spendingCell(listedAccount.account),
     ...(withDetails ? [descriptionOf(metadata) || undefined] : []),
     lockCell(listedAccount.account),
-    grant?.of,
-    grant?.expiresAt ? timeText(grant.expiresAt) : undefined,
-    grant?.priority,
+    ...(withGrants ? [grant?.of, grant?.expiresAt ? timeText(grant.expiresAt) : undefined, grant?.priority] : []),
   ];
 }

@@ -179,6 +179,7 @@ function deleteSql(offset: number, time: string): string {
     DELETE FROM ledger.amount_blocks WHERE first_offset + ${OFFSETS_PER_BLOCK - 1} > ${offset};
     DELETE FROM ledger.callers WHERE last_offset > ${offset};
     DELETE FROM ledger.crossings WHERE began_at > ${time};
+    DELETE FROM ledger.grant_terms g USING ledger.accounts a WHERE a.handle = g.account AND a.opened_offset > ${offset};
     DELETE FROM ledger.balances b USING ledger.accounts a WHERE a.handle = b.account AND a.opened_offset > ${offset};
     DELETE FROM ledger.accounts WHERE opened_offset > ${offset};
     DELETE FROM ledger.ledgers WHERE created_at > ${time}`;

@@ -3,6 +3,7 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { bytesText, type ExpectedValue, labelsText, minorOrNull, timeOrNull, timeText } from './text';
 import { type Queries } from '../database';
+import { JOIN_GRANT_TERMS_SQL } from '../schema/migrations/grants';
 import { type Differences } from './differences';
 
 /** Number of accounts that are compared per query. */
@@ -42,7 +43,7 @@ export async function compareAccounts(
       ([column]) => `${tableAliasOf(column)}.${column}`,
     );
     const { rows } = await queries.table(
-      `SELECT ${columns.join(', ')}, a.handle FROM ledger.accounts a JOIN ledger.balances b ON b.account = a.handle
+      `SELECT ${columns.join(', ')}, a.handle FROM ledger.accounts a JOIN ledger.balances b ON b.account = a.handle ${JOIN_GRANT_TERMS_SQL}
         WHERE a.handle >= $1::text::bigint AND a.handle < $2::text::bigint`,
       [String(from), String(from + PAGE_SIZE)],
     );
@@ -119,6 +120,7 @@ const BALANCE_COLUMNS = new Set([
 ]);
 
 function tableAliasOf(column: string): string {
+  if (column.startsWith('grant_')) return 'g';
   return BALANCE_COLUMNS.has(column) ? 'b' : 'a';
 }
 

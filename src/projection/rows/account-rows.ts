@@ -200,11 +200,17 @@ export class AccountRows {
     accounts.int8(offset);
     accounts.timestamptzOrNull(extras.importedTime);
     accounts.jsonOrNull(extras.labels);
-    const { grant } = extras;
-    if (!grant) return accounts.nulls(3);
-    accounts.text(grant.owner);
-    accounts.timestamptzOrNull(grant.expiresAt);
-    accounts.int4(grant.priority);
+    if (extras.grant) this.addGrantTerms(handle, time, extras.grant);
+  }
+
+  private addGrantTerms(handle: number, openedAt: number, grant: NonNullable<AccountExtras['grant']>): void {
+    const { grantTerms } = this.rows;
+    grantTerms.row();
+    grantTerms.int8(handle);
+    grantTerms.timestamptz(openedAt);
+    grantTerms.text(grant.owner);
+    grantTerms.timestamptzOrNull(grant.expiresAt);
+    grantTerms.int4(grant.priority);
   }
 }
 

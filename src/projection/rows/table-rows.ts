@@ -60,10 +60,8 @@ export const COLUMNS = {
     'opened_offset',
     'imported_time',
     'labels',
-    'grant_of',
-    'grant_expires_at',
-    'grant_priority',
   ],
+  grant_terms: ['account', 'opened_at', 'grant_of', 'grant_expires_at', 'grant_priority'],
   balances: [
     'account',
     'debits_posted',
@@ -208,6 +206,7 @@ class NewTransfers {
 export class NewRows {
   readonly ledgers = rowsOf('ledgers');
   readonly accounts = rowsOf('accounts');
+  readonly grantTerms = rowsOf('grant_terms');
   readonly balances = rowsOf('balances');
   readonly nameGroups = rowsOf('name_groups');
   readonly transfers = new NewTransfers();
@@ -239,6 +238,7 @@ export class NewRows {
     return [
       tableOf('ledgers', this.ledgers),
       tableOf('accounts', this.accounts),
+      tableOf('grant_terms', this.grantTerms),
       tableOf('balances', this.balances),
       tableOf('name_groups', this.nameGroups),
       ...this.transfers.tables(false),

@@ -35,10 +35,7 @@ CREATE TABLE ledger.accounts (
   opened_at timestamp with time zone NOT NULL,
   opened_offset bigint NOT NULL,
   imported_time timestamp with time zone,
-  labels jsonb,
-  grant_of text COLLATE "C",
-  grant_expires_at timestamp with time zone,
-  grant_priority integer
+  labels jsonb
 );
 
 CREATE TABLE ledger.amount_blocks (
@@ -131,6 +128,14 @@ CREATE TABLE ledger.dated_totals (
   at timestamp with time zone NOT NULL,
   debits numeric NOT NULL,
   credits numeric NOT NULL
+);
+
+CREATE TABLE ledger.grant_terms (
+  account bigint NOT NULL,
+  opened_at timestamp with time zone NOT NULL,
+  grant_of text COLLATE "C" NOT NULL,
+  grant_expires_at timestamp with time zone,
+  grant_priority integer NOT NULL
 );
 
 CREATE TABLE ledger.group_totals (
@@ -269,8 +274,6 @@ CREATE INDEX account_controls_account ON ledger.account_controls USING btree (ac
 
 CREATE UNIQUE INDEX account_controls_pkey ON ledger.account_controls USING btree (log_offset);
 
-CREATE INDEX accounts_grant_of ON ledger.accounts USING btree (grant_of) WHERE (grant_of IS NOT NULL);
-
 CREATE INDEX accounts_labels ON ledger.accounts USING gin (labels jsonb_path_ops) WHERE (labels IS NOT NULL);
 
 CREATE UNIQUE INDEX accounts_name_key ON ledger.accounts USING btree (name);
@@ -306,6 +309,10 @@ CREATE INDEX crossings_open ON ledger.crossings USING btree (start_offset) WHERE
 CREATE UNIQUE INDEX crossings_pkey ON ledger.crossings USING btree (side, payer_partition, start_offset);
 
 CREATE UNIQUE INDEX dated_totals_pkey ON ledger.dated_totals USING btree (account, by_effective, level, at);
+
+CREATE INDEX grant_terms_owner ON ledger.grant_terms USING btree (grant_of);
+
+CREATE UNIQUE INDEX grant_terms_pkey ON ledger.grant_terms USING btree (account, opened_at);
 
 CREATE UNIQUE INDEX group_totals_pkey ON ledger.group_totals USING btree (span, hour, name_group, is_dated);
 
@@ -362,10 +369,7 @@ CREATE VIEW ledger.account_balances AS
            FROM ledger.account_controls s
           WHERE s.account = a.handle AND s.spending_limits IS NOT NULL
           ORDER BY s.log_offset DESC
-         LIMIT 1), 'null'::jsonb) AS spending_limits,
-    a.grant_of,
-    a.grant_expires_at,
-    a.grant_priority
+         LIMIT 1), 'null'::jsonb) AS spending_limits
    FROM ledger.accounts a
      JOIN ledger.balances b ON b.account = a.handle;
 
@@ -667,6 +671,21 @@ UNION ALL
     NULL::jsonb AS transfers
    FROM ledger.accounts a
   WHERE NOT starts_with(a.name, 'in-transit:'::text);
+
+CREATE VIEW ledger.grant_balances AS
+ SELECT a.name AS account,
+    a.ledger,
+    g.grant_of,
+    g.grant_expires_at,
+    g.grant_priority,
+    b.posted,
+    b.posted - b.debits_pending - a.min_balance AS available,
+    a.closed,
+    a.handle,
+    a.labels
+   FROM ledger.grant_terms g
+     JOIN ledger.accounts a ON a.handle = g.account AND a.opened_at = g.opened_at
+     JOIN ledger.balances b ON b.account = a.handle;
 
 CREATE VIEW ledger.transfer_history AS
  SELECT t.partition,

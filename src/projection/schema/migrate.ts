@@ -1,6 +1,7 @@
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
 import { BOOTSTRAP_SQL, schemaSteps } from './schema';
 import { keepingAccessRules } from './access-rules';
+import { protectCopySql } from './row-copies';
 
 /**
  * A lock that serializes transactions that change tables or views. The projector lock is not enough, because each Raft
@@ -18,19 +19,27 @@ export const REQUIRED_SCHEMA_VERSION = 11;
 
 const COMPATIBLE_MIGRATIONS_SQL = `CREATE TABLE IF NOT EXISTS ledger.compatible_migrations (LIKE ledger.migrations INCLUDING ALL)`;
 
-/**
- * The functions run with their caller's privileges, and `balance_at` reads `shifted_records` beside `batches`. Without
- * this grant, the migration that adds the table would take the function away from its users. Both tables have only
- * offsets and times.
- */
-const GRANT_SHIFTED_RECORDS_SQL = `
+/** Returns SQL that lets the readers of `original` read `table` too. */
+function copyReadersSql(table: string, original: string): string {
+  return `
 DO $grant$ DECLARE reader text; BEGIN
   FOR reader IN SELECT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
                   FROM pg_class c, aclexplode(c.relacl) a
-                 WHERE c.oid = 'ledger.batches'::regclass AND a.privilege_type = 'SELECT' AND a.grantee <> c.relowner LOOP
-    EXECUTE 'GRANT SELECT ON ledger.shifted_records TO ' || reader;
+                 WHERE c.oid = '${original}'::regclass AND a.privilege_type = 'SELECT' AND a.grantee <> c.relowner LOOP
+    EXECUTE 'GRANT SELECT ON ${table} TO ' || reader;
   END LOOP;
 END $grant$`;
+}
+
+/** The privileges of new tables, which are set in the transaction that creates them. */
+const PRIVILEGES_SQL = {
+  // The functions run with their caller's privileges, and `balance_at` reads this table beside `batches`. Without the
+  // grant, the migration would take the function away from its users. Both tables have only offsets and times.
+  'ledger.shifted_records': copyReadersSql('ledger.shifted_records', 'ledger.batches'),
+  // A role that runs `pg_dump` needs every table, but this one has names that a policy of `accounts` may hide.
+  'ledger.grant_terms': `${copyReadersSql('ledger.grant_terms', 'ledger.accounts')};
+    ${protectCopySql('ledger.grant_terms', ['ledger.accounts'])}`,
+};
 
 /**
  * Migrates the schema to the current version. The migrations and their entries in the migration tables are committed in
@@ -70,7 +79,8 @@ async function applySteps(
   for (const [i, step] of steps.entries()) {
     if (i < appliedCount) continue;
     await transaction.script(step.sql, FULL_SCAN_TIMEOUT_MS);
-    if (step.sql.includes('TABLE ledger.shifted_records (')) await transaction.script(GRANT_SHIFTED_RECORDS_SQL);
+    for (const [table, sql] of Object.entries(PRIVILEGES_SQL))
+      if (step.sql.includes(`TABLE ${table} (`)) await transaction.script(sql);
     const isCompatible = i >= REQUIRED_SCHEMA_VERSION;
     if (isCompatible) await transaction.script(COMPATIBLE_MIGRATIONS_SQL);
     const table = isCompatible ? 'ledger.compatible_migrations' : 'ledger.migrations';

@@ -34,6 +34,7 @@ const UNION_RELATIONS: Readonly<Record<string, readonly string[]>> = {
   holds: ['debit_account', 'credit_account'],
   account_changes: ['account'],
   account_controls: ['account'],
+  grant_terms: ['account'],
   label_changes: [],
   dated_totals: ['account'],
   batches: [],
@@ -43,6 +44,7 @@ const UNION_RELATIONS: Readonly<Record<string, readonly string[]>> = {
   crossings: [],
   checkpoint: [],
   account_balances: ['handle'],
+  grant_balances: ['handle'],
   transfer_history: [],
   account_statement: [],
 };

@@ -50,6 +50,9 @@ export function exportColumns(columns: readonly string[], withDetails: boolean):
   return columns.toSpliced(newer < 0 ? columns.length : newer, 0, 'description');
 }
 
+/** The columns of an export of accounts, as version 0.6 wrote and reads them. */
+export const COLUMNS_WITHOUT_GRANTS = ACCOUNT_EXPORT_COLUMNS.filter((name) => !GRANT_COLUMNS.includes(name));
+
 /** The exports of earlier versions end before one of these columns. */
 const LATER_COLUMNS = ['labels', 'force', 'frozen', 'locked', 'spending_used', 'whole_transaction', 'grant_of'];
 
