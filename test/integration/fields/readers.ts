@@ -68,8 +68,9 @@ export const READERS = {
     account: (node, name) =>
       sqlRow(
         node,
-        `SELECT (to_jsonb(a) || to_jsonb(b))::text
-         FROM ledger.accounts a JOIN ledger.account_balances b USING (handle) WHERE a.name = $1`,
+        `SELECT (coalesce(to_jsonb(g), '{}') || to_jsonb(a) || to_jsonb(b))::text
+         FROM ledger.accounts a JOIN ledger.account_balances b USING (handle)
+         LEFT JOIN ledger.grant_balances g USING (handle) WHERE a.name = $1`,
         name,
       ),
     transfer: (node, id) => sqlRow(node, 'SELECT to_jsonb(t)::text FROM ledger.transfer_history t WHERE id = $1', id),

@@ -106,7 +106,7 @@ test('the description keeps its position in an export of accounts', async () => 
     stdout
       .trim()
       .split(/\r?\n/)
-      .map((line) => line.split(',').slice(14, 16)),
+      .map((line) => line.split(',').slice(14)),
   ).toEqual([
     ['description', 'locked'],
     ['Savings', 'all'],
