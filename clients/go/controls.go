@@ -19,6 +19,13 @@ type fieldRule struct {
 	unless string
 }
 
+// A valueRule is a value that needs a later rules version than its field.
+type valueRule struct {
+	name    protoreflect.FullName
+	value   string
+	version uint32
+}
+
 // confirmRules refuses a request with fields that an older node would silently ignore.
 func (c *Client) confirmRules(ctx context.Context, deadline time.Time, request proto.Message) *Error {
 	known := c.nodes.rulesVersion.Load()
@@ -63,6 +70,11 @@ func requiredRules(message protoreflect.Message) (version uint32) {
 
 func rulesOfField(field protoreflect.FieldDescriptor, value protoreflect.Value) uint32 {
 	name := field.FullName()
+	for _, rule := range valueRules {
+		if rule.name == name && rule.value == value.String() {
+			return rule.version
+		}
+	}
 	for _, rule := range fieldRules {
 		if rule.name == name && (rule.unless == "" || rule.unless != value.String()) {
 			return rule.version

@@ -30,3 +30,7 @@ var fieldRules = []fieldRule{
 	{"ledger.v1.Transfer.force", 5, ""},
 	{"ledger.v1.Transfer.return_balances", 5, ""},
 }
+
+var valueRules = []valueRule{
+	{"ledger.v1.FollowUpRequest.divide", "per_payee", 8},
+}

@@ -4,6 +4,9 @@ package ledger
 // cost. All three have the same transaction id, so the ledger accepts only one of them. That request has the cost as a
 // label, so the ledger also refuses a repeat with another cost. A second request sends what the post did not cover. The
 // other clients make the same requests.
+//
+// The post is divided per_payee. Where an older division gives the same result, that one is used, so that the cluster
+// needs no rules version 8. The choice does not depend on the cluster, so a repeat after an upgrade makes the same post.
 
 import (
 	"context"
@@ -35,7 +38,8 @@ type SettleRequest struct {
 	// Cost is the amount to charge. It may be zero, or more than is reserved.
 	Cost string
 	// From and To say who pays and who gets what the reservation does not cover. Both are required unless the
-	// reservation is a single hold.
+	// reservation is a single hold. Give the destinations shares: Amount, Max and UpTo are refused where they could not
+	// apply to the whole cost.
 	From []*ledgerv1.SendSource
 	To   []*ledgerv1.SendDestination
 
@@ -85,10 +89,26 @@ func (c *Client) Settle(ctx context.Context, request SettleRequest) (*Settlement
 type reservation struct {
 	id            string
 	isTransaction bool
+	holds         []*ledgerv1.TransferView
 	firstHold     *ledgerv1.TransferView
 	// held is what the net payers still have on hold, in minor units.
 	held       *big.Int
 	hasExpired bool
+}
+
+// equivalentDivision returns an older division that equals per_payee for every amount, or an empty string.
+func (r *reservation) equivalentDivision() string {
+	payees := map[string]bool{}
+	for _, hold := range r.holds {
+		payees[hold.CreditAccount] = true
+	}
+	switch {
+	case len(payees) == 1 || slices.ContainsFunc(r.holds, func(t *ledgerv1.TransferView) bool { return payees[t.DebitAccount] }):
+		return "in_order"
+	case len(payees) == len(r.holds):
+		return "proportional"
+	}
+	return ""
 }
 
 type settler struct {
@@ -104,14 +124,15 @@ func (s *settler) run(ctx context.Context) (*Settlement, error) {
 	if err != nil {
 		return nil, err
 	}
-	covered, err := s.reserved(ctx)
+	reserved, err := s.reserved(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if cost.Cmp(covered) < 0 {
+	covered := reserved
+	if cost.Cmp(reserved) < 0 {
 		covered = cost
 	}
-	first, err := s.postOrVoid(ctx, covered)
+	first, err := s.endReservation(ctx, covered, cost.Cmp(reserved) == 0)
 	if err != nil {
 		covered = new(big.Int)
 		if first, err = s.sendIfTooLate(ctx, err, cost); err != nil {
@@ -165,7 +186,30 @@ func (s *settler) prepare(ctx context.Context) (*big.Int, error) {
 		return nil, invalidArgument("The call itself sets the labels settles and settled_cost.")
 	}
 	s.Labels = slices.Concat(s.Labels, []*ledgerv1.Label{{Key: "settles", Value: found.id}, {Key: "settled_cost", Value: s.text(cost)}})
-	return cost, nil
+	return cost, s.checkBounds(cost)
+}
+
+// checkBounds refuses what could not apply to the whole cost. A post shrinks fixed amounts and bounds like shares, and the
+// send of the rest would apply Amount and Max again.
+func (s *settler) checkBounds(cost *big.Int) error {
+	comparison := cost.Cmp(s.found.held)
+	if s.found.held.Sign() == 0 || s.found.hasExpired || cost.Sign() == 0 || comparison == 0 {
+		return nil
+	}
+	for _, to := range s.To {
+		if to != nil && (to.Amount != nil || to.Max != nil || comparison < 0 && to.UpTo != nil) {
+			return invalidArgument("The cost differs from what is on hold, so the Amount, Max or UpTo of %s cannot apply to the whole cost. "+
+				"Nothing was charged. Void the reservation and send the cost, or give only shares.", to.Account)
+		}
+	}
+	for _, from := range s.From {
+		hasPaid := slices.ContainsFunc(s.found.holds, func(t *ledgerv1.TransferView) bool { return t.DebitAccount == from.GetAccount() })
+		if comparison > 0 && hasPaid && from.Max != nil {
+			return invalidArgument("The cost is above what is on hold, and %s would pay up to its Max a second time. "+
+				"Nothing was charged. Leave out that source, or its Max.", from.Account)
+		}
+	}
+	return nil
 }
 
 func (s *settler) read(ctx context.Context, id string, isTransaction bool) (*reservation, error) {
@@ -194,7 +238,7 @@ func (s *settler) read(ctx context.Context, id string, isTransaction bool) (*res
 	if len(holds) == 0 || held == "" {
 		return nil, invalidArgument("%s is no reservation: it has placed no hold, or is in several ledgers.", id)
 	}
-	found.firstHold, found.held = holds[0], minorOf(held)
+	found.holds, found.firstHold, found.held = holds, holds[0], minorOf(held)
 	found.hasExpired = slices.ContainsFunc(holds, func(t *ledgerv1.TransferView) bool {
 		return t.Hold.Status == ledgerv1.HoldStatus_HOLD_EXPIRED
 	})
@@ -219,7 +263,23 @@ func (s *settler) reserved(ctx context.Context) (*big.Int, error) {
 	return big.NewInt(1), nil
 }
 
-func (s *settler) postOrVoid(ctx context.Context, covered *big.Int) (*Receipt, error) {
+func (s *settler) endReservation(ctx context.Context, covered *big.Int, costIsReserved bool) (*Receipt, error) {
+	if equivalent := s.found.equivalentDivision(); equivalent != "" {
+		return s.postOrVoid(ctx, covered, equivalent)
+	}
+	if covered.Cmp(s.found.held) < 0 && !s.found.hasExpired {
+		return s.postOrVoid(ctx, covered, "per_payee")
+	}
+	// This post takes everything or is refused, unless it repeats an earlier one. That may have taken only a part.
+	receipt, err := s.postOrVoid(ctx, covered, "proportional")
+	mayRepeatPart := s.found.held.Sign() == 0 && !s.found.hasExpired && costIsReserved
+	if mayRepeatPart && errors.Is(err, ResultExistsWithDifferentTransfers) {
+		return s.postOrVoid(ctx, covered, "per_payee")
+	}
+	return receipt, err
+}
+
+func (s *settler) postOrVoid(ctx context.Context, covered *big.Int, divide string) (*Receipt, error) {
 	id := s.id("settle")
 	if !s.found.isTransaction {
 		// A single transfer could not share its id with a send.
@@ -235,7 +295,7 @@ func (s *settler) postOrVoid(ctx context.Context, covered *big.Int) (*Receipt, e
 	if covered.Sign() == 0 {
 		return s.client.VoidTransaction(ctx, request)
 	}
-	request.Amount, request.Divide = proto.String(s.text(covered)), proto.String("in_order")
+	request.Amount, request.Divide = proto.String(s.text(covered)), proto.String(divide)
 	return s.client.PostTransaction(ctx, request)
 }
 

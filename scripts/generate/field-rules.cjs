@@ -5,7 +5,7 @@
  * would ignore such a field, and might then pay another amount. A comment after the field declares the version:
  *
  *     bool force = 44; // rules: 5
- *     optional string divide = 6; // rules: 6, unless "proportional"
+ *     optional string divide = 6; // rules: 6, unless "proportional", 8 for "per_payee"
  *     bool newest_first = 7; // rules: any
  *
  * A custom option would add an import to the published files, which users' own builds would then need.
@@ -15,10 +15,11 @@ const { join } = require('node:path');
 const { loadDefinitions } = require('./proto-schema.cjs');
 
 const RELEASED_FILE = join(__dirname, '..', '..', 'test', 'surface', 'released', 'protos.txt');
-const MARK = /^rules: (?:any|([1-9]\d*)(?:, unless "(\w+)")?)$/;
+const MARK = /^rules: (?:any|([1-9]\d*)(?:, unless "(\w+)")?(?:, ([1-9]\d*) for "(\w+)")?)$/;
 const NOTICE = 'Code generated from proto by `npm run generate`. DO NOT EDIT.';
 
-/** @typedef {{ name: string, version: number, unless?: string, hasPresence: boolean }} FieldRule */
+/** @typedef {{ value: string, version: number }} LaterValue */
+/** @typedef {{ name: string, version: number, unless?: string, later?: LaterValue, hasPresence: boolean }} FieldRule */
 
 const nameOf = ({ fullName }) => fullName.slice(1);
 
@@ -41,14 +42,15 @@ function fieldRules(root = loadMarkedDefinitions()) {
   const fields = new Set(['ledger.v1', 'log.v1'].flatMap((name) => requestFields(root.lookup(name))));
   const rules = [...fields].flatMap((field) => {
     const name = nameOf(field);
-    const [mark, version, unless] = MARK.exec(field.comment ?? '') ?? [];
+    const [mark, version, unless, laterVersion, value] = MARK.exec(field.comment ?? '') ?? [];
     // A new message needs no marks, because it arrives through a new field or a method that older nodes refuse.
     const isNew = name.startsWith('ledger.') && released.has(nameOf(field.parent)) && !released.has(name);
     if (!mark && (isNew || /^rules:/m.test(field.comment ?? '')))
       throw new Error(
         `${name} has no valid rules version. End its line with "// rules: VERSION", or with "// rules: any" if an older node may safely ignore it.`,
       );
-    return version ? [{ name, version: Number(version), unless, hasPresence: Boolean(field.partOf) }] : [];
+    const later = value ? { value, version: Number(laterVersion) } : undefined;
+    return version ? [{ name, version: Number(version), unless, later, hasPresence: Boolean(field.partOf) }] : [];
   });
   return rules.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
@@ -68,6 +70,8 @@ export interface FieldRule {
   readonly version: number;
   /** A value that means the same as omitting the field. */
   readonly unless?: string;
+  /** A value that needs a later version than the field. */
+  readonly later?: { readonly value: string; readonly version: number };
   /** Whether false, zero or an empty string differs from omitting the field. */
   readonly hasPresence: boolean;
 }
@@ -82,25 +86,38 @@ function pythonTable(rules) {
   const lines = rules.map(
     ({ name, version, unless }) => `    "${name}": (${version}, ${unless ? `"${unless}"` : 'None'}),\n`,
   );
+  const values = rules.flatMap(({ name, later }) =>
+    later ? `    ("${name}", "${later.value}"): ${later.version},\n` : [],
+  );
   return `# ${NOTICE}
 """The rules version that each field needs, and a value that means the same as omitting the field."""
 
 FIELD_RULES: dict[str, tuple[int, str | None]] = {
 ${lines.join('')}}
+
+# The values that need a later version than their field.
+VALUE_RULES: dict[tuple[str, str], int] = {
+${values.join('')}}
 `;
 }
 
 /** @param {FieldRule[]} rules */
 function goTable(rules) {
   const lines = rules.map(({ name, version, unless = '' }) => `\t{"${name}", ${version}, "${unless}"},\n`);
+  const values = rules.flatMap(({ name, later }) =>
+    later ? `\t{"${name}", "${later.value}", ${later.version}},\n` : [],
+  );
   return `// ${NOTICE}
 
 package ledger
 
-const newestRequiredRules = ${Math.max(...rules.map(({ version }) => version))}
+const newestRequiredRules = ${Math.max(...rules.map(({ version, later }) => later?.version ?? version))}
 
 var fieldRules = []fieldRule{
 ${lines.join('')}}
+
+var valueRules = []valueRule{
+${values.join('')}}
 `;
 }
 

@@ -3,7 +3,7 @@ import { isObject } from '../platform/values';
 import { FIELD_RULES } from '../proto/generated/field-rules-v1';
 
 /** All nodes support a rules version before it becomes active. */
-export const NEWEST_REQUIRED_RULES = Math.max(...FIELD_RULES.map(({ version }) => version));
+export const NEWEST_REQUIRED_RULES = Math.max(...FIELD_RULES.map(({ version, later }) => later?.version ?? version));
 
 /**
  * The rules of these messages apply only to the items of a list with this name, because fields such as `max`, `share` and
@@ -36,7 +36,8 @@ export function requiredRulesOf(input: unknown, list?: string): number {
   for (const rule of ARGUMENT_RULES) {
     const value = input[rule.argument];
     const isSet = rule.hasPresence ? value !== undefined && value !== null : Boolean(value);
-    if (isSet && value !== rule.unless && rule.list === list) required = Math.max(required, rule.version);
+    if (!isSet || value === rule.unless || rule.list !== list) continue;
+    required = Math.max(required, rule.later && value === rule.later.value ? rule.later.version : rule.version);
   }
   for (const [name, value] of Object.entries(input)) {
     if (Array.isArray(value))

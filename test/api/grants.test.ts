@@ -142,6 +142,26 @@ describe.each(SHAPES)('balances and follow-ups with $partitions partitions', (sh
     });
   });
 
+  test('partial captures and refunds keep the shares of the destinations', async () => {
+    await credits.shop.openAccounts(['seller-8', 'platform-8']);
+    const to = [
+      { account: 'seller-8', share: '80%' },
+      { account: 'platform-8', share: 'remaining' },
+    ];
+    const received = async () =>
+      (await credits.call('GetBalances', { accounts: to.map(({ account }) => account) })).balances.map(
+        ({ posted }) => posted,
+      );
+    await credits.spend(200, { id: 'job', pending: true, to });
+    expect(
+      amountsOf(await follow('Post', 'a', { amount: '100', keep_rest: true, divide: 'in_order', dry_run: true })),
+    ).toEqual(['100']);
+    await follow('Post', 'a', { amount: '150' });
+    expect([await received(), await state()]).toEqual([['120', '30'], '0 30 470 500']);
+    await follow('Reverse', 'b', { amount: '50' });
+    expect([await received(), await state()]).toEqual([['80', '20'], '20 50 480 550']);
+  });
+
   test('a send in which no grant has paid keeps the usual follow-ups', async () => {
     await credits.shop.expireAfter(2 * DAY_MS);
     await credits.spend(200, { id: 'job', pending: true });

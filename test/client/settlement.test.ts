@@ -114,6 +114,67 @@ test.each([
   expect(await balances()).toEqual([left, '500.00']);
 });
 
+describe('with several destinations', () => {
+  type To = NonNullable<SettleInput['to']>;
+  let [seller, platform] = ['', ''];
+
+  async function reserveFor(
+    first: Omit<To[number], 'account'>,
+    from: NonNullable<SettleInput['from']> = parties().from,
+  ) {
+    [seller, platform] = [`seller-${number}`, `platform-${number}`];
+    await client.openAccounts([seller, platform].map((name) => ({ name, ledger: 'USD' })));
+    const to = [
+      { account: seller, ...first },
+      { account: platform, share: 'remaining' },
+    ];
+    await client.send({ id: job, amount: '200', from, to, pending: true, timeoutMs: DAY_MS });
+    return { from, to };
+  }
+
+  const received = async () => (await client.balances([seller, platform])).balances.map(({ posted }) => Number(posted));
+
+  test.each([
+    [{ share: '80%' }, '100', false, [80, 20]],
+    [{ share: '80%' }, '200', false, [160, 40]],
+    [{ share: '80%' }, '300', false, [240, 60]],
+    [{ share: '80%' }, '100', true, [80, 20]],
+    [{ share: '80%', upTo: '170' }, '300', false, [170, 130]],
+    [{ amount: '150' }, '200', false, [150, 50]],
+    [{ amount: '150' }, '0', false, [0, 0]],
+    [{ amount: '150' }, '300', true, [150, 150]],
+    [{ share: '80%', max: '170' }, '300', true, [170, 130]],
+    [{ upTo: '150' }, '100', true, [100, 0]],
+  ])('%j gets its part of a cost of %s (expired: %s)', async (first, cost, isExpired, expected) => {
+    const sides = await reserveFor(first);
+    if (isExpired) await expire();
+    while (isExpired && (await client.getTransaction(job)).held !== '0.00') await client.balance(owner);
+    for (const replayed of [false, true]) expect(await settle(cost, sides)).toMatchObject({ result: 'ok', replayed });
+    expect(await received()).toEqual(expected);
+  });
+
+  test.each([
+    [{ amount: '150' }, '100'],
+    [{ amount: '150' }, '300'],
+    [{ share: '80%', max: '170' }, '100'],
+    [{ share: '80%', max: '170' }, '300'],
+    [{ upTo: '150' }, '100'],
+  ])('%j is refused for a cost of %s', async (first, cost) => {
+    await expect(settle(cost, await reserveFor(first))).rejects.toMatchObject({ details: { field: 'input.to' } });
+    expect((await client.getTransaction(job)).held).toBe('200.00');
+  });
+
+  test('a source does not pay its max twice', async () => {
+    const sides = await reserveFor({ share: '80%' }, [{ account: grant, max: '50' }, { account: owner }]);
+    await expect(settle('300', sides)).rejects.toMatchObject({ details: { field: 'input.from' } });
+    expect(await settle('100', sides)).toMatchObject({ result: 'ok' });
+    expect([await received(), await balances()]).toEqual([
+      [80, 20],
+      ['70.00', '450.00'],
+    ]);
+  });
+});
+
 test('a refusal of the rest says what was posted', async () => {
   await reserve('100');
   await client.updateAccounts([{ account: owner, closed: true }]);

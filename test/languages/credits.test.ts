@@ -98,6 +98,32 @@ async function newReservation(kind: string, hasExpired = false) {
   return { step, available };
 }
 
+/** Reserves 100 for the shares of 90% and 10%. A second account pays the first `firstPart` of it. */
+async function newSharedReservation(firstPart = '50') {
+  const owner = await newCustomer();
+  const [of, to, fee] = [`job-${owner}`, `${owner}:seller`, `${owner}:platform`];
+  await client.openAccounts([to, fee].map((name) => ({ name, ledger: 'EUR' })));
+  await client.send({
+    id: of,
+    amount: '100',
+    from: [{ account: 'issued', max: firstPart }, { account: owner }],
+    to: [
+      { account: to, share: '90%' },
+      { account: fee, share: 'remaining' },
+    ],
+    pending: true,
+  });
+  const received = async () => (await client.balances([to, fee])).balances.map(({ posted }) => Number(posted));
+  return { step: { call: 'settle', of, from: owner, to, fee }, received };
+}
+
+async function expectShares(driver: Driver, cost: number, firstPart?: string): Promise<void> {
+  const { step, received } = await newSharedReservation(firstPart);
+  await expectAnswer(driver, { ...step, amount: `${cost}` }, { replayed: false });
+  await forAll((other) => expectAnswer(other, { ...step, amount: `${cost}` }, { replayed: true }));
+  expect(await received()).toEqual([(cost * 9) / 10, cost / 10]);
+}
+
 describe.each([1, 4])('with %i partitions, every client', (partitions) => {
   beforeAll(async () => {
     const flags = ['--partitions', `${partitions}`, ...(partitions > 1 ? ['--placement-keys'] : [])];
@@ -185,6 +211,25 @@ describe.each([1, 4])('with %i partitions, every client', (partitions) => {
     });
   });
 
+  test.each([50, 100, 150])('gives each destination its share of a cost of %d', (cost) =>
+    forAll((driver) => expectShares(driver, cost)),
+  );
+
+  test('refuses the bounds of destinations that cannot apply to the whole cost', () =>
+    forAll(async (driver) => {
+      const { step, received } = await newSharedReservation();
+      const error = expect.stringMatching(/INVALID_ARGUMENT|UNEXPECTED/);
+      const message = expect.stringContaining('cannot apply to the whole cost');
+      for (const fields of [
+        { amount: '50', max: '95' },
+        { amount: '150', max: '95' },
+        { amount: '50', upTo: '95' },
+      ])
+        await expectAnswer(driver, { ...step, ...fields }, { error, message });
+      await expectAnswer(driver, { ...step, amount: '150', upTo: '95' }, { posted: '100.00', sent: '50.00' });
+      expect(await received()).toEqual([95, 55]);
+    }));
+
   test('reports a refusal of the rest, and posts nothing for a cost with too many decimals', () =>
     forAll(async (driver) => {
       const { step } = await newReservation('send');
@@ -242,6 +287,7 @@ describeUnless(missingCommit(RELEASE_WITH_RULES_7), 'with a follower of version 
       'send 1 --from issued --grants issued --to used',
       'send all --from issued --to used --up-to used=5',
       'reverse-transaction order 1 --ledger EUR',
+      'reverse-transaction order 1 --divide per_payee',
       'sweep --to used',
     ]) {
       const result = await ledger(['--addr', cluster.addresses[1]!, '--timeout=120s', ...words.split(' ')]);
@@ -256,6 +302,16 @@ describeUnless(missingCommit(RELEASE_WITH_RULES_7), 'with a follower of version 
     const response = await fetch(`http://${cluster.node(1).addresses.http}/api/v1/reports/income?base=EUR`);
     expect(await response.json()).toMatchObject({ code: 'query_invalid' });
   });
+
+  test('every client keeps the shares of a settlement where an older division does, and otherwise refuses it', () =>
+    forAll(async (driver) => {
+      for (const cost of [100, 150]) await expectShares(driver, cost);
+      await expectShares(driver, 50, '90');
+      const { step, received } = await newSharedReservation();
+      const refusal = { error: 'RULES_TOO_OLD', message: expect.stringContaining('not sent') };
+      await expectAnswer(driver, { ...step, amount: '50' }, refusal);
+      expect(await received()).toEqual([0, 0]);
+    }));
 
   test('every client settles a reservation without grants', () =>
     forAll(async (driver) => {

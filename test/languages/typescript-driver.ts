@@ -142,8 +142,12 @@ const CALLS: Record<string, Call> = {
   postTransaction: (c, r) => c.postTransaction(r.of, followUpOf(r)).then(decided),
   voidTransaction: (c, r) => c.voidTransaction(r.of, followUpOf(r)).then(decided),
   reverseTransaction: (c, r) => c.reverseTransaction(r.of, followUpOf(r)).then(decided),
-  async settle(c, { of, amount, from, to, grants, labels }) {
-    const parties = from && { from: [{ account: from, grants }], to: [{ account: to }] };
+  async settle(c, { of, amount, from, to, fee, max, upTo, grants, labels }) {
+    const shares = [
+      { account: to, share: '90%', max, upTo },
+      { account: fee, share: 'remaining' },
+    ];
+    const parties = from && { from: [{ account: from, grants }], to: fee ? shares : [{ account: to }] };
     const { result, posted, sent, replayed, transactions } = await c.settle(of, { cost: amount, labels, ...parties });
     if (result !== 'ok') return { refused: result, index: transactions.length - 1 };
     return { posted, sent, replayed, ids: transactions.map(({ id }) => id) };

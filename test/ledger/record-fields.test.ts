@@ -66,6 +66,7 @@ const EXAMPLES: readonly [command: string, fields: object][] = [
   ['split', { ...bytes('id'), size: 2, request: grantSend }],
   ['split', { ...bytes('id'), size: 1, request: refund }],
   ['split', { ...bytes('id'), size: 1, request: { ...refund, share: undefined, amount: '1', amount_ledger: 'USD' } }],
+  ['split', { ...bytes('id'), size: 1, request: { ...refund, in_order: undefined, per_payee: true } }],
   ['split', { ...bytes('id'), ...numbers('index size') }],
   [
     'label_transfer',

@@ -6178,9 +6178,10 @@ type FollowUpRequest struct {
 	// In place of an amount: a part of what is left in each ledger, such as `50%` or `1/3`. This field and the next
 	// require rules version 6. Older nodes ignore them, so check `rules_version` in GetServers first.
 	Share *string `protobuf:"bytes,5,opt,name=share,proto3,oneof" json:"share,omitempty"` // rules: 6
-	// `proportional` or `in_order`. With the latter, a post uses up the payers from first to last, and a void or reversal
-	// from last to first. The default is `in_order` if a grant has paid, and otherwise `proportional`.
-	Divide *string `protobuf:"bytes,6,opt,name=divide,proto3,oneof" json:"divide,omitempty"` // rules: 6, unless "proportional"
+	// `proportional`, `in_order` or `per_payee`. With `in_order`, a post uses up the payers from first to last, and a void
+	// or reversal from last to first. `per_payee` divides the amount among the payees in proportion, and then uses up the
+	// payers of each payee in that order. It is the default if a grant has paid, and otherwise `proportional` is.
+	Divide *string `protobuf:"bytes,6,opt,name=divide,proto3,oneof" json:"divide,omitempty"` // rules: 6, unless "proportional", 8 for "per_payee"
 	// The ledger of `amount`, for a transaction in several ledgers. The others move by the same share of what is left.
 	Ledger *string `protobuf:"bytes,7,opt,name=ledger,proto3,oneof" json:"ledger,omitempty"` // rules: 8
 	// These four are copied to every transfer that the request makes.

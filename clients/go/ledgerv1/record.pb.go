@@ -4742,10 +4742,12 @@ type SplitRequest struct {
 	// Replaces open_holds: all holds of the transaction. The record has no effect if one has had another post.
 	ListedHolds []*SplitListedHold `protobuf:"bytes,25,rep,name=listed_holds,json=listedHolds,proto3" json:"listed_holds,omitempty"`
 	// For a post, void or reversal: the ledger of `amount`, which then stands for a share of the transaction. This field
-	// and the next belong to rules version 8.
+	// and the next two belong to rules version 8.
 	AmountLedger *string `protobuf:"bytes,26,opt,name=amount_ledger,json=amountLedger,proto3,oneof" json:"amount_ledger,omitempty"`
 	// The grants of the source that has `grants`, as the node has read them. A retry need not repeat this list.
 	ListedGrants []string `protobuf:"bytes,27,rep,name=listed_grants,json=listedGrants,proto3" json:"listed_grants,omitempty"`
+	// In place of in_order: the payees keep their proportions, and the payers of each are used up one after the other.
+	PerPayee *bool `protobuf:"varint,28,opt,name=per_payee,json=perPayee,proto3,oneof" json:"per_payee,omitempty"`
 	// If true, the request is postponed with PARTITION_UNAVAILABLE while transfers in flight may change its legs.
 	MayWait bool `protobuf:"varint,100,opt,name=may_wait,json=mayWait,proto3" json:"may_wait,omitempty"`
 	// If true, a send that is refused as a whole is counted and listed like a refused transfer, and its outcome has accounts.
@@ -4974,6 +4976,13 @@ func (x *SplitRequest) GetListedGrants() []string {
 		return x.ListedGrants
 	}
 	return nil
+}
+
+func (x *SplitRequest) GetPerPayee() bool {
+	if x != nil && x.PerPayee != nil {
+		return *x.PerPayee
+	}
+	return false
 }
 
 func (x *SplitRequest) GetMayWait() bool {
@@ -6737,7 +6746,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\rR\x05index\x12\x12\n" +
 	"\x04size\x18\x03 \x01(\rR\x04size\x121\n" +
-	"\arequest\x18\x04 \x01(\v2\x17.ledger.v1.SplitRequestR\arequest\"\xe5\b\n" +
+	"\arequest\x18\x04 \x01(\v2\x17.ledger.v1.SplitRequestR\arequest\"\x95\t\n" +
 	"\fSplitRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\rR\x06action\x12\x16\n" +
@@ -6772,11 +6781,14 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\bin_order\x18\x18 \x01(\bR\ainOrder\x12=\n" +
 	"\flisted_holds\x18\x19 \x03(\v2\x1a.ledger.v1.SplitListedHoldR\vlistedHolds\x12(\n" +
 	"\ramount_ledger\x18\x1a \x01(\tH\x00R\famountLedger\x88\x01\x01\x12#\n" +
-	"\rlisted_grants\x18\x1b \x03(\tR\flistedGrants\x12\x19\n" +
+	"\rlisted_grants\x18\x1b \x03(\tR\flistedGrants\x12 \n" +
+	"\tper_payee\x18\x1c \x01(\bH\x01R\bperPayee\x88\x01\x01\x12\x19\n" +
 	"\bmay_wait\x18d \x01(\bR\amayWait\x12#\n" +
 	"\rlists_refusal\x18i \x01(\bR\flistsRefusal\x12.\n" +
 	"\x13result_without_legs\x18k \x01(\rR\x11resultWithoutLegsB\x10\n" +
-	"\x0e_amount_ledgerJ\x04\bj\x10k\"7\n" +
+	"\x0e_amount_ledgerB\f\n" +
+	"\n" +
+	"_per_payeeJ\x04\bj\x10k\"7\n" +
 	"\rSplitOpenHold\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06amount\x18\x02 \x01(\tR\x06amount\"@\n" +

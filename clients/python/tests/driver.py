@@ -171,7 +171,9 @@ def start(r: Request) -> object:
             force=r.force,
             return_balances=r.returnBalances,
         ),
-        "settle": lambda: c.settle(r.of, r.amount, sources=sources or None, destinations=r.to or None, labels=r.labels),
+        "settle": lambda: c.settle(
+            r.of, r.amount, sources=sources or None, destinations=shares if r.fee else r.to or None, labels=r.labels
+        ),
         "label": lambda: c.label_transfer(r.id or "", r.labels),
         "labelTransaction": lambda: c.label_transaction(r.id or "", r.labels),
         "holds": lambda: c.holds(r.account, side="debit", page_size=1),

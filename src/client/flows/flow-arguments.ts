@@ -40,7 +40,14 @@ export const sendInput = objectOf<SendInput>(
 
 export const followUpInput = objectOf<FollowUpInput>(
   'a post, void or reversal',
-  { ...FLOW_FIELDS, amount, ledger: name, share: name, divide: oneOf('proportional', 'in_order'), keepRest: flag },
+  {
+    ...FLOW_FIELDS,
+    amount,
+    ledger: name,
+    share: name,
+    divide: oneOf('proportional', 'in_order', 'per_payee'),
+    keepRest: flag,
+  },
   { hints: { ...hints, currency: 'ledger' } },
 );
 

@@ -70,10 +70,11 @@ export interface FollowUpInput extends FlowInput {
   /** In place of an amount: a part of what is left in each ledger, such as `50%` or `1/3`. */
   readonly share?: string;
   /**
-   * With `in_order`, a post uses up the payers from first to last, and a void or reversal from last to first. That is the
-   * default if a grant has paid.
+   * With `in_order`, a post uses up the payers from first to last, and a void or reversal from last to first.
+   * `per_payee` divides the amount among the payees in proportion, and then uses up the payers of each in that order. It is
+   * the default if a grant has paid.
    */
-  readonly divide?: 'proportional' | 'in_order';
+  readonly divide?: 'proportional' | 'in_order' | 'per_payee';
   /** If true, a post of a partial amount leaves the rest on hold. */
   readonly keepRest?: boolean;
 }
@@ -102,7 +103,8 @@ export interface SettleInput extends Omit<FlowInput, 'id' | 'if' | 'force' | 'dr
   readonly cost: string;
   /**
    * Who pays and who gets what the reservation does not cover. If the reservation is a send or a transaction, both are
-   * required. Default: the accounts of the hold.
+   * required. Default: the accounts of the hold. Give the destinations shares: `amount`, `max` and `upTo` are refused
+   * where they could not apply to the whole cost.
    */
   readonly from?: readonly SendSource[];
   readonly to?: readonly SendDestination[];

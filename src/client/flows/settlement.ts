@@ -5,6 +5,9 @@
  * The first request ends the reservation. It is a post, a void or, after the expiry, a send of the whole cost. All three
  * have the same transaction id, so the ledger accepts only one of them. That request has the cost as a label, so the ledger
  * also refuses a repeat with another cost. A second request sends what the post did not cover.
+ *
+ * The post is divided `per_payee`. Where an older division gives the same result, that one is used, so that the cluster
+ * needs no rules version 8. The choice does not depend on the cluster, so a repeat after an upgrade makes the same request.
  */
 import { formatMinor, minorFromText } from '../../ledger/commands/amounts';
 import { derivedId } from '../../ledger/commands/derived-id';
@@ -30,6 +33,7 @@ import {
 const RELEASE_POLL_MS = 50;
 
 type Outcome = FlowOutcome | TransactionOutcome;
+type Division = NonNullable<FollowUpInput['divide']>;
 
 /** The methods of `LedgerClient` that a settlement uses. */
 interface Calls {
@@ -51,6 +55,7 @@ interface Reservation {
   /** The canonical id. */
   readonly id: string;
   readonly isTransaction: boolean;
+  readonly holds: readonly TransferView[];
   readonly firstHold: TransferView;
   /** The minor units that the net payers still have on hold. */
   readonly held: bigint;
@@ -85,9 +90,10 @@ class Settler {
   }
 
   async run(): Promise<Settlement> {
+    this.checkBounds();
     const reserved = await this.reservedAmount();
     const covered = this.cost < reserved ? this.cost : reserved;
-    const ending = await this.postOrVoid(covered);
+    const ending = await this.endReservation(covered, reserved);
     if (await this.isTooLate(ending)) {
       await this.untilReleased();
       const whole = await this.send('settle', this.cost);
@@ -101,6 +107,25 @@ class Settler {
     return this.settlement([ending, rest], covered, rest.result === 'ok' ? this.cost - covered : 0n);
   }
 
+  /** A post shrinks fixed amounts and bounds like shares, and the send of the rest would apply `amount` and `max` again. */
+  private checkBounds(): void {
+    const { held, hasExpired, holds } = this.reservation;
+    if (held === 0n || hasExpired || this.cost === 0n || this.cost === held) return;
+    const [isAbove, { from, to }] = [this.cost > held, this.parties];
+    const bounded = to.find(({ amount, max, upTo }) => (amount ?? max ?? (isAbove ? undefined : upTo)) !== undefined);
+    if (bounded) {
+      const message = `The cost differs from what is on hold, so the amount, max or upTo of ${bounded.account} cannot apply to the whole cost. Nothing was charged. Void the reservation and send the cost, or give only shares.`;
+      throw invalidArgument(message, { field: 'input.to' });
+    }
+    const capped = from.find(
+      ({ account, max }) => max !== undefined && holds.some((one) => one.debitAccount === account),
+    );
+    if (capped && isAbove) {
+      const message = `The cost is above what is on hold, and ${capped.account} would pay up to its max a second time. Nothing was charged. Leave out that source, or its max.`;
+      throw invalidArgument(message, { field: 'input.from' });
+    }
+  }
+
   /** Returns what is on hold, or what an earlier call has posted, so that a repeat makes the same requests. */
   private async reservedAmount(): Promise<bigint> {
     const { held, firstHold } = this.reservation;
@@ -112,12 +137,25 @@ class Settler {
     return minorOf(earlier?.netTotals?.posted ?? '0') || minorOf(firstHold.hold!.amount) || 1n;
   }
 
-  private postOrVoid(covered: bigint): Promise<Outcome> {
+  private async endReservation(covered: bigint, reserved: bigint): Promise<Outcome> {
+    const { held, hasExpired, holds } = this.reservation;
+    const equivalent = equivalentDivision(holds);
+    if (equivalent !== undefined) return this.postOrVoid(covered, equivalent);
+    if (covered < held && !hasExpired) return this.postOrVoid(covered, 'per_payee');
+    // This post takes everything or is refused, unless it repeats an earlier one. That may have taken only a part.
+    const outcome = await this.postOrVoid(covered, 'proportional');
+    const mayRepeatPart = held === 0n && !hasExpired && this.cost === reserved;
+    return mayRepeatPart && outcome.result === 'exists_with_different_transfers'
+      ? this.postOrVoid(covered, 'per_payee')
+      : outcome;
+  }
+
+  private postOrVoid(covered: bigint, divide: Division): Promise<Outcome> {
     const { id: reservation, isTransaction } = this.reservation;
     const request = { ...this.details, id: this.idOf('settle'), ...(covered > 0n && { amount: this.format(covered) }) };
     return this.host.step<Outcome>((client, options) => {
       if (isTransaction && covered === 0n) return client.voidTransaction(reservation, request, options);
-      if (isTransaction) return client.postTransaction(reservation, { ...request, divide: 'in_order' }, options);
+      if (isTransaction) return client.postTransaction(reservation, { ...request, divide }, options);
       // A single transfer could not share its id with a send.
       const transfer = { ...request, kind: covered > 0n ? 'post' : 'void', pendingId: reservation } as const;
       return client.transaction({ id: request.id, transfers: [transfer] }, options);
@@ -180,6 +218,13 @@ class Settler {
   }
 }
 
+/** Returns an older division that equals `per_payee` for every amount, if there is one. */
+function equivalentDivision(holds: readonly TransferView[]): Division | undefined {
+  const payees = new Set(holds.map(({ creditAccount }) => creditAccount));
+  if (payees.size === 1 || holds.some(({ debitAccount }) => payees.has(debitAccount))) return 'in_order';
+  return payees.size === holds.length ? 'proportional' : undefined;
+}
+
 /** Transfers and transactions have separate ids. Only a transaction needs `from`, so that decides which is tried first. */
 async function findReservation(host: SettlementHost, id: string, { from }: SettleInput): Promise<Reservation> {
   const isTransaction = from !== undefined;
@@ -206,13 +251,14 @@ async function readReservation(host: SettlementHost, id: string, isTransaction: 
       return { id: transfer.id, transfers: [transfer], held };
     },
   );
-  const firstHold = found.transfers.find(({ hold }) => hold);
+  const holds = found.transfers.filter(({ hold }) => hold);
+  const [firstHold] = holds;
   if (firstHold === undefined || found.held === undefined)
     throw invalidArgument(`${id} is no reservation: it has placed no hold, or is in several ledgers.`, {
       field: 'reservation',
     });
   const hasExpired = found.transfers.some(({ hold }) => hold?.status === 'expired');
-  return { id: found.id, isTransaction, firstHold, held: minorOf(found.held), hasExpired };
+  return { id: found.id, isTransaction, holds, firstHold, held: minorOf(found.held), hasExpired };
 }
 
 function unlessMissing<T>(lookup: Promise<T>): Promise<T | undefined> {

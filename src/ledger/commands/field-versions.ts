@@ -22,6 +22,7 @@ import {
   LOCKED_SETTINGS_VERSION,
   MONEY_FLOWS_VERSION,
   NET_AMOUNTS_VERSION,
+  PER_PAYEE_VERSION,
   POST_COUNTS_VERSION,
   UP_TO_VERSION,
 } from './versions';
@@ -43,6 +44,7 @@ export function versionOfSplit(command: SplitCommand): number {
     if (order.destinations.some(({ upTo }) => upTo !== undefined)) return UP_TO_VERSION;
   } else if (order !== undefined) {
     if (order.amountLedger !== undefined) return AMOUNT_LEDGER_VERSION;
+    if (order.perPayee) return PER_PAYEE_VERSION;
     if ((order.share ?? order.inOrder) !== undefined) return NET_AMOUNTS_VERSION;
     if (order.listedHolds !== undefined) return POST_COUNTS_VERSION;
   }

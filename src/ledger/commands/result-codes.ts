@@ -292,7 +292,7 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
   [ResultCode.CREDIT_ACCOUNT_FROZEN]: burningRefusal('The credit account is frozen for credits.'),
   [ResultCode.SPENDING_LIMIT_EXCEEDED]: burningRefusal('The debit account would exceed one of its spending limits.'),
   [ResultCode.AMOUNT_NOT_DIVISIBLE]: refusalDetails(
-    'This part cannot be divided among the transfers: no account is a net payer, the share is less than one unit, or in_order was given for several payers whose money passes through an account.',
+    'This part cannot be divided among the transfers: no account is a net payer, the share is less than one unit, or divide is in_order or per_payee for several payers whose money passes through an account.',
   ),
   [ResultCode.SETTING_LOCKED]: refusalDetails(
     'The freeze or the limits are locked, so only an administrator can change them. Spending limits from the chart must be locked in the chart.',

@@ -85,6 +85,8 @@ export interface FollowUp {
   readonly share?: string;
   /** Whether the payers are used up one after the other, and not in proportion. */
   readonly inOrder?: true;
+  /** In place of `inOrder`: the payees keep their proportions, and the payers of each are used up one after the other. */
+  readonly perPayee?: true;
   /** The code of the amount's ledger. The amount then stands for its share of what is left in that ledger. */
   readonly amountLedger?: string;
 }

@@ -89,3 +89,5 @@ export const UP_TO_VERSION = 8;
 export const GRANTS_VERSION = 8;
 /** The amount of a capture, void or refund of a transaction can name one of its ledgers. */
 export const AMOUNT_LEDGER_VERSION = 8;
+/** A part of a transaction can be divided among its payees first, and then in order among the payers of each. */
+export const PER_PAYEE_VERSION = 8;

@@ -7,6 +7,8 @@ export interface FieldRule {
   readonly version: number;
   /** A value that means the same as omitting the field. */
   readonly unless?: string;
+  /** A value that needs a later version than the field. */
+  readonly later?: { readonly value: string; readonly version: number };
   /** Whether false, zero or an empty string differs from omitting the field. */
   readonly hasPresence: boolean;
 }
@@ -20,7 +22,7 @@ export const FIELD_RULES: readonly FieldRule[] = [
   {"message":"ChartEntrySpec","field":"locked","version":6,"hasPresence":true},
   {"message":"ChartEntrySpec","field":"spending_limits","version":5,"hasPresence":false},
   {"message":"Condition","field":"posted_less_holds_gte","version":5,"hasPresence":true},
-  {"message":"FollowUpRequest","field":"divide","version":6,"unless":"proportional","hasPresence":true},
+  {"message":"FollowUpRequest","field":"divide","version":6,"unless":"proportional","later":{"value":"per_payee","version":8},"hasPresence":true},
   {"message":"FollowUpRequest","field":"force","version":5,"hasPresence":false},
   {"message":"FollowUpRequest","field":"ledger","version":8,"hasPresence":true},
   {"message":"FollowUpRequest","field":"return_balances","version":5,"hasPresence":false},

@@ -3018,6 +3018,7 @@ export interface SplitRequest<N = string> {
   listed_holds: SplitListedHold<N>[];
   amount_ledger?: string;
   listed_grants: string[];
+  per_payee?: boolean;
   may_wait: boolean;
   lists_refusal: boolean;
   result_without_legs: number;
@@ -3051,6 +3052,7 @@ export interface SplitRequestOut {
   listed_holds?: SplitListedHoldOut[];
   amount_ledger?: string;
   listed_grants?: string[];
+  per_payee?: boolean;
   may_wait?: boolean;
   lists_refusal?: boolean;
   result_without_legs?: number;

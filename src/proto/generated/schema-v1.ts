@@ -2033,6 +2033,9 @@ export const SCHEMA: object = {
                 _amount_ledger: {
                   oneof: ["amount_ledger"],
                 },
+                _per_payee: {
+                  oneof: ["per_payee"],
+                },
               },
               fields: {
                 id: {"type":"string","id":1},
@@ -2062,6 +2065,7 @@ export const SCHEMA: object = {
                 listed_holds: {"rule":"repeated","type":"SplitListedHold","id":25},
                 amount_ledger: {"type":"string","id":26,"options":{"proto3_optional":true}},
                 listed_grants: {"rule":"repeated","type":"string","id":27},
+                per_payee: {"type":"bool","id":28,"options":{"proto3_optional":true}},
                 may_wait: {"type":"bool","id":100},
                 lists_refusal: {"type":"bool","id":105},
                 result_without_legs: {"type":"uint32","id":107},

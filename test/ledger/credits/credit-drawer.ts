@@ -190,7 +190,7 @@ export class CreditDrawer {
     return linked(this.id(), ...legs);
   }
 
-  /** A node defaults to `in_order` if a grant has paid, and then refuses a forced post. */
+  /** A node defaults to `per_payee` if a grant has paid, and then refuses a forced post. */
   followUp(listing: Listing, ledgers: readonly string[], hasGrant: boolean): SplitRequest {
     const { random } = this;
     const dice = random.next();
@@ -201,9 +201,10 @@ export class CreditDrawer {
     const amount = dice < 0.75 ? String(minor / (isYen ? 1 : 100)) : undefined;
     const share = dice > 0.88 ? random.pick(['1/2', '1/3', '1/1']) : undefined;
     const keepRest = listing.action === 'post' && (amount ?? share) !== undefined && random.chance(0.6);
-    const inOrder = this.maybe(true as const, hasGrant ? 0.9 : 0.2);
+    const perPayee = this.maybe(true as const, hasGrant ? 0.8 : 0.25);
+    const inOrder = perPayee ? undefined : this.maybe(true as const, hasGrant ? 0.6 : 0.25);
     const force = random.chance(0.15) && !(hasGrant && listing.action === 'post');
-    return { ...this.shared(), force, amount, order: { ...listing, keepRest, share, inOrder, amountLedger } };
+    return { ...this.shared(), force, amount, order: { ...listing, keepRest, share, inOrder, perPayee, amountLedger } };
   }
 
   /** Returns a request that differs from this one in a field of version 8, if it has one. */

@@ -48,7 +48,7 @@ export function netDivision(
   isExcess: boolean,
   isSteady = false,
 ): bigint[] | string {
-  const { action, share, inOrder } = order;
+  const { action, share, inOrder, perPayee } = order;
   const left = legs.map((leg) => leg.left);
   if (share === undefined && asked === sum(left) && !mayExceed) return left;
   const [payers, net] = [netPayers(legs), netLeft(legs)];
@@ -66,7 +66,10 @@ export function netDivision(
     if (typeof excess !== 'string') return excess.map((part, i) => part + left[i]!);
   }
   if (legs.some(({ to }) => legs.some(({ from }) => from === to)))
-    return inOrder && payers.length > 1 ? 'amount_not_divisible' : rounded(legs, payers, amount, net, isSteady);
+    return (inOrder || perPayee) && payers.length > 1
+      ? 'amount_not_divisible'
+      : rounded(legs, payers, amount, net, isSteady);
+  if (perPayee) return byPayee(legs, amount, action !== 'post', isExcess);
   if (!inOrder) return divided(amount, left);
   const queue = payers.filter((payer) => outflow([payer], legs, left) > 0n).slice(isExcess ? -1 : 0);
   const parts = left.map(() => 0n);
@@ -75,6 +78,29 @@ export function netDivision(
     const [own, rest] = [legs.map((leg) => (leg.from === payer ? leg.left : 0n)), amount - sum(parts)];
     divided(queue.length === 0 ? rest : least(rest, sum(own)), own).forEach((part, i) => (parts[i]! += part));
   }
+  return parts;
+}
+
+/** Each payee is owed its share, and collects it from one payer after the other. The last of them pays any excess. */
+function byPayee(legs: readonly ModelLeg[], amount: bigint, isBackwards: boolean, isExcess: boolean): bigint[] {
+  const weights = (to: string, from?: string): bigint[] =>
+    legs.map((leg) => (leg.to === to && leg.from === (from ?? leg.from) ? leg.left : 0n));
+  const payees = [...new Set(legs.map(({ to }) => to))];
+  const owed = divided(
+    amount,
+    payees.map((to) => sum(weights(to))),
+  );
+  const parts = legs.map(() => 0n);
+  payees.forEach((to, at) => {
+    const payers = [...new Set(legs.flatMap((leg) => (leg.to === to ? leg.from : [])))];
+    const queue = payers.filter((from) => sum(weights(to, from)) > 0n).slice(isExcess ? -1 : 0);
+    while (queue.length > 0) {
+      const own = weights(to, isBackwards ? queue.pop() : queue.shift());
+      const taken = queue.length === 0 ? owed[at]! : least(owed[at]!, sum(own));
+      divided(taken, own).forEach((part, i) => (parts[i]! += part));
+      owed[at]! -= taken;
+    }
+  });
   return parts;
 }
 

@@ -31,7 +31,7 @@ import { recordsOf, sendOf } from './flow-drawer';
 const ORDER = normaliseId('order')!;
 const SECOND = 1_000_000;
 const STEP =
-  /^(post|force|void|reverse|adjust)(?: #(\d))?(?: ([\d.]+)(?= |$))?(?: ([A-Z]{3}))?(?: (\d+\/\d+))?( keep)?( in order)?$/;
+  /^(post|force|void|reverse|adjust)(?: #(\d))?(?: ([\d.]+)(?= |$))?(?: ([A-Z]{3}))?(?: (\d+\/\d+))?( keep)?( in order)?( per payee)?$/;
 
 /** A transaction among accounts without limits. Those with capital letters are in a second ledger. */
 class Order {
@@ -58,14 +58,19 @@ class Order {
 
   /** Reads a step such as `void 10`, `reverse 5 JPY`, `force 1/2 keep` or `post #1 5`. Without `#`, it names the whole transaction. */
   commandsOf(step: string, changes: Partial<FollowUp> = {}): Command[] {
-    const [, verb, leg, amount, amountLedger, share, keep, inOrder] = STEP.exec(step)!;
+    const [, verb, leg, amount, amountLedger, share, keep, inOrder, perPayee] = STEP.exec(step)!;
     const [id, force, keepRest] = [`step ${this.ids++}`, verb === 'force', keep !== undefined];
     const action = force ? 'post' : verb!;
     if (leg !== undefined) {
       const build = { post, void: voids, adjust, reverse: reversal }[action]!;
       return [{ ...build({ id, to: `#${leg}`, amount }), force, keepRest } as Command];
     }
-    const division = { amountLedger, ...(share && { share }), ...(inOrder && { inOrder: true }) };
+    const division = {
+      amountLedger,
+      ...(share && { share }),
+      ...(inOrder && { inOrder: true }),
+      ...(perPayee && { perPayee: true }),
+    };
     const order = { action, transaction: ORDER, targets: this.targets(action), keepRest, ...division, ...changes };
     return recordsOf({ ...sendOf('', '', ''), id: normaliseId(id)!, order, amount, force } as SplitRequest);
   }
@@ -477,4 +482,48 @@ describe('an amount with its ledger', () => {
     ['', 'reverse 5 USD', 'amount_not_divisible'],
     ['reverse #2; reverse #3', 'reverse 5 USD', 'amount_not_divisible'],
   ]);
+});
+
+describe('a division per payee', () => {
+  // a and b have 50 each, for the shares of 80% and 20% of c and d.
+  const SHARED = 'hold a>c 50, hold b>c 30, hold b>d 20';
+  const THIRDS = 'hold a>c 4, hold b>c 3, hold b>d 3';
+
+  test.each([
+    [SHARED, '', 'post 50', 'a>c 40, b>c -30, b>d 10'],
+    [SHARED, '', 'post 75 keep', 'a>c 50, b>c 10…, b>d 15…'],
+    [SHARED, '', 'post 1/2 keep', 'a>c 40…, b>d 10…'],
+    [SHARED, '', 'post 50 USD keep', 'a>c 40…, b>d 10…'],
+    [SHARED, '', 'void 50', 'a>c -10…, b>c -30, b>d -10…'],
+    [SHARED, 'post', 'reverse 50', 'c>a 10, c>b 30, d>b 10'],
+    [SHARED, 'post 50 per payee', 'reverse 25', 'c>a 20, d>b 5'],
+    [SHARED, 'void #2', 'post 60 keep', 'a>c 50, b>c 10…'],
+    [SHARED, '', 'force 150', 'a>c 50, b>c 70, b>d 30'],
+    [SHARED, 'post', 'force 10', 'b>c 8, b>d 2'],
+    [THIRDS, '', 'post 5 keep', 'a>c 4, b>d 1…'],
+    ['hold a>c 10, hold a>d 10, hold b>c 20', '', 'post 20 keep', 'a>c 10, a>d 5…, b>c 5…'],
+    ['hold a>b 100, hold b>c 20', '', 'post 50', 'a>b 50, b>c 10'],
+    ['hold a>c 50, hold b>c 50, hold c>d 20', '', 'post 50', 'amount_not_divisible'],
+  ])('of %s, after "%s": %s', (legs, before, step, expected) => {
+    const order = new Order(legs).run(before);
+    expect(order.submit(order.commandsOf(`${step} per payee`))).toBe(expected);
+  });
+
+  test('ends exactly after captures and refunds of single units', () => {
+    const order = new Order(THIRDS);
+    const balances = () =>
+      [...'abcd'].map((name) => {
+        const { reader } = order.ledger.state;
+        return reader.balance(reader.account(name)!.handle)!.posted;
+      });
+    for (let i = 0; i < 10; i++) order.run('post 1 keep per payee');
+    expect(balances()).toEqual([-4n, -6n, 7n, 3n]);
+    for (let i = 0; i < 10; i++) order.run('reverse 1 per payee');
+    expect(balances()).toEqual([0n, 0n, 0n, 0n]);
+  });
+
+  test('needs rules version 8', () => {
+    const order = new Order(SHARED, 7);
+    expect(order.submit(order.commandsOf('post 50 per payee'))).toBe('malformed_record');
+  });
 });

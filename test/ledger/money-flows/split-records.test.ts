@@ -120,6 +120,7 @@ test.each<[string, SplitRequest]>([
     { ...BARE, order: { ...SEND, destinations: [{ account: 'c', amount: undefined, share: undefined, max: '1' }] } },
   ],
   ['a send with grants and up_to', { ...BARE, order: WITH_GRANTS }],
+  ['a refund per payee', { ...BARE, amount: undefined, order: { ...REFUND, inOrder: undefined, perPayee: true } }],
   ['a refund in one ledger', { ...BARE, order: { ...REFUND, share: undefined, amountLedger: 'EUR' } as never }],
   ['a send that may wait', { ...BARE, mayWait: true }],
   ['a send that lists its refusal', { ...BARE, listsRefusal: true }],
@@ -156,6 +157,7 @@ describe('a record is malformed', () => {
     { timeout_ms: UNSAFE },
     { share: '1/2' },
     { in_order: true },
+    { per_payee: true },
     { listed_holds: [{ id: 'a' }] },
     { unforced_accounts: ['a'] },
     { partitions: [1] },
@@ -192,6 +194,8 @@ describe('a record is malformed', () => {
     { share: 'x' },
     { share: '1/2', amount: '1' },
     { amount_ledger: 'USD' },
+    { per_payee: false },
+    { per_payee: true, in_order: true },
     ...['', 'U S D'].map((amount_ledger) => ({ amount: '1', amount_ledger })),
     { listed_grants: ['c7:may'] },
     { partitions: [1] },
@@ -259,6 +263,7 @@ describe('a record is malformed', () => {
       `12016120${'80'.repeat(7)}10`,
     ],
     ['2 for in_order', { ...refund, in_order: true }, 'c00101', 'c00102'],
+    ['2 for per_payee', { ...refund, per_payee: true }, 'e00101', 'e00102'],
   ])('if its request has %s', (_, request, valid, invalid) => {
     const hex = encoded(request).toString('hex');
     expect([hex, hex.replace(valid, invalid)].map((one) => decodeCommand(Buffer.from(one, 'hex'))?.kind)).toEqual([
@@ -337,6 +342,7 @@ test('the digest covers exactly what a retry must repeat', () => {
       { keepRest: false },
       { share: '1/9' },
       { inOrder: undefined },
+      { inOrder: undefined, perPayee: true },
       { amountLedger: 'EUR' },
       { amountLedger: 'JPY' },
     ].map((change) => order(refund, change)),

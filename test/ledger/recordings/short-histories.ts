@@ -205,6 +205,12 @@ const NEW_FIELDS: ShortHistory[] = [
     ...PAYMENTS,
     ...followUp('refund', PAYMENTS, { action: 'reverse', amountLedger: 'USD' }, { amount: '1' }),
   ),
+  single(
+    8,
+    'a division per payee',
+    ...PAYMENTS,
+    ...followUp('refund', PAYMENTS, { action: 'reverse', perPayee: true }, { amount: '1' }),
+  ),
 ];
 
 const EXPIRING = linked('order', hold('x', 1), hold('y'));

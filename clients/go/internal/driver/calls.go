@@ -60,8 +60,7 @@ func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
 			&ledger.Transfer{DebitAccount: r.From, CreditAccount: r.To, Amount: r.Amount, Force: r.Force, ReturnBalances: r.ReturnBalances},
 			&ledger.Transfer{DebitAccount: r.From, CreditAccount: r.Fee, Amount: "1", Force: r.Force}))
 	case "send":
-		to := []*ledgerv1.SendDestination{{Account: r.To, Share: proto.String("90%"), Max: r.Max, UpTo: r.UpTo}, {Account: r.Fee, Share: proto.String("remaining")}}
-		return paid(c.Send(ctx, &ledgerv1.SendRequest{Id: r.ID, Amount: r.Amount, From: r.sources(), To: to, Pending: r.Pending,
+		return paid(c.Send(ctx, &ledgerv1.SendRequest{Id: r.ID, Amount: r.Amount, From: r.sources(), To: r.shares(), Pending: r.Pending,
 			Force: r.Force, ReturnBalances: r.ReturnBalances}))
 	case "postTransaction":
 		return paid(c.PostTransaction(ctx, r.followUp()))
@@ -95,10 +94,17 @@ func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
 	return r.read(ctx, c)
 }
 
+func (r request) shares() []*ledgerv1.SendDestination {
+	return []*ledgerv1.SendDestination{{Account: r.To, Share: proto.String("90%"), Max: r.Max, UpTo: r.UpTo}, {Account: r.Fee, Share: proto.String("remaining")}}
+}
+
 func (r request) settle(ctx context.Context, c *ledger.Client) (object, error) {
 	request := ledger.SettleRequest{Reservation: r.Of, Cost: r.Amount, Labels: r.labels()}
 	if r.From != "" {
 		request.From, request.To = r.sources(), []*ledgerv1.SendDestination{{Account: r.To}}
+	}
+	if r.Fee != "" {
+		request.To = r.shares()
 	}
 	settlement, err := c.Settle(ctx, request)
 	if err != nil {

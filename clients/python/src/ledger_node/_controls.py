@@ -2,10 +2,10 @@
 
 from google.protobuf.message import Message
 
-from ._field_rules import FIELD_RULES
+from ._field_rules import FIELD_RULES, VALUE_RULES
 
 # All nodes support a rules version before it becomes active.
-NEWEST_REQUIRED_RULES = max(version for version, _ in FIELD_RULES.values())
+NEWEST_REQUIRED_RULES = max(*(version for version, _ in FIELD_RULES.values()), *VALUE_RULES.values())
 
 
 def required_rules(message: Message) -> int:
@@ -15,6 +15,8 @@ def required_rules(message: Message) -> int:
         if not field.full_name.startswith("ledger.v1."):
             break
         required, unless = FIELD_RULES.get(field.full_name, (0, None))
+        if required and isinstance(value, str):
+            required = VALUE_RULES.get((field.full_name, value), required)
         if unless is None or value != unless:
             version = max(version, required)
         if field.message_type:

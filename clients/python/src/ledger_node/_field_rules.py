@@ -27,3 +27,8 @@ FIELD_RULES: dict[str, tuple[int, str | None]] = {
     "ledger.v1.Transfer.force": (5, None),
     "ledger.v1.Transfer.return_balances": (5, None),
 }
+
+# The values that need a later version than their field.
+VALUE_RULES: dict[tuple[str, str], int] = {
+    ("ledger.v1.FollowUpRequest.divide", "per_payee"): 8,
+}

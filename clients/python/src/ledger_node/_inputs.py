@@ -21,7 +21,7 @@ UNLIMITED: Final = Unlimited.UNLIMITED
 
 Limit = Amount | Unlimited | None
 Freeze = Literal["none", "debits", "credits", "all"]
-Divide = Literal["proportional", "in_order"]
+Divide = Literal["proportional", "in_order", "per_payee"]
 Period = Literal["transaction", "day", "week", "month"]
 
 

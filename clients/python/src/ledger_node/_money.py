@@ -234,8 +234,9 @@ class MoneyCalls:
     ) -> Receipt:
         """Posts a transaction's holds: all, an `amount` that the net payers pay, or a `share` such as "1/3".
 
-        With `divide="in_order"`, the sources of a send are used up from first to last. That is the default if a
-        grant has paid. If the transaction is in several ledgers, `ledger` says which one `amount` is in.
+        With `divide="in_order"`, the sources of a send are used up from first to last. `"per_payee"` does that
+        within each payee's share, and is the default if a grant has paid. If the transaction is in several ledgers,
+        `ledger` says which one `amount` is in.
         """
         request = pb.FollowUpRequest(
             transaction=id_text(transaction),
@@ -279,8 +280,9 @@ class MoneyCalls:
     ) -> Receipt:
         """Refunds all that is left of a transaction, an `amount` that its net payers get back, or a `share`.
 
-        With `divide="in_order"`, the sources of a send are refunded from last to first. That is the default if a
-        grant has paid. If the transaction is in several ledgers, `ledger` says which one `amount` is in.
+        With `divide="in_order"`, the sources of a send are refunded from last to first. `"per_payee"` does that
+        within each payee's share, and is the default if a grant has paid. If the transaction is in several ledgers,
+        `ledger` says which one `amount` is in.
         """
         request = pb.FollowUpRequest(
             transaction=id_text(transaction), amount=optional_amount(amount), ledger=ledger, share=share, divide=divide

@@ -3,6 +3,9 @@
 The first request ends the reservation. It is a post, a void or, after the expiry, a send of the whole cost. All three
 have the same transaction id, so the ledger accepts only one of them. That request has the cost as a label, so the
 ledger also refuses a repeat with another cost. A second request sends what the post did not cover.
+
+The post is divided `per_payee`. Where an older division gives the same result, that one is used, so that the cluster
+needs no rules version 8. The choice does not depend on the cluster, so a repeat after an upgrade makes the same post.
 """
 
 import asyncio
@@ -20,7 +23,7 @@ from . import _errors as errors
 from ._arguments import names_wrong_arguments
 from ._history import HistoryCalls
 from ._ids import Id, derived_id, id_text
-from ._inputs import Annotations, Destination, Details, Source, add_details, send_request
+from ._inputs import Annotations, Destination, Details, Divide, Source, add_details, send_request
 from ._money import MoneyCalls
 from ._values import Amount, amount_text, seconds
 from ._views import PastTransfer, Receipt
@@ -61,7 +64,8 @@ class SettlementCalls(MoneyCalls, HistoryCalls):
         """Charges the cost of a job for which a hold or a pending send has reserved money, and releases what is left.
 
         What the reservation does not cover, or all of the cost after its expiry, is charged with a forced send from
-        `sources` to `destinations`. Both are required unless the reservation is a single hold.
+        `sources` to `destinations`. Both are required unless the reservation is a single hold. Give the
+        destinations shares: `amount`, `max` and `up_to` are refused where they could not apply to the whole cost.
 
         The cost is charged once, even if the call is repeated or made by several programs at once. A repeat with
         another cost is refused. After `CallFailed`, repeat the call with the same arguments. A refusal with the `index`
@@ -92,11 +96,18 @@ class SettlementCalls(MoneyCalls, HistoryCalls):
 class _Reservation:
     id: str
     is_transaction: bool
-    first_hold: PastTransfer
+    holds: list[PastTransfer]
     first_amount: Decimal
     held: Decimal
     """What the net payers still have on hold."""
     has_expired: bool
+
+    def equivalent_division(self) -> Divide | None:
+        """Returns an older division that equals `per_payee` for every amount, if there is one."""
+        payees = {hold.credit_account for hold in self.holds}
+        if len(payees) == 1 or any(hold.debit_account in payees for hold in self.holds):
+            return "in_order"
+        return "proportional" if len(payees) == len(self.holds) else None
 
 
 class _Settler:
@@ -117,9 +128,12 @@ class _Settler:
         if labels.keys() & (own_labels := self._details.get("labels") or {}).keys():
             raise ValueError("The call itself sets the labels settles and settled_cost.")
         self._details["labels"] = {**own_labels, **labels}
-        covered = min(cost, await self._reserved())
+        if parties is not None:
+            self._check_bounds(cost, parties)
+        reserved = await self._reserved()
+        covered = min(cost, reserved)
         try:
-            receipts = [await self._post_or_void(covered)]
+            receipts = [await self._end_reservation(cost, reserved)]
         except errors.Refused as refusal:
             if not await self._is_too_late(refusal):
                 raise
@@ -160,10 +174,30 @@ class _Settler:
         if not holds or held is None:
             raise ValueError(f"{id} is no reservation: it has placed no hold, or is in several ledgers.")
         has_expired = any(hold.status == "expired" for _, hold in holds)
-        return _Reservation(id, is_transaction, holds[0][0], holds[0][1].amount, held, has_expired)
+        return _Reservation(id, is_transaction, [one for one, _ in holds], holds[0][1].amount, held, has_expired)
 
     async def _reread(self) -> _Reservation:
         return await self._read(self._reservation.id, self._reservation.is_transaction)
+
+    def _check_bounds(self, cost: int, parties: pb.SendRequest) -> None:
+        """A post shrinks fixed amounts and bounds like shares, and the rest would get `amount` and `max` again."""
+        held = self._minor(format(self._reservation.held, "f"))
+        if not held or self._reservation.has_expired or cost in (0, held):
+            return
+        for one in parties.to:
+            if one.HasField("amount") or one.HasField("max") or (cost < held and one.HasField("up_to")):
+                raise ValueError(
+                    f"The cost differs from what is on hold, so the amount, max or up_to of {one.account} cannot apply "
+                    "to the whole cost. Nothing was charged. Void the reservation and send the cost, or give only "
+                    "shares."
+                )
+        payers = {hold.debit_account for hold in self._reservation.holds}
+        for source in getattr(parties, "from"):
+            if cost > held and source.HasField("max") and source.account in payers:
+                raise ValueError(
+                    f"The cost is above what is on hold, and {source.account} would pay up to its max a second time. "
+                    "Nothing was charged. Leave out that source, or its max."
+                )
 
     async def _reserved(self) -> int:
         """Returns what is on hold, or what an earlier call has posted, so that a repeat makes the same requests."""
@@ -178,11 +212,26 @@ class _Settler:
         # Without an earlier post, the ledger refuses any amount, and its result says how the reservation has ended.
         return self._minor(format(amount or self._reservation.first_amount, "f")) or 1
 
-    async def _post_or_void(self, covered: int) -> Receipt:
+    async def _end_reservation(self, cost: int, reserved: int) -> Receipt:
+        found, covered = self._reservation, min(cost, reserved)
+        if equivalent := found.equivalent_division():
+            return await self._post_or_void(covered, equivalent)
+        if found.held and cost < reserved and not found.has_expired:
+            return await self._post_or_void(covered, "per_payee")
+        # This post takes everything or is refused, unless it repeats an earlier one. That may have taken only a part.
+        try:
+            return await self._post_or_void(covered, "proportional")
+        except errors.Refused as refusal:
+            may_repeat_part = not found.held and not found.has_expired and cost == reserved
+            if not may_repeat_part or refusal.result != "exists_with_different_transfers":
+                raise
+        return await self._post_or_void(covered, "per_payee")
+
+    async def _post_or_void(self, covered: int, divide: Divide) -> Receipt:
         client, of, id, details = self._client, self._reservation.id, self._id("settle"), self._details
         amount, timeout = self._text(covered) if covered else None, self._time_left()
         if self._reservation.is_transaction and covered:
-            return await client.post_transaction(of, amount, id=id, divide="in_order", timeout=timeout, **details)
+            return await client.post_transaction(of, amount, id=id, divide=divide, timeout=timeout, **details)
         if self._reservation.is_transaction:
             return await client.void_transaction(of, id=id, timeout=timeout, **details)
         # A single transfer could not share its id with a send.
@@ -210,7 +259,7 @@ class _Settler:
 
     async def _send(self, part: str, amount: int, parties: pb.SendRequest | None) -> Receipt:
         """A cost of zero becomes a send of nothing, which still uses up the id."""
-        hold, details = self._reservation.first_hold, self._details
+        hold, details = self._reservation.holds[0], self._details
         if amount:
             request = parties or send_request(hold.debit_account, hold.credit_account)
             request.amount, request.ledger, details = self._text(amount), hold.ledger, {**details, "force": True}

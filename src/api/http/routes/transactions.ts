@@ -123,10 +123,10 @@ const FollowUpRequest = requestBody(
       .optional()
       .describe('In place of an amount: a part of what is left in each ledger, such as `50%` or `1/3`.'),
     divide: field
-      .oneOf(['proportional', 'in_order'])
+      .oneOf(['proportional', 'in_order', 'per_payee'])
       .optional()
       .describe(
-        'With `in_order`, a post uses up the payers from first to last, and a void or refund from last to first. The default is `in_order` if a grant paid, and otherwise `proportional`.',
+        'With `in_order`, a post uses up the payers from first to last, and a void or refund from last to first. `per_payee` divides the amount among the payees in proportion, and then uses up the payers of each in that order. The default is `per_payee` if a grant paid, and otherwise `proportional`.',
       ),
     time_zone: timeZoneField,
     ledger: field

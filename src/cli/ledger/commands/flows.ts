@@ -125,9 +125,9 @@ function addTransactionCommands(program: Command, session: () => Session): void 
       )
       .option('--share <share>', 'in place of an amount: a part of what is left, such as 50% or 1/3')
       .option(
-        '--divide <proportional|in_order>',
-        `in_order uses up the payers from ${action === 'post' ? 'first to last' : 'last to first'}; the default if a grant paid`,
-        oneOf('--divide', ['proportional', 'in_order']),
+        '--divide <division>',
+        `proportional; in_order, which uses up the payers from ${action === 'post' ? 'first to last' : 'last to first'}; or per_payee, which does so within each payee's share and is the default if a grant paid`,
+        oneOf('--divide', ['proportional', 'in_order', 'per_payee']),
       );
     if (action === 'post') command.option('--keep-rest', 'leave the rest on hold, for further posts');
     addFlowOptions(command).action((transaction: string, amount: string | undefined, options: FollowUpOptions) => {
