@@ -48,7 +48,7 @@ export class GrantSweeper {
     if (!this.options.force && (frozen === 'debits' || frozen === 'all'))
       return [{ result: 'debit_account_frozen', message: 'Lift its freeze, or give --force.', minor: free }];
     const expiresAt = grant?.expiresAt ?? 0;
-    const early = expiresAt > target.closedBefore ? await this.partAtExpiry(name, expiresAt, free) : 0n;
+    const early = expiresAt > target.closedBefore ? await this.partAtExpiry(name, expiresAt, balance) : 0n;
     const first = early > 0n ? await this.send(name, target, early, free - early, expiresAt - 1) : undefined;
     if (first === undefined || first.result === 'period_closed') return [await this.send(name, target, free, 0n)];
     if (first.result !== 'ok') return [{ ...first, minor: free }];
@@ -56,15 +56,23 @@ export class GrantSweeper {
   }
 
   /**
-   * Returns how much of `free` the grant already had when it expired. If a later refund were dated back too, the grant's
-   * balance at the end of that period would be negative.
+   * Returns how much the grant has had at all times since it expired, less what is on hold. If a later refund were dated
+   * back too, the grant would be negative in the books until that refund.
    */
-  private async partAtExpiry(name: string, expiresAt: number, free: bigint): Promise<bigint> {
+  private async partAtExpiry(name: string, expiresAt: number, balance: ListedAccount['balance']): Promise<bigint> {
+    const free = freeAmountOf(balance);
     if (!this.hasHistory) return free;
     try {
-      const past = await this.client.balance(name, { before: { time: expiresAt, by: 'effective' } });
-      const posted = minorOf(past.posted);
-      return posted < free ? posted : free;
+      const listed = minorOf(balance.posted);
+      let [lowest, last] = [listed, listed];
+      const later = this.client.iterateTransfers({ account: name, by: 'effective', fromTime: expiresAt });
+      for await (const { entry } of later) {
+        last = minorOf(entry!.balance!);
+        for (const posted of [last - minorOf(entry!.change), last]) if (posted < lowest) lowest = posted;
+      }
+      // A hold that was captured after the grant was listed has already lowered the balance, and must not count twice.
+      if (last < listed) return lowest < free ? lowest : free;
+      return lowest - minorOf(balance.debitsPending);
     } catch (error) {
       if (!(error instanceof LedgerError) || error.reason !== 'NO_PROJECTION') throw error;
       this.hasHistory = false;

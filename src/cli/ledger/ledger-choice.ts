@@ -1,4 +1,4 @@
-import { type LedgerClient, type LedgerInfo } from '../../client';
+import { type LedgerClient, LedgerError, type LedgerInfo } from '../../client';
 import { CommandRefusedError, UsageError } from './terminal';
 
 export const LEDGER_OPTION = ['--ledger <code>', 'ledger (default: the only one)'] as const;
@@ -17,4 +17,15 @@ export async function chosenLedger(client: LedgerClient, code: string | undefine
     'ledger_not_found',
     `there is no ledger ${code} that you may read; the ledgers are ${ledgerCodes}`,
   );
+}
+
+/** The default ledger of a read with subaccounts is that of the parent. If it is no account, the usual default applies. */
+export async function ledgerOfParent(client: LedgerClient, name: string): Promise<string> {
+  try {
+    return (await client.account(name)).account.ledger;
+  } catch (error) {
+    // A caller that may read only the names below the parent cannot look it up.
+    if (!(error instanceof LedgerError) || !['NOT_FOUND', 'PERMISSION_DENIED'].includes(error.code)) throw error;
+    return (await chosenLedger(client, undefined)).code;
+  }
 }

@@ -205,6 +205,26 @@ describe.each([
     expect((await client.balance(may!, { before: { time: JUNE, by: 'effective' } })).posted).toBe('0.00');
   });
 
+  test('the refund of a capture after the expiry is not dated back, with or without an open hold', async () => {
+    const [captured, held] = await openGrants(['captured', 'held'], '100');
+    const charge = { creditAccount: issued, amount: '60' };
+    await client.transfer({ ...charge, id: code, debitAccount: captured!, effectiveTime: '2020-06-10' });
+    await client.reverse(code, { effectiveTime: '2020-07-10' });
+    await client.hold({ ...charge, debitAccount: held! });
+    await client.transfer({ debitAccount: issued, creditAccount: held!, amount: '30' });
+    await sweep();
+    const before = { time: micros('2020-07-01'), by: 'effective' } as const;
+    const inJune = await Promise.all([captured!, held!, expired].map((name) => client.balance(name, { before })));
+    expect(inJune.map((balance) => balance.posted)).toEqual(['0.00', '60.00', '80.00']);
+    expect(await posted(captured!, held!, expired)).toEqual(['0.00', '60.00', '170.00']);
+  });
+
+  test('totals with subaccounts are in the ledger of the parent', async () => {
+    await openGrants(['a', 'b'], '10');
+    expect(await print(`totals ${owner} --subaccounts`)).toMatch(new RegExp(`ledger +${code}\\n[^]*posted +20\\.00`));
+    expect(await run('totals nobody --subaccounts')).toMatchObject({ exitCode: 2, stderr: matching(/--ledger/) });
+  });
+
   test('the dry run of a close counts the grants that expire in its period', async () => {
     await openGrants(['a', 'b'], '10');
     await openGrants(['later'], '10', JUNE + 1);

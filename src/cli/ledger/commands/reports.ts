@@ -7,7 +7,7 @@ import { wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, consistencyOf, type ConsistencyOptions } from '../consistency';
 import { noteEffectiveBalance } from '../effective-balance-note';
 import { DETAILS_OPTION } from '../export-rows';
-import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
+import { chosenLedger, LEDGER_OPTION, ledgerOfParent } from '../ledger-choice';
 import { type Cell, type Output } from '../output';
 import { readReportDetails, type ReportDetails } from '../report-details';
 import { oneOf, type Session } from '../session';
@@ -111,7 +111,9 @@ async function printTotals(session: Session, pattern: string, flags: TotalsFlags
     throw new UsageError('totals: --by needs a time in --at or --before');
   const consistency = consistencyOf(flags);
   const [ledger, sums] = await session.withClient(async (client) => {
-    const code = flags.ledger ?? (await chosenLedger(client, undefined)).code;
+    const code =
+      flags.ledger ??
+      (flags.subaccounts ? await ledgerOfParent(client, pattern) : (await chosenLedger(client, undefined)).code);
     const read = (when: typeof past) =>
       client.accounting.totals(code, pattern, { consistency, subaccounts: flags.subaccounts ?? false, ...when });
     const totals = await read(past);

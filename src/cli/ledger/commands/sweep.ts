@@ -95,7 +95,8 @@ class Sweep {
     } while (pageToken !== '' && !this.session.terminal.signal.aborted);
     this.session.progress.clear();
     this.printSums();
-    if (pageToken !== '') throw new CommandRefusedError('interrupted', 'run the command again to sweep the rest');
+    if (pageToken !== '')
+      throw new CommandRefusedError('interrupted', 'further grants were not counted or swept; run the command again');
     if (this.firstRefusal !== undefined)
       throw new CommandRefusedError(this.firstRefusal, `some grants ${dryRun ? 'would not be' : 'were not'} swept`);
   }
