@@ -17,5 +17,6 @@ test.each(['The balance to reach.', 'rules: eight'])(
 
 test('a new field enters the tables unless older nodes may ignore it', () => {
   expect(rulesOfNewField('rules: 8')).toMatchObject([{ version: 8 }]);
+  expect(rulesOfNewField('rules: 6, 8 for "all"')).toMatchObject([{ version: 6, later: { value: 'all', version: 8 } }]);
   expect(rulesOfNewField('rules: any')).toEqual([]);
 });
