@@ -261,6 +261,37 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     expect((await client.balance(`${name}:b`)).posted).toBe('15.00');
   });
 
+  /** Imports payments of May 2021 without ids. `03=5` is one of 5.00 on the third. */
+  const importMay = (name: string, payments: string, ...options: string[]) => {
+    const rows = payments.split(' ').flatMap((payment) => {
+      const [day, amount] = payment.split('=');
+      return [`2021-05-${day},${name}:a,-${amount}`, `2021-05-${day},${name}:b,${amount}`];
+    });
+    return runImport(['date,account,amount', ...rows].join('\n'), '--derive-ids', name, ...options);
+  };
+
+  test.each([
+    ['first', '01', '03=5 10=7 20=9'],
+    ['last', '20', '01=5 10=7 19=9'],
+  ])('the %s transaction of books without ids is not booked again if it has moved inwards', async (end, day, moved) => {
+    const name = `moved-${end}`;
+    expect(await importMay(name, '01=5 10=7 20=9')).toMatchObject({ exitCode: 0 });
+    const { exitCode, stderr } = await importMay(name, moved);
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining(`lacks transaction ${name}:2021-05-${day}/1`)]);
+    await client.reverseTransaction(`${name}:2021-05-${day}/1`);
+    expect(await importMay(name, moved)).toMatchObject({ exitCode: 0 });
+    expect((await client.balance(`${name}:b`)).posted).toBe('21.00');
+  });
+
+  test('a recurring payment without an id is not taken for a moved one', async () => {
+    const run = async (...args: [string, ...string[]]) => (await importMay('recurring', ...args)).exitCode;
+    // The second file repeats a payment after the imported days, and the third lacks more than it repeats.
+    const exitCodes = [await run('01=5 10=7'), await run('10=7 15=5'), await run('12=5 15=5')];
+    expect([...exitCodes, await run('03=5 10=7 12=5 15=5')]).toEqual([0, 0, 0, 1]);
+    expect(await run('03=5 10=7 12=5 15=5', '--overlap', 'take')).toBe(0);
+    expect((await client.balance('recurring:b')).posted).toBe('27.00');
+  });
+
   test('an import through a clearing account is noticed, before and after one of entries', async () => {
     await runImport(journal('before'), ...throughClearing('before'));
     const inZone = ['--derive-ids', 'before', '--time-zone', 'America/New_York'];

@@ -17,6 +17,7 @@ import { type ImportReport } from '../statement/statement-report';
 import { CountedRows } from './counted-rows';
 import { anyHasTransfers, findOverlap, type Overlap, type OverlapScope, overlapWarnings } from './journal-overlap';
 import { requireNoMissingTransactions } from './missing-transactions';
+import { requireNoneMovedFromEnds } from './moved-from-ends';
 import { isConflict, remainsOf, SameEffects } from './transaction-effects';
 
 const CONFLICT_ADVICE =
@@ -145,9 +146,12 @@ class CheckedJournal implements CheckedFile {
     const { accounts, signal } = this.scope;
     if (days.size === 0 || !(await anyHasTransfers(client, accounts))) return;
     const { namespace } = this.passes.reader;
-    const gap = await requireNoMissingTransactions(client, { days, namespace, rowCount }, signal);
-    if (gap !== undefined) this.notes.push(`could not find all imported transactions that the file lacks: ${gap}`);
-    this.notes.push(movedInNote([...days.keys()].sort()));
+    const dates = [...days.keys()].sort();
+    const search = await requireNoMissingTransactions(client, { days, namespace, rowCount }, signal);
+    if ('gap' in search) this.notes.push(`could not find all imported transactions that the file lacks: ${search.gap}`);
+    else if (this.context.options.overlap !== 'take')
+      await requireNoneMovedFromEnds(client, this.passes, { dates, booked: search.booked }, signal);
+    this.notes.push(movedInNote(dates));
   }
 
   private async skipOverlap(client: LedgerClient): Promise<void> {
@@ -204,11 +208,11 @@ class CheckedJournal implements CheckedFile {
   }
 }
 
-/** Nothing tells such a transaction from a recurring payment, so the import can only say what it has not checked. */
+/** Such a transaction can look just like a recurring payment, so the import can only say what it has not checked. */
 function movedInNote(dates: readonly string[]): string {
   return (
     `the file has no ids, so an imported transaction that was moved here from before ${dates[0]} or after ` +
-    `${dates.at(-1)} counts as new. To find one, import an export of all days, or run \`ledger compare-balances\``
+    `${dates.at(-1)} may count as new. To find one, run \`ledger compare-balances\``
   );
 }
 

@@ -28,6 +28,9 @@ export interface NumberedJournal {
   readonly rowCount: number;
 }
 
+/** The last position that earlier imports have booked on each day, from the first day of the file to its last. */
+export type BookedDays = ReadonlyMap<string, number>;
+
 interface Day extends NumberedDay {
   readonly date: string;
 }
@@ -41,22 +44,24 @@ interface Place {
 /**
  * Throws Refused if there are any. It first tries the ids that follow those of the file, which needs no history and
  * finds nearly all. Only the history can show that there are no others.
- * @returns why the search was not complete
+ * @returns the booked days, or why the search was not complete
  */
 export async function requireNoMissingTransactions(
   client: LedgerClient,
   journal: NumberedJournal,
   signal: AbortSignal,
-): Promise<string | undefined> {
+): Promise<{ readonly booked: BookedDays } | { readonly gap: string }> {
   const search = new MissingTransactions(client, journal, signal);
   await search.tryNextIds();
   const gap = await search.readHistory();
   search.errors.throwIfAny();
-  return search.wasDenied ? 'you may not read all of them' : gap;
+  if (search.wasDenied) return { gap: 'you may not read all of them' };
+  return gap === undefined ? { booked: search.booked } : { gap };
 }
 
 class MissingTransactions {
   readonly errors = new ValidationErrors(ADVICE);
+  readonly booked = new Map<string, number>();
   wasDenied = false;
   private readonly days: readonly Day[];
   private readonly comparedIds = new Set<string>();
@@ -105,8 +110,12 @@ class MissingTransactions {
       for await (const view of this.client.iterateTransfers({ ...range, by: 'effective', pageSize: PAGE_SIZE })) {
         if (this.signal.aborted) throw interruptedError();
         if (++count > limit) break;
-        const place = this.placeIfMissing(view.transaction || view.id);
-        if (place && place.date >= first && place.date <= last) found.set(place.id, place);
+        const id = view.transaction || view.id;
+        const place = placeOf(id, this.journal.namespace);
+        if (!place || place.day < first || place.day > last) continue;
+        this.booked.set(place.day, Math.max(place.position, this.booked.get(place.day) ?? 0));
+        if (place.position > (this.journal.days.get(place.day)?.count ?? 0) && !this.comparedIds.has(id))
+          found.set(id, { date: place.day, line: this.days.findLast(({ date }) => date <= place.day)!.line, id });
       }
     } catch (error) {
       if (!(error instanceof LedgerError)) throw error;
@@ -120,13 +129,6 @@ class MissingTransactions {
     return transactionIdsOf(nameAt(date, position), this.journal.namespace).transaction;
   }
 
-  private placeIfMissing(id: string): Place | undefined {
-    const place = placeOf(id, this.journal.namespace);
-    if (!place || place.position <= (this.journal.days.get(place.day)?.count ?? 0) || this.comparedIds.has(id)) return;
-    const before = this.days.findLast(({ date }) => date <= place.day);
-    return before && { date: place.day, line: before.line, id };
-  }
-
   private async compare(booked: readonly Place[]): Promise<void> {
     for (const [i, remains] of (await remainsOf(this.client, booked)).entries()) {
       const { date, line, id } = booked[i]!;
@@ -138,7 +140,7 @@ class MissingTransactions {
   }
 }
 
-function timeOf(date: string): number {
+export function timeOf(date: string): number {
   return Date.parse(date) * 1000;
 }
 
