@@ -6,7 +6,14 @@ import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../ledger/records/outcome-r
 import { coordinate, storeAnswers } from './coordinated-write';
 import { writeDirectly, writeEncoded } from './direct-write';
 import { globalOutcomeOfLocalTransfer } from './global-outcomes';
-import { type CommandResults, type Outcome, type PackedResult, type RecordResults, type WriteOptions } from './ledger';
+import {
+  type CommandResults,
+  type Destination,
+  type Outcome,
+  type PackedResult,
+  type RecordResults,
+  type WriteOptions,
+} from './ledger';
 import { isCopiedToPartitions, ledgerNamedBy } from './ledger-setup';
 import { passToOlderRules } from './legacy/older-requests';
 import { asRow } from './packed-rows';
@@ -45,8 +52,12 @@ export class RoutedWrite {
     return { outcomes, ...this.writer.summary() };
   }
 
-  /** Commits calls that are local to the partition as one chunk. See `Ledger.submitCombined`. */
-  async submitLocal(partition: number, calls: readonly (readonly Command[])[]): Promise<CombinedResults> {
+  submitCombined(calls: readonly (readonly Command[])[], destination: Destination): Promise<CombinedResults> {
+    return typeof destination === 'number' ? this.submitLocal(destination, calls) : this.submitCrossing(calls);
+  }
+
+  /** Commits calls that are local to the partition as one chunk. */
+  private async submitLocal(partition: number, calls: readonly (readonly Command[])[]): Promise<CombinedResults> {
     const { writer } = this;
     if (!(await this.areCurrent(calls.map((commands) => new WriteRequest(0, commands)))))
       return calls.map((commands, call) => this.submitAlone(commands, call, false));
@@ -78,8 +89,8 @@ export class RoutedWrite {
     });
   }
 
-  /** Hands calls that cross the same partitions to the coordinator as one. See `Ledger.submitCombined`. */
-  async submitCrossing(calls: readonly (readonly Command[])[]): Promise<CombinedResults> {
+  /** Hands calls that cross the same partitions to the coordinator as one. */
+  private async submitCrossing(calls: readonly (readonly Command[])[]): Promise<CombinedResults> {
     const { writer } = this;
     const requests = calls.map((commands) => new WriteRequest(0, commands));
     if (!(await this.areCurrent(requests)))

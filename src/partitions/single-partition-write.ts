@@ -28,6 +28,17 @@ export class SinglePartitionWrite {
     return { ...results, outcomes: await this.repeatOldRetries(commands, outcomes), token: writer.summary().token };
   }
 
+  async submitCombined(calls: readonly (readonly Command[])[]): Promise<CommandResults[]> {
+    const { outcomes, token, baseOffset, time } = await this.submit(([] as Command[]).concat(...calls));
+    let end = 0;
+    return calls.map((commands) => {
+      const start = end;
+      end += commands.length;
+      const offset = baseOffset + end - 1;
+      return { outcomes: outcomes.slice(start, end), token, offset, baseOffset: baseOffset + start, time };
+    });
+  }
+
   async submitRecords(records: readonly Buffer[], count: number): Promise<RecordResults> {
     const { writer } = this;
     const outcomes = decodeOutcomes(await this.commit(writer.toChunk(records, count), count));

@@ -4,6 +4,20 @@ import { FIRST_TIME } from './race-plan';
 import { Till } from './till';
 import { World } from './world';
 
+/** Lets another request overtake the next write, whether or not that write is combined with others. */
+function beforeNextWrite({ ledger }: World, overtake: () => Promise<unknown>): void {
+  const wait = (): Promise<unknown> => {
+    for (const spy of spies) spy.mockRestore();
+    return overtake();
+  };
+  const spies: { mockRestore(): void }[] = [
+    jest.spyOn(ledger, 'submit').mockImplementation((...write) => wait().then(() => ledger.submit(...write))),
+    jest
+      .spyOn(ledger, 'submitCombined')
+      .mockImplementation((...write) => wait().then(() => ledger.submitCombined(...write))),
+  ];
+}
+
 test.each([1, 4])('a full refund includes a capture that overtakes it, with %i partitions', async (partitions) => {
   const world = new World(newPartitions({ partitions }), FIRST_TIME);
   const accounts = [...'abc'].map((name) => ({ name, ledger: 'L', no_min_balance: true }));
@@ -21,10 +35,7 @@ test.each([1, 4])('a full refund includes a capture that overtakes it, with %i p
     ]),
   );
   // The refund has listed the first capture's posts when it submits its records.
-  jest.spyOn(world.ledger, 'submit').mockImplementationOnce(async (...write) => {
-    await world.attempts(capture('second'), 1);
-    return world.ledger.submit(...write);
-  });
+  beforeNextWrite(world, () => world.attempts(capture('second'), 1));
   const refund = { method: 'ReverseTransaction', request: { id: 'refund', transaction: 'order' } };
   const [first, again, { balance }] = await world.run(
     world.answers([refund, refund, { method: 'GetAccount', request: { name: 'a' } }]),
@@ -52,10 +63,7 @@ describe.each([1, 4])('with %i partitions, a full refund includes', (partitions)
     const hold = { id: 'hold', group: 'order', debit_account: 'a', credit_account: 'b', amount: '100' };
     await till.call('CreateTransfers', { transfers: [{ ...hold, kind: TransferKind.PENDING }] });
     await till.call('CreateTransfers', { transfers: [part('first', { keep_rest })] });
-    jest.spyOn(till.world.ledger, 'submit').mockImplementationOnce(async (...write) => {
-      await till.world.attempts({ method: 'CreateTransfers', request: { transfers } }, 1);
-      return till.world.ledger.submit(...write);
-    });
+    beforeNextWrite(till.world, () => till.world.attempts({ method: 'CreateTransfers', request: { transfers } }, 1));
     await till.call('ReverseTransaction', { id: 'refund', transaction: 'order' });
     expect(await till.balances([...'ab'], 'credits_posted')).toEqual([60, 60]);
     await checkBooks(till.world);
