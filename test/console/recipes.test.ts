@@ -208,7 +208,12 @@ node.stop = node.client.close
 ${IMPORT_MONTH}
 run_month(["${node.rpc}"], node.advance_clock)`;
   const blocks = fences(read('docs/recipes.md')).filter(({ info }) => info === 'python run');
-  const program = blocks.map(({ text }) => text.replace('node = TemporaryNode()', connect)).join('\n');
+  // The example's customers have credits on the same node, for which the recipes' report has no rate.
+  const program = blocks
+    .map(({ text }) =>
+      text.replace('node = TemporaryNode()', connect).replace('rates={', 'ledgers=["EUR", "MXN"], rates={'),
+    )
+    .join('\n');
   const cwd = mkdtempSync(join(tmpdir(), 'ledger-recipes-'));
   const env = { ...process.env, PATH: pathWithLedger(cwd) };
   await run(CLIENTS_SCRIPT, ['python', '-c', program], { cwd, env }).finally(() => rmSync(cwd, { recursive: true }));
