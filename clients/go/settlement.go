@@ -11,6 +11,7 @@ package ledger
 import (
 	"context"
 	"errors"
+	"fmt"
 	"math/big"
 	"regexp"
 	"slices"
@@ -26,16 +27,20 @@ import (
 
 const (
 	releasePoll     = 50 * time.Millisecond
+	maxSendIDs      = 100
 	maxAmountDigits = 38
 )
 
 var plainDecimal = regexp.MustCompile(`^([0-9]+)(?:\.([0-9]+))?$`)
 
+// accountRefusals are the refusals of a forced send that burn its id, and whose cause the caller can remove.
+var accountRefusals = []Result{ResultDebitAccountNotFound, ResultCreditAccountNotFound, ResultDebitAccountClosed, ResultCreditAccountClosed}
+
 // SettleRequest is the argument of [Client.Settle].
 type SettleRequest struct {
 	// Reservation is the id of a hold, or of a send or transaction that has placed holds.
 	Reservation string
-	// Cost is the amount to charge. It may be zero, or more than is reserved.
+	// Cost is the amount to charge, in addition to any part that you have captured. It may be zero, or more than is reserved.
 	Cost string
 	// From and To say who pays and who gets what the reservation does not cover. Both are required unless the
 	// reservation is a single hold. Give the destinations shares: Amount, Max and UpTo are refused where they could not
@@ -73,6 +78,9 @@ func (c *Client) Settle(ctx context.Context, request SettleRequest) (*Settlement
 	defer cancel()
 	s := &settler{client: c, SettleRequest: request}
 	settlement, err := s.run(ctx)
+	if refusal := (*Refusal)(nil); errors.As(err, &refusal) && strings.HasPrefix(string(refusal.Result), "exists_with_different_") {
+		refusal.Message = fmt.Sprintf("An earlier call to settle %s had another cost or other arguments. Only that call can be repeated.", request.Reservation)
+	}
 	var failure *Error
 	if !errors.As(err, &failure) {
 		return settlement, err
@@ -328,8 +336,22 @@ func (s *settler) sendIfTooLate(ctx context.Context, refusal error, cost *big.In
 	}
 }
 
-// send turns a cost of zero into a send of nothing, which still uses up the id.
+// send moves on to the next id if an earlier call has burnt one, which can then never pay. All callers try the ids in the
+// same order and stop at the first that is not burnt, so only one of them can pay.
 func (s *settler) send(ctx context.Context, part string, amount *big.Int) (*Receipt, error) {
+	receipt, err := s.sendOnce(ctx, part, amount)
+	for attempt := 2; attempt <= maxSendIDs; attempt++ {
+		var refusal *Refusal
+		if !errors.As(err, &refusal) || !refusal.Replayed || !slices.Contains(accountRefusals, refusal.Result) {
+			break
+		}
+		receipt, err = s.sendOnce(ctx, fmt.Sprintf("%s-%d", part, attempt), amount)
+	}
+	return receipt, err
+}
+
+// sendOnce turns a cost of zero into a send of nothing, which still uses up the id.
+func (s *settler) sendOnce(ctx context.Context, part string, amount *big.Int) (*Receipt, error) {
 	hold := s.found.firstHold
 	request := &ledgerv1.SendRequest{Id: s.id(part), Code: s.Code, UserData: s.UserData, Metadata: s.Metadata,
 		EffectiveTime: s.EffectiveTime, Labels: s.Labels, ReturnBalances: s.ReturnBalances,

@@ -181,6 +181,15 @@ test('a refusal of the rest says what was posted', async () => {
   expect(await settle('150')).toMatchObject({ result: 'debit_account_closed', posted: '100.00', sent: '0.00' });
 });
 
+test('the cost is charged in addition to an earlier partial capture, and another cost is explained', async () => {
+  await reserve('100');
+  await client.postTransaction(job, { amount: '30', keepRest: true });
+  for (const replayed of [false, true])
+    expect(await settle('90')).toMatchObject({ result: 'ok', replayed, posted: '70.00', sent: '20.00' });
+  expect((await settle('120')).message).toContain(`An earlier call to settle ${job} had another cost`);
+  expect(await balances()).toEqual(['0.00', '500.00']);
+});
+
 test('both transactions have the details, and ids with the time of the reservation', async () => {
   job = uuidV7();
   await reserve('100');

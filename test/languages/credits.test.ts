@@ -95,7 +95,7 @@ async function newReservation(kind: string, hasExpired = false) {
     const { balances } = await client.balances([owner, `${owner}:may`]);
     return balances.map((balance) => Number(balance.available ?? 0));
   };
-  return { step, available };
+  return { step, available, owner };
 }
 
 /** Reserves 100 for the shares of 90% and 10%. A second account pays the first `firstPart` of it. */
@@ -198,6 +198,20 @@ describe.each([1, 4])('with %i partitions, every client', (partitions) => {
         for (const amount of ['0', '60', '100', '180'].filter((other) => other !== settle.amount))
           await forAll((driver) => expectAnswer(driver, { ...settle, amount }, refusal));
         expect(await available()).toEqual([500 - cost + fromGrant, kind === 'send' ? 120 - fromGrant : 0]);
+      }
+    });
+
+    test.each([false, true])('once its closed payer is open again: expired %s', async (hasExpired) => {
+      for (const first of drivers) {
+        const { step, available, owner } = await newReservation(kind, hasExpired);
+        const settle = { ...step, amount: '150' };
+        await client.updateAccounts([{ account: owner, closed: true }]);
+        for (const driver of [first, drivers.at(-1)!])
+          await expectAnswer(driver, settle, { refused: 'debit_account_closed' });
+        await client.updateAccounts([{ account: owner, closed: false }]);
+        await forAll((driver) => expectAnswer(driver, settle, { sent: hasExpired ? '150.00' : '50.00' }));
+        await expectAnswer(first, settle, { replayed: true });
+        expect(await available()).toEqual([kind === 'send' ? 470 : 350, 0]);
       }
     });
 

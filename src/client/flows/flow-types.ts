@@ -99,7 +99,7 @@ export interface FlowTransfer extends Omit<TransferOutcome, 'token' | 'balances'
 
 /** The fields other than `cost`, `from` and `to` apply to each transaction that the settlement makes. */
 export interface SettleInput extends Omit<FlowInput, 'id' | 'if' | 'force' | 'dryRun'> {
-  /** The amount to charge. It may be zero, or more than is reserved. */
+  /** The amount to charge, in addition to any part that you have captured. It may be zero, or more than is reserved. */
   readonly cost: string;
   /**
    * Who pays and who gets what the reservation does not cover. If the reservation is a send or a transaction, both are

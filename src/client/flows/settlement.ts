@@ -31,6 +31,9 @@ import {
 } from './flow-types';
 
 const RELEASE_POLL_MS = 50;
+const MAX_SEND_IDS = 100;
+/** The refusals of a forced send that burn its id, and whose cause the caller can remove. */
+const ACCOUNT_REFUSAL = /^(debit|credit)_account_(not_found|closed)$/;
 
 type Outcome = FlowOutcome | TransactionOutcome;
 type Division = NonNullable<FollowUpInput['divide']>;
@@ -180,8 +183,19 @@ class Settler {
     while ((await this.reread()).held > 0n) await this.host.sleep(RELEASE_POLL_MS);
   }
 
+  /**
+   * An id that an earlier call has burnt can never pay, so the send moves on to the next one. All callers try the ids in
+   * the same order and stop at the first that is not burnt, so only one of them can pay.
+   */
+  private async send(part: string, amount: bigint): Promise<FlowOutcome> {
+    for (let attempt = 1; ; attempt++) {
+      const outcome = await this.sendOnce(attempt === 1 ? part : `${part}-${attempt}`, amount);
+      if (!outcome.replayed || !ACCOUNT_REFUSAL.test(outcome.result) || attempt === MAX_SEND_IDS) return outcome;
+    }
+  }
+
   /** A cost of zero becomes a send of nothing, which still uses up the id. */
-  private send(part: string, amount: bigint): Promise<FlowOutcome> {
+  private sendOnce(part: string, amount: bigint): Promise<FlowOutcome> {
     const { debitAccount, creditAccount } = this.reservation.firstHold;
     const order =
       amount > 0n
@@ -200,7 +214,9 @@ class Settler {
     const { result, message, token } = transactions.at(-1)!;
     return {
       result,
-      message,
+      message: result.startsWith('exists_with_different_')
+        ? `An earlier call to settle ${this.reservation.id} had another cost or other arguments. Only that call can be repeated.`
+        : message,
       replayed: transactions.every(({ replayed }) => replayed),
       posted: this.format(posted),
       sent: this.format(sent),

@@ -12,6 +12,7 @@ import asyncio
 import re
 from collections.abc import Sequence
 from contextlib import suppress
+from copy import deepcopy
 from dataclasses import dataclass
 from decimal import Decimal
 from time import monotonic
@@ -30,6 +31,9 @@ from ._views import PastTransfer, Receipt
 from .proto import ledger_pb2 as pb
 
 _RELEASE_POLL_SECONDS = 0.05
+_MAX_SEND_IDS = 100
+_ACCOUNT_REFUSAL = re.compile(r"(debit|credit)_account_(not_found|closed)")
+"""The refusals of a forced send that burn its id, and whose cause the caller can remove."""
 _MAX_DIGITS = 38
 _DECIMAL = re.compile(r"([0-9]+)(?:\.([0-9]+))?")
 
@@ -83,6 +87,12 @@ class SettlementCalls(MoneyCalls, HistoryCalls):
         try:
             await self._caller.confirm_rules(rest, timeout)
             return await settler.run(id, cost_text, None if sources is None else rest)
+        except errors.Refused as refusal:
+            if not refusal.result.startswith("exists_with_different_"):
+                raise
+            message = f"An earlier call to settle {id} had another cost or other arguments."
+            message += " Only that call can be repeated."
+            raise errors.Refused(refusal.result, message, refusal.id, refusal.index, refusal.replayed) from None
         except errors.CallFailed as error:
             if isinstance(error, errors.OutcomeUnknown):
                 # Its message names the id of one step, which the caller cannot use.
@@ -258,10 +268,24 @@ class _Settler:
             await asyncio.sleep(_RELEASE_POLL_SECONDS)
 
     async def _send(self, part: str, amount: int, parties: pb.SendRequest | None) -> Receipt:
+        """An id that an earlier call has burnt can never pay, so the send moves on to the next one.
+
+        All callers try the ids in the same order and stop at the first that is not burnt, so only one of them can pay.
+        """
+        attempt = 1
+        while True:
+            try:
+                return await self._send_once(part if attempt == 1 else f"{part}-{attempt}", amount, parties)
+            except errors.Refused as refusal:
+                if not refusal.replayed or not _ACCOUNT_REFUSAL.fullmatch(refusal.result) or attempt == _MAX_SEND_IDS:
+                    raise
+            attempt += 1
+
+    async def _send_once(self, part: str, amount: int, parties: pb.SendRequest | None) -> Receipt:
         """A cost of zero becomes a send of nothing, which still uses up the id."""
         hold, details = self._reservation.holds[0], self._details
         if amount:
-            request = parties or send_request(hold.debit_account, hold.credit_account)
+            request = deepcopy(parties) if parties else send_request(hold.debit_account, hold.credit_account)
             request.amount, request.ledger, details = self._text(amount), hold.ledger, {**details, "force": True}
         else:
             request = send_request([Source(hold.debit_account, max=0)], hold.credit_account)
