@@ -78,7 +78,7 @@ const SHARED_WITH_CLIENT = [
   '^src/proof/(.*-proof|checkpoint|excerpt|merkle-tree|period-seal|signed-head)[.]ts$',
   '^src/log/(batch|chunk|outcome-size)[.]ts$',
   '^src/ledger/(commands|codecs|records)/',
-  '^src/ledger/spending/(calendar|spending-limits)[.]ts$',
+  '^src/ledger/(spending/(calendar|spending-limits)|grants/grant-terms)[.]ts$',
   '^src/ledger/.*-(codecs?|commands)[.]ts$',
   '^src/ledger/(invariant|accounting/(chart|name-pattern)|labels/labels|splits/(split|shares|leg-records))[.]ts$',
 ];

@@ -73,7 +73,7 @@ test('the record of an opening has the terms, for consumers and over HTTP', asyn
     break;
   }
   const query = new URLSearchParams({ from: '0', partition: String(OWNERS_PARTITION), account: fields.name });
-  const response = await fetch(`http://${cluster.node(0).addresses.http}/api/v1/records/events?${query}`);
+  const response = await fetch(`http://${cluster.node(0).addresses.http}/api/v1/records/events?${query.toString()}`);
   let text = '';
   for await (const part of response.body!.pipeThrough(new TextDecoderStream()))
     if (/data: .+\n/.test((text += part))) break;

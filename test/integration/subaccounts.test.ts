@@ -98,7 +98,7 @@ async function list(path: string, between = async (): Promise<unknown> => undefi
   }
   expect(pages.filter(({ status }) => status)).toEqual([]);
   for (const { opening, closing } of pages) expect([opening, closing]).toEqual([pages[0].opening, pages[0].closing]);
-  return { ...pages[0], rows: pages.flatMap((page) => page.entries ?? page.transfers) as any[] };
+  return { ...pages[0], rows: pages.flatMap<any>((page) => page.entries ?? page.transfers) };
 }
 
 function statement(name: string, query: string, between?: () => Promise<unknown>) {

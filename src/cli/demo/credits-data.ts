@@ -19,7 +19,9 @@ export async function addCredits(client: LedgerClient): Promise<void> {
   const accounts = [
     ...[SOLD, GIVEN].map((name) => ({ name, minBalance: null })),
     ...[USED, CUSTOMER].map((name) => ({ name })),
-    ...[grant('trial', -40), grant('plan', 20), grant('promotion', 60, 10)],
+    grant('trial', -40),
+    grant('plan', 20),
+    grant('promotion', 60, 10),
   ];
   (await client.openAccounts(accounts.map((account) => ({ ...account, ledger: LEDGER })))).forEach(assertSucceeded);
   for (const [id, debitAccount, creditAccount, amount, days] of [

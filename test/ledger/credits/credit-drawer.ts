@@ -131,7 +131,7 @@ export class CreditDrawer {
       { frozen: this.random.pick(['credits', 'all']) },
       { spendingLimits: this.spendingLimits() },
     ]);
-    return { ...update(name, {}), ...change } as Command;
+    return { ...update(name, {}), ...change };
   }
 
   /** Sends all that an owner and its grants have, or some of it if the owner has no minimum. */

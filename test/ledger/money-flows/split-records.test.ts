@@ -121,7 +121,7 @@ test.each<[string, SplitRequest]>([
   ],
   ['a send with grants and up_to', { ...BARE, order: WITH_GRANTS }],
   ['a refund per payee', { ...BARE, amount: undefined, order: { ...REFUND, inOrder: undefined, perPayee: true } }],
-  ['a refund in one ledger', { ...BARE, order: { ...REFUND, share: undefined, amountLedger: 'EUR' } as never }],
+  ['a refund in one ledger', { ...BARE, order: { ...REFUND, share: undefined, amountLedger: 'EUR' } }],
   ['a send that may wait', { ...BARE, mayWait: true }],
   ['a send that lists its refusal', { ...BARE, listsRefusal: true }],
   ['a refund with everything', { ...FULL, order: REFUND, amount: undefined }],
