@@ -13,12 +13,13 @@ import { SeededRandom } from '../support/seeded-random';
 import { secondsOf } from '../support/tiers.cjs';
 import { killedByReplay } from './forced-replay';
 import { AMOUNT_SWEEPS, mutantsOfAmounts } from './amount-sweeps';
-import { runSweeps } from './guard-runs';
+import { runSweeps, type Sweep } from './guard-runs';
 import { GUARDS_PAGE, mutantsOfGuard, readGuards } from './guard-table';
 import { JestProcess } from './jest-process';
 import { runBaseline, runTrial, type Trial, trialsOf, wholeFileOf } from './mutant-runs';
 import { mutantsOf, type NumberedMutant } from './mutants';
 import { relatedTests, testsIn } from './related-tests';
+import { mutantsOfSharedFile, SHARED_SWEEPS } from './shared-sweeps';
 import { changedLines, filesIn, isMutable, ROOT, type Selection, wholeFiles } from './source-lines';
 import { forcedVersionChecks, whyEquivalent } from './version-checks';
 import { wrongVariablesIn } from './wrong-variables';
@@ -122,11 +123,14 @@ function prepareGuards(texts: readonly string[], print: Print): Work {
 
 function prepareAmounts(texts: readonly string[], print: Print): Work {
   const isChosen = (file: string): boolean => texts.length === 0 || texts.some((text) => file.includes(text));
-  const sweeps = AMOUNT_SWEEPS.map(({ files, tests }) => ({ files: files.filter(isChosen), tests }));
-  const files = sweeps.flatMap((sweep) => sweep.files);
-  const unknown = texts.find((text) => !files.some((file) => file.includes(text)));
-  if (unknown !== undefined) throw new UsageError(`--amounts: no path in amount-sweeps.ts contains "${unknown}".`);
-  const mutants = mutantsOfAmounts(files).map((mutant, index) => ({ ...mutant, number: index + 1 }));
+  const chosenIn = (all: readonly Sweep[]): string[] => all.flatMap(({ files }) => files.filter(isChosen));
+  const [whole, shared] = [chosenIn(AMOUNT_SWEEPS), chosenIn(SHARED_SWEEPS)];
+  const unknown = texts.find((text) => ![...whole, ...shared].some((file) => file.includes(text)));
+  if (unknown !== undefined)
+    throw new UsageError(`--amounts: no path in amount-sweeps.ts or shared-sweeps.ts contains "${unknown}".`);
+  const sweeps = [...AMOUNT_SWEEPS, ...SHARED_SWEEPS].map((sweep) => ({ ...sweep, files: chosenIn([sweep]) }));
+  const all = [...mutantsOfAmounts(whole), ...shared.flatMap(mutantsOfSharedFile)];
+  const mutants = all.map((mutant, index) => ({ ...mutant, number: index + 1 }));
   return { mutants, run: (jest) => runSweeps(jest, sweeps, mutants, print) };
 }
 

@@ -9,7 +9,9 @@ import { type OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { payersOf } from '../../src/ledger/splits/split';
 import { needsRelisting, relistGrants } from '../../src/partitions/grant-relisting';
 import { type Ledger } from '../../src/partitions/ledger';
-import { chunkOf } from '../../src/partitions/requests';
+import { chunkOf, requestsOf } from '../../src/partitions/requests';
+import { refusalsOfRequest } from '../../src/partitions/routing';
+import { IN_TRANSIT_PREFIX, partitionOfAccount } from '../../src/placement/account-placement';
 import { partitionOfKey } from '../../src/placement/key-partition';
 import { createLedger, LedgerUnderTest, openAccount, pending, update } from '../ledger/ledger-under-test';
 import { recordsOf } from '../ledger/money-flows/flow-drawer';
@@ -215,6 +217,19 @@ test("a lookup of a send's grants waits for its delivery", async () => {
   expect(results[1]?.names).toHaveLength(2);
 });
 
+test('a read that has to wait still does after it has listed grants', async () => {
+  const id = normaliseId('job')!;
+  const [, { value }] = await overlapping(
+    [1, 'apply_round'],
+    () => send('job', '120: c7 grants → far'),
+    () =>
+      partitions.ledger
+        .ofId(id)
+        .read(LINEARIZABLE, TIMEOUT_MS, (reader) => [reader.grantsOfSend(id), reader.grantsOf(BANK)]),
+  );
+  expect(value[0]).toMatchObject({ owner: OWNER });
+});
+
 test("a local send's grants are looked up in its own partition", async () => {
   await send(`${NEAR}job`, '1: c7 grants → near');
   partitions.groups[2]!.beforeRead = () => Promise.reject(new Error('The partition is down.'));
@@ -228,9 +243,11 @@ test('a list of grants waits for a round that opens one, and for no other', asyn
   const delivery = partitions.holdBack(1, 'apply_round');
   const sent = send('job', '200: c7 grants → far');
   await delivery.arrived;
-  expect(await count()).toBe(2);
+  const counted = count();
+  const early = await Promise.race([counted, letRequestsAdvance()]);
   delivery.release();
-  await sent;
+  await Promise.all([sent, counted]);
+  expect(early).toBe(2);
   // The opening follows a coordinated request with the same account, so the coordinator decides both.
   const commands = [...recordsOf(sendRequest('next', withKeys('1: c7 → far'))), openGrant(`${OWNER}:promo`)];
   expect(await overlapping([1, 'apply_round'], () => partitions.results(...commands), count)).toEqual([
@@ -319,4 +336,20 @@ test('a grant cannot be opened in another partition than its owner', async () =>
   expect(new Set(expected).size).toBe(2);
   expect(ledger.dryRun(openings, (outcomes) => outcomes.map(nameOf))).toEqual(expected);
   expect(await partitions.results(...openings)).toEqual(expected);
+});
+
+test.each([
+  [true, 'customer', /same placement key/],
+  [false, 'customer', /repartition --placement-keys/],
+  [true, `${IN_TRANSIT_PREFIX}1`, /partition of its owner/],
+])('with placement keys set to %s, the refusal of the owner %s gives advice', (hasKeys, owner, advice) => {
+  const placement = { ...partitions.ledger['partitions'].combinedReader.placement, hasKeys };
+  const isNear = (name: string): boolean =>
+    partitionOfAccount(name, placement) === partitionOfAccount(owner, placement);
+  // A reserved owner is refused even in the grant's own partition, because the opening would lock it.
+  const name = Array.from({ length: 40 }, (_, i) => `customer:${i}`).find(
+    (one) => isNear(one) === (owner !== 'customer'),
+  )!;
+  const [request] = requestsOf([openGrant(name, { owner })]);
+  expect(refusalsOfRequest(request!, placement)?.[0]?.message).toMatch(advice);
 });

@@ -81,6 +81,7 @@ module.exports = [
   'security/permissions/forced-limits',
   'security/permissions/grants',
   'api/grants',
+  'api/grant-requests',
   'security/tenants/isolation',
   'security/tenants/sends',
 

@@ -1,7 +1,7 @@
 /** Opening grants, and the order in which they are listed (docs/rules-of-money.md, "Grants"). */
 import { Use } from '../../../src/ledger/commands/access-set';
 import { type Command } from '../../../src/ledger/commands/commands';
-import { accessOf } from '../../../src/ledger/commands/definitions';
+import { accessOf, versionOf } from '../../../src/ledger/commands/definitions';
 import { LedgerState } from '../../../src/ledger/state';
 import { NoteKind, noteKey } from '../../../src/ledger/tables/note-table';
 import { NO_EFFECT } from '../../../src/partitions/coordinator/deliveries';
@@ -122,4 +122,8 @@ test('opening a grant locks its owner', () => {
   expect(accessOf([openGrant('c7:july')]).accounts).toEqual(
     ['c7:july', 'c7'].map((name) => ({ account: { name }, use: Use.EXCLUSIVE })),
   );
+});
+
+test('only the opening of a grant needs rules version 8', () => {
+  expect([openAccount('plain'), openGrant('c7:july')].map((opening) => versionOf(opening))).toEqual([1, 8]);
 });

@@ -143,3 +143,12 @@ test.each([
 ])('%s needs rules version %i', (text, version) => {
   expect(versionOf(recordsOf(sendRequest('send', text))[0]!)).toBe(version);
 });
+
+test('a follow-up needs rules version 8 only with the ledger of its amount, and uses the accounts of its targets', () => {
+  const send = sendRequest('refund', '1: bank → rest');
+  const targets = [{ id: send.id, debit: 'rest', credit: 'bank', leg: 0 }];
+  const refund = (amountLedger?: string): Command[] =>
+    recordsOf({ ...send, order: { action: 'reverse', transaction: send.id, keepRest: false, targets, amountLedger } });
+  expect([refund(), refund('USD')].map(([first]) => versionOf(first!))).toEqual([4, 8]);
+  expect(accessOf(refund()).references).toHaveLength(1);
+});

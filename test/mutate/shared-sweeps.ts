@@ -1,0 +1,72 @@
+/** The code for grants, `up_to` and the ledger of an amount in files that also have other jobs. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { type Sweep } from './guard-runs';
+import { type GuardMutant, mutantsWithKeys } from './guard-table';
+import { mutantsOf } from './mutants';
+import { ROOT } from './source-lines';
+
+/** A name selects a whole function, and a pattern selects the lines that match it. */
+type Part = string | RegExp;
+
+const LEDGER: Record<string, Part[]> = {
+  'src/ledger/codecs/account-codec.ts': [/MAX_GRANT_PRIORITY/],
+  'src/ledger/commands/access-set.ts': ['addOpening', 'addSend', /this\.addSend/],
+  'src/ledger/commands/field-versions.ts': [/=== 'send'|GRANTS_VERSION|UP_TO_VERSION|AMOUNT_LEDGER_VERSION/],
+  'src/ledger/reader.ts': ['grantsOf', 'grantsOfSend', /view\.grant/],
+  'src/ledger/rules/account-rules.ts': ['checkGrant', /grant/i],
+};
+
+const PARTITIONS: Record<string, Part[]> = {
+  'src/group/queries/query-reader.ts': [/mayHaveGrants|GRANTS_VERSION/],
+  'src/ledger/participant/row-copies.ts': [/grant/i],
+  'src/partitions/reads/committed-view.ts': ['grantsOf', 'grantsOfSend'],
+  'src/partitions/reads/home-read.ts': ['grantsOfSend'],
+  'src/partitions/routing.ts': ['refusalOfDistantOwner'],
+};
+
+const SERVICE: Record<string, Part[]> = {
+  'src/ledger/account-search.ts': ['unsweptIn', /unsweptAt/],
+  'src/ledger/resulting-balances.ts': [/grants/],
+  'src/security/permissions/write-authorization.ts': [
+    'allowsExistingAccount',
+    'authorizeOpening',
+    'authorizeFilledAccounts',
+    'authorizeListedGrant',
+    /this\.authorize(Opening|FilledAccounts|ListedGrant)/,
+  ],
+  'src/service/ledger/account-item.ts': ['grantTermsOf', /grant/],
+  'src/service/ledger/account-pages.ts': ['isUnswept', /unsweptAt/],
+  'src/service/ledger/grant-balances.ts': [/./],
+  'src/service/ledger/returned-balances.ts': [/hasGrants|spendable|mayRead/],
+  'src/service/transactions/follow-up.ts': ['divisionWithGrants', 'amountOf', 'hasGrantPaid', /\(ledger &&|GrantPaid/],
+  'src/service/transactions/run-transaction.ts': ['ownerToReturn', /\bowner\b|ownerToReturn|withSpendable/],
+  'src/service/transactions/send.ts': [/ownerOf|source\.grants|split &&/],
+  'src/service/transactions/send-grants.ts': [/./],
+  'src/service/transactions/send-order.ts': [/./],
+};
+
+const sweepOf = (parts: object, ...names: string[]): Sweep => ({
+  files: Object.keys(parts),
+  tests: names.map((name) => `test/${name}.test.ts`),
+});
+
+export const SHARED_SWEEPS: readonly Sweep[] = [
+  sweepOf(LEDGER, 'ledger/grants/openings', 'ledger/money-flows/filled-destinations', 'ledger/grants/sends'),
+  sweepOf(PARTITIONS, 'partitions/grants'),
+  sweepOf(SERVICE, 'api/grant-requests', 'security/permissions/grants', 'api/grants'),
+];
+
+/** Like the guards, this code gets no mutants that read a wrong variable. */
+export function mutantsOfSharedFile(file: string): GuardMutant[] {
+  const text = readFileSync(join(ROOT, file), 'utf8');
+  const [lines, all] = [text.split('\n'), mutantsWithKeys(file, mutantsOf(file, text))];
+  const selected = { ...LEDGER, ...PARTITIONS, ...SERVICE }[file]!.flatMap((part) => {
+    const own = all.filter(({ key, line }) =>
+      typeof part === 'string' ? key.startsWith(`${part}: `) : part.test(lines[line - 1]!),
+    );
+    if (own.length === 0) throw new Error(`${file} has nothing to mutate for ${part}. Update shared-sweeps.ts.`);
+    return own;
+  });
+  return [...new Set(selected)];
+}
