@@ -3,8 +3,9 @@ import { DEFAULT_LIMITS } from '../../src/group/limits';
 import { type SplitRequest } from '../../src/ledger/commands/split-command';
 import { type LedgerReader, type LedgerView, StateReader } from '../../src/ledger/reader';
 import { payersOf } from '../../src/ledger/splits/split';
+import { BLOCK_SIZE } from '../../src/ledger/tables/account-index';
 import { systemClock } from '../../src/platform/environment';
-import { type SendRequest } from '../../src/proto/generated/ledger-v1';
+import { type AccountSpec, type SendRequest } from '../../src/proto/generated/ledger-v1';
 import { fullAccess } from '../../src/security/access';
 import { Policy } from '../../src/security/permissions/policy';
 import {
@@ -12,12 +13,15 @@ import {
   authorizeDryRun,
   authorizeWrites,
 } from '../../src/security/permissions/write-authorization';
+import { openAccountCommand } from '../../src/service/ledger/account-item';
 import { readAccountPage } from '../../src/service/ledger/account-pages';
+import { readOwner } from '../../src/service/ledger/grant-balances';
 import { encodePageToken } from '../../src/service/page-token';
 import { knownSend, routedSend } from '../../src/service/transactions/send';
-import { grantListerOf } from '../../src/service/transactions/send-grants';
+import { grantListerOf, sendWithCurrentGrants } from '../../src/service/transactions/send-grants';
 import { orderOf } from '../../src/service/transactions/send-order';
 import { Customer, JUNE as JUNE_EXPIRY, MAY as MAY_EXPIRY } from '../ledger/grants/customer';
+import { openAccount } from '../ledger/ledger-under-test';
 import { recordsOf } from '../ledger/money-flows/flow-drawer';
 import { listed, openGrant, sendRequest } from '../ledger/money-flows/send-texts';
 import { Shop } from '../partitions/shop';
@@ -55,7 +59,7 @@ describe('the order of a send', () => {
   test.each<[object, RegExp]>([
     [{ amount: '0' }, /^amount: /],
     [{ from: [{ account: '' }] }, /^from\[0\]\.account: /],
-    [{ from: [BANK, GRANTS, BANK] }, /^from\[2\]\.account: .* only once/],
+    [{ from: [BANK, GRANTS, { account: ' bank' }] }, /^from\[2\]\.account: .* only once/],
     [{ from: [{ ...BANK, max: 'x' }] }, /^from\[0\]\.max: /],
     [{ from: [{ ...BANK, keep: '0.001' }] }, /^from\[0\]\.keep: /],
     [{ from: [{ ...GRANTS, max: '1' }] }, /^from\[0\]\.grants: .* max or keep/],
@@ -93,7 +97,7 @@ describe('the order of a send', () => {
     [{ from: [GRANTS, { ...BANK, keep: '3' }], to: [FEE, FEE] }, '10: c7 grants, bank keep 3 → fee 1, fee 1'],
     [{ to: [REST, { ...FILLED, up_to: '-6.5' }] }, '10: bank → shop, debt up to -6.5'],
     [{ to: [{ ...FILLED, share: '1/2', max: '4' }, REST] }, '10: bank → debt 1/2 max 4 up to 0, shop'],
-    [{ amount: 'all', to: [{ ...FILLED, up_to: '7' }] }, 'all: bank → debt up to 7'],
+    [{ amount: 'all', to: [{ ...FILLED, up_to: '7.00' }] }, 'all: bank → debt up to 7'],
   ])('%j is %s', (fields, text) => {
     const { amount, order } = sendRequest('job', text);
     const timeoutMs = order.isPending ? 5 : 0;
@@ -119,6 +123,16 @@ describe('the first list of grants', () => {
     jest.spyOn(systemClock, 'wallMicros').mockReturnValue(MAY_EXPIRY);
     const split = grantListerOf(sendRequest('job', '1: c7 grants → used', fields), may(...lines), isDryRun)(reader);
     expect(split && payersOf(split.order).sort().join()).toBe(expected?.split(' ').sort().join());
+  });
+
+  test('does not use the cached decision for another account or operation', () => {
+    const ledger = new Customer();
+    ledger.do(openAccount('debit'), openAccount('read'));
+    const { grants } = may('debit/USD/debit, transfer', 'account/USD/read, read');
+    const allows = (operation: 'debit' | 'read', name: string): boolean =>
+      allowsExistingAccount(grants, ledger.state.reader, operation, name);
+    expect([allows('debit', 'debit'), allows('read', 'read')]).toEqual([true, true]);
+    expect([allows('debit', 'c7'), allows('debit', 'read')]).toEqual([false, false]);
   });
 
   test('has no grant that is missing, or that a refused transfer may still remove', () => {
@@ -197,6 +211,27 @@ test('a search for unswept grants offers only expired ones with money beyond the
   expect(search()).toHaveLength(6);
 });
 
+test('a search offers an unswept grant once, also at the start of a block', () => {
+  const ledger = new Customer();
+  const { reader } = ledger.state;
+  const fillers = Array.from({ length: BLOCK_SIZE - reader.counts().accounts }, (_, i) => openAccount(`a${i}`));
+  ledger.do(...fillers.slice(1), ...['a', 'b'].map((name) => openGrant(`c7:${name}`, { expiresAt: 1 })));
+  ledger.fund({ 'c7:a': 1, 'c7:b': 1 });
+  const filter = { ledger: undefined, prefix: '', labels: {}, unsweptAt: 1 };
+  const search = (from: number) => reader.searchAccounts(from, 100, filter).candidates.map(({ handle }) => handle);
+  expect([1, BLOCK_SIZE + 1].map(search)).toEqual([[BLOCK_SIZE, BLOCK_SIZE + 1], [BLOCK_SIZE + 1]]);
+});
+
+test('the command that opens an account has only the terms that the request gives', () => {
+  const commandOf = (grant?: object) =>
+    openAccountCommand(
+      { name: 'c7:x', ledger: 'USD', user_data: '0', metadata: Buffer.alloc(0), grant } as AccountSpec,
+      new Customer().state.reader,
+    );
+  expect(Object.keys(commandOf())).not.toContain('grant');
+  expect(commandOf({ of: 'c7', expires_at: '0' })).toMatchObject({ grant: { owner: 'c7', expiresAt: undefined } });
+});
+
 test('under older rules, grants are refused, and no node is asked for unswept ones', async () => {
   const shop = await Shop.open(1, 7);
   const [search, list] = (['searchAccounts', 'grantsOf'] as const).map((name) =>
@@ -214,6 +249,9 @@ test('under older rules, grants are refused, and no node is asked for unswept on
   expect(await shop.call('GetBalance', { account: 'mint', grants: true })).toMatchObject({ error: 'RULES_TOO_OLD' });
   expect([search!.mock.calls, list!.mock.calls]).toEqual([[], []]);
   expect(await names({})).toEqual(['mint']);
+  await shop.openAccounts(['used']);
+  expect(paidBy(await shop.call('Send', { ...send, from: [{ account: 'mint' }] }))).toEqual(['mint 1']);
+  expect(await shop.follow('Reverse', 'job', { amount: '1', ledger: '' })).toBe('ok');
   await shop.finish();
 });
 
@@ -262,6 +300,43 @@ describe('a node', () => {
     expect(charged).toContainEqual(
       expect.objectContaining({ action: 'send', sources: Array(3).fill(expect.anything()) }),
     );
+  });
+
+  test('leaves a send in doubt if its second attempt fails for another reason than a permission', async () => {
+    const [context, error] = [contextOf(60_000, fullAccess()), new Error('The leader is gone.')];
+    const services = { ledger: credits.shop.ledger, transfers: { submit: () => Promise.reject(error) } as any };
+    const request = sendRequest('job', `1: ${OWNER} grants → used`);
+    await expect(sendWithCurrentGrants(services, request, false, context)).rejects.toBe(error);
+    expect(context.budget.progress).not.toHaveProperty('refusals');
+  });
+
+  test("reads an owner's grants under its normalised name, and names the field in an error", async () => {
+    await credits.spend(30);
+    const { ledger } = credits.shop;
+    const ports = jest.spyOn(ledger, 'ofGrants');
+    const read = (text: string) =>
+      readOwner(ledger, text, 'owner', { level: 'STALE' }, contextOf(60_000, fullAccess()));
+    expect((await read(` ${OWNER}`)).value.grants.map(({ posted }) => posted)).toEqual(['70', '50']);
+    expect(ports.mock.calls).toEqual([[OWNER]]);
+    await expect(read('')).rejects.toMatchObject({ fieldViolations: [{ field: 'owner' }] });
+  });
+
+  test.each([
+    [
+      2,
+      {
+        from: [
+          { account: 'mint', max: '1' },
+          { account: OWNER, grants: true },
+        ],
+      },
+    ],
+    [5, { to: Array(5).fill({ account: 'used', amount: '1' }) }],
+  ])('refuses a forced post of %i, in whichever legs a grant pays', async (amount, fields) => {
+    await credits.spend(amount, { id: 'job', pending: true, ...fields });
+    const post = wireSend({ id: 'post', transaction: 'job', amount: undefined, force: true });
+    const handler = apiOf(credits.shop.ledger, queueMicrotask).handlerOf('PostTransaction');
+    await expect(handler(post, contextOf(60_000, fullAccess()))).rejects.toThrow(/^force: .* could overdraw/);
   });
 
   test('returns spendable only for a successful send with grants', async () => {
@@ -321,6 +396,8 @@ describe('a node', () => {
   test('checks each candidate for an unswept grant, and ties the page token to that filter', async () => {
     await credits.grant(`${OWNER}:held`, 5, 1, 1);
     await credits.spend(5, { pending: true });
+    await credits.grant(`${OWNER}:spent`, 5, 1, 1);
+    await credits.spend(5);
     await credits.grant(`${OWNER}:old`, 5, 1);
     await credits.shop.expireAfter(DAY_MS);
     const list = (fields: object) => credits.call('ListAccounts', fields);
@@ -348,6 +425,7 @@ test('a send is combined with others only if this node can list its grants, and 
   expect(routedSend(send(true), remote, fullAccess())).toBeUndefined();
   expect(routedSend(send(false), remote, fullAccess())).toBeDefined();
   expect(knownSend(send(true), ledger, may(`debit/L/${MAY}, transfer`))).toBeUndefined();
+  expect(knownSend(send(true), ledger, may('*, transfer'))).toBeDefined();
   expect(knownSend({ ...send(false), force: true }, ledger, may('*, transfer'))).toBeDefined();
   await credits.finish();
 });

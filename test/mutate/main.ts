@@ -19,7 +19,7 @@ import { JestProcess } from './jest-process';
 import { runBaseline, runTrial, type Trial, trialsOf, wholeFileOf } from './mutant-runs';
 import { mutantsOf, type NumberedMutant } from './mutants';
 import { relatedTests, testsIn } from './related-tests';
-import { mutantsOfSharedFile, SHARED_SWEEPS } from './shared-sweeps';
+import { selectedMutants, SHARED_SWEEPS } from './shared-sweeps';
 import { changedLines, filesIn, isMutable, ROOT, type Selection, wholeFiles } from './source-lines';
 import { forcedVersionChecks, whyEquivalent } from './version-checks';
 import { wrongVariablesIn } from './wrong-variables';
@@ -129,8 +129,12 @@ function prepareAmounts(texts: readonly string[], print: Print): Work {
   if (unknown !== undefined)
     throw new UsageError(`--amounts: no path in amount-sweeps.ts or shared-sweeps.ts contains "${unknown}".`);
   const sweeps = [...AMOUNT_SWEEPS, ...SHARED_SWEEPS].map((sweep) => ({ ...sweep, files: chosenIn([sweep]) }));
-  const all = [...mutantsOfAmounts(whole), ...shared.flatMap(mutantsOfSharedFile)];
-  const mutants = all.map((mutant, index) => ({ ...mutant, number: index + 1 }));
+  const all = mutantsOfAmounts([...whole, ...shared]);
+  const chosen = [
+    ...all.filter(({ file }) => whole.includes(file)),
+    ...shared.flatMap((file) => selectedMutants(file, all)),
+  ];
+  const mutants = chosen.map((mutant, index) => ({ ...mutant, number: index + 1 }));
   return { mutants, run: (jest) => runSweeps(jest, sweeps, mutants, print) };
 }
 

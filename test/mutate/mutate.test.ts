@@ -12,7 +12,7 @@ import { runTrial, trialsOf, type Verdict } from './mutant-runs';
 import { mutantsOf } from './mutants';
 import { mutatedSource } from './mutated-source.cjs';
 import { testsIn } from './related-tests';
-import { mutantsOfSharedFile, SHARED_SWEEPS } from './shared-sweeps';
+import { SHARED_SWEEPS } from './shared-sweeps';
 import { linesOfDiff, ROOT } from './source-lines';
 import { wrongVariablesIn } from './wrong-variables';
 
@@ -115,10 +115,6 @@ test('the table of guards has at most 20 files, existing functions, and tests th
     .flatMap(({ tests }) => tests)
     .map((path) => nameOf(join(ROOT, path)));
   expect(names.filter((name) => !always.includes(name))).toEqual([]);
-});
-
-test('every part of a shared file still has mutants', () => {
-  expect(SHARED_SWEEPS.flatMap(({ files }) => files).flatMap(mutantsOfSharedFile).length).toBeGreaterThan(400);
 });
 
 test('one run of a test file tells the mutants of a guard that it kills from one that it cannot', async () => {

@@ -2,8 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Sweep } from './guard-runs';
-import { type GuardMutant, mutantsWithKeys } from './guard-table';
-import { mutantsOf } from './mutants';
+import { type GuardMutant } from './guard-table';
 import { ROOT } from './source-lines';
 
 /** A name selects a whole function, and a pattern selects the lines that match it. */
@@ -57,10 +56,10 @@ export const SHARED_SWEEPS: readonly Sweep[] = [
   sweepOf(SERVICE, 'api/grant-requests', 'security/permissions/grants', 'api/grants'),
 ];
 
-/** Like the guards, this code gets no mutants that read a wrong variable. */
-export function mutantsOfSharedFile(file: string): GuardMutant[] {
-  const text = readFileSync(join(ROOT, file), 'utf8');
-  const [lines, all] = [text.split('\n'), mutantsWithKeys(file, mutantsOf(file, text))];
+/** Returns those of a shared file's mutants that are in its selected parts. */
+export function selectedMutants(file: string, mutants: readonly GuardMutant[]): GuardMutant[] {
+  const lines = readFileSync(join(ROOT, file), 'utf8').split('\n');
+  const all = mutants.filter((mutant) => mutant.file === file);
   const selected = { ...LEDGER, ...PARTITIONS, ...SERVICE }[file]!.flatMap((part) => {
     const own = all.filter(({ key, line }) =>
       typeof part === 'string' ? key.startsWith(`${part}: `) : part.test(lines[line - 1]!),

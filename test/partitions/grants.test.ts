@@ -231,6 +231,7 @@ test('a read that has to wait still does after it has listed grants', async () =
 });
 
 test("a local send's grants are looked up in its own partition", async () => {
+  await partitions.submit(createLedger('EUR'));
   await send(`${NEAR}job`, '1: c7 grants → near');
   partitions.groups[2]!.beforeRead = () => Promise.reject(new Error('The partition is down.'));
   expect(await grantsOfSend(`${NEAR}job`)).toEqual({ owner: OWNER, names: [`${OWNER}:may`] });
