@@ -219,6 +219,10 @@ function repayments(): void {
     };
     await repay();
     await checkLooks('up-to', 'dialog');
+    await fill({ Amount: '12' });
+    await button('Review').click();
+    await page.getByText('Add a payee for the rest').waitFor();
+    await fill({ Amount: 'all' });
     await review();
     await confirm();
     expect(await balancesOf('loan:fees', 'loan:interest')).toEqual(['0.00', '-3.00']);
@@ -293,6 +297,9 @@ function baseCurrency(): void {
           ledger: code,
         });
     }
+    await visit('books/balance-sheet');
+    await page.getByLabel(/Include the other ledgers/).check();
+    expect(page.url()).toContain(`ledger=${await field('Ledger').inputValue()}`);
     await visit('books/balance-sheet?ledger=GBP&without=EUR,JPY');
     await field('Include the other ledgers, converted to GBP').check();
     await page

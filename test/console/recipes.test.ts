@@ -102,6 +102,8 @@ function delayedSales(): void {
     expect(await shown('transfers/shown-2')).toEqual(['81.00 GBP On hold Forced', 'Release']);
     await visit('transactions?ledger=GBP&min=100&max=100');
     expect(await textOf('tr:has(a[title="shown"])')).toContain('Succeeded 100.00 GBP');
+    await visit('accounts/shown:seller');
+    expect(await textOf('table[aria-label="Statement"]')).toContain('Payment and hold, with force');
   });
 
   test('Release frees the money, and leaves the sale paid and its other hold open', async () => {

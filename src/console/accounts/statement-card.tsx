@@ -47,6 +47,12 @@ function heldChangesOf(entry: Entry): { readonly amount: string; readonly text: 
   ];
 }
 
+/** A row is forced if any of its transfers is. In a delayed sale, that is the hold and not the payment. */
+function kindOfRow(entry: Entry): string {
+  if (entry.kind !== 'plain' || heldChangesOf(entry).length === 0) return kindName(entry);
+  return entry.force ? 'Payment and hold, with force' : 'Payment and hold';
+}
+
 function statementColumns({ ledger, subaccounts }: Subject, by: TimeBasis, isDebitNormal: boolean): Column<Entry>[] {
   const renderChange = (entry: Entry) => {
     const held = heldChangesOf(entry);
@@ -79,7 +85,7 @@ function statementColumns({ ledger, subaccounts }: Subject, by: TimeBasis, isDeb
       cell: (entry) => (
         <>
           {entryLink(entry)}
-          <small>{kindName(entry)}</small>
+          <small>{kindOfRow(entry)}</small>
           {subaccounts && <small class="phone-only">In {renderOwn(entry)}</small>}
           <small class="phone-only">{renderOthers(entry)}</small>
           <small class="phone-only">

@@ -1,7 +1,7 @@
 /** The fields for the amount of a capture, a void or a refund. */
 import { useState } from 'preact/hooks';
 import { useRulesObstacle } from '../api/use-rules';
-import { formatAmount, halveAmount, isPositive } from '../format/money';
+import { halveAmount, isPositive } from '../format/money';
 import { ledgerTotals, type Payment, paymentTotals } from '../transactions/payment';
 import { Field, SelectField } from '../ui/fields';
 
@@ -12,13 +12,14 @@ interface AmountFieldsProps {
   readonly mayExceed?: boolean;
 }
 
+/** The hint has no thousands separators, because the field refuses a comma, which could also be a decimal mark. */
 function AmountField({ total, ledger, mayExceed }: { total: string; ledger: string | null; mayExceed?: boolean }) {
   return (
     <Field
       label={`Amount in ${ledger}`}
       name="amount"
       initial={total}
-      hint={`At most ${formatAmount(total)}${mayExceed ? ', unless you force it' : ''}. Half is ${formatAmount(halveAmount(total))}.`}
+      hint={`At most ${total}${mayExceed ? ', unless you force it' : ''}. Half is ${halveAmount(total)}.`}
       isAmount
       required
     />

@@ -3,7 +3,7 @@
  * releases no hold, so the console sends the voids and the reversals as one transaction, and divides the amount itself.
  */
 import { type Transfer } from '../api/types';
-import { formatAmount, fromMinor, scaleOf, toMinor } from '../format/money';
+import { fromMinor, scaleOf, toMinor } from '../format/money';
 import { distinct } from '../transactions/transfer-groups';
 
 /** A part of a transfer, in the minor units of its ledger. */
@@ -107,7 +107,7 @@ function unitsOfAmount(amount: string, left: bigint, scale: number): bigint {
   if (!/^\d+(\.\d+)?$/.test(amount) || scaleOf(trimmed) > scale)
     throw new Error(`Write the amount in digits, with at most ${scale} decimal places.`);
   const units = toMinor(trimmed, scale);
-  if (units > left) throw new Error(`At most ${formatAmount(fromMinor(left, scale))} is left to refund.`);
+  if (units > left) throw new Error(`At most ${fromMinor(left, scale)} is left to refund.`);
   return units;
 }
 

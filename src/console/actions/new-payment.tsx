@@ -14,7 +14,7 @@ import { TIME_ZONE, ZONE_PARAMETER } from '../format/time-zone';
  * Builds a destination. `part` is a share such as `85%` or `1/3`, or a fixed amount. Without a part, the destination is
  * filled up to the balance `upTo`, or else gets the remainder.
  */
-function destinationOf(account: string, part: string, upTo: string): object {
+function destinationOf(account: string, part: string, upTo: string): Readonly<Record<string, string>> {
   const destination = { account, ...(upTo !== '' && { up_to: upTo }) };
   if (part === '') return upTo === '' ? { account, share: 'remaining' } : destination;
   return /[%/]|^remaining$/.test(part) ? { ...destination, share: part } : { ...destination, amount: part };
@@ -29,6 +29,13 @@ function requestOf(values: FormValues, id: string, payees: number): MoneyRequest
   const to = Array.from({ length: payees }, (_, i) =>
     destinationOf(fieldValue(`to-${i}`), fieldValue(`part-${i}`), fieldValue(`up-to-${i}`)),
   );
+  const takesRest = to.some((payee) => payee['share'] === 'remaining');
+  if (!takesRest && fieldValue('amount') !== 'all' && to.some((payee) => 'up_to' in payee)) {
+    throw new Error(
+      'The payees may lack less than this amount. Add a payee for the rest with “Split with another account”, and ' +
+        'leave its share and its balance empty.',
+    );
+  }
   const source = { account: fieldValue('from'), ...(values['grants'] !== undefined && { grants: true }) };
   const body = {
     id,

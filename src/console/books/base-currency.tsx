@@ -32,16 +32,14 @@ export function ConversionChoice({ base, codes }: { base: string; codes: readonl
   const leftOut = leftOutBy(query);
   const toggle = (code: string): void =>
     setQuery({ without: (leftOut.includes(code) ? leftOut.filter((one) => one !== code) : [...leftOut, code]).join() });
+  // The rates hold only for this base, so a link must not fall back to the ledger that its reader chose last.
+  const toggleConversion = (): void => setQuery({ convert: isConverted ? '' : 'true', ledger: base });
   if (codes.length < 2 && !isConverted) return null;
   return (
     <>
       <label class="check">
-        <input
-          type="checkbox"
-          checked={isConverted}
-          onChange={() => setQuery({ convert: isConverted ? '' : 'true' })}
-        />{' '}
-        Include the other ledgers, converted to {base}
+        <input type="checkbox" checked={isConverted} onChange={toggleConversion} /> Include the other ledgers, converted
+        to {base}
       </label>
       {isConverted && (
         <div class="rates" role="group" aria-label="Rates">
