@@ -93,6 +93,7 @@ module.exports = [
   'offline/missing-log',
   'offline/usable-logs',
   'damage/repair-one-partition',
+  'group/group-recovery',
   'group/group-storage-crashes',
   'row-store/id-damage',
   'row-store/run-crashes',
