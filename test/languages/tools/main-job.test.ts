@@ -133,7 +133,9 @@ async function runJob(): Promise<void> {
     ${PYTHON} -m grpc_tools.protoc -I ${PACKAGE}/proto --python_out=stubs --grpc_python_out=stubs log/v1/log.proto`);
   const leader = await findLeader();
   for (const at of [0, 1, 2].filter((one) => one !== leader)) {
-    const consumed = await terminal.type(`${PYTHON} "${join(__dirname, 'consume.py')}" localhost:83${at}0 1 ${end}`);
+    const consumed = await terminal.type(
+      `${PYTHON} "${join(__dirname, 'consume.py')}" localhost:83${at}0 ${offsets[0]} ${end}`,
+    );
     const lines = consumed.trim().split('\n');
     expect(lines.find((line, sequence) => line !== `${offsets[sequence]} ${sequence}`)).toBeUndefined();
     expect(lines.length).toBe(RECORDS);
