@@ -146,7 +146,8 @@ function requestOf({ id, payer, client, told }: Order, [request]: Step): Request
     fee: 'fees',
     account: payee,
     accounts: [payee],
-    ledger: LEDGER,
+    // In a post, void or reversal of a transaction, it would be the ledger of the amount.
+    ...(!/^(?:post|void|reverse)Transaction$/.test(request.call) && { ledger: LEDGER }),
     stream: STREAM,
     value: id,
     ...request,
