@@ -19,7 +19,7 @@ import { JestProcess } from './jest-process';
 import { runBaseline, runTrial, type Trial, trialsOf, wholeFileOf } from './mutant-runs';
 import { mutantsOf, type NumberedMutant } from './mutants';
 import { relatedTests, testsIn } from './related-tests';
-import { selectedMutants, SHARED_SWEEPS } from './shared-sweeps';
+import { selectedMutants, SHARED_SWEEPS } from './line-sweeps';
 import { changedLines, filesIn, isMutable, ROOT, type Selection, wholeFiles } from './source-lines';
 import { forcedVersionChecks, whyEquivalent } from './version-checks';
 import { wrongVariablesIn } from './wrong-variables';
@@ -127,7 +127,7 @@ function prepareAmounts(texts: readonly string[], print: Print): Work {
   const [whole, shared] = [chosenIn(AMOUNT_SWEEPS), chosenIn(SHARED_SWEEPS)];
   const unknown = texts.find((text) => ![...whole, ...shared].some((file) => file.includes(text)));
   if (unknown !== undefined)
-    throw new UsageError(`--amounts: no path in amount-sweeps.ts or shared-sweeps.ts contains "${unknown}".`);
+    throw new UsageError(`--amounts: no path in amount-sweeps.ts or line-sweeps.ts contains "${unknown}".`);
   const sweeps = [...AMOUNT_SWEEPS, ...SHARED_SWEEPS].map((sweep) => ({ ...sweep, files: chosenIn([sweep]) }));
   const all = mutantsOfAmounts([...whole, ...shared]);
   const chosen = [

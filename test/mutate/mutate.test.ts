@@ -12,7 +12,7 @@ import { runTrial, trialsOf, type Verdict } from './mutant-runs';
 import { mutantsOf } from './mutants';
 import { mutatedSource } from './mutated-source.cjs';
 import { testsIn } from './related-tests';
-import { SHARED_SWEEPS } from './shared-sweeps';
+import { SHARED_SWEEPS } from './line-sweeps';
 import { linesOfDiff, ROOT } from './source-lines';
 import { wrongVariablesIn } from './wrong-variables';
 

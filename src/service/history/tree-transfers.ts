@@ -185,7 +185,7 @@ function merge(
     return last ? (last.place ?? { time: timeOf(last, query), offset: last.offset }) : stream.cursor.place;
   };
   return {
-    // Whoever has the name of a refused payee now may not have had it then.
+    // The account that now has the name of a refused payee may have been opened after the refusal.
     rows: rows.filter(({ past }) => past.result === 'ok' || past.entry?.side !== 'credit' || past.creditHandle !== 0),
     cursors: streams.map((stream) => ({ ...stream.cursor, place: placeOf(stream) })),
     isEnd: streams.every((stream) => !hasRows(stream) && !stream.next),

@@ -64,7 +64,7 @@ export function selectedMutants(file: string, mutants: readonly GuardMutant[]): 
     const own = all.filter(({ key, line }) =>
       typeof part === 'string' ? key.startsWith(`${part}: `) : part.test(lines[line - 1]!),
     );
-    if (own.length === 0) throw new Error(`${file} has nothing to mutate for ${part}. Update shared-sweeps.ts.`);
+    if (own.length === 0) throw new Error(`${file} has nothing to mutate for ${part}. Update line-sweeps.ts.`);
     return own;
   });
   return [...new Set(selected)];
