@@ -245,7 +245,7 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
 
   test.each([
     ['after six unused positions', '2020-01-01', 6],
-    ['in a gap of years', '2022-06-01', 0],
+    ['in a gap of years', '2021-07-01', 0],
   ])('a transaction without an id is not booked again if it has moved from %s', async (_, day, skippedCount) => {
     const name = `moved-${skippedCount}`;
     const entries = (date: string, type = 'Sale') => `${date},${type},${name}:a,-5\n${date},${type},${name}:b,5\n`;
