@@ -1,4 +1,4 @@
-/** Runs the tables of docs/rules-of-money.md and docs/internals/forced-posts.md. */
+/** Runs the tables of docs/rules-of-money.md and of the two pages in docs/internals that continue it. */
 import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { Shop } from '../partitions/shop';
 import { read } from './documents';
@@ -80,7 +80,7 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     expect([result, moved]).toEqual(paid === 'refused' ? ['pending_transfer_already_posted', '0 + 0'] : ['ok', paid]);
   });
 
-  const [rounding, order] = tablesUnder('Money that passes through an account').map((rows) =>
+  const [rounding, order] = tablesUnder('The choices', 'docs/internals/rounding-and-order.md').map((rows) =>
     rows.find(([name]) => name === 'chosen')![1]!.match(/\d+/g),
   );
   const movedBy = async (method: string, request: object) =>
