@@ -2,8 +2,8 @@ package ledger
 
 // The first request of a settlement ends the reservation. It is a post, a void or, after the expiry, a send of the whole
 // cost. All three have the same transaction id, so the ledger accepts only one of them. That request has the cost as a
-// label, so the ledger also refuses a repeat with another cost. A second request sends what the post did not cover. The
-// other clients make the same requests.
+// label, so the ledger also refuses a repeat with another cost. A second request sends what the post did not cover. A
+// send that found nothing to hold is settled like an expired one. The other clients make the same requests.
 //
 // The post is divided per_payee. Where an older division gives the same result, that one is used, so that the cluster
 // needs no rules version 8. The choice does not depend on the cluster, so a repeat after an upgrade makes the same post.
@@ -97,8 +97,8 @@ func (c *Client) Settle(ctx context.Context, request SettleRequest) (*Settlement
 type reservation struct {
 	id            string
 	isTransaction bool
-	holds         []*ledgerv1.TransferView
-	firstHold     *ledgerv1.TransferView
+	// holds is empty if the reservation found nothing to hold.
+	holds []*ledgerv1.TransferView
 	// held is what the net payers still have on hold, in minor units.
 	held       *big.Int
 	hasExpired bool
@@ -123,14 +123,24 @@ type settler struct {
 	SettleRequest
 	client    *Client
 	found     *reservation
-	scale     int
 	hasPosted bool
+
+	// The ledger of the settlement, with one of its payers and one of its payees.
+	ledger, payer, payee string
+	scale                int
 }
 
 func (s *settler) run(ctx context.Context) (*Settlement, error) {
 	cost, err := s.prepare(ctx)
 	if err != nil {
 		return nil, err
+	}
+	if len(s.found.holds) == 0 {
+		whole, err := s.send(ctx, "settle", cost)
+		if err != nil {
+			return nil, err
+		}
+		return &Settlement{s.text(new(big.Int)), s.text(cost), whole.Replayed, []*Receipt{whole}}, nil
 	}
 	reserved, err := s.reserved(ctx)
 	if err != nil {
@@ -184,8 +194,10 @@ func (s *settler) prepare(ctx context.Context) (*big.Int, error) {
 	if found.isTransaction && !hasParties {
 		return nil, invalidArgument("The reservation %s is a send or a transaction. Give From and To.", s.Reservation)
 	}
-	_, fraction, _ := strings.Cut(found.firstHold.Hold.Amount, ".")
-	s.found, s.scale = found, len(fraction)
+	s.found = found
+	if err := s.findRoute(ctx); err != nil {
+		return nil, err
+	}
 	cost := s.parseCost()
 	if cost == nil {
 		return nil, invalidArgument("The cost must be a plain decimal of up to %d digits and %d decimal places, not %q.", maxAmountDigits, s.scale, s.Cost)
@@ -195,6 +207,34 @@ func (s *settler) prepare(ctx context.Context) (*big.Int, error) {
 	}
 	s.Labels = slices.Concat(s.Labels, []*ledgerv1.Label{{Key: "settles", Value: found.id}, {Key: "settled_cost", Value: s.text(cost)}})
 	return cost, s.checkBounds(cost)
+}
+
+// findRoute finds the ledger, a payer and a payee. Without a hold, only the parties can tell the ledger. Some may not exist
+// yet, because the send can open them.
+func (s *settler) findRoute(ctx context.Context) error {
+	if len(s.found.holds) > 0 {
+		first := s.found.holds[0]
+		s.ledger, s.payer, s.payee, s.scale = first.Ledger, first.DebitAccount, first.CreditAccount, scaleOf(first.Hold.Amount)
+		return nil
+	}
+	var names []string
+	for _, from := range s.From {
+		names = append(names, from.GetAccount())
+	}
+	for _, to := range s.To {
+		names = append(names, to.GetAccount())
+	}
+	balances, err := s.client.Balances(ctx, names)
+	if err != nil {
+		return err
+	}
+	for _, balance := range balances {
+		if balance.GetLedger() != "" {
+			s.ledger, s.payer, s.payee, s.scale = balance.Ledger, names[0], names[len(s.From)], scaleOf(balance.Posted)
+			return nil
+		}
+	}
+	return invalidArgument("The reservation %s holds nothing, so one of the accounts in From and To must exist.", s.found.id)
 }
 
 // checkBounds refuses what could not apply to the whole cost. A post shrinks fixed amounts and bounds like shares, and the
@@ -229,6 +269,10 @@ func (s *settler) read(ctx context.Context, id string, isTransaction bool) (*res
 			return nil, err
 		}
 		found.id, held = transaction.Id, transaction.NetTotals.GetHeld()
+		if transaction.Result == "ok" && len(transaction.Transfers) == 0 {
+			found.held = new(big.Int)
+			return found, nil
+		}
 		for _, member := range transaction.Transfers {
 			transfers = append(transfers, member.Transfer)
 		}
@@ -246,7 +290,7 @@ func (s *settler) read(ctx context.Context, id string, isTransaction bool) (*res
 	if len(holds) == 0 || held == "" {
 		return nil, invalidArgument("%s is no reservation: it has placed no hold, or is in several ledgers.", id)
 	}
-	found.holds, found.firstHold, found.held = holds, holds[0], minorOf(held)
+	found.holds, found.held = holds, minorOf(held)
 	found.hasExpired = slices.ContainsFunc(holds, func(t *ledgerv1.TransferView) bool {
 		return t.Hold.Status == ledgerv1.HoldStatus_HOLD_EXPIRED
 	})
@@ -263,7 +307,7 @@ func (s *settler) reserved(ctx context.Context) (*big.Int, error) {
 		return nil, err
 	}
 	// Without an earlier post, the ledger refuses any amount, and its result says how the reservation has ended.
-	for _, text := range []string{earlier.GetNetTotals().GetPosted(), s.found.firstHold.Hold.Amount} {
+	for _, text := range []string{earlier.GetNetTotals().GetPosted(), s.found.holds[0].Hold.Amount} {
 		if amount := minorOf(text); amount.Sign() > 0 {
 			return amount, nil
 		}
@@ -352,15 +396,14 @@ func (s *settler) send(ctx context.Context, part string, amount *big.Int) (*Rece
 
 // sendOnce turns a cost of zero into a send of nothing, which still uses up the id.
 func (s *settler) sendOnce(ctx context.Context, part string, amount *big.Int) (*Receipt, error) {
-	hold := s.found.firstHold
-	request := &ledgerv1.SendRequest{Id: s.id(part), Code: s.Code, UserData: s.UserData, Metadata: s.Metadata,
+	request := &ledgerv1.SendRequest{Id: s.id(part), Ledger: s.ledger, Code: s.Code, UserData: s.UserData, Metadata: s.Metadata,
 		EffectiveTime: s.EffectiveTime, Labels: s.Labels, ReturnBalances: s.ReturnBalances,
-		From: []*ledgerv1.SendSource{{Account: hold.DebitAccount}}, To: []*ledgerv1.SendDestination{{Account: hold.CreditAccount}}}
+		From: []*ledgerv1.SendSource{{Account: s.payer}}, To: []*ledgerv1.SendDestination{{Account: s.payee}}}
 	if amount.Sign() == 0 {
 		request.Amount, request.From[0].Max = "all", proto.String("0")
 		return s.client.Send(ctx, request)
 	}
-	request.Amount, request.Ledger, request.Force = s.text(amount), hold.Ledger, true
+	request.Amount, request.Force = s.text(amount), true
 	if len(s.From) > 0 {
 		request.From, request.To = s.From, s.To
 	}
@@ -389,6 +432,11 @@ func (s *settler) parseCost() *big.Int {
 func (s *settler) text(minor *big.Int) string {
 	unit := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(s.scale)), nil)
 	return new(big.Rat).SetFrac(minor, unit).FloatString(s.scale)
+}
+
+func scaleOf(amount string) int {
+	_, fraction, _ := strings.Cut(amount, ".")
+	return len(fraction)
 }
 
 // minorOf reads an amount that has all its decimal places, as the ledger writes it. An empty text is zero.

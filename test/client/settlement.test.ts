@@ -114,6 +114,39 @@ test.each([
   expect(await balances()).toEqual([left, '500.00']);
 });
 
+describe('a reservation that found nothing to hold', () => {
+  test('is charged once with a forced send, which uses credits that have arrived since', async () => {
+    await client.send({ amount: 'all', ...parties() });
+    expect(await reserve('all')).toMatchObject({ result: 'ok', transfers: [] });
+    await client.transfer({ debitAccount: 'issued', creditAccount: grant, amount: '10' });
+    for (const replayed of [false, true])
+      expect(await settle('25')).toMatchObject({ result: 'ok', replayed, posted: '0.00', sent: '25.00' });
+    expect((await settle('0')).result).toBe('exists_with_different_transfers');
+    expect(await balances()).toEqual(['0.00', '-15.00']);
+  });
+
+  test.each([
+    ['0', undefined],
+    ['7', '-7'],
+  ])('charges %s to an account that the send would open', async (cost, posted) => {
+    await client.createLedgers([{ code: 'TOKENS', scale: 0, autoOpen: true }]);
+    await client.openAccounts([{ name: 'tokens', ledger: 'TOKENS' }]);
+    const sides = { from: [{ account: `new-${owner}` }], to: [{ account: 'tokens' }] };
+    await client.send({ id: job, amount: 'all', ...sides, ledger: 'TOKENS', pending: true });
+    await expect(settle(cost, { ...sides, to: [{ account: 'typo' }] })).rejects.toMatchObject({
+      details: { field: 'input.from' },
+    });
+    expect(await settle(cost, sides)).toMatchObject({ result: 'ok', posted: '0', sent: cost });
+    const [balance] = (await client.balances([`new-${owner}`])).balances;
+    expect(balance?.ledger ? balance.posted : undefined).toBe(posted);
+  });
+
+  test('differs from one that was refused', async () => {
+    expect((await reserve('1000')).result).toBe('insufficient_funds');
+    await expect(settle('25')).rejects.toMatchObject({ details: { field: 'reservation' } });
+  });
+});
+
 describe('with several destinations', () => {
   type To = NonNullable<SettleInput['to']>;
   let [seller, platform] = ['', ''];

@@ -225,6 +225,21 @@ describe.each([1, 4])('with %i partitions, every client', (partitions) => {
     });
   });
 
+  test.each([0, 700])('settles a reservation that found nothing to hold, at a cost of %d', async (cost) => {
+    for (const first of drivers) {
+      const owner = await newCustomer();
+      const [of, parties] = [`job-${owner}`, { from: [{ account: owner, grants: true }], to: [{ account: 'used' }] }];
+      await client.send({ amount: 'all', ...parties });
+      await client.send({ id: of, amount: 'all', ...parties, pending: true });
+      const settle = { call: 'settle', of, from: owner, to: 'used', grants: true, amount: `${cost}` };
+      const amounts = { posted: '0.00', sent: cost.toFixed(2) };
+      await expectAnswer(first, settle, { ...amounts, replayed: false });
+      await forAll((driver) => expectAnswer(driver, settle, { ...amounts, replayed: true }));
+      await expectAnswer(first, { ...settle, amount: '5' }, { refused: 'exists_with_different_transfers' });
+      expect(Number((await client.balance(owner)).posted) + cost).toBe(0);
+    }
+  });
+
   test.each([50, 100, 150])('gives each destination its share of a cost of %d', (cost) =>
     forAll((driver) => expectShares(driver, cost)),
   );

@@ -4,7 +4,8 @@
  *
  * The first request ends the reservation. It is a post, a void or, after the expiry, a send of the whole cost. All three
  * have the same transaction id, so the ledger accepts only one of them. That request has the cost as a label, so the ledger
- * also refuses a repeat with another cost. A second request sends what the post did not cover.
+ * also refuses a repeat with another cost. A second request sends what the post did not cover. A send that found nothing to
+ * hold is settled like an expired one.
  *
  * The post is divided `per_payee`. Where an older division gives the same result, that one is used, so that the cluster
  * needs no rules version 8. The choice does not depend on the cluster, so a repeat after an upgrade makes the same request.
@@ -14,6 +15,7 @@ import { derivedId } from '../../ledger/commands/derived-id';
 import { formatId, normaliseId } from '../../ledger/commands/identifiers';
 import { ClientReason, invalidArgument, LedgerError } from '../errors';
 import {
+  type BalanceView,
   type CallOptions,
   type GetTransactionOptions,
   type TransactionInput,
@@ -40,6 +42,7 @@ type Division = NonNullable<FollowUpInput['divide']>;
 
 /** The methods of `LedgerClient` that a settlement uses. */
 interface Calls {
+  balances(names: readonly string[], options: CallOptions): Promise<{ readonly balances: readonly BalanceView[] }>;
   getTransfer(id: string, options: GetTransactionOptions): Promise<TransferView>;
   getTransaction(id: string, options: GetTransactionOptions): Promise<TransactionView>;
   transaction(transaction: TransactionInput, options: CallOptions): Promise<TransactionOutcome>;
@@ -58,21 +61,26 @@ interface Reservation {
   /** The canonical id. */
   readonly id: string;
   readonly isTransaction: boolean;
+  /** Empty if the reservation found nothing to hold. */
   readonly holds: readonly TransferView[];
-  readonly firstHold: TransferView;
   /** The minor units that the net payers still have on hold. */
   readonly held: bigint;
   readonly hasExpired: boolean;
 }
 
+/** The ledger of a settlement, with one of its payers and one of its payees. */
+interface Route extends Pick<TransferView, 'debitAccount' | 'creditAccount' | 'ledger'> {
+  readonly scale: number;
+}
+
 export async function settle(host: SettlementHost, id: string, input: SettleInput): Promise<Settlement> {
   if ((input.from === undefined) !== (input.to === undefined))
     throw invalidArgument('Give both from and to, or neither for a single hold.', { field: 'input.from' });
-  return new Settler(host, await findReservation(host, id, input), input).run();
+  const reservation = await findReservation(host, id, input);
+  return new Settler(host, reservation, await routeOf(host, reservation, input), input).run();
 }
 
 class Settler {
-  private readonly scale: number;
   private readonly cost: bigint;
   private readonly details: FlowInput;
   private readonly parties: Pick<SendInput, 'from' | 'to' | 'ledger'>;
@@ -80,11 +88,11 @@ class Settler {
   constructor(
     private readonly host: SettlementHost,
     private readonly reservation: Reservation,
+    private readonly route: Route,
     { cost, from, to, ...details }: SettleInput,
   ) {
-    const { debitAccount, creditAccount, ledger, hold } = reservation.firstHold;
-    this.scale = hold!.amount.split('.')[1]?.length ?? 0;
-    this.cost = costOf(cost, this.scale);
+    const { debitAccount, creditAccount, ledger, scale } = route;
+    this.cost = costOf(cost, scale);
     this.parties = { from: from ?? [{ account: debitAccount }], to: to ?? [{ account: creditAccount }], ledger };
     const labels = { settles: reservation.id, settled_cost: this.format(this.cost) };
     if (Object.keys(labels).some((key) => details.labels?.[key] !== undefined))
@@ -93,14 +101,14 @@ class Settler {
   }
 
   async run(): Promise<Settlement> {
+    if (this.reservation.holds.length === 0) return this.sendWholeCost();
     this.checkBounds();
     const reserved = await this.reservedAmount();
     const covered = this.cost < reserved ? this.cost : reserved;
     const ending = await this.endReservation(covered, reserved);
     if (await this.isTooLate(ending)) {
       await this.untilReleased();
-      const whole = await this.send('settle', this.cost);
-      return this.settlement([whole], 0n, whole.result === 'ok' ? this.cost : 0n);
+      return this.sendWholeCost();
     }
     if (ending.result !== 'ok') return this.settlement([ending], 0n, 0n);
     if (covered === this.cost) return this.settlement([ending], covered, 0n);
@@ -108,6 +116,11 @@ class Settler {
       throw error instanceof LedgerError ? partlySettled(error) : error;
     });
     return this.settlement([ending, rest], covered, rest.result === 'ok' ? this.cost - covered : 0n);
+  }
+
+  private async sendWholeCost(): Promise<Settlement> {
+    const whole = await this.send('settle', this.cost);
+    return this.settlement([whole], 0n, whole.result === 'ok' ? this.cost : 0n);
   }
 
   /** A post shrinks fixed amounts and bounds like shares, and the send of the rest would apply `amount` and `max` again. */
@@ -131,13 +144,13 @@ class Settler {
 
   /** Returns what is on hold, or what an earlier call has posted, so that a repeat makes the same requests. */
   private async reservedAmount(): Promise<bigint> {
-    const { held, firstHold } = this.reservation;
+    const { held, holds } = this.reservation;
     if (held > 0n) return held;
     const earlier = await unlessMissing(
       this.host.step((client, options) => client.getTransaction(this.idOf('settle'), { ...options, pageSize: 1 })),
     );
     // Without an earlier post, the ledger refuses any amount, and its result says how the reservation has ended.
-    return minorOf(earlier?.netTotals?.posted ?? '0') || minorOf(firstHold.hold!.amount) || 1n;
+    return minorOf(earlier?.netTotals?.posted ?? '0') || minorOf(holds[0]!.hold!.amount) || 1n;
   }
 
   private async endReservation(covered: bigint, reserved: bigint): Promise<Outcome> {
@@ -196,11 +209,11 @@ class Settler {
 
   /** A cost of zero becomes a send of nothing, which still uses up the id. */
   private sendOnce(part: string, amount: bigint): Promise<FlowOutcome> {
-    const { debitAccount, creditAccount } = this.reservation.firstHold;
+    const { debitAccount, creditAccount, ledger } = this.route;
     const order =
       amount > 0n
         ? { ...this.parties, amount: this.format(amount), force: true }
-        : { from: [{ account: debitAccount, max: '0' }], to: [{ account: creditAccount }], amount: 'all' };
+        : { from: [{ account: debitAccount, max: '0' }], to: [{ account: creditAccount }], amount: 'all', ledger };
     return this.host.step((client, options) =>
       client.send({ ...this.details, ...order, id: this.idOf(part) }, options),
     );
@@ -230,7 +243,7 @@ class Settler {
   }
 
   private format(minor: bigint): string {
-    return formatMinor(minor, this.scale);
+    return formatMinor(minor, this.route.scale);
   }
 }
 
@@ -254,13 +267,38 @@ async function findReservation(host: SettlementHost, id: string, { from }: Settl
   return found;
 }
 
+/** Without a hold, only the parties can tell the ledger. Some may not exist yet, because the send can open them. */
+async function routeOf(host: SettlementHost, reservation: Reservation, input: SettleInput): Promise<Route> {
+  const [first] = reservation.holds;
+  if (first) return { ...first, scale: scaleOf(first.hold!.amount) };
+  const { from = [], to = [] } = input;
+  const names = [...from, ...to].map(({ account }) => account);
+  const { balances } = await host.step((client, options) => client.balances(names, options));
+  const [payer, payee, known] = [from[0], to[0], balances.find(({ ledger }) => ledger !== '')];
+  if (!payer || !payee || !known) {
+    const message = `The reservation ${reservation.id} holds nothing, so from and to must name accounts, of which one exists.`;
+    throw invalidArgument(message, { field: 'input.from' });
+  }
+  return {
+    debitAccount: payer.account,
+    creditAccount: payee.account,
+    ledger: known.ledger,
+    scale: scaleOf(known.posted),
+  };
+}
+
 async function readReservation(host: SettlementHost, id: string, isTransaction: boolean): Promise<Reservation> {
   const found = await host.step<{ id: string; transfers: readonly TransferView[]; held: string | undefined }>(
     async (client, limits) => {
       const options = { ...limits, pageSize: 1 };
       if (isTransaction) {
         const transaction = await client.getTransaction(id, options);
-        return { id: transaction.id, transfers: transaction.transfers, held: transaction.netTotals?.held };
+        const { result, transfers, netTotals } = transaction;
+        return {
+          id: transaction.id,
+          transfers,
+          held: result === 'ok' && transfers.length === 0 ? '0' : netTotals?.held,
+        };
       }
       const transfer = await client.getTransfer(id, options);
       const held = transfer.hold?.status === 'pending' ? transfer.hold.amount : '0';
@@ -268,13 +306,12 @@ async function readReservation(host: SettlementHost, id: string, isTransaction: 
     },
   );
   const holds = found.transfers.filter(({ hold }) => hold);
-  const [firstHold] = holds;
-  if (firstHold === undefined || found.held === undefined)
+  if ((holds.length === 0 && found.transfers.length > 0) || found.held === undefined)
     throw invalidArgument(`${id} is no reservation: it has placed no hold, or is in several ledgers.`, {
       field: 'reservation',
     });
   const hasExpired = found.transfers.some(({ hold }) => hold?.status === 'expired');
-  return { id: found.id, isTransaction, holds, firstHold, held: minorOf(found.held), hasExpired };
+  return { id: found.id, isTransaction, holds, held: minorOf(found.held), hasExpired };
 }
 
 function unlessMissing<T>(lookup: Promise<T>): Promise<T | undefined> {
@@ -287,6 +324,10 @@ function unlessMissing<T>(lookup: Promise<T>): Promise<T | undefined> {
 /** The ledger writes amounts with all their decimal places. */
 function minorOf(amount: string): bigint {
   return BigInt(amount.replace('.', ''));
+}
+
+function scaleOf(amount: string): number {
+  return amount.split('.')[1]?.length ?? 0;
 }
 
 /** The cost is checked here, because the ledger would notice a bad one only after the first request. */

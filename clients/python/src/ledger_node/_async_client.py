@@ -10,7 +10,6 @@ from typing import Self
 from google.protobuf.message import Message
 
 from ._accounting import AccountingCalls
-from ._accounts import AccountCalls
 from ._arguments import names_wrong_arguments
 from ._books import BookCalls
 from ._caller import Caller, Kind, M
@@ -24,7 +23,7 @@ from ._values import names
 
 
 @names_wrong_arguments
-class AsyncClient(AccountCalls, SettlementCalls, EventCalls, AccountingCalls, BookCalls, SqlCalls):
+class AsyncClient(SettlementCalls, EventCalls, AccountingCalls, BookCalls, SqlCalls):
     """Share one client among the tasks of one event loop, so that it can batch their calls.
 
     Until that loop has ended, a call from another loop raises a RuntimeError and sends nothing.

@@ -2,7 +2,8 @@
 
 The first request ends the reservation. It is a post, a void or, after the expiry, a send of the whole cost. All three
 have the same transaction id, so the ledger accepts only one of them. That request has the cost as a label, so the
-ledger also refuses a repeat with another cost. A second request sends what the post did not cover.
+ledger also refuses a repeat with another cost. A second request sends what the post did not cover. A send that
+found nothing to hold is settled like an expired one.
 
 The post is divided `per_payee`. Where an older division gives the same result, that one is used, so that the cluster
 needs no rules version 8. The choice does not depend on the cluster, so a repeat after an upgrade makes the same post.
@@ -21,6 +22,7 @@ from typing import Unpack, cast
 from grpc import StatusCode
 
 from . import _errors as errors
+from ._accounts import AccountCalls
 from ._arguments import names_wrong_arguments
 from ._history import HistoryCalls
 from ._ids import Id, derived_id, id_text
@@ -54,7 +56,7 @@ class Settlement:
 
 
 @names_wrong_arguments
-class SettlementCalls(MoneyCalls, HistoryCalls):
+class SettlementCalls(AccountCalls, MoneyCalls, HistoryCalls):
     async def settle(
         self,
         reservation: Id,
@@ -107,6 +109,7 @@ class _Reservation:
     id: str
     is_transaction: bool
     holds: list[PastTransfer]
+    """Empty if the reservation found nothing to hold."""
     first_amount: Decimal
     held: Decimal
     """What the net payers still have on hold."""
@@ -120,24 +123,41 @@ class _Reservation:
         return "proportional" if len(payees) == len(self.holds) else None
 
 
+@dataclass(slots=True)
+class _Route:
+    """The ledger of a settlement, with one of its payers and one of its payees."""
+
+    ledger: str
+    scale: int
+    payer: str
+    payee: str
+
+
+def _scale_of(amount: Decimal) -> int:
+    return len(format(amount, "f").partition(".")[2])
+
+
 class _Settler:
     """Amounts are minor units, because the arithmetic of Decimal rounds to the caller's context."""
 
     has_posted = False
     _reservation: _Reservation
-    _scale: int
+    _route: _Route
 
     def __init__(self, client: SettlementCalls, deadline: float, details: Details) -> None:
         self._client, self._deadline, self._details = client, deadline, details
 
     async def run(self, id: str, cost_text: str, parties: pb.SendRequest | None) -> Settlement:
         self._reservation = await self._find(id, has_parties=parties is not None)
-        self._scale = len(format(self._reservation.first_amount, "f").partition(".")[2])
+        self._route = await self._find_route(parties)
         cost = self._minor(cost_text)
         labels = {"settles": self._reservation.id, "settled_cost": self._text(cost)}
         if labels.keys() & (own_labels := self._details.get("labels") or {}).keys():
             raise ValueError("The call itself sets the labels settles and settled_cost.")
         self._details["labels"] = {**own_labels, **labels}
+        if not self._reservation.holds:
+            whole = await self._send("settle", cost, parties)
+            return Settlement(Decimal(self._text(0)), Decimal(self._text(cost)), [whole])
         if parties is not None:
             self._check_bounds(cost, parties)
         reserved = await self._reserved()
@@ -171,10 +191,24 @@ class _Settler:
             raise ValueError(f"The reservation {id} is a send or a transaction. Give sources and destinations.")
         return found
 
+    async def _find_route(self, parties: pb.SendRequest | None) -> _Route:
+        """Without a hold, only the parties can tell the ledger. Some may not exist yet, as the send can open them."""
+        found = self._reservation
+        if found.holds or parties is None:
+            first = found.holds[0]
+            return _Route(first.ledger, _scale_of(found.first_amount), first.debit_account, first.credit_account)
+        payers, payees = ([one.account for one in side] for side in (getattr(parties, "from"), parties.to))
+        for balance in await self._client.balances(payers + payees, timeout=self._time_left()):
+            if balance and payers and payees:
+                return _Route(balance.ledger, _scale_of(balance.posted), payers[0], payees[0])
+        raise ValueError(f"The reservation {found.id} holds nothing, so one of the sources or destinations must exist.")
+
     async def _read(self, id: str, is_transaction: bool) -> _Reservation:
         if is_transaction:
             transaction = await self._client.get_transaction(id, timeout=self._time_left())
             id, transfers = transaction.id, transaction.transfers
+            if transaction.result == "ok" and not transfers:
+                return _Reservation(id, True, [], Decimal(0), Decimal(0), has_expired=False)
             held = transaction.net.held if transaction.net else None
         else:
             transfer = await self._client.get_transfer(id, timeout=self._time_left())
@@ -283,13 +317,14 @@ class _Settler:
 
     async def _send_once(self, part: str, amount: int, parties: pb.SendRequest | None) -> Receipt:
         """A cost of zero becomes a send of nothing, which still uses up the id."""
-        hold, details = self._reservation.holds[0], self._details
+        route, details = self._route, self._details
         if amount:
-            request = deepcopy(parties) if parties else send_request(hold.debit_account, hold.credit_account)
-            request.amount, request.ledger, details = self._text(amount), hold.ledger, {**details, "force": True}
+            request = deepcopy(parties) if parties else send_request(route.payer, route.payee)
+            request.amount, details = self._text(amount), {**details, "force": True}
         else:
-            request = send_request([Source(hold.debit_account, max=0)], hold.credit_account)
+            request = send_request([Source(route.payer, max=0)], route.payee)
             request.amount = "all"
+        request.ledger = route.ledger
         return await self._client._transact("Send", request, self._id(part), details, self._time_left())
 
     def _time_left(self) -> float:
@@ -303,12 +338,12 @@ class _Settler:
     def _minor(self, text: str) -> int:
         """This also checks the cost, because the ledger would notice a bad one only after the first request."""
         match = _DECIMAL.fullmatch(text)
-        if match and len(fraction := (match[2] or "").rstrip("0")) <= self._scale:
-            digits = (match[1] + fraction.ljust(self._scale, "0")).lstrip("0")
+        if match and len(fraction := (match[2] or "").rstrip("0")) <= self._route.scale:
+            digits = (match[1] + fraction.ljust(self._route.scale, "0")).lstrip("0")
             if len(digits) <= _MAX_DIGITS:
                 return int(digits or "0")
-        limits = f"up to {_MAX_DIGITS} digits and {self._scale} decimal places"
+        limits = f"up to {_MAX_DIGITS} digits and {self._route.scale} decimal places"
         raise ValueError(f"The cost must be a plain decimal of {limits}, not {text!r}.")
 
     def _text(self, minor: int) -> str:
-        return format(Decimal(f"{minor}E-{self._scale}"), "f")
+        return format(Decimal(f"{minor}E-{self._route.scale}"), "f")
