@@ -62,6 +62,8 @@ export interface DetectOptions {
   readonly format: string | undefined;
   /** The value of `--controls`. */
   readonly withControls?: boolean;
+  /** Whether `--derive-ids` was given. */
+  readonly derivesIds?: boolean;
   /** Directory for temporary files. */
   readonly folder: string;
   readonly signal: AbortSignal;
@@ -90,7 +92,7 @@ export async function detectFileFormat(
     return { format, records: jsonFormOf(head), table: undefined, zone, isRefusedJson, open };
   }
   if (form.format === undefined) rejectUnsupportedFormats(text);
-  const { entryProfile, unusedColumns = [], warning } = kindOfTable(text, profile);
+  const { entryProfile, unusedColumns = [], warning } = kindOfTable(text, profile, form.derivesIds ?? false);
   // The refused rows of a bank file must be importable with the same options as the original file.
   const isRefusedBankRows =
     /^\ufeff?line,result,message,/.test(text) && text.split('\n', 1)[0]?.includes(BANK_TABLE_HEADER);

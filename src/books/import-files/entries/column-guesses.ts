@@ -29,6 +29,7 @@ export class ColumnGuesses {
   /** A column that may have the currency of the amounts, or only that of the invoice behind them. */
   private readonly currencyColumn: number;
   private currencyDoubt: { readonly line: number; readonly message: string } | undefined;
+  private mergeWarning: string | undefined;
   private firstOppositeLine: number | undefined;
   private hasAgreeingSign = false;
 
@@ -53,7 +54,8 @@ export class ColumnGuesses {
   /** The doubts that do not stop the import because of `--ignore-columns`. */
   get warnings(): string[] {
     const doubt = this.currencyDoubt;
-    return [this.account.warning, doubt && `line ${doubt.line}: ${doubt.message}`].filter((each) => each !== undefined);
+    const currencyWarning = doubt && `line ${doubt.line}: ${doubt.message}`;
+    return [this.account.warning, this.mergeWarning, currencyWarning].filter((each) => each !== undefined);
   }
 
   /** Throws RowError if the row contradicts a choice. */
@@ -75,14 +77,20 @@ export class ColumnGuesses {
   }
 
   /** Throws RowError if another column divides the entries into several transactions that each balance. */
-  checkTransaction(entries: readonly (AccountAmount & { readonly otherIds: readonly string[] | undefined })[]): void {
+  checkTransaction(
+    name: string,
+    entries: readonly (AccountAmount & { readonly otherIds: readonly string[] | undefined })[],
+  ): void {
     for (const [i, { title }] of this.transactionRivals.entries()) {
       const sums = new Map<string, Decimal>();
       for (const { otherIds, amount } of entries)
         if (!amount.isZero()) sums.set(otherIds![i]!, (sums.get(otherIds![i]!) ?? ZERO).plus(amount));
       if (sums.size < 2 || sums.has('') || ![...sums.values()].every((sum) => sum.isZero())) continue;
       const advice = `add --map ${quoted(`transaction=${title}`)}, or ${this.keepOption('transaction')} to book them as one`;
-      throw new RowError(`consists of ${sums.size} transactions according to the column ${title}; ${advice}`);
+      const problem = `consists of ${sums.size} transactions according to the column ${title}`;
+      // The balances are the same either way, and scripts with this option rely on the ids.
+      if (!this.table.options.mapping.ignoresColumns) throw new RowError(`${problem}; ${advice}`);
+      this.mergeWarning ??= `transaction ${name} ${problem}, and is booked as one because of --ignore-columns; ${advice}`;
     }
   }
 

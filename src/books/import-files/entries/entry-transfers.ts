@@ -257,7 +257,7 @@ class EntryTransfers {
     const { transaction, transferAt } = transactionIdsOf(name, this.passes.reader.namespace);
     const moving = rows.filter(({ fate }) => fate === undefined);
     const entries = withoutCopies(moving, this.table.profile.copies);
-    this.guesses.checkTransaction(entries);
+    this.guesses.checkTransaction(name, entries);
     const pairs = this.days.pair(name, rows, entries);
     for (const { fate } of rows) if (fate) fates.add(fate);
     if (entries.length < moving.length) fates.add('copy', moving.length - entries.length);

@@ -14,6 +14,7 @@ type Field = keyof typeof ENTRY_TITLES;
 
 /** A table with one of these columns has transfers, or is a statement. */
 const OTHER_KINDS_FIELDS = ['from', 'to', 'own_account', 'pending_id', 'reverses'];
+const BOOKING_FIELDS = ['account', 'transaction', 'amount', 'debit', 'credit'] as const;
 /** A list of accounts can say when each was created, but has no other dates. */
 const BOOKING_DATE_TITLES = ENTRY_TITLES.effective_time.filter((title) => !/^(?:created|inserted)/.test(title));
 
@@ -65,8 +66,9 @@ interface Header {
 /**
  * Throws a UsageError if the table has a column `name`, but does not show whether it is a list of accounts.
  * @param head the start of the file
+ * @param derivesIds whether `--derive-ids` was given, which a journal without ids needs
  */
-export function kindOfTable(head: string, given: ImportProfile): TableKind {
+export function kindOfTable(head: string, given: ImportProfile, derivesIds: boolean): TableKind {
   const mapping = mappingOf(given);
   const fields = [...mapping.map.keys(), ...mapping.set.keys()];
   const header = headerOf(given.columns ?? head, mapping);
@@ -81,7 +83,8 @@ export function kindOfTable(head: string, given: ImportProfile): TableKind {
   // Accounting programs put the customer or supplier into `name`, which otherwise means a list of accounts.
   const columns = journalColumnsOf(header, mapping);
   if (given.kind === 'accounts') return { unusedColumns: columns };
-  if (hasNames && mayListAccounts(header, mapping)) {
+  if (hasNames && columns.length === 0 && !BOOKING_FIELDS.some((field) => hasRule(field, mapping))) return {};
+  if (hasNames && mayListAccounts(header, mapping, derivesIds)) {
     if (columns.length === 0) return {};
     const doubt = `the column name means a list of accounts, but with ${columns.join(', ')}, the rows look like journal entries`;
     if (mapping.ignoresColumns) return { warning: `${doubt}. They are read as accounts; otherwise ${KIND_ADVICE}` };
@@ -107,15 +110,18 @@ function hasSides({ has }: Header): boolean {
   return has('debit') && has('credit');
 }
 
-function mayListAccounts(header: Header, mapping: MappingRules): boolean {
+function mayListAccounts(header: Header, mapping: MappingRules, derivesIds: boolean): boolean {
   const { names, has } = header;
   const isDated = names.some((name) => name !== '' && BOOKING_DATE_TITLES.includes(name));
   if (hasSides(header) && has('transaction')) return false;
   if (isDated && hasSides(header)) return false;
   if (isDated && has('amount')) {
     // Scripts of earlier releases open accounts from such a table, so only its rows can show that it is a journal.
-    if (!mapping.ignoresColumns || has('transaction') || has('direction') || mayBalance(header)) return false;
-    if (namesEachAccount(header)) return true;
+    if (!mapping.ignoresColumns || has('transaction')) return false;
+    // Opening balances cancel out too, but without ids they could not be imported as a journal.
+    const mayBeEntries = has('direction') || mayBalance(header);
+    if (namesEachAccount(header) && !(mayBeEntries && derivesIds)) return true;
+    if (mayBeEntries) return false;
   } else if (!isComplete(header) && !hasSides(header)) return true;
   const rows = header.rows();
   const repeats = (column: number): boolean => {
@@ -160,8 +166,8 @@ function mayBalance({ names, rows }: Header): boolean {
 
 function journalColumnsOf({ names }: Header, mapping: MappingRules): string[] {
   const named = namedColumns(mapping);
-  const fields = ['account', 'transaction', 'amount', 'debit', 'credit'] as const;
-  return names.filter((name) => name !== '' && !named.has(name) && fields.some((f) => ENTRY_TITLES[f].includes(name)));
+  const isFree = (name: string): boolean => name !== '' && !named.has(name);
+  return names.filter((name) => isFree(name) && BOOKING_FIELDS.some((field) => ENTRY_TITLES[field].includes(name)));
 }
 
 function entryProfileOf(header: Header, given: ImportProfile): ImportProfile {

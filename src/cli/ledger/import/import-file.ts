@@ -57,7 +57,8 @@ async function importFile(
   await withInput(terminal, file, options.sheet, async (path, sheet, folder) => {
     if (sheet) describeSheet(session, sheet, options.sheet !== undefined);
     const detectOptions = { isSheet: sheet !== undefined, format: options.format, folder, signal: terminal.signal };
-    const input = await detectFileFormat(path, overrides, { ...detectOptions, withControls: options.controls });
+    const given = { withControls: options.controls, derivesIds: options.deriveIds !== undefined };
+    const input = await detectFileFormat(path, overrides, { ...detectOptions, ...given });
     if (options.controls && input.format === 'csv')
       throw new UsageError('import --controls: the file must be JSON or an export of `ledger account list`');
     const kind = profile.kind === 'entries' ? 'transfers' : profile.kind;

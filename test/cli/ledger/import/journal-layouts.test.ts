@@ -181,6 +181,14 @@ describe('a guess is checked against the file', () => {
     expect(await run(text, '--ignore-columns')).toMatchObject({ exitCode: 0, stderr: matching('warning.*is EUR') });
   });
 
+  test('with --ignore-columns, a second column of ids only causes a warning', async () => {
+    const { run, posted } = newBooks();
+    const text = 'txn,voucher_no,account,amount\n1,7,@a,1\n1,7,@b,-1\n1,8,@a,2\n1,8,@b,-2';
+    const stderr = matching('warning: transaction 1 consists of 2 transactions');
+    expect(await run(text, '--ignore-columns')).toMatchObject({ exitCode: 0, stderr });
+    expect(posted('a', 'b')).toEqual(['3.00', '-3.00']);
+  });
+
   const day = '2025-03-03';
   test.each([
     [
@@ -208,11 +216,26 @@ describe('a guess is checked against the file', () => {
   test.each([
     ['100', '250'],
     ['"1,000.00"', '-20.00'],
+    ['100', '-100'],
   ])('with --ignore-columns, dates and the amounts %s and %s leave it a list of accounts', async (one, other) => {
     const name = node.newName();
     const text = `name,account,date,amount\n${name}a,1001,2025-01-02,${one}\n${name}b,1002,2025-01-02,${other}`;
     const result = await node.run('import', node.file(text), '--ledger', 'USD', '--ignore-columns');
     expect(result).toMatchObject({ exitCode: 0, stderr: matching('warning.*--kind') });
+    expect(await node.client.accountHandles([`${name}a`, `${name}b`])).toHaveLength(2);
+  });
+
+  test('with --derive-ids, such amounts that cancel out are a journal', async () => {
+    const { run, posted } = newBooks();
+    await run('name,account,date,amount\nCash,@a,2025-01-02,-7\nEquity,@b,2025-01-02,7', '--ignore-columns');
+    expect(posted('a', 'b')).toEqual(['-7.00', '7.00']);
+  });
+
+  test('a list of accounts stays one if options give its other columns a use', async () => {
+    const name = node.newName();
+    const text = `name,account,date,amount\n${name}a,1001,2020-01-02,5\n${name}b,1002,2020-01-02,-5`;
+    const options = '--ledger USD --map imported_time=date --label number={account} --label opening={amount}';
+    expect(await node.run('import', node.file(text), ...options.split(' '))).toMatchObject({ exitCode: 0 });
     expect(await node.client.accountHandles([`${name}a`, `${name}b`])).toHaveLength(2);
   });
 
