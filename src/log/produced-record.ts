@@ -30,6 +30,8 @@ export interface ProducedRecord {
 
 export const RECORD_KEY_MAX_BYTES = 1_024;
 export const IDEMPOTENCY_KEY_MAX_BYTES = 64;
+/** Begins an idempotency key that a node has derived from the key of a call. Such keys have a limit of their own. */
+export const DERIVED_KEY_PREFIX = 'call-digest:';
 
 export const NO_KEY = Buffer.alloc(0);
 const HEADER_BYTES = 4;

@@ -2,7 +2,7 @@ import { MAX_IDEMPOTENCY_KEYS, MAX_PRODUCERS, ProducerCheck } from '../../src/gr
 import { LedgerState } from '../../src/ledger/state';
 import { MAX_OLDER_RUNS, PRODUCER_RETENTION_MICROS } from '../../src/ledger/metadata/producer-table';
 import { payloadOf, type BatchHeader } from '../../src/log/batch';
-import { encodeProducedChunk, NO_KEY, type ProducedRecord } from '../../src/log/produced-record';
+import { DERIVED_KEY_PREFIX, encodeProducedChunk, NO_KEY, type ProducedRecord } from '../../src/log/produced-record';
 import type { AppendDecision } from '../../src/raft/replica/append-check';
 import { ListMachine } from '../support/list-machine';
 import { type Member, ReplicaCluster } from '../raft/replica/cluster';
@@ -179,6 +179,19 @@ test('a partition at its limit of idempotency keys takes new ones a day later', 
   leader.time += PRODUCER_RETENTION_MICROS + 1;
   expect(leader.append(keyed('new'))).toBe('append');
   jest.restoreAllMocks();
+});
+
+test('derived keys and other keys have a limit each', () => {
+  const leader = new Leader();
+  const { keys } = leader.state.reader.producers;
+  for (let i = 0; i < MAX_IDEMPOTENCY_KEYS; i++) keys.add(`${DERIVED_KEY_PREFIX}${i}`, i, leader.time, 0);
+  expect(leader.append(keyed(`${DERIVED_KEY_PREFIX}new`))).toBe('TOO_MANY_IDEMPOTENCY_KEYS');
+  expect(leader.append(keyed('own'))).toBe('append');
+  leader.apply();
+  leader.time += PRODUCER_RETENTION_MICROS + 1;
+  expect(leader.append(keyed(`${DERIVED_KEY_PREFIX}new`))).toBe('append');
+  leader.apply();
+  expect([keys.count, keys.derivedCount]).toEqual([1, 1]);
 });
 
 /** A state machine that lists the writes, and makes its decisions with the real ledger state. */

@@ -3,10 +3,11 @@
  * make the caller's retries unsafe.
  */
 import { isUtf8 } from 'node:buffer';
+import { hash } from 'node:crypto';
 import { type IncomingMessage } from 'node:http';
-import { formatId, normaliseId } from '../../ledger/commands/identifiers';
+import { formatId, normaliseId, TEXT_ID_MAX_BYTES } from '../../ledger/commands/identifiers';
 import { type ApiError, invalid } from '../../service/errors';
-import { checkIdempotencyKey, idOfKey } from '../../service/ledger/repeated-changes';
+import { checkIdempotencyKey } from '../../service/ledger/repeated-changes';
 import { type JsonObject } from './body';
 import { type Route } from './route';
 
@@ -31,6 +32,11 @@ export function idempotencyKeyOf(request: IncomingMessage, route: Route): string
   const key = /^"((?:[^"\\]|\\["\\])*)"$/.exec(text)?.[1]?.replace(/\\(.)/g, '$1') ?? text;
   checkIdempotencyKey(key);
   return key;
+}
+
+/** Returns the id that a key stands for. A key that is too long for an id, or for a record's key, is hashed. */
+function idOfKey(key: string): string {
+  return Buffer.byteLength(key) <= TEXT_ID_MAX_BYTES ? key : hash('sha256', key);
 }
 
 /** Returns the body with the key as its id. Throws INVALID_ARGUMENT if the body has a different id. */

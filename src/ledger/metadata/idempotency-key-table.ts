@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import { DERIVED_KEY_PREFIX } from '../../log/produced-record';
 import { readInteger } from '../codecs/int64';
 
 const PAGE_BYTES = 64 << 10;
@@ -37,6 +38,7 @@ export class IdempotencyKeyTable {
   private readonly pages: Page[] = [];
   /** The address of each key: its page number times PAGE_BYTES, plus its position in the page. */
   private readonly addresses = new Map<string, number>();
+  private derivedKeys = 0;
 
   constructor(private readonly retentionMicros: number) {}
 
@@ -47,6 +49,11 @@ export class IdempotencyKeyTable {
   /** Number of stored keys, including some that have expired. */
   get count(): number {
     return this.addresses.size;
+  }
+
+  /** How many of `count` begin with DERIVED_KEY_PREFIX. */
+  get derivedCount(): number {
+    return this.derivedKeys;
   }
 
   /** Returns the offset of the record with this key, unless the key has expired at `time`. */
@@ -123,6 +130,7 @@ export class IdempotencyKeyTable {
   private append(key: string, entry: Buffer, time: number, digest: number): void {
     const page = this.pageWithRoomFor(entry.length);
     page.digests.writeUIntLE(digest, digestPositionOfEntry(page.used), DIGEST_BYTES);
+    if (key.startsWith(DERIVED_KEY_PREFIX) && !this.addresses.has(key)) this.derivedKeys++;
     this.addresses.set(key, page.number * PAGE_BYTES + page.used);
     page.used += entry.copy(page.bytes, page.used);
     page.time = time;
@@ -147,7 +155,10 @@ export class IdempotencyKeyTable {
     for (let at = 0; at < used;) {
       const end = at + HEADER_BYTES + bytes.readUInt8(at + HEADER_BYTES - 1);
       const key = bytes.toString('utf8', at + HEADER_BYTES, end);
-      if (this.addresses.get(key) === number * PAGE_BYTES + at) this.addresses.delete(key);
+      if (this.addresses.get(key) === number * PAGE_BYTES + at) {
+        this.addresses.delete(key);
+        if (key.startsWith(DERIVED_KEY_PREFIX)) this.derivedKeys--;
+      }
       at = end;
     }
   }

@@ -1,8 +1,11 @@
 /** `Produce` with the metadata `idempotency-key`, on a real node, because only its leader detects duplicates. */
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
+import { NodeError } from '../../../src/errors/node-error';
+import { RecordType } from '../../../src/log/chunk';
 import { clientDefinition } from '../../../src/proto/load';
 import { DevNode } from '../../docs/dev-node';
-import { call, failureOf } from '../../support/api-servers';
+import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
+import { SingleNodePort } from '../../support/single-node-port';
 
 const { CreateStream, Produce } = clientDefinition('log.v1.Log');
 
@@ -20,29 +23,50 @@ afterAll(async () => {
   await node.stop();
 });
 
-async function produce(key: string, value: string, fields = {}) {
+async function produce(key: string, value: string, fields = {}, client = log) {
   const metadata = new Metadata();
   metadata.set('idempotency-key', key);
-  return (await call(log, Produce, { record: { value: Buffer.from(value) }, ...fields }, { metadata })).response;
+  return (await call(client, Produce, { record: { value: Buffer.from(value) }, ...fields }, { metadata })).response;
 }
 
 test.each([
   ['order-7', ''],
-  ['k'.repeat(255), ''],
+  ['k'.repeat(300), ''],
   ['order-7', 'orders'],
-])('a record is appended once (%#)', async (key, stream) => {
-  const first = await produce(key, 'paid', { stream });
-  expect(first.replayed).toBe(false);
-  expect(await produce(key, 'paid', { stream })).toEqual({ ...first, replayed: true });
-  expect(await failureOf(produce(key, 'shipped', { stream }))).toMatchObject({ reason: 'IDEMPOTENCY_KEY_REUSED' });
+])('a retry is appended once, and so is each other record with its key (%#)', async (key, stream) => {
+  const records = [{ value: 'paid' }, { value: 'shipped' }, { value: 'paid', key: 'customer-1' }];
+  for (const { value, key: recordKey = '' } of records) {
+    const fields = { stream, record: { value: Buffer.from(value), key: Buffer.from(recordKey) } };
+    const first = await produce(key, value, fields);
+    expect(first.replayed).toBe(false);
+    expect(await produce(key, value, fields)).toEqual({ ...first, replayed: true });
+  }
+  expect(await produce('another key', `paid ${key}`, { stream })).toMatchObject({ replayed: false });
+  expect(await produce('a third key', `paid ${key}`, { stream })).toMatchObject({ replayed: false });
 });
 
-test('the metadata shares its keys with the field, and gives way to the field or a producer id', async () => {
-  const { offset } = await produce('a', 'paid');
-  expect(await produce('b', 'paid', { idempotency_key: 'a' })).toMatchObject({ offset, replayed: true });
+test('the metadata takes no key from the field, and gives way to the field or a producer id', async () => {
+  await produce('a', 'paid');
+  const own = await produce('a', 'shipped', { idempotency_key: 'a' });
+  expect(own.replayed).toBe(false);
+  expect(await produce('b', 'shipped', { idempotency_key: 'a' })).toEqual({ ...own, replayed: true });
   expect(await produce('a', 'paid', { producer_id: '7' })).toMatchObject({ replayed: false });
 });
 
-test('a key that is too long is refused', async () => {
-  expect(await failureOf(produce('k'.repeat(256), 'paid'))).toMatchObject({ reason: 'IDEMPOTENCY_KEY_INVALID' });
-});
+test.each(['TOO_MANY_IDEMPOTENCY_KEYS', 'MEMORY_FULL'] as const)(
+  'a partition that answers %s gets the record without the key of the metadata',
+  async (reason) => {
+    const port = new SingleNodePort();
+    port.beforeCommit = ({ chunk }) => {
+      if (chunk[0] === RecordType.Produced) throw new NodeError(reason, 'There is no room for another key.');
+    };
+    const api = await new GrpcTestServer(port).listen();
+    try {
+      const client = api.client('log.v1.Log');
+      expect(await produce('a', 'paid', {}, client)).toMatchObject({ offset: '0', replayed: false });
+      expect(await failureOf(produce('a', 'paid', { idempotency_key: 'a' }, client))).toMatchObject({ reason });
+    } finally {
+      await api.close();
+    }
+  },
+);

@@ -1,14 +1,18 @@
 /** Handles Produce calls, either singly or as a combination. All records of a combination go to the same partition. */
-import { type ProducedRecord } from '../../../log/produced-record';
+import { hash } from 'node:crypto';
+import { NodeError } from '../../../errors/node-error';
+import { DERIVED_KEY_PREFIX, type ProducedRecord } from '../../../log/produced-record';
 import { type ProduceRequest, type ProduceResponseOut } from '../../../proto/generated/log-v1';
 import { streamObject } from '../../../security/permissions/objects';
 import { type CallContext } from '../../../service/call-context';
 import { noteRefusal } from '../../../service/deadline';
-import { checkIdempotencyKey, idOfKey } from '../../../service/ledger/repeated-changes';
 import { AppendCombiner } from '../../../service/streams/append-combiner';
+import { appendRecords } from '../../../service/streams/append-records';
 import { FailedCall, type CallCombiner, mapCalls } from './call-combiner';
 import { type GrpcApi } from '../grpc-api';
 import { destinationOf, producedRecord, produceResponse } from '../record-codec';
+
+const DIGEST_BYTES = 16;
 
 export class ProduceCombiner implements CallCombiner<ProduceRequest, ProduceResponseOut> {
   private readonly appendCombiner: AppendCombiner;
@@ -33,15 +37,19 @@ export class ProduceCombiner implements CallCombiner<ProduceRequest, ProduceResp
     requests: readonly ProduceRequest[],
     context: CallContext,
   ): Promise<(ProduceResponseOut | FailedCall)[]> {
-    const { limits, partitions } = this.api;
+    const { limits, node, partitions } = this.api;
     const first = requests[0]!;
     context.access.authorize('produce', streamObject(first.stream));
-    const recordsOrFailures = mapCalls(requests, (request) => producedRecord(withKeyOf(context, request), limits));
+    const recordsOrFailures = mapCalls(requests, (request) => withKeyOf(context, producedRecord(request, limits)));
     for (const one of recordsOrFailures) if (one instanceof FailedCall) noteRefusal(context.budget, one.error);
     const records = recordsOrFailures.filter((record): record is ProducedRecord => !(record instanceof FailedCall));
     if (records[0] === undefined) return recordsOrFailures.filter((record) => record instanceof FailedCall);
     const [to] = await partitions.choose([destinationOf(first, records[0])], context.budget);
-    const appendedRecords = await this.appendCombiner.append(to!, records, context);
+    const appendedRecords = await this.appendCombiner.append(to!, records, context).catch((error: unknown) => {
+      if (first.idempotency_key !== '' || records[0]!.idempotencyKey === '' || !lacksRoomForKey(error)) throw error;
+      // The partition has found that the record is new. Programs that never relied on the key must not be refused.
+      return appendRecords(node, to!.port, [{ ...records[0]!, idempotencyKey: '' }], context);
+    });
     let next = 0;
     return recordsOrFailures.map((record) =>
       record instanceof FailedCall ? record : produceResponse(appendedRecords[next++]!, to!.partition),
@@ -49,11 +57,19 @@ export class ProduceCombiner implements CallCombiner<ProduceRequest, ProduceResp
   }
 }
 
-/** The metadata of a unary call stands in for the field. A record that names itself is already safe to repeat. */
-function withKeyOf({ idempotencyKey }: CallContext, request: ProduceRequest): ProduceRequest {
-  if (!idempotencyKey || !hasNoDeduplication(request)) return request;
-  checkIdempotencyKey(idempotencyKey);
-  return { ...request, idempotency_key: idOfKey(idempotencyKey) };
+/**
+ * Lets the metadata of a unary call identify a record that does not identify itself. An interceptor may send one key
+ * with several records, so only the same record of the same caller counts as a retry.
+ */
+function withKeyOf({ caller, idempotencyKey }: CallContext, record: ProducedRecord): ProducedRecord {
+  if (!idempotencyKey || record.idempotencyKey !== '' || record.producer) return record;
+  const content = [caller.subject, idempotencyKey, record.key.toString('base64'), hash('sha256', record.value)];
+  const digest = hash('sha256', JSON.stringify(content), 'buffer').toString('base64url', 0, DIGEST_BYTES);
+  return { ...record, idempotencyKey: DERIVED_KEY_PREFIX + digest };
+}
+
+function lacksRoomForKey(error: unknown): boolean {
+  return error instanceof NodeError && ['TOO_MANY_IDEMPOTENCY_KEYS', 'MEMORY_FULL'].includes(error.reason);
 }
 
 /**
