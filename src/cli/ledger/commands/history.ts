@@ -34,6 +34,7 @@ const MAX_PAGE_SIZE = 1_000;
 const SIDES = ['debit', 'credit'] as const;
 
 const GROUPS = ['transfer', 'transaction'] as const;
+const LOCAL_TIMES_HELP = 'show times in your time zone instead of UTC';
 
 interface StatementFlags extends RangeFlags, SubaccountFlags {
   readonly group: (typeof GROUPS)[number];
@@ -55,6 +56,7 @@ interface ListFlags extends RangeFlags {
   readonly maxAmount?: string;
   readonly limit?: number;
   readonly pageToken?: string;
+  readonly localTimes: boolean;
 }
 
 export function addHistoryCommands(program: Command, session: () => Session): void {
@@ -67,7 +69,7 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
     ),
   )
     .option('--group <transfer|transaction>', 'what each row stands for', oneOf('--group', GROUPS), 'transfer')
-    .option('--local-times', 'write the times of CSV in your time zone, as the table does', false)
+    .option('--local-times', LOCAL_TIMES_HELP, false)
     .action((name: string, flags: StatementFlags) => runStatement(session(), name, withPoints(flags)));
   addDailyBalancesCommand(program, session);
   addRangeOptions(program.command('transfers').description('list transfers that match the filters, one page at a time'))
@@ -91,6 +93,7 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
       wholeNumberParser('--limit', 1, MAX_PAGE_SIZE),
     )
     .option('--page-token <token>', 'continue after the page that printed this token')
+    .option('--local-times', LOCAL_TIMES_HELP, false)
     .action((flags: ListFlags) => transfers(session(), withPoints(flags)));
 }
 
@@ -120,19 +123,24 @@ async function* pagesOf(
   session.progress.clear();
 }
 
-/** Returns the zone in which times are printed. Programs read CSV, so it stays in UTC unless the user asks. */
-function shownZone({ output }: Session, timeZone: string | undefined, localTimes = false): Calendar {
+/** Returns the zone in which times are printed. Programs read tables as well as CSV, so it is UTC unless the user asks. */
+function shownZone(
+  { output }: Session,
+  { timeZone, localTimes }: Pick<ListOptions, 'timeZone' | 'localTimes'>,
+): Calendar {
   if (localTimes && output.json)
     throw new UsageError('--local-times: JSON has times in microseconds, which have no zone');
   if (localTimes && timeZone === undefined)
     throw new UsageError('--local-times: give --time-zone or LEDGER_TIME_ZONE too');
-  return new Calendar(localTimes || output.format === 'table' ? timeZone : undefined);
+  if (!localTimes && output.format === 'table' && new Calendar(timeZone).differsFromUtc(Date.now() * 1000))
+    output.note(`times are in UTC; add --local-times to show them in ${timeZone}`);
+  return new Calendar(localTimes ? timeZone : undefined);
 }
 
 async function runStatement(session: Session, name: string, options: WithPoints<StatementFlags>): Promise<void> {
   const query = { account: name, ...subaccountsOf(options), consistency: consistencyOf(options), ...rangeOf(options) };
   const note = new OtherBasisNote(options);
-  const zone = shownZone(session, options.timeZone, options.localTimes);
+  const zone = shownZone(session, options);
   await session.connected(async (client) => {
     if (options.group === 'transaction') {
       await printGroupedStatement(session, client, name, options, note, zone);
@@ -290,6 +298,9 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
   const { output } = session;
   const query = buildTransferQuery(options);
   const isCsv = output.format === 'csv';
+  if (isCsv && options.localTimes)
+    throw new UsageError('--local-times: an export of transfers is in UTC; use the table, or `ledger statement`');
+  const zone = shownZone(session, options);
   const columns = exportColumns(TRANSFER_EXPORT_COLUMNS, options.details);
   const note = new OtherBasisNote(options);
   if (isCsv && options.limit === undefined) {
@@ -308,7 +319,6 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
   });
   const { nextPageToken, position } = page;
   rejectTimesParsedAsOffsets(options, position.offset);
-  const zone = shownZone(session, options.timeZone);
   // The column comes last, so that the others keep their places.
   const isDated = page.transfers.some(({ effectiveTime }) => effectiveTime !== 0);
   const listRow = (transfer: ListedTransfer): Cell[] => [
