@@ -264,3 +264,15 @@ test('the reversals of a payment are read in pages', async () => {
   const last = await look(`${A}?page_token=${first['next_page_token'] as string}`);
   expect([first['reversed_by'], last['reversed_by'], last['next_page_token']]).toEqual([[newest], [B], undefined]);
 });
+
+test.each([{ effective_time: '2020-05-31' }, { code: 7 }, { kind: 'pending' }])(
+  'a transaction with transfers says where %j belongs',
+  async (fields) => {
+    const refused = await post('/transactions', { id: B, transfers: [PAYMENT], ...fields });
+    const message = expect.stringContaining(`Move ${Object.keys(fields)[0]} into each item of transfers`) as string;
+    expect(refused).toMatchObject({ status: 400, body: { code: 'json_invalid', message } });
+    expect((await post('/transactions', { id: B, transfers: [{ ...PAYMENT, ledger: 'USD', ...fields }] })).status).toBe(
+      201,
+    );
+  },
+);

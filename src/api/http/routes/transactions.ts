@@ -7,7 +7,7 @@ import { type FollowUp } from '../../../ledger/splits/split';
 import { type Label, type Transfer } from '../../../proto/generated/ledger-v1';
 import { TRANSFER_ON_BOTH_ACCOUNTS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
 import { type CallContext } from '../../../service/call-context';
-import { errorForResult, invalid, refusalInfo } from '../../../service/errors';
+import { ApiError, errorForResult, invalid, refusalInfo } from '../../../service/errors';
 import { followUp } from '../../../service/transactions/follow-up';
 import { type DecidedTransaction } from '../../../service/transactions/run-transaction';
 import { send } from '../../../service/transactions/send';
@@ -289,8 +289,10 @@ function membersOf(
   batchBytes: number,
 ): Transfer[] {
   const sendOnlyField = SEND_ONLY_FIELDS.find((name) => (json[name] ?? null) !== null);
-  if (sendOnlyField !== undefined)
-    throw invalidJson(`${sendOnlyField} belongs to a send, or into each of the transfers`);
+  if (sendOnlyField !== undefined) {
+    const detail = `Move ${sendOnlyField} into each item of transfers. Only a transaction with send takes it at the top level.`;
+    throw new ApiError('JSON_INVALID', detail, { detail });
+  }
   const conditions = parseConditions(body.if);
   const sharedLabels = labelPairs(body.labels);
   let inheritedBytes = 0;
