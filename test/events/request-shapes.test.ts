@@ -60,6 +60,15 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     ]);
   });
 
+  test('a refused transaction lists the accounts of the refund that failed, although it does not name them', async () => {
+    await ledger.submit(transfer({ id: 'sale', from: 'c', to: 'poor', amount: '5' }));
+    await ledger.submit(pay('spent', 'poor', 'd'));
+    const commands = linked('order', pay('order 1', 'a', 'b'), reversal({ id: 'order 2', to: 'sale', amount: '5' }));
+    expect(await ledger.eventsOf(() => ledger.submit(...commands))).toMatchObject([
+      { data: { requested: { amount: '6.00', ledger: 'USD', from: ['a', 'poor'], to: ['b', 'c'] } } },
+    ]);
+  });
+
   test('a refused transaction has an event even if its ledgers and accounts are unknown', async () => {
     for (const from of ['b', 'unknown', 999])
       for (const code of ['', 'USD', 'NONE'])

@@ -30,7 +30,7 @@ import {
   transferEvent,
 } from './event-content';
 import type { DecodedRecord, NearbyRecords } from './nearby-records';
-import { splitAttempts, transferAttempt, withRefusal } from './refused-request';
+import { splitAttempts, transferAttempt, withFoundAccounts, withRefusal } from './refused-request';
 import { type StoredRows, type StoredTransfer, storedId } from './stored-rows';
 
 /** An event, or a function that completes it from the state. Undefined if the record has no event. */
@@ -115,7 +115,9 @@ async function planRefusal(
     if (stored?.offset !== offset) return undefined;
     const content = storedEvent(group, [stored], rows);
     if (!members) return content;
-    const attempts = members.map((member) => transferAttempt(member, outcome.timestamp, rows));
+    const attempts = members.map((member, index) =>
+      transferAttempt(index === group.index ? withFoundAccounts(member, stored) : member, outcome.timestamp, rows),
+    );
     return withRefusal(content, { attempts, labels: commonLabels(members.map(({ labels = {} }) => labels)) });
   };
 }

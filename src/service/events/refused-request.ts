@@ -4,7 +4,7 @@ import { type AccountRef, type ReferringCommand, type TransferCommand } from '..
 import { type SplitRequest, namedPayersOf, payeesOf, payersOf } from '../../ledger/splits/split';
 import { type EventRequest } from '../../proto/generated/ledger-v1';
 import { type Attempt, type Refusal, type EventContent, atScale } from './event-content';
-import { type StoredRows } from './stored-rows';
+import { type StoredRows, type StoredTransfer } from './stored-rows';
 
 /** No longer amount is valid, and a caller must not be able to make the node calculate with it. */
 const MAX_AMOUNT_LENGTH = 128;
@@ -20,6 +20,19 @@ export function transferAttempt(transfer: TransferCommand | ReferringCommand, ti
   const { amount } = transfer;
   const text = amount && ('text' in amount ? amount.text : ledger && formatMinor(amount.minor, ledger.scale));
   return { from, to, ledger: ledger?.code ?? '', amount: amountText(text, ledger?.scale) };
+}
+
+/**
+ * Adds the accounts that the rules found for the post, void or reversal that failed. The coordinator writes them into the
+ * record, but a partition that decides alone logs the request as it was sent.
+ */
+export function withFoundAccounts(
+  failed: TransferCommand | ReferringCommand,
+  { debitAccount, creditAccount }: StoredTransfer,
+): TransferCommand | ReferringCommand {
+  if (failed.kind === 'transfer') return failed;
+  const refOf = (name: string): AccountRef | undefined => (name === '' ? undefined : { name });
+  return { ...failed, debit: failed.debit ?? refOf(debitAccount), credit: failed.credit ?? refOf(creditAccount) };
 }
 
 /** Returns one attempt for each ledger, because the refund of an exchange has several. */
