@@ -9,6 +9,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
+import { SHORT_ZONE_NAMES } from '../../src/projection/schema/migrations/short-zone-names';
+import { Calendar } from '../../src/text/calendar';
 import { ledger as runCommand } from '../cli/ledger/run-command';
 import { ClusterProcess } from '../support/cluster-process';
 
@@ -140,6 +142,18 @@ describe('in Berlin', () => {
     await expect(isSame(`'01/06/2025'`)).rejects.toThrow('the time "01/06/2025" is invalid');
   });
 
+  test('SQL reads a name without a slash as the APIs do, including its summer time', async () => {
+    const sql = 'SELECT (extract(epoch FROM ledger.time_in_zone($1, $2)) * 1000000)::bigint::text';
+    for (const zone of [...Object.keys(SHORT_ZONE_NAMES), 'cet', 'europe/berlin'])
+      for (const day of ['2024-01-15', '2024-07-15']) {
+        const { rows } = await client.sql(sql, { parameters: [day, zone] });
+        expect([zone, rows]).toEqual([zone, [[String(new Calendar(zone).readTime(day))]]]);
+      }
+    await expect(client.sql(sql, { parameters: [local, 'BST'] })).rejects.toThrow('BST is unknown or ambiguous');
+    const dayBefore = `SELECT posted FROM ledger.daily_balances($1, $2::date - 1, $2::date, 'CET', 'effective')`;
+    expect((await client.sql(dayBefore, { parameters: [account, local] })).rows).toEqual([['1']]);
+  });
+
   test('a journal begins with the day of its zone', async () => {
     let text = '';
     for await (const part of client.accounting.journal(ledger, 'hledger', { from: local, timeZone })) text += part;
@@ -147,17 +161,19 @@ describe('in Berlin', () => {
     expect(text).toBe(exported.stdout);
   });
 
-  test('tables show local times, and CSV only on request', async () => {
-    for (const group of ['transfer', 'transaction']) {
-      const statement = `statement ${account} --group ${group} --by effective --time-zone ${timeZone}`;
-      expect((await run(statement)).stdout).toContain(shown);
-      expect((await run(`${statement} --output csv --local-times`)).stdout).toContain(shown);
-      expect((await run(`${statement} --output csv`)).stdout).toContain(inUtc);
-    }
-    expect((await run(`transfers --account ${account} --time-zone ${timeZone}`)).stdout).toContain(shown);
-    expect((await run(`transfers --account ${account} --time-zone ${timeZone} --output csv`)).stdout).not.toContain(
-      shown,
+  test('tables and CSV show local times only on request, because scripts read both', async () => {
+    const statements = ['transfer', 'transaction'].map(
+      (group) => `statement ${account} --group ${group} --by effective`,
     );
+    const tables = [...statements, `transfers --account ${account}`];
+    for (const command of [...tables, ...statements.map((statement) => `${statement} --output csv`)]) {
+      const { stdout, stderr } = await run(`${command} --time-zone ${timeZone}`);
+      expect(stdout).toContain(inUtc);
+      expect(stdout).toBe((await run(command)).stdout);
+      expect(stderr.includes('add --local-times')).toBe(tables.includes(command));
+      expect((await run(`${command} --time-zone ${timeZone} --local-times`)).stdout).toContain(shown);
+    }
+    expect(await run(`transfers --time-zone ${timeZone} --local-times --output csv`)).toMatchObject({ exitCode: 2 });
   });
 
   test('local times need a zone, and are refused for JSON', async () => {

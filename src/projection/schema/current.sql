@@ -901,7 +901,8 @@ AS $function$
 DECLARE
   segments text[] := string_to_array(pattern, ':');
   fixed text[] := regexp_match(time_zone, '^(?:UTC|GMT)?([+-])([0-9]{1,2})(?::?([0-9][0-9]))?$', 'i');
-  zone text := time_zone;
+  zone text := CASE WHEN strpos(time_zone, '/') > 0 THEN time_zone
+    ELSE '{"AET":"Australia/Sydney","AGT":"America/Argentina/Buenos_Aires","BET":"America/Sao_Paulo","CAT":"Africa/Maputo","CET":"Europe/Brussels","CNT":"America/St_Johns","CST":"America/Chicago","CST6CDT":"America/Chicago","CTT":"Asia/Shanghai","CUBA":"America/Havana","EAT":"Africa/Nairobi","EET":"Europe/Athens","EGYPT":"Africa/Cairo","EIRE":"Europe/Dublin","EST":"America/Panama","EST5EDT":"America/New_York","GB":"Europe/London","GB-EIRE":"Europe/London","GMT":"UTC","GMT0":"UTC","GREENWICH":"UTC","HONGKONG":"Asia/Hong_Kong","HST":"Pacific/Honolulu","ICELAND":"Atlantic/Reykjavik","IET":"America/Indiana/Indianapolis","IRAN":"Asia/Tehran","ISRAEL":"Asia/Jerusalem","IST":"Asia/Kolkata","JAMAICA":"America/Jamaica","JAPAN":"Asia/Tokyo","JST":"Asia/Tokyo","KWAJALEIN":"Pacific/Kwajalein","LIBYA":"Africa/Tripoli","MET":"Europe/Brussels","MST":"America/Phoenix","MST7MDT":"America/Denver","NAVAJO":"America/Denver","NET":"Asia/Yerevan","NZ":"Pacific/Auckland","NZ-CHAT":"Pacific/Chatham","PLT":"Asia/Karachi","PNT":"America/Phoenix","POLAND":"Europe/Warsaw","PORTUGAL":"Europe/Lisbon","PRC":"Asia/Shanghai","PRT":"America/Puerto_Rico","PST":"America/Los_Angeles","PST8PDT":"America/Los_Angeles","ROC":"Asia/Taipei","ROK":"Asia/Seoul","SINGAPORE":"Asia/Singapore","TURKEY":"Europe/Istanbul","UCT":"UTC","UNIVERSAL":"UTC","UTC":"UTC","VST":"Asia/Ho_Chi_Minh","W-SU":"Europe/Moscow","WET":"Europe/Lisbon","ZULU":"UTC"}'::jsonb ->> upper(time_zone COLLATE "C") END;
   names text[];
   codes text[];
 BEGIN
@@ -919,7 +920,7 @@ BEGIN
   -- Postgres counts an offset towards the west, and gives an abbreviation no summer time. The APIs do neither.
   IF fixed IS NOT NULL THEN
     zone := 'UTC' || translate(fixed[1], '+-', '-+') || fixed[2] || ':' || coalesce(fixed[3], '00');
-  ELSIF strpos(time_zone, '/') = 0 AND upper(time_zone) NOT IN ('UTC', 'GMT') THEN
+  ELSIF zone IS NULL THEN
     RAISE EXCEPTION 'the time zone % is unknown or ambiguous', time_zone
       USING ERRCODE = 'invalid_parameter_value', HINT = 'Write a name such as Europe/Paris, or an offset such as UTC+2.';
   END IF;
@@ -1037,21 +1038,23 @@ CREATE OR REPLACE FUNCTION ledger.time_in_zone(local_time timestamp without time
 AS $function$
 DECLARE
   fixed text[] := regexp_match(time_zone, '^(?:UTC|GMT)?([+-])([0-9]{1,2})(?::?([0-9][0-9]))?$', 'i');
+  zone text := CASE WHEN strpos(time_zone, '/') > 0 THEN time_zone
+    ELSE '{"AET":"Australia/Sydney","AGT":"America/Argentina/Buenos_Aires","BET":"America/Sao_Paulo","CAT":"Africa/Maputo","CET":"Europe/Brussels","CNT":"America/St_Johns","CST":"America/Chicago","CST6CDT":"America/Chicago","CTT":"Asia/Shanghai","CUBA":"America/Havana","EAT":"Africa/Nairobi","EET":"Europe/Athens","EGYPT":"Africa/Cairo","EIRE":"Europe/Dublin","EST":"America/Panama","EST5EDT":"America/New_York","GB":"Europe/London","GB-EIRE":"Europe/London","GMT":"UTC","GMT0":"UTC","GREENWICH":"UTC","HONGKONG":"Asia/Hong_Kong","HST":"Pacific/Honolulu","ICELAND":"Atlantic/Reykjavik","IET":"America/Indiana/Indianapolis","IRAN":"Asia/Tehran","ISRAEL":"Asia/Jerusalem","IST":"Asia/Kolkata","JAMAICA":"America/Jamaica","JAPAN":"Asia/Tokyo","JST":"Asia/Tokyo","KWAJALEIN":"Pacific/Kwajalein","LIBYA":"Africa/Tripoli","MET":"Europe/Brussels","MST":"America/Phoenix","MST7MDT":"America/Denver","NAVAJO":"America/Denver","NET":"Asia/Yerevan","NZ":"Pacific/Auckland","NZ-CHAT":"Pacific/Chatham","PLT":"Asia/Karachi","PNT":"America/Phoenix","POLAND":"Europe/Warsaw","PORTUGAL":"Europe/Lisbon","PRC":"Asia/Shanghai","PRT":"America/Puerto_Rico","PST":"America/Los_Angeles","PST8PDT":"America/Los_Angeles","ROC":"Asia/Taipei","ROK":"Asia/Seoul","SINGAPORE":"Asia/Singapore","TURKEY":"Europe/Istanbul","UCT":"UTC","UNIVERSAL":"UTC","UTC":"UTC","VST":"Asia/Ho_Chi_Minh","W-SU":"Europe/Moscow","WET":"Europe/Lisbon","ZULU":"UTC"}'::jsonb ->> upper(time_zone COLLATE "C") END;
   as_utc timestamptz := local_time AT TIME ZONE 'UTC';
   earlier timestamptz;
 BEGIN
   IF fixed IS NOT NULL THEN
     RETURN as_utc - (fixed[1] || fixed[2] || ':' || coalesce(fixed[3], '00'))::interval;
-  ELSIF strpos(time_zone, '/') = 0 AND upper(time_zone) NOT IN ('UTC', 'GMT') THEN
+  ELSIF zone IS NULL THEN
     RAISE EXCEPTION 'the time zone % is unknown or ambiguous', time_zone
       USING ERRCODE = 'invalid_parameter_value', HINT = 'Write a name such as Europe/Paris, or an offset such as UTC+2.';
   END IF;
   -- This moment has the offset of the day before.
-  earlier := (local_time - interval '1 day') AT TIME ZONE time_zone + interval '24 hours';
-  IF earlier AT TIME ZONE time_zone = local_time AND (local_time = date_trunc('day', local_time) OR earlier >= as_utc) THEN
+  earlier := (local_time - interval '1 day') AT TIME ZONE zone + interval '24 hours';
+  IF earlier AT TIME ZONE zone = local_time AND (local_time = date_trunc('day', local_time) OR earlier >= as_utc) THEN
     RETURN earlier;
   END IF;
-  RETURN local_time AT TIME ZONE time_zone;
+  RETURN local_time AT TIME ZONE zone;
 END
 $function$;
 

@@ -5,7 +5,8 @@ import re
 from collections.abc import Iterable, Mapping
 from datetime import UTC, date, datetime, timedelta, timezone, tzinfo
 from decimal import Decimal
-from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
+from functools import cache
+from zoneinfo import ZoneInfo, ZoneInfoNotFoundError, available_timezones
 
 from .proto.record_pb2 import Label
 
@@ -22,6 +23,33 @@ _MICROSECOND = timedelta(microseconds=1)
 # Far more than the ledger's 38 digits. It keeps an exponent such as 1E+999999999 from being written out.
 _MAX_EXPONENT = 100
 _OFFSET = re.compile(r"(?:UTC|GMT)?([+-])(\d{1,2})(?::?([0-5]\d))?", re.IGNORECASE)
+# The abbreviations that the server accepts. A system's database of zones has only some of them, or none.
+_ABBREVIATIONS = {
+    "AET": "Australia/Sydney",
+    "AGT": "America/Argentina/Buenos_Aires",
+    "BET": "America/Sao_Paulo",
+    "CAT": "Africa/Maputo",
+    "CET": "Europe/Brussels",
+    "CNT": "America/St_Johns",
+    "CST": "America/Chicago",
+    "CTT": "Asia/Shanghai",
+    "EAT": "Africa/Nairobi",
+    "EET": "Europe/Athens",
+    "EST": "America/Panama",
+    "HST": "Pacific/Honolulu",
+    "IET": "America/Indiana/Indianapolis",
+    "IST": "Asia/Kolkata",
+    "JST": "Asia/Tokyo",
+    "MET": "Europe/Brussels",
+    "MST": "America/Phoenix",
+    "NET": "Asia/Yerevan",
+    "PLT": "Asia/Karachi",
+    "PNT": "America/Phoenix",
+    "PRT": "America/Puerto_Rico",
+    "PST": "America/Los_Angeles",
+    "VST": "Asia/Ho_Chi_Minh",
+    "WET": "Europe/Lisbon",
+}
 
 
 class _UnknownZone(ValueError, ZoneInfoNotFoundError):
@@ -79,10 +107,18 @@ def _zone_named(name: str) -> tzinfo:
         offset = timedelta(hours=int(match[2]), minutes=int(match[3] or 0))
         return timezone(-offset if match[1] == "-" else offset)
     try:
-        return ZoneInfo(name) if name else UTC
+        return ZoneInfo(_ABBREVIATIONS.get(name.upper(), name)) if name else UTC
     except ZoneInfoNotFoundError as error:
+        if spelling := _zone_spellings().get(name.lower()):
+            return ZoneInfo(spelling)
         advice = "Write a name such as America/New_York, or an offset such as UTC-4."
         raise _UnknownZone(f"The time zone {name} is unknown. {advice}") from error
+
+
+@cache
+def _zone_spellings() -> dict[str, str]:
+    """The server ignores the case of a zone's name, but zoneinfo does not."""
+    return {name.lower(): name for name in available_timezones()}
 
 
 def seconds(timeout: float) -> float:
