@@ -192,6 +192,8 @@ export interface SumsQuery extends CallerQuery {
   readonly to?: number;
   /** If set, the range ends with the record at this offset, instead of at `to`. */
   readonly lastOffset?: number;
+  /** Leaves out the transfers after this offset, whatever their times. Requires `withPostings`. */
+  readonly visibleOffset?: number;
   /**
    * The number of leading name segments by which accounts are grouped. Undefined returns one row per account, and 0
    * returns a single row.

@@ -153,6 +153,33 @@ test('a report is closed once all its ledgers are, and each keeps the chart of i
   expect(await report()).toMatchObject({ closed: true, netIncome: '3.29' });
 });
 
+test('an exchange that is made during a report is in both of its ledgers or in neither', async () => {
+  await client.createLedgers(['XA', 'XB'].map((code) => ({ code, scale: 0, autoOpen: true, defaultMinBalance: null })));
+  const exchange = async (desk: number): Promise<void> => {
+    const transfers = [
+      { ledger: 'XA', debitAccount: `buyer:a${desk}`, creditAccount: `desk:a${desk}`, amount: '1' },
+      { ledger: 'XB', debitAccount: `desk:b${desk}`, creditAccount: `buyer:b${desk}`, amount: '1' },
+    ];
+    expect((await client.transaction({ transfers })).result).toBe('ok');
+  };
+  let [exchanges, isDone] = [0, false];
+  const desks = [0, 1, 2].map(async (desk) => {
+    for (; !isDone && exchanges < 100_000; exchanges++) await exchange(desk);
+  });
+  try {
+    for (let i = 0; i < 12; i++) {
+      const acknowledged = exchanges;
+      const options = { rates: { XB: '1' }, ledgers: ['XA', 'XB'], prefix: 'desk:', depth: 1 };
+      const { total } = await client.accounting.trialBalance('XA', { ...options, by: i % 2 ? 'posting' : 'effective' });
+      expect(total.debits).toBe(total.credits);
+      expect(Number(total.credits)).toBeGreaterThanOrEqual(acknowledged);
+    }
+  } finally {
+    isDone = true;
+    await Promise.all(desks);
+  }
+});
+
 test('a tenant neither sees other ledgers nor gets a sum over a part of one', async () => {
   const root = await client.createAccessKey('root');
   const admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken: root, timeoutMs: 120_000 });

@@ -2,6 +2,7 @@
 import { uuidForPartition } from '../../src/client';
 import { type Command } from '../../src/ledger/commands/commands';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
+import { lastOffsetsOf } from '../../src/partitions/reads/committed-view';
 import { decodePositions, type GroupPosition } from '../../src/placement/consistency-token';
 import {
   adjust,
@@ -19,6 +20,7 @@ import {
 import { encodePackedRows } from '../support/record-bytes';
 import { FundedPartitions, pay } from './funded-partitions';
 import { letRequestsAdvance, nameOf } from './in-memory-partitions';
+import { remoteNodeOf } from './remote-node';
 import { until } from '../support/until';
 
 const HOUR_MS = 3_600_000;
@@ -126,6 +128,19 @@ test('reads show a new payer from the commit point of its first payment on', asy
   await letRequestsAdvance();
   delivery.release();
   expect([await read, await paid]).toEqual([true, ['ok']]);
+});
+
+test.each([true, false])('the last offsets wait for a missing delivery (all partitions held: %s)', async (holdsAll) => {
+  const node = remoteNodeOf(partitions, () => holdsAll);
+  const delivery = partitions.holdBack(2, 'apply_round');
+  const paid = partitions.results(...linked('order', pay('x', 'a', 'c'), pay('y', 'd', 'b')));
+  await delivery.arrived;
+  const before = partitions.groups[2]!.reader.nextOffset;
+  const read = node.read({ level: 'LINEARIZABLE' }, 60_000, lastOffsetsOf);
+  await letRequestsAdvance();
+  delivery.release();
+  expect(await paid).toEqual(['ok', 'ok']);
+  expect((await read).value[2]).toBeGreaterThan(before);
 });
 
 describe('a cross-partition hold', () => {

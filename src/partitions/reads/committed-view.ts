@@ -14,6 +14,7 @@ import { type RoundStatus } from '../../ledger/participant/round-reader';
 import {
   type AccountView,
   type BalanceView,
+  type LedgerReader,
   type SendGrants,
   type TransferView,
   type TransactionView,
@@ -123,6 +124,13 @@ export class CommittedView extends PartitionedReader {
     let corrected = balance;
     for (const correction of this.correctionsOf(handle)) corrected = withCorrection(corrected, correction);
     return corrected;
+  }
+
+  /** See `lastOffsetsOf`. */
+  lastOffsets(): readonly number[] {
+    const partitions = this.partitions();
+    this.mustWait ||= partitions.some((partition) => this.undelivered(partition, ({ balances }) => balances.size > 0));
+    return partitions.map((partition) => this.statusOf(partition).nextOffset - 1);
   }
 
   private statusOf(partition: number): RoundStatus {
@@ -283,6 +291,15 @@ export class CommittedView extends PartitionedReader {
     if (multiPayer) return this.partitions().some((partition) => this.inFlightIn(partition).hasCommitted(multiPayer));
     return group === undefined && this.inFlightIn(to).incomingAt(from, start)?.status === 'posted';
   }
+}
+
+/**
+ * Returns the last offset of each partition. Every round's money is wholly before or wholly after these offsets, because
+ * the read is repeated while a delivery is missing.
+ * @param reader the argument of the callback of `Ledger.read`
+ */
+export function lastOffsetsOf(reader: LedgerReader): readonly number[] {
+  return reader instanceof CommittedView ? reader.lastOffsets() : [reader.nextOffset - 1];
 }
 
 /**

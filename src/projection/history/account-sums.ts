@@ -52,6 +52,41 @@ export function accountSumsSql(
   method: PastBalanceMethod,
   values: Parameters,
 ): string {
+  const startTotals = start ? correctedTotalsSql(start, 's', method) : { debits: '0', credits: '0', join: '' };
+  const endTotals = endTotalsSql(end, method);
+  return `
+    SELECT ${nodeAndEntrySql(query, values)}, 1 AS accounts,
+           ${startTotals.credits} - ${startTotals.debits} AS opening,
+           ${endTotals.debits} - ${startTotals.debits} AS debits, ${endTotals.credits} - ${startTotals.credits} AS credits
+      FROM selected a ${startTotals.join} ${endTotals.join}
+     ${query.withPostings ? `WHERE ${endTotals.debits} + ${endTotals.credits} > 0` : ''}`;
+}
+
+/**
+ * Returns SQL in the columns of `accountSumsSql` that cancels the transfers after `visibleOffset`. The stored totals always
+ * include them, and they are few, because that offset is at most as old as the call.
+ */
+export function cancelledSumsSql(query: SumsQuery, partition: number, ends: RangeEnds, values: Parameters): string {
+  const { by, from, to, visibleOffset = Number.MAX_SAFE_INTEGER } = query;
+  const timeSql = by === 'effective' ? 'coalesce(t.effective_time, t.time)' : 't.time';
+  const conditions = [`t.partition = ${partition}`, `t.log_offset > ${values.integer(visibleOffset)}`];
+  if (to !== undefined) conditions.push(`${timeSql} < ${values.time(to)}`);
+  const isEarlySql = from === undefined ? 'false' : `${timeSql} < ${values.time(from)}`;
+  const endTotals = endTotalsSql(ends.end, 'lookup');
+  return `
+    SELECT ${nodeAndEntrySql(query, values)}, -(${endTotals.debits} + ${endTotals.credits} = late.total)::integer,
+           -late.opening, -late.debits, -late.credits
+      FROM (SELECT account, sum(debits + credits) AS total,
+                   sum(CASE WHEN ${isEarlySql} THEN credits - debits ELSE 0 END) AS opening,
+                   sum(CASE WHEN ${isEarlySql} THEN 0 ELSE debits END) AS debits,
+                   sum(CASE WHEN ${isEarlySql} THEN 0 ELSE credits END) AS credits
+              FROM (${postingsSql(conditions.join(' AND '))}) t GROUP BY 1) late
+     CROSS JOIN LATERAL (${selectedAccountsSql(query, undefined, ends, values)} AND handle = late.account OFFSET 0) a
+           ${endTotals.join}`;
+}
+
+/** Returns SQL for the row of the result that an account belongs to. */
+function nodeAndEntrySql(query: SumsQuery, values: Parameters): string {
   const { depth, chart = [] } = query;
   const inTransitCondition = isInTransitSql(query, values);
   const chartCasesSql = chart.map((pattern, i) => `WHEN ${values.nameMatches(pattern)} THEN ${i}`);
@@ -60,17 +95,14 @@ export function accountSumsSql(
     depth === 0
       ? `''`
       : `CASE WHEN ${SEPARATOR_COUNT_SQL} < ${depth} THEN name ELSE ${segmentsSql.join(` || ':' || `)} END`;
-  const startTotals = start ? correctedTotalsSql(start, 's', method) : { debits: '0', credits: '0', join: '' };
-  const endTotals = end
+  return `(CASE WHEN ${inTransitCondition} THEN name ELSE ${depth === undefined ? 'name' : prefix} END) COLLATE "C" AS node,
+           CASE WHEN ${inTransitCondition} THEN -1 ${chartCasesSql.join(' ')} ELSE -1 END AS entry`;
+}
+
+function endTotalsSql(end: RangeEnd | undefined, method: PastBalanceMethod): PastTotalsSql {
+  return end
     ? correctedTotalsSql(end, 'e', method)
     : { debits: 'a.debits_posted', credits: 'a.credits_posted', join: '' };
-  return `
-    SELECT (CASE WHEN ${inTransitCondition} THEN name ELSE ${depth === undefined ? 'name' : prefix} END) COLLATE "C" AS node,
-           CASE WHEN ${inTransitCondition} THEN -1 ${chartCasesSql.join(' ')} ELSE -1 END AS entry, 1 AS accounts,
-           ${startTotals.credits} - ${startTotals.debits} AS opening,
-           ${endTotals.debits} - ${startTotals.debits} AS debits, ${endTotals.credits} - ${startTotals.credits} AS credits
-      FROM selected a ${startTotals.join} ${endTotals.join}
-     ${query.withPostings ? `WHERE ${endTotals.debits} + ${endTotals.credits} > 0` : ''}`;
 }
 
 function isOpenSql({ offset, corrections }: RangeEnd): string {

@@ -6,7 +6,7 @@
 import { type SumRow, type SumsQuery, type SumsResult } from '../../partitions/history';
 import { type TextRow } from '../database';
 import { GROUPS_ARE_CURRENT_SQL } from '../schema/migrations/name-groups';
-import { accountSumsSql, type PastBalanceMethod, selectedAccountsSql } from './account-sums';
+import { accountSumsSql, cancelledSumsSql, type PastBalanceMethod, selectedAccountsSql } from './account-sums';
 import { type GroupSelection, selectGroups } from './group-selection';
 import { groupSumsSql } from './group-sums';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
@@ -97,6 +97,7 @@ function sumsSql(
     ...(groups && groups.wholeGroups.length > 0
       ? [groupSumsSql(groups.wholeGroups, query, partition, ends, values)]
       : []),
+    ...(query.visibleOffset === undefined ? [] : [cancelledSumsSql(query, partition, ends, values)]),
   ];
   return `
 WITH selected AS (${selectedAccountsSql(query, groups, ends, values)} ${mayBeTruncated ? `LIMIT ${maxLookups + 1}` : pageClauseSql})

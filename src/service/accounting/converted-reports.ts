@@ -3,6 +3,7 @@ import { type Consistency } from '../../group/node-port';
 import { type Books } from '../../ledger/accounting/accounting-table';
 import { type LedgerReader } from '../../ledger/reader';
 import { type Ledger } from '../../partitions/ledger';
+import { lastOffsetsOf } from '../../partitions/reads/committed-view';
 import { definedFields } from '../../platform/values';
 import { type Access } from '../../security/access';
 import { accountObject } from '../../security/permissions/objects';
@@ -39,6 +40,8 @@ export async function readConvertedReport(
   const { value, position } = await readAt(ledger, consistency, budget, (reader) => ({
     covered: coveredLedgers(reader, access, conversion, query.prefix),
     scale: existingLedger(reader, base).scale,
+    // The ledgers are read one after another, and an exchange that is made meanwhile must not appear in only one.
+    lastOffsets: lastOffsetsOf(reader),
   }));
   // Each query may need most of the default time, and an HTTP caller cannot ask for more.
   const steps = { budget: budget.isDefault ? withoutDeadline(budget) : budget, quotaOwner };
@@ -50,7 +53,11 @@ export async function readConvertedReport(
   const missing: string[] = [];
   for (const { code, scale } of value.covered.filter(({ code }) => !rates.has(code))) {
     const selection = { ledger: code, by: query.by, prefix: query.prefix, ...definedFields({ to: query.to }) };
-    const sumsOf = await typeSums(ledger, { ...selection, chart: undefined, scale }, steps);
+    const sumsOf = await typeSums(
+      ledger,
+      { ...selection, chart: undefined, scale, visibleOffsets: value.lastOffsets },
+      steps,
+    );
     if (sumsOf(undefined).accounts > 0) missing.push(code);
   }
   if (missing.length > 0) {
@@ -61,7 +68,9 @@ export async function readConvertedReport(
   }
   let exact = NO_EXACT_SUMS;
   for (const each of rated) {
-    exact = addConverted(exact, await readReportSums(ledger, each, query, steps), each.rate);
+    // A closed period cannot change, and needs all that `catchUpWithClose` has waited for.
+    const visibleOffsets = each.closed ? undefined : value.lastOffsets;
+    exact = addConverted(exact, await readReportSums(ledger, { ...each, visibleOffsets }, query, steps), each.rate);
     checkRowCount(exact.sums.filter(({ accounts }) => accounts > 0));
   }
   const report = {

@@ -2,8 +2,9 @@
 import { type SumsQuery } from '../../partitions/history';
 import { IN_TRANSIT_PREFIX } from '../../placement/account-placement';
 import { type Ledger } from '../../partitions/ledger';
+import { definedFields } from '../../platform/values';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
-import { queryEveryPartition } from '../history/every-partition';
+import { queryPartition } from '../history/every-partition';
 
 /** Amounts are in minor units. `opening` is credits minus debits. */
 export interface Sums {
@@ -42,9 +43,14 @@ export function isInTransit({ partitionCount }: Pick<Ledger, 'partitionCount'>, 
   return partitionCount > 1 && name.startsWith(IN_TRANSIT_PREFIX);
 }
 
+export interface LedgerSumsQuery extends Omit<SumsQuery, 'kind' | 'inTransitPrefix' | 'visibleOffset'> {
+  /** The `visibleOffset` of each partition. Queries with the same offsets see the same transfers. */
+  readonly visibleOffsets?: readonly number[] | undefined;
+}
+
 export async function partitionSums(
   ledger: Ledger,
-  query: Omit<SumsQuery, 'kind' | 'inTransitPrefix'>,
+  { visibleOffsets, ...query }: LedgerSumsQuery,
   scale: number,
   timeoutMs: number,
 ): Promise<AccountSums[][]> {
@@ -54,7 +60,13 @@ export async function partitionSums(
     kind: 'sums',
     ...(partitionCount > 1 && { inTransitPrefix: IN_TRANSIT_PREFIX }),
   };
-  const partitionResults = await queryEveryPartition(ledger, sumsQuery, timeoutMs);
+  const partitionResults = await Promise.all(
+    Array.from({ length: partitionCount }, async (_, partition) => {
+      const visibleOffset = visibleOffsets?.[partition];
+      const own = { ...sumsQuery, ...definedFields({ visibleOffset }) };
+      return queryPartition(ledger, partition, own, timeoutMs, visibleOffset);
+    }),
+  );
   return partitionResults.map(({ sums }) =>
     sums.map(({ opening, debits, credits, ...rest }) => ({
       ...rest,

@@ -12,7 +12,15 @@ import { invalid } from '../errors';
 import { catchUp, type Read, readAt } from '../ledger/reads';
 import { checkedZone, endOfPresent, fiscalYearStart } from './calendar';
 import { existingLedger } from './ledger-lookup';
-import { addSums, closingOf, isInTransit, type AccountSums, NO_SUMS, partitionSums } from './partition-sums';
+import {
+  addSums,
+  closingOf,
+  isInTransit,
+  type AccountSums,
+  type LedgerSumsQuery,
+  NO_SUMS,
+  partitionSums,
+} from './partition-sums';
 import { authorizeNames } from './readable-names';
 import {
   buildReport,
@@ -58,6 +66,12 @@ interface ReportQuery extends Pick<ReportRequest, 'kind' | 'from' | 'to' | 'by' 
   readonly yearStart?: number;
 }
 
+interface ReportedLedger extends Pick<LedgerSumsQuery, 'visibleOffsets'> {
+  readonly code: string;
+  readonly scale: number;
+  readonly chart: Chart | undefined;
+}
+
 export async function readReport(
   ledger: Ledger,
   request: ReportRequest,
@@ -86,7 +100,7 @@ export async function catchUpWithClose(ledger: Ledger, consistency: Consistency,
 
 export async function readReportSums(
   ledger: Ledger,
-  { code, scale, chart }: { readonly code: string; readonly scale: number; readonly chart: Chart | undefined },
+  { code, scale, chart, visibleOffsets }: ReportedLedger,
   { kind, from, to, yearStart, by, depth, prefix }: ReportQuery,
   { budget, quotaOwner }: Pick<CallContext, 'budget' | 'quotaOwner'>,
 ): Promise<ReportSums> {
@@ -96,6 +110,7 @@ export async function readReportSums(
     prefix,
     chart: chart?.entries.map(({ pattern }) => pattern) ?? [],
     withPostings: true,
+    visibleOffsets,
     limit: MAX_REPORT_ROWS + 1,
     ...(depth > 0 && { depth }),
   };
@@ -114,7 +129,7 @@ export async function readReportSums(
     const earlier = await sumsIn({ to: yearStart }, nextStep);
     return { sums: withRetainedEarnings(sums, earlier), retained: earningsOf(earlier), scale };
   }
-  const earlierYears = { ledger: code, by, prefix, to: yearStart, chart, scale };
+  const earlierYears = { ledger: code, by, prefix, to: yearStart, chart, scale, visibleOffsets };
   const sumsOf = await typeSums(ledger, earlierYears, { budget: nextStep, quotaOwner });
   return { sums, retained: closingOf(addSums(sumsOf('income'), sumsOf('expense'))), scale };
 }

@@ -1,11 +1,10 @@
 import { type AccountType, type Chart, MAX_CHART_ENTRIES } from '../../ledger/accounting/chart';
-import { type SumsQuery } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
 import { type CallContext } from '../call-context';
 import { remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
-import { addSums, isInTransit, NO_SUMS, partitionSums, type Sums } from './partition-sums';
+import { addSums, isInTransit, type LedgerSumsQuery, NO_SUMS, partitionSums, type Sums } from './partition-sums';
 
-interface TypeSumsQuery extends Pick<SumsQuery, 'ledger' | 'by' | 'prefix' | 'to'> {
+interface TypeSumsQuery extends Pick<LedgerSumsQuery, 'ledger' | 'by' | 'prefix' | 'to' | 'visibleOffsets'> {
   readonly chart: Chart | undefined;
   readonly scale: number;
 }

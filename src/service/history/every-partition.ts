@@ -11,9 +11,20 @@ export function queryEveryPartition<Q extends HistoryQuery>(
   timeoutMs: number,
 ): Promise<HistoryResultOf<Q>[]> {
   return Promise.all(
-    Array.from({ length: ledger.partitionCount }, async (_, partition) => {
-      const minPosition = { index: ledger.partition(partition).position().appliedIndex, offset: -1 };
-      return ledger.history(partition, query, minPosition, timeoutMs);
-    }),
+    Array.from({ length: ledger.partitionCount }, async (_, partition) =>
+      queryPartition(ledger, partition, query, timeoutMs),
+    ),
   );
+}
+
+/** Runs a history query on one partition, once its projection has this node's state and the record at `offset`. */
+export function queryPartition<Q extends HistoryQuery>(
+  ledger: Ledger,
+  partition: number,
+  query: Q,
+  timeoutMs: number,
+  offset = -1,
+): Promise<HistoryResultOf<Q>> {
+  const index = ledger.partition(partition).position().appliedIndex;
+  return ledger.history(partition, query, { index, offset }, timeoutMs);
 }

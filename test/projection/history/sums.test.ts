@@ -100,13 +100,14 @@ class Books {
   /** The expected rows, each as its name, entry, accounts, opening, debits and credits. */
   sums(query: SumsQuery): string[] {
     const { pattern, prefix = '', afterName = '', by, from = -1, to = Infinity, lastOffset = Infinity } = query;
+    const visible = Math.min(lastOffset, query.visibleOffset ?? Infinity);
     const timeOf = (posting: Posting) => (by === 'posting' ? posting.time : posting.effective);
     const rows = new Map<string, [bigint, bigint, bigint, bigint]>();
     for (const { name, offset, time } of this.opened) {
       if (!name.startsWith(prefix) || name <= afterName) continue;
       if (pattern !== undefined && new PatternList([pattern]).indexOf(name) < 0) continue;
       if (query.onlyOpen && (time >= to || offset > lastOffset)) continue;
-      const own = this.postings.filter((one) => one.name === name && timeOf(one) < to && one.offset <= lastOffset);
+      const own = this.postings.filter((one) => one.name === name && timeOf(one) < to && one.offset <= visible);
       if (query.withPostings && own.length === 0) continue;
       const key = `${name.split(':').slice(0, query.depth).join(':')} ${new PatternList(query.chart ?? []).indexOf(name)}`;
       const row = rows.get(key) ?? [0n, 0n, 0n, 0n];
@@ -131,6 +132,9 @@ class Books {
       { by: 'effective', from, to },
       { by: 'effective', to: any().effective },
       { by: 'effective', from: any().effective },
+      { by: 'posting', visibleOffset: any().offset },
+      { by: 'posting', from: first, to: last, visibleOffset: any().offset },
+      { by: 'effective', from, to, visibleOffset: any().offset },
     ];
   }
 }
@@ -155,6 +159,7 @@ async function expectSums(database: Database, maxLookups?: number): Promise<void
   for (const selection of SELECTIONS) {
     for (const range of books.randomRanges()) {
       if (selection.onlyOpen && range.by === 'effective') continue;
+      if (!selection.withPostings && range.visibleOffset !== undefined) continue;
       const query = { kind: 'sums', ledger: 'SUMS', limit: 1_000, ...selection, ...range } as SumsQuery;
       const found = (await querySums(source, 0, query, maxLookups))!.sums.map((row) => {
         const amounts = [row.opening, row.debits, row.credits].map((text) => parseMinorUnits(text, 2));
