@@ -1,7 +1,5 @@
 /** The part of console.test.ts about partitions, the archive, consumers, webhooks and the log. */
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
+import { HttpReceiver } from '../support/http-receiver';
 import { client, page, row, table, visit } from './session';
 
 export function operations(): void {
@@ -32,10 +30,10 @@ export function operations(): void {
   });
 
   test('a failing webhook is shown with the reason and its lag', async () => {
-    const receiver = createServer((_, response) => response.writeHead(503).end()).listen(0, '127.0.0.1');
-    await once(receiver, 'listening');
+    const receiver = new HttpReceiver(() => 503);
+    await receiver.listen();
     try {
-      await client.createWebhook('shop', `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`);
+      await client.createWebhook('shop', receiver.url());
       await client.transfer({
         id: 'for-the-shop',
         debitAccount: 'bank:eur',
@@ -47,7 +45,7 @@ export function operations(): void {
     } finally {
       // A paused webhook sends nothing to the port after the receiver has given it up.
       await client.pauseWebhook('shop');
-      receiver.close().closeAllConnections();
+      receiver.close();
     }
     await row(/^shop .* Paused/).waitFor();
   });

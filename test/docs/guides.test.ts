@@ -2,11 +2,9 @@
  * Runs the HTTP and TypeScript examples of every page. Each language has one node for all pages, as a reader does, so ids
  * and accounts that collide show up here.
  */
-import { once } from 'node:events';
 import { rmSync } from 'node:fs';
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
 import { LedgerClient } from '../../src/client';
+import { HttpReceiver } from '../support/http-receiver';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { DevNode } from './dev-node';
 import { documents, examples } from './documents';
@@ -21,10 +19,10 @@ import {
 const pagesWith = (info: string): string[] => documents().filter((page) => examples(page, info).length > 0);
 
 /** Receives the webhooks that the examples create. */
-const receiver = createServer((_request, response) => response.end());
+const receiver = new HttpReceiver();
 
-beforeAll(() => once(receiver.listen(0, '127.0.0.1'), 'listening'));
-afterAll(() => once(receiver.close(), 'close'));
+beforeAll(() => receiver.listen());
+afterAll(() => receiver.close());
 
 const CONNECT = examples('docs/client.md', 'ts run')[0]!;
 
@@ -58,7 +56,7 @@ describe.each([
 
   test.each(pagesWith(info))(
     'of %s give what the page shows',
-    (page) => check(page, { node, cwd, receiver: `127.0.0.1:${(receiver.address() as AddressInfo).port}` }),
+    (page) => check(page, { node, cwd, receiver: receiver.address }),
     TIMEOUT_MS,
   );
 });

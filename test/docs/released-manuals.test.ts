@@ -3,13 +3,11 @@
  * left out if the next manual has the same examples, except at night.
  */
 import { execFileSync } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, rmSync, symlinkSync } from 'node:fs';
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
 import { MISSING_GO, MISSING_PYTHON } from '../languages/toolchains';
+import { HttpReceiver } from '../support/http-receiver';
 import { reportSkipped, testUnless } from '../support/optional-tests';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { missingCommit } from '../support/released-build';
@@ -110,7 +108,7 @@ function pagesToRun(commit: string, next: string | undefined, [manual, nextManua
 }
 
 function describePages(commit: string, manual: Manual, language: Language, pages: readonly string[]): void {
-  const receiver = createServer((_request, response) => response.end());
+  const receiver = new HttpReceiver();
   let postgres: TestPostgres;
   let node: DevNode;
   let setting: OwnSetting;
@@ -120,11 +118,11 @@ function describePages(commit: string, manual: Manual, language: Language, pages
     git('archive', '--output', join(cwd, 'examples.tar'), commit, 'examples');
     execFileSync('tar', ['-xf', 'examples.tar'], { cwd });
     symlinkSync(join(ROOT, 'dist'), join(cwd, 'dist'));
-    await once(receiver.listen(0, '127.0.0.1'), 'listening');
+    await receiver.listen();
     postgres = await startPostgres();
     const flags = [`--database-url=${postgres.url}`, '--webhook-allow=127.0.0.1'];
     node = await DevNode.start({ hasDatabase: true, flags });
-    setting = { node, cwd, manual, receiver: `127.0.0.1:${(receiver.address() as AddressInfo).port}` };
+    setting = { node, cwd, manual, receiver: receiver.address };
     const client = await LedgerClient.connect({ addresses: [node.rpc], timeoutMs: EXAMPLE_TIMEOUT_MS });
     await client.accounting.trialBalance('USD').finally(() => client.close());
   });
@@ -132,7 +130,7 @@ function describePages(commit: string, manual: Manual, language: Language, pages
   afterAll(async () => {
     await node.stop();
     await postgres.stop();
-    await once(receiver.close(), 'close');
+    receiver.close();
     rmSync(setting.cwd, { recursive: true });
   });
 

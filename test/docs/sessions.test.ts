@@ -1,6 +1,4 @@
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
+import { HttpReceiver } from '../support/http-receiver';
 import { describeUnless, missingProgram } from '../support/optional-tests';
 import { commandBlocks } from './command-blocks';
 import { ROOT } from './documents';
@@ -9,10 +7,10 @@ import { Terminal } from './terminal';
 
 const blocks = commandBlocks();
 /** Receives the webhooks that the blocks create. */
-const receiver = createServer((_request, response) => response.end());
+const receiver = new HttpReceiver();
 
-beforeAll(() => once(receiver.listen(0, '127.0.0.1'), 'listening'));
-afterAll(() => once(receiver.close(), 'close'));
+beforeAll(() => receiver.listen());
+afterAll(() => receiver.close());
 
 for (const { title, programs = [], hasPostgres = false, steps } of SESSIONS) {
   describeUnless(programs.map(missingProgram).find(Boolean), title, () => {
@@ -22,7 +20,7 @@ for (const { title, programs = [], hasPostgres = false, steps } of SESSIONS) {
       terminal = await Terminal.open();
       terminal.hasPostgres = hasPostgres;
       terminal.env['CHECKOUT'] = ROOT;
-      terminal.env['RECEIVER'] = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}`;
+      terminal.env['RECEIVER'] = receiver.url('');
     });
 
     afterAll(() => terminal.close());

@@ -1,11 +1,9 @@
 /** Every way to receive events gives the same ones, also on a node that holds none of the partitions with accounts. */
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
-import { json } from 'node:stream/consumers';
 import { type LedgerClient, type LedgerEvent } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { byId, polledEvents, rebuiltBalances } from '../events/event-ledger';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { HttpReceiver } from '../support/http-receiver';
 import { pinnedClient } from '../support/pinned-client';
 import { until } from '../support/until';
 
@@ -25,13 +23,10 @@ let holder: LedgerClient;
 let client: LedgerClient;
 let events: LedgerEvent[];
 const posted: LedgerEvent[] = [];
-const receiver = createServer(
-  (request, response) => void json(request).then((body) => response.end(String(posted.push(body as LedgerEvent)))),
-);
+const receiver = new HttpReceiver(({ body }) => void posted.push(JSON.parse(body) as LedgerEvent));
 
 const request = (path: string, init?: RequestInit): Promise<Response> =>
   fetch(`http://${cluster.node(1).addresses.http}/api/v1${path}`, init);
-const receiverUrl = (): string => `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`;
 
 async function take(source: AsyncIterable<LedgerEvent>, count: number): Promise<LedgerEvent[]> {
   const taken: LedgerEvent[] = [];
@@ -40,7 +35,7 @@ async function take(source: AsyncIterable<LedgerEvent>, count: number): Promise<
 }
 
 beforeAll(async () => {
-  await new Promise<void>((resolve) => receiver.listen(0, '127.0.0.1', resolve));
+  await receiver.listen();
   const flags = [...STEADY, '--partitions', '4', '--partition-replicas', '3', '--webhook-allow', '127.0.0.1'];
   cluster = await ClusterProcess.start({ nodes: 2, nonVoters: 1, flags });
   [holder, client] = await Promise.all([pinnedClient(cluster.addresses[0]!), pinnedClient(cluster.addresses[1]!)]);
@@ -143,7 +138,7 @@ test('a named consumer gets them, and its position passes the records without ev
 test('a webhook posts them', async () => {
   const body = JSON.stringify({
     name: 'shop',
-    url: receiverUrl(),
+    url: receiver.url(),
     format: 'events',
     from: 0,
     filter: { ledgers: ['EUR'] },
@@ -166,7 +161,7 @@ test('a webhook refuses the filter of the other format', async () => {
     { format: 'events', filter: { results: ['ok'] } },
     { filter: { eventTypes: ['account.*'] } },
   ] as const)
-    await expect(client.createWebhook('other', receiverUrl(), options)).rejects.toMatchObject({
+    await expect(client.createWebhook('other', receiver.url(), options)).rejects.toMatchObject({
       reason: 'FILTER_INVALID',
     });
 });

@@ -1,9 +1,6 @@
 /** An existing cluster spreads its partitions, grows and shrinks, while clients write and read. */
 import { cpSync, existsSync } from 'node:fs';
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
-import { json } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '../../src/bench/free-ports';
 import { NodeProcess } from '../../src/bench/node-process';
@@ -12,6 +9,7 @@ import { LedgerClient, partitionOfKey } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess } from '../support/cluster-process';
 import { auditAndKill } from '../support/final-audit';
+import { HttpReceiver } from '../support/http-receiver';
 import { pinnedClient } from '../support/pinned-client';
 import { runCommand } from '../cli/node-command';
 
@@ -156,14 +154,11 @@ test(
   'the webhooks of a leader that lacks partitions post the records of all',
   async () => {
     const posted = new Set<number>();
-    const receiver = createServer((request, response) => {
-      void json(request).then((event) => {
-        posted.add((event as { partition: number }).partition);
-        response.end();
-      });
-    });
-    await new Promise<void>((resolve) => receiver.listen(0, '127.0.0.1', resolve));
-    await client.createWebhook('hook', `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`);
+    const receiver = new HttpReceiver(
+      ({ body }) => void posted.add((JSON.parse(body) as { partition: number }).partition),
+    );
+    await receiver.listen();
+    await client.createWebhook('hook', receiver.url());
     await underLoad(() => cluster.node(0).until('events', TIMEOUT_MS, async () => posted.size === PARTITIONS));
     await client.deleteWebhook('hook');
     receiver.close();

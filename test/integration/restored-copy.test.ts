@@ -1,24 +1,19 @@
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { Client } from 'pg';
 import { type LedgerClient } from '../../src/client';
 import { withNode } from '../archive/restored-node';
 import { ledger } from '../cli/ledger/run-command';
 import { runCommand } from '../cli/node-command';
+import { HttpReceiver, type Received } from '../support/http-receiver';
 import { start, type TestPostgres } from '../support/postgres';
 import { until } from '../support/until';
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-copy-'));
 const archive = join(folder, 'archive');
-const posts: { path: string | undefined; body: string }[] = [];
-const receiver = createServer((request, response) => {
-  void text(request).then((body) => (posts.push({ path: request.url, body }), response.end()));
-}).listen(0, '127.0.0.1');
-const urlOf = (path: string) => `http://127.0.0.1:${(receiver.address() as AddressInfo).port}${path}`;
+const posts: Received[] = [];
+const receiver = new HttpReceiver((request) => void posts.push(request));
 const pathsOf = (id: string) => posts.filter(({ body }) => body.includes(id)).map(({ path }) => path);
 const pay = (client: LedgerClient, id: string) =>
   client.transfer({ id, debitAccount: 'bank', creditAccount: 'shop', amount: '999' });
@@ -39,6 +34,7 @@ async function originalsData(): Promise<unknown> {
 }
 
 beforeAll(async () => {
+  await receiver.listen();
   postgres = await start();
   mkdirSync(archive);
   flags = [
@@ -53,7 +49,7 @@ beforeAll(async () => {
   ];
   await withNode(folder, 'live', ['--bootstrap', '--partitions', '2', ...flags], async (client) => {
     await client.openAccounts(['bank', 'shop'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
-    await client.createWebhook('shop', urlOf('/live?token=abc'), {
+    await client.createWebhook('shop', receiver.url('/live?token=abc'), {
       format: 'events',
       filter: { accounts: ['shop'], ledgers: ['USD'] },
     });
@@ -69,14 +65,14 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
-  receiver.close().closeAllConnections();
+  receiver.close();
   await postgres?.stop();
   rmSync(folder, { recursive: true, force: true });
 });
 
 test('a restore lists what the new cluster will contact, without credentials', async () => {
   const { stdout } = await restore('real');
-  expect(stdout).toContain(`webhook "shop" will post to ${urlOf('/live?token=***')}`);
+  expect(stdout).toContain(`webhook "shop" will post to ${receiver.url('/live?token=***')}`);
   expect(stdout).toContain('--copy');
 });
 
@@ -97,7 +93,7 @@ test("a copy with the original's flags leaves its receiver, its database and its
     await expect(client.listAccounts({ pageToken: pageTokens.accounts })).rejects.toMatchObject(refused);
     await expect(client.listTransfers({ pageToken: pageTokens.transfers })).rejects.toMatchObject(refused);
 
-    const updated = await run('update', 'shop', '--url', urlOf('/test'), '--account', 'bank');
+    const updated = await run('update', 'shop', '--url', receiver.url('/test'), '--account', 'bank');
     expect(updated.stderr).toContain('still paused');
     expect(await client.webhooks()).toMatchObject([
       { format: 'events', filter: { accounts: ['bank'], ledgers: ['USD'] } },
@@ -105,7 +101,7 @@ test("a copy with the original's flags leaves its receiver, its database and its
     const patch = { method: 'PATCH', body: JSON.stringify({ batch_size: 10 }) };
     const answer = await fetch(`http://${node.addresses.http}/api/v1/webhooks/shop`, patch);
     expect(await answer.json()).toEqual({ updated: 'shop' });
-    expect(await client.webhooks()).toMatchObject([{ url: urlOf('/test'), batchSize: 10, state: 'paused' }]);
+    expect(await client.webhooks()).toMatchObject([{ url: receiver.url('/test'), batchSize: 10, state: 'paused' }]);
     await run('resume', 'shop');
     await until('the delivery', async () => (await client.webhooks())[0]!.lag === 0);
     expect(pathsOf('only-a-test')).toEqual(['/test']);

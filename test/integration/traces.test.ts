@@ -1,6 +1,4 @@
 import { randomBytes, randomUUID } from 'node:crypto';
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
 import { context, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-http';
@@ -8,6 +6,7 @@ import { BasicTracerProvider, SimpleSpanProcessor } from '@opentelemetry/sdk-tra
 import { LedgerClient } from '../../src/client';
 import { partitionOfKey } from '../../src/placement/key-partition';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { HttpReceiver } from '../support/http-receiver';
 import { until } from '../support/until';
 
 interface Span {
@@ -35,19 +34,15 @@ interface Message {
 }
 
 const spans: Span[] = [];
-const collector = createServer((request, response) => {
-  let body = '';
-  request.on('data', (part: Buffer) => (body += part.toString()));
-  request.on('end', () => {
-    const { resourceSpans } = JSON.parse(body) as Message;
-    for (const { resource, scopeSpans } of resourceSpans) {
-      const node = resource.attributes.find(({ key }) => key === 'service.instance.id')?.value.stringValue;
-      // Which waits are long enough for a span depends on the machine.
-      const received = scopeSpans.flatMap((scope) => scope.spans).filter(({ name }) => !name.startsWith('wait '));
-      spans.push(...received.map((span) => ({ ...span, node })));
-    }
-    response.setHeader('content-type', 'application/json').end('{}');
-  });
+const collector = new HttpReceiver(({ body }) => {
+  const { resourceSpans } = JSON.parse(body) as Message;
+  for (const { resource, scopeSpans } of resourceSpans) {
+    const node = resource.attributes.find(({ key }) => key === 'service.instance.id')?.value.stringValue;
+    // Which waits are long enough for a span depends on the machine.
+    const received = scopeSpans.flatMap((scope) => scope.spans).filter(({ name }) => !name.startsWith('wait '));
+    spans.push(...received.map((span) => ({ ...span, node })));
+  }
+  return { status: 200, headers: { 'content-type': 'application/json' }, body: '{}' };
 });
 let endpoint: string;
 let cluster: ClusterProcess;
@@ -55,8 +50,8 @@ let client: LedgerClient;
 let provider: BasicTracerProvider;
 
 beforeAll(async () => {
-  await new Promise<void>((resolve) => collector.listen(0, '127.0.0.1', resolve));
-  endpoint = `http://127.0.0.1:${(collector.address() as AddressInfo).port}`;
+  await collector.listen();
+  endpoint = collector.url('');
   const exporter = new OTLPTraceExporter({ url: `${endpoint}/v1/traces` });
   provider = new BasicTracerProvider({ spanProcessors: [new SimpleSpanProcessor(exporter)] });
   trace.setGlobalTracerProvider(provider);

@@ -1,10 +1,8 @@
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
-import { json } from 'node:stream/consumers';
 import { LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { polledEvents, transfersOf } from '../events/event-ledger';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { HttpReceiver } from '../support/http-receiver';
 import { until } from '../support/until';
 
 const [WALLETS, PAYMENTS] = [60, 600];
@@ -15,20 +13,18 @@ let client: LedgerClient;
 const accepted = new Set<number>();
 /** The batch with this payment gets no answer. */
 let unanswered = 100;
-const receiver = createServer((request, response) => {
-  void json(request).then((events: any) => {
-    const numbers: number[] = events.map(({ data }: any) => Number(data.id));
-    if (numbers.includes(unanswered)) return;
-    for (const number of numbers) accepted.add(number);
-    response.end();
-  });
+const receiver = new HttpReceiver(({ body }) => {
+  const numbers = (JSON.parse(body) as { data: { id: string } }[]).map(({ data }) => Number(data.id));
+  if (numbers.includes(unanswered)) return 'never';
+  for (const number of numbers) accepted.add(number);
+  return 200;
 });
 
 const command = (...args: string[]) =>
   ledger(['--addr', cluster.addresses.join(','), '--timeout', '60s', '--output', 'json', ...args]);
 
 beforeAll(async () => {
-  await new Promise<void>((resolve) => receiver.listen(0, '127.0.0.1', resolve));
+  await receiver.listen();
   cluster = await ClusterProcess.start({ nodes: 3, flags: [...STEADY, '--webhook-allow', '127.0.0.1'] });
   client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
   const names = Array.from({ length: WALLETS }, (_, i) => `wallets:${i}`);
@@ -47,7 +43,7 @@ beforeAll(async () => {
 afterAll(async () => {
   await client?.close();
   await cluster?.close();
-  receiver.close().closeAllConnections();
+  receiver.close();
 });
 
 test("a node without a projection finds a wallet's events in its log, newest first", async () => {
@@ -58,7 +54,7 @@ test("a node without a projection finds a wallet's events in its log, newest fir
 });
 
 test("a batch that later ones have overtaken survives its leader, and each payer's order holds", async () => {
-  const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`;
+  const url = receiver.url();
   const flags = '--format events --event-type transfer.* --account wallets:* --from 0 --batch-size 5 --concurrency 4';
   await command('webhook', 'create', 'shop', url, ...flags.split(' '));
   expect(await client.webhooks()).toMatchObject([{ batchSize: 5, concurrency: 4 }]);

@@ -3,12 +3,11 @@
  * and with four partitions.
  */
 import { randomUUID } from 'node:crypto';
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
 import { Webhook } from 'standardwebhooks';
 import { decodeLedgerRecord, LedgerClient, partitionOfKey } from '../../src/client';
 import { type CommandResult, ledger, matching } from '../cli/ledger/run-command';
 import { ClusterProcess } from '../support/cluster-process';
+import { HttpReceiver } from '../support/http-receiver';
 
 interface Arrived {
   readonly headers: Record<string, string>;
@@ -25,13 +24,8 @@ let cluster: ClusterProcess;
 let client: LedgerClient;
 let secret: string;
 let arrived: Arrived[] = [];
-const receiver = createServer((request, response) => {
-  let body = '';
-  request.on('data', (part: Buffer) => (body += part.toString()));
-  request.on('end', () => {
-    arrived.push({ ...(JSON.parse(body) as object), headers: request.headers as Record<string, string>, body });
-    response.end();
-  });
+const receiver = new HttpReceiver(({ headers, body }) => {
+  arrived.push({ ...(JSON.parse(body) as object), headers: headers as Record<string, string>, body });
 });
 
 /** With four partitions, these two accounts are in different partitions. */
@@ -66,7 +60,7 @@ async function delivered(): Promise<Arrived[]> {
 const movements = (events: readonly Arrived[], side: 'debit_account' | 'credit_account', name: string): Arrived[] =>
   events.filter(({ outcome }) => outcome?.[side] === name && Number(outcome.amount_moved) > 0);
 
-beforeAll(() => new Promise<void>((resolve) => receiver.listen(0, '127.0.0.1', resolve)));
+beforeAll(() => receiver.listen());
 afterAll(() => receiver.close());
 
 async function start(partitions: number): Promise<void> {
@@ -74,7 +68,7 @@ async function start(partitions: number): Promise<void> {
   cluster = await ClusterProcess.start({ nodes: 1, flags });
   client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
   await client.openAccounts([payer, payee].map((name) => ({ name, ledger: 'USD', minBalance: null })));
-  secret = await client.createWebhook('shop', `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`);
+  secret = await client.createWebhook('shop', receiver.url());
   await client.createStream('orders', partitions);
   arrived = [];
 }

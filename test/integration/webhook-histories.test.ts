@@ -1,15 +1,12 @@
 /** A random history reaches a receiver with a size limit, through updates, failovers and a restore. */
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { Webhook } from 'standardwebhooks';
 import { LedgerClient } from '../../src/client';
 import { restoreInto, withNode } from '../archive/restored-node';
 import { runCommand } from '../cli/node-command';
 import { polledEvents } from '../events/event-ledger';
 import { ClusterProcess } from '../support/cluster-process';
+import { HttpReceiver } from '../support/http-receiver';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
@@ -32,22 +29,17 @@ class Receiver {
   readonly faults: string[] = [];
   private readonly handled = new Map<string, string | undefined>();
   private readonly maxBytes: number;
-  readonly server = createServer((request, response) => {
-    void text(request).then(
-      (body) => response.writeHead(this.answer(request.url, body, request.headers)).end(),
-      () => response.destroy(),
-    );
-  }).listen(0, '127.0.0.1');
+  readonly server = new HttpReceiver(({ path, body, headers }) => this.answer(path, body, headers));
 
   constructor(private readonly random: SeededRandom) {
     this.maxBytes = 3_000 + random.below(5_000);
   }
 
   get url(): string {
-    return `http://127.0.0.1:${(this.server.address() as AddressInfo).port}${this.path}`;
+    return this.server.url(this.path);
   }
 
-  private answer(path: string | undefined, body: string, headers: any): number {
+  private answer(path: string, body: string, headers: any): number {
     if (path !== this.path) return 308;
     if (body.length > this.maxBytes) return (this.refusalsForSize++, 413);
     for (const item of [new Webhook(this.secret).verify(body, headers)].flat()) this.handle(item);
@@ -155,7 +147,7 @@ test.each([1, 4])(
   `with %i partitions, each surviving payment is booked once (LEDGER_SEED=${SEED} npm test -- webhook-histories)`,
   async (partitions) => {
     const story = new Story(SEED + partitions);
-    await Promise.all(story.receivers.map(({ server }) => once(server, 'listening')));
+    await Promise.all(story.receivers.map(({ server }) => server.listen()));
     const cluster = await ClusterProcess.start({ nodes: 3, flags: [...FLAGS, '--partitions', `${partitions}`] });
     try {
       const backup = join(cluster.folder, 'backup');
@@ -184,7 +176,7 @@ test.each([1, 4])(
       });
     } finally {
       await cluster.close();
-      for (const { server } of story.receivers) server.close().closeAllConnections();
+      for (const { server } of story.receivers) server.close();
     }
   },
 );

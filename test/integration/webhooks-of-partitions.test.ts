@@ -1,9 +1,8 @@
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { LedgerClient, partitionOfKey } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess } from '../support/cluster-process';
+import { HttpReceiver } from '../support/http-receiver';
 
 const PARTITIONS = 2;
 const PAYMENTS = 20;
@@ -16,14 +15,7 @@ interface Arrived {
 let cluster: ClusterProcess;
 let client: LedgerClient;
 const arrived: Arrived[] = [];
-const receiver = createServer((request, response) => {
-  let body = '';
-  request.on('data', (part: Buffer) => (body += part.toString()));
-  request.on('end', () => {
-    arrived.push(JSON.parse(body) as Arrived);
-    response.end();
-  });
-});
+const receiver = new HttpReceiver(({ body }) => void arrived.push(JSON.parse(body) as Arrived));
 
 /** Two accounts in each partition. */
 const [first, second] = [0, 1].map((partition) =>
@@ -33,7 +25,7 @@ const [first, second] = [0, 1].map((partition) =>
 ) as [[string, string], [string, string]];
 
 beforeAll(async () => {
-  await new Promise<void>((resolve) => receiver.listen(0, '127.0.0.1', resolve));
+  await receiver.listen();
   const flags = ['--partitions', String(PARTITIONS), '--webhook-allow', '127.0.0.1'];
   cluster = await ClusterProcess.start({ nodes: 1, flags });
   client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
@@ -51,7 +43,7 @@ const endsOf = (): Promise<number[]> =>
 
 test('a webhook posts the records of all partitions, those of each in their order', async () => {
   const begins = await endsOf();
-  await client.createWebhook('shop', `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`);
+  await client.createWebhook('shop', receiver.url());
   for (let i = 0; i < PAYMENTS; i++) {
     const pairs = [first, second, [first[0], second[0]]] as const;
     await Promise.all(

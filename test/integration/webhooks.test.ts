@@ -1,9 +1,8 @@
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
 import { LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { CHROMIUM, openBrowser } from '../console/browser';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { HttpReceiver } from '../support/http-receiver';
 import { sayNotRun } from '../support/small-disk';
 import { until as untilTrue } from '../support/until';
 
@@ -12,19 +11,14 @@ const RECORDS = 400;
 let cluster: ClusterProcess;
 let client: LedgerClient;
 const arrived = new Map<string, string>();
-const receiver = createServer((request, response) => {
-  let body = '';
-  request.on('data', (part: Buffer) => (body += part.toString()));
-  request.on('end', () => {
-    const id = String(request.headers['webhook-id']);
-    // A redelivered record keeps the position of its first delivery.
-    if (!arrived.has(id)) arrived.set(id, (JSON.parse(body) as { value: string }).value);
-    response.end();
-  });
+const receiver = new HttpReceiver(({ headers, body }) => {
+  const id = String(headers['webhook-id']);
+  // A redelivered record keeps the position of its first delivery.
+  if (!arrived.has(id)) arrived.set(id, (JSON.parse(body) as { value: string }).value);
 });
 
 beforeAll(async () => {
-  await new Promise<void>((resolve) => receiver.listen(0, '127.0.0.1', resolve));
+  await receiver.listen();
   cluster = await ClusterProcess.start({ nodes: 3, flags: [...STEADY, '--webhook-allow', '127.0.0.1'] });
   client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
 });
@@ -39,7 +33,7 @@ const command = (...args: string[]) =>
   ledger(['--addr', cluster.addresses.join(','), '--timeout', '60s', '--output', 'json', ...args]);
 
 test('the next leader resumes where the killed one stopped', async () => {
-  const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`;
+  const url = receiver.url();
   const created = await command('webhook', 'create', 'shop', url, '--from', '0');
   expect(created.json()).toEqual([{ name: 'shop', secret: expect.stringMatching(/^whsec_/) as string }]);
   const values = Array.from({ length: RECORDS }, (_, i) => `${i}`);

@@ -1,15 +1,12 @@
 /** One ledger with a webhook is repartitioned again and again. The tests build on each other. */
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { Webhook } from 'standardwebhooks';
 import { type LedgerClient } from '../../src/client';
 import { Rules } from '../../src/ledger/rules-versions';
 import { runCommand } from '../cli/node-command';
 import { portOf } from '../node/groups/streams';
 import { NodesInProcess } from '../node/node-in-process';
+import { HttpReceiver } from '../support/http-receiver';
 import { eventually } from '../support/until';
 
 const TIMEOUT_MS = 240_000;
@@ -22,12 +19,13 @@ let client: LedgerClient;
 let backup: string;
 let secret: string;
 
-const receiver = createServer((request, response) => {
-  void text(request).then((body) => {
-    const event: any = new Webhook(secret).verify(body, request.headers as any);
-    received.set(`${String(request.headers['ledger-cluster-id'])} ${event.id}`, event.data.id);
-    response.writeHead(204).end();
-  });
+const receiver = new HttpReceiver(({ headers, body }) => {
+  const event = new Webhook(secret).verify(body, headers as Record<string, string>) as {
+    id: string;
+    data: { id: string };
+  };
+  received.set(`${String(headers['ledger-cluster-id'])} ${event.id}`, event.data.id);
+  return 204;
 });
 
 function newCluster(): NodesInProcess {
@@ -75,11 +73,11 @@ const repartition = (count: string, ...flags: string[]) =>
   ]);
 
 beforeAll(async () => {
-  await once(receiver.listen(0, '127.0.0.1'), 'listening');
+  await receiver.listen();
   newCluster();
   await startNewest();
   await client.openAccounts(['bank', ...PAYEES].map((name) => ({ name, ledger: 'USD', minBalance: null })));
-  const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`;
+  const url = receiver.url();
   secret = await client.createWebhook('shop', url, { format: 'events' });
   await pay();
   await untilDelivered();
@@ -111,7 +109,7 @@ test(
   'a webhook that is behind stops the command',
   async () => {
     await client.pauseWebhook('shop');
-    receiver.close().closeAllConnections();
+    receiver.close();
     await pay();
     await backUpAndStop();
     expect(await repartition('1', '--keep-webhooks')).toMatchObject({

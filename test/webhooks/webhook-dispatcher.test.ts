@@ -1,6 +1,4 @@
 import { createHmac } from 'node:crypto';
-import { createServer, type IncomingHttpHeaders } from 'node:http';
-import { type AddressInfo } from 'node:net';
 import { type CallContext } from '../../src/service/call-context';
 import {
   createWebhook,
@@ -14,6 +12,7 @@ import { WebhookState } from '../../src/ledger/metadata/webhook-table';
 import { encodeValues } from '../../src/log/chunk';
 import { type TargetRules } from '../../src/security/allowed-targets';
 import { WebhookDispatcher } from '../../src/webhooks/webhook-dispatcher';
+import { HttpReceiver, type Received } from '../support/http-receiver';
 import { SingleNodePort } from '../support/single-node-port';
 import { until as untilTrue } from '../support/until';
 import { Deadline } from '../../src/platform/deadline';
@@ -25,11 +24,6 @@ const CONTEXT = {
   budget: { stepMs: 5_000, graceMs: 1_000 },
 } as CallContext;
 
-interface Arrived {
-  readonly headers: IncomingHttpHeaders;
-  readonly body: string;
-}
-
 let port: SingleNodePort;
 let dispatcher: WebhookDispatcher;
 let isLeader: boolean;
@@ -38,20 +32,17 @@ let looks = 0;
 /** Returns the status with which the receiver responds. */
 let answer: (value: unknown, body: string) => number;
 let answerHeaders: Record<string, string>;
-let arrived: Arrived[];
-const receiver = createServer((request, response) => {
-  let body = '';
-  request.on('data', (part: Buffer) => (body += part.toString()));
-  request.on('end', () => {
-    arrived.push({ headers: request.headers, body });
-    response.writeHead(answer((JSON.parse(body) as { value?: string }).value, body), answerHeaders).end('{}');
-  });
+let arrived: Received[];
+const receiver = new HttpReceiver((request) => {
+  arrived.push(request);
+  const status = answer((JSON.parse(request.body) as { value?: string }).value, request.body);
+  return { status, headers: answerHeaders, body: '{}' };
 });
 let url: string;
 
 beforeAll(async () => {
-  await new Promise<void>((resolve) => receiver.listen(0, '127.0.0.1', resolve));
-  url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/in`;
+  await receiver.listen();
+  url = receiver.url('/in');
 });
 afterAll(() => receiver.close());
 
@@ -100,7 +91,7 @@ async function produce(...values: string[]): Promise<void> {
 
 const create = (name = 'shop'): Promise<string> =>
   createWebhook(port.backend, { name, url, filter: undefined, from: undefined }, CONTEXT);
-const valuesOf = (all: readonly Arrived[]): unknown[] =>
+const valuesOf = (all: readonly Received[]): unknown[] =>
   all.map(({ body }) => (JSON.parse(body) as { value: unknown }).value);
 const state = async (): Promise<object | undefined> => (await listWebhooks(port.backend, CONTEXT))[0];
 

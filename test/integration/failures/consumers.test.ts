@@ -1,9 +1,6 @@
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import { type AddressInfo } from 'node:net';
-import { json } from 'node:stream/consumers';
 import { LedgerClient } from '../../../src/client';
 import { ClusterProcess } from '../../support/cluster-process';
+import { HttpReceiver } from '../../support/http-receiver';
 import { command, eventually, failureTable, health } from './failure-table';
 
 let cluster: ClusterProcess;
@@ -11,11 +8,9 @@ let client: LedgerClient;
 let receiverStatus = 200;
 let waitingOffset: number;
 const delivered: number[] = [];
-const receiver = createServer((request, response) => {
-  void json(request).then((event: any) => {
-    if (receiverStatus === 200) delivered.push(event.offset);
-    response.writeHead(receiverStatus).end();
-  });
+const receiver = new HttpReceiver(({ body }) => {
+  if (receiverStatus === 200) delivered.push((JSON.parse(body) as { offset: number }).offset);
+  return receiverStatus;
 });
 
 const pay = async () =>
@@ -36,12 +31,12 @@ async function followAdvice() {
 
 failureTable('a node that trims its log', {
   async start() {
-    await once(receiver.listen(0, '127.0.0.1'), 'listening');
+    await receiver.listen();
     const sizes = ['segment', 'snapshot', 'retention'].flatMap((name) => [`--${name}-bytes`, '1MiB']);
     cluster = await ClusterProcess.start({ nodes: 1, flags: [...sizes, '--webhook-allow', '127.0.0.1'] });
     client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
     await client.createLedgers([{ code: 'EUR', scale: 2, autoOpen: true, defaultMinBalance: null }]);
-    const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`;
+    const url = receiver.url();
     await client.createWebhook('shop', url, { filter: { commands: ['transfer'] } });
     return cluster;
   },

@@ -1,11 +1,8 @@
-import { once } from 'node:events';
-import { createServer, type IncomingHttpHeaders, type Server } from 'node:http';
-import { type AddressInfo } from 'node:net';
-import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import { Server as GrpcServer, ServerCredentials } from '@grpc/grpc-js';
 import type * as exporters from '../../../src/node/tracing/span-exporter';
 import { type Span } from '../../../src/node/tracing/span-messages';
+import { HttpReceiver, type Received } from '../../support/http-receiver';
 import { until } from '../../support/until';
 
 // Load the module from dist/, because the worker thread needs compiled files.
@@ -22,28 +19,25 @@ const SPAN: Span = {
   error: 'LATE',
 };
 
-let collector: Server;
+let collector: HttpReceiver;
 let endpoint: string;
-let requests: { readonly headers: IncomingHttpHeaders; readonly body: Buffer }[];
+let requests: Received[];
 /** The HTTP statuses of the next responses. 0 means no response. */
 let statuses: number[];
 let warnings: string[];
 
 beforeEach(async () => {
   [requests, statuses, warnings] = [[], [], []];
-  collector = createServer((request, response) => {
-    void buffer(request).then((body) => {
-      requests.push({ headers: request.headers, body });
-      const status = statuses.shift() ?? 200;
-      if (status !== 0) response.writeHead(status, { 'retry-after': '1' }).end();
-    });
+  collector = new HttpReceiver((request) => {
+    requests.push(request);
+    const status = statuses.shift() ?? 200;
+    return status === 0 ? 'never' : { status, headers: { 'retry-after': '1' } };
   });
-  await once(collector.listen(0, '127.0.0.1'), 'listening');
-  endpoint = `http://127.0.0.1:${(collector.address() as AddressInfo).port}`;
+  await collector.listen();
+  endpoint = collector.url('');
 });
 
 afterEach(() => {
-  collector.closeAllConnections();
   collector.close();
 });
 
@@ -68,7 +62,7 @@ test('spans are sent as JSON with the headers and the service of the environment
     () => requests.length > 1,
   );
   expect(requests.map(({ headers }) => headers['x-team'])).toEqual(['a b', 'a b']);
-  const [{ resource, scopeSpans }] = JSON.parse(requests[1]!.body.toString()).resourceSpans;
+  const [{ resource, scopeSpans }] = JSON.parse(requests[1]!.body).resourceSpans;
   expect(resource.attributes).toEqual([
     { key: 'service.name', value: { stringValue: 'pay' } },
     { key: 'service.instance.id', value: { stringValue: 'one' } },
@@ -96,7 +90,7 @@ test('protobuf is compressed on request, and a collector that never answers does
   };
   await exportUntil(variables, () => requests.length > 0);
   expect(requests[0]!.headers['content-type']).toBe('application/x-protobuf');
-  expect(gunzipSync(requests[0]!.body).toString('hex')).toContain(IDS.traceId);
+  expect(gunzipSync(requests[0]!.bytes).toString('hex')).toContain(IDS.traceId);
 });
 
 test('gRPC takes host:port', async () => {
