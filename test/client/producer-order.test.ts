@@ -3,7 +3,7 @@ import { ProducerFailures } from '../../src/client/streams/producer-failures';
 import { ProducerOrder } from '../../src/client/streams/producer-order';
 import { Caller } from '../../src/client/transport/caller';
 import { DevNode } from '../docs/dev-node';
-import { ClientProxy } from '../languages/client-proxy';
+import { ClientProxy } from '../support/client-proxy';
 import { eventually } from '../support/until';
 
 const proxy = new ClientProxy();
@@ -13,7 +13,7 @@ let client: LedgerClient;
 beforeAll(async () => {
   await proxy.listen();
   node = await DevNode.start({ flags: ['--advertise-rpc-addr', proxy.address] });
-  proxy.targetPort = Number(node.rpc.split(':')[1]);
+  proxy.target = node.rpc;
   client = await LedgerClient.connect({ addresses: [proxy.address], timeoutMs: 240_000 });
 });
 

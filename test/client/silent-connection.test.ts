@@ -1,10 +1,9 @@
 /** A connection on which nothing arrives is replaced, unless its node is just as slow on a new one. */
-import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type LedgerClient } from '../../src/client';
 import { Directory } from '../../src/client/transport/directory';
 import { OpenCalls } from '../../src/client/transport/open-calls';
+import { ClientProxy } from '../support/client-proxy';
 import { eventually } from '../support/until';
 import { InMemoryCluster } from './in-memory-cluster';
 
@@ -12,34 +11,25 @@ const PAYMENT = { debitAccount: 'a', creditAccount: 'b', amount: '1', ledger: 'U
 
 let cluster: InMemoryCluster;
 let client: LedgerClient;
-let proxy: Server;
-/** The proxy's sockets to the client. A corked one holds back the responses. */
-let sockets: Socket[];
-let target: number;
+let proxy: ClientProxy;
 let teardowns: jest.SpyInstance;
 
 beforeEach(async () => {
   cluster = await InMemoryCluster.start(2);
-  [sockets, target] = [[], 0];
-  proxy = createServer((near) => {
-    const far = connect(Number(cluster.api(target).address.split(':')[1]), '127.0.0.1');
-    near.on('error', () => far.destroy()).pipe(far);
-    far.on('error', () => near.destroy()).pipe(near);
-    sockets.push(near);
-  });
-  await once(proxy.listen(0, '127.0.0.1'), 'listening');
-  const address = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  proxy = new ClientProxy();
+  proxy.target = cluster.api(0).address;
+  await proxy.listen();
+  const { address } = proxy;
   cluster.advertised.set('node-1', address);
   cluster.hidden.add('node-2');
   client = await cluster.connect({ addresses: [address], attemptTimeoutMs: 500 });
   teardowns = jest.spyOn(OpenCalls.prototype, 'failAll');
-  for (const socket of sockets) socket.cork();
+  for (const socket of proxy.clients) socket.cork();
 });
 
 afterEach(async () => {
   jest.restoreAllMocks();
   await client.close();
-  for (const socket of sockets) socket.destroy();
   proxy.close();
   await cluster.close();
 });
@@ -51,13 +41,13 @@ test.each(['transfer', 'transaction'])('a %s is completed once, on a new connect
 });
 
 test.each(['is as slow', 'reaches another node'])('the connection is kept if a new one %s', async (situation) => {
-  if (situation === 'is as slow') proxy.on('connection', (socket) => socket.cork());
-  else target = 1;
-  const before = sockets.length;
+  if (situation === 'is as slow') proxy.onClient = (socket) => socket.cork();
+  else proxy.target = cluster.api(1).address;
+  const before = proxy.clients.size;
   const outcome = client.transaction({ transfers: [PAYMENT] });
-  await eventually('a new connection', () => sockets.length > before);
+  await eventually('a new connection', () => proxy.clients.size > before);
   await sleep(1_500);
-  for (const socket of sockets) socket.uncork();
+  for (const socket of proxy.clients) socket.uncork();
   expect((await outcome).result).toBe('ok');
   expect(teardowns).not.toHaveBeenCalled();
 });

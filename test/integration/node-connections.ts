@@ -1,5 +1,3 @@
-import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type ClusterProcess } from '../../src/bench/cluster-process';
 import { LedgerClient } from '../../src/client';
@@ -93,46 +91,4 @@ export function outcomesOf(response: CreateTransfersResponse): Outcome[] {
       moved: amount_moved,
     };
   });
-}
-
-/** A proxy in front of a node that forwards requests, and can drop the responses. */
-export class ResponseDroppingProxy {
-  /** While true, no response from the node reaches its callers. */
-  dropsResponses = false;
-  readonly connection: Connection;
-  private readonly sockets = new Set<Socket>();
-
-  private constructor(
-    private readonly server: Server,
-    port: number,
-  ) {
-    this.connection = new Connection(`127.0.0.1:${port}`, { leaderNamed: () => undefined, admit: () => undefined });
-  }
-
-  static async before(address: string): Promise<ResponseDroppingProxy> {
-    const target = Number(address.split(':')[1]);
-    const server = createServer((near) => api.pass(near, connect({ port: target, host: '127.0.0.1' })));
-    server.listen(0, '127.0.0.1');
-    await once(server, 'listening');
-    const api = new ResponseDroppingProxy(server, (server.address() as AddressInfo).port);
-    return api;
-  }
-
-  private pass(near: Socket, far: Socket): void {
-    for (const socket of [near, far]) {
-      this.sockets.add(socket);
-      socket.on('error', () => socket.destroy());
-      socket.once('close', () => this.sockets.delete(socket));
-    }
-    near.on('data', (bytes: Buffer) => far.write(bytes));
-    far.on('data', (bytes: Buffer) => {
-      if (!this.dropsResponses) near.write(bytes);
-    });
-  }
-
-  async close(): Promise<void> {
-    this.connection.close();
-    for (const socket of this.sockets) socket.destroy();
-    await new Promise((resolve) => this.server.close(resolve));
-  }
 }

@@ -1,40 +1,27 @@
 /** A stream is deleted and created again while it is being read. The Python and Go clients have their own tests. */
-import { once } from 'node:events';
-import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
+import { ClientProxy } from '../support/client-proxy';
 import { ClusterProcess } from '../support/cluster-process';
 import { until } from '../support/until';
 
 const DELETED = { reason: 'STREAM_NOT_FOUND', message: expect.stringContaining('was deleted') };
-const sockets = new Set<Socket>();
+const proxy = new ClientProxy();
 let cluster: ClusterProcess;
 /** Reaches the node through the proxy. */
 let reader: LedgerClient;
-let proxy: Server;
-let proxyAddress: string;
-let isCut = false;
 let streams = 0;
 let name: string;
 
 beforeAll(async () => {
-  let nodeAddress = '';
-  proxy = createServer((near) => {
-    if (isCut) return void near.destroy();
-    const [host, port] = nodeAddress.split(':');
-    const far = connect(Number(port), host);
-    for (const socket of [near, far]) sockets.add(socket.on('error', () => socket.destroy()));
-    near.pipe(far).pipe(near);
-  });
-  await once(proxy.listen(0, '127.0.0.1'), 'listening');
-  proxyAddress = `127.0.0.1:${(proxy.address() as AddressInfo).port}`;
+  await proxy.listen();
   // Otherwise, the clients would find the node's own address and go around the proxy.
   const flagsOf = (_: number, rpc: string): string[] => {
-    nodeAddress = rpc;
-    return ['--advertise-rpc-addr', proxyAddress];
+    proxy.target = rpc;
+    return ['--advertise-rpc-addr', proxy.address];
   };
   cluster = await ClusterProcess.start({ nodes: 1, flagsOf });
-  reader = await LedgerClient.connect({ addresses: [proxyAddress], timeoutMs: 60_000 });
+  reader = await LedgerClient.connect({ addresses: [proxy.address], timeoutMs: 60_000 });
 });
 
 beforeEach(async () => {
@@ -44,7 +31,6 @@ beforeEach(async () => {
 
 afterAll(async () => {
   await reader.close();
-  for (const socket of sockets) socket.destroy();
   proxy.close();
   await cluster.close();
 });
@@ -69,10 +55,10 @@ async function recreate(): Promise<void> {
 }
 
 async function recreateWhileCutOff(): Promise<void> {
-  isCut = true;
-  for (const socket of sockets) socket.destroy();
+  proxy.reset();
+  proxy.mode = 'refusing';
   await recreate();
-  isCut = false;
+  proxy.mode = 'open';
 }
 
 describe.each([
@@ -88,7 +74,18 @@ describe.each([
 
   test('is told by the command', async () => {
     let printed = '';
-    const words = ['--addr', proxyAddress, '--timeout', '60s', 'consume', '--stream', name, '--follow', '--limit', '3'];
+    const words = [
+      '--addr',
+      proxy.address,
+      '--timeout',
+      '60s',
+      'consume',
+      '--stream',
+      name,
+      '--follow',
+      '--limit',
+      '3',
+    ];
     const running = ledger(words, { onOutput: (text) => (printed += text) });
     await until('the old records are printed', () => printed.includes('old 1'));
     await replaceStream();

@@ -1,8 +1,10 @@
+import { ClientProxy } from '../support/client-proxy';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { LedgerClient, LedgerError } from '../../src/client';
+import { Connection } from '../../src/client/transport/connection';
 import { TransferKind, type TransferOut } from '../../src/proto/generated/ledger-v1';
 import { clientDefinition } from '../../src/proto/load';
-import { ResponseDroppingProxy, NodeConnections, type Outcome } from './node-connections';
+import { NodeConnections, type Outcome } from './node-connections';
 
 const { CreateTransfers } = clientDefinition('ledger.v1.Ledger');
 const { PENDING, POST, VOID } = TransferKind;
@@ -50,16 +52,20 @@ test('a transfer whose response is lost is applied once, although it is retried 
   const transfer = { id: 'lost-1', debit_account: 'lost', credit_account: 'shop', amount: '4' };
   for (const node of NODES) {
     const one = { ...transfer, id: `lost-${node}`, amount: '2' };
-    const forgetful = await ResponseDroppingProxy.before(cluster.node(node).addresses.rpc);
+    const proxy = new ClientProxy();
+    proxy.target = cluster.node(node).addresses.rpc;
+    await proxy.listen();
+    const connection = new Connection(proxy.address, { leaderNamed: () => undefined, admit: () => undefined });
     // Establish the connection first, so that only the response is lost.
-    await forgetful.connection.unary(CreateTransfers, { transfers: [{ ...one, amount: '0' }] }, 60_000);
-    forgetful.dropsResponses = true;
-    const asked = forgetful.connection.unary(CreateTransfers, { transfers: [one] }, 60_000);
+    await connection.unary(CreateTransfers, { transfers: [{ ...one, amount: '0' }] }, 60_000);
+    proxy.mode = 'losing-responses';
+    const asked = connection.unary(CreateTransfers, { transfers: [one] }, 60_000);
     const lost = expect(asked).rejects.toBeInstanceOf(LedgerError);
     await cluster.node(node).until('the transfer to be done', 60_000, async () => {
       return (await apis.posted(node, 'lost')) === `${8 - 2 * node}.00`;
     });
-    await forgetful.close();
+    connection.close();
+    proxy.close();
     await lost;
     const answers = await repeats(one);
     expect(answers).toEqual(again(answers[0]!));

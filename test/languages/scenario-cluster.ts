@@ -4,10 +4,10 @@ import { Connection } from '../../src/client/transport/connection';
 import { ClientCredentials } from '../../src/client/transport/credentials';
 import { clientDefinition } from '../../src/proto/load';
 import { AUDIENCE, ISSUER, TokenIssuer } from '../security/support/token-issuer';
+import { ClientProxy } from '../support/client-proxy';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { WallClock } from '../support/wall-clock';
-import { ClientProxy } from './client-proxy';
 
 const TOKEN_SECONDS = 1800;
 const CALL_TIMEOUT_MS = 60_000;
@@ -62,7 +62,7 @@ export class ScenarioCluster {
         '12',
       ],
       flagsOf: (i, rpc) => {
-        this.proxies[i]!.targetPort = Number(rpc.split(':')[1]);
+        this.proxies[i]!.target = rpc;
         return ['--advertise-rpc-addr', this.proxies[i]!.address];
       },
     }).finally(() => environment.restore());

@@ -1,12 +1,11 @@
 import { once } from 'node:events';
-import { type AddressInfo, connect, createServer } from 'node:net';
 import { budgetProblem, readConnections } from '../../src/projection/connection-budget';
 import { PipelinedReads } from '../../src/projection/postgres/pipelined-reads';
 import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
 import { NoFreeConnectionError, PostgresPool } from '../../src/projection/postgres/postgres-pool';
 import { start, type TestPostgres } from '../support/postgres';
 import { POOLERS, startPooler } from './poolers';
-import { Messages, typeOf } from './wire';
+import { rewritingProxy } from './rewriting-proxy';
 import { until } from '../support/until';
 
 jest.setTimeout(300_000);
@@ -149,19 +148,8 @@ async function isPooled(url: string): Promise<boolean> {
 }
 
 test('a proxy that makes up process ids but shares no sessions is no pooler', async () => {
-  const url = new URL(server.url);
-  const port = Number(url.port);
-  const proxy = createServer((client) => {
-    const [postgres, messages] = [connect(port, url.hostname), new Messages(true)];
-    client.on('error', () => postgres.destroy()).pipe(postgres);
-    postgres.on('error', () => client.destroy()).on('end', () => client.end());
-    postgres.on('data', (piece) => {
-      for (const whole of messages.add(piece)) client.write(typeOf(whole) === 'K' ? whole.fill(7, 5, 9) : whole);
-    });
-  });
-  await once(proxy.listen(0, '127.0.0.1'), 'listening');
-  url.port = String((proxy.address() as AddressInfo).port);
-  expect(await isPooled(url.href).finally(() => proxy.close())).toBe(false);
+  const proxy = await rewritingProxy(server.url, 'K', (keyData) => keyData.fill(7, 5, 9));
+  expect(await isPooled(proxy.url).finally(() => proxy.close())).toBe(false);
 });
 
 test.each(POOLERS.filter(({ missing }) => !missing))(

@@ -12,7 +12,7 @@ import { expectRowsToEqualState } from './expected-rows';
 import { PartFeed } from './part-feed';
 import { RandomHistory } from './random-history';
 import { CLUSTER, RunningProjector } from './running-projector';
-import { inGerman } from './translated-server';
+import { inGerman } from './rewriting-proxy';
 import { until } from '../support/until';
 
 const MINUTES = 600_000;

@@ -2,8 +2,17 @@ import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { message, Messages, typeOf } from './wire';
 
-/** Proxies a server and imitates `lc_messages = 'de_DE'`, since few machines have that locale installed. */
-export async function inGerman(url: string): Promise<{ readonly url: string; close(): Promise<void> }> {
+interface RewritingProxy {
+  readonly url: string;
+  close(): Promise<void>;
+}
+
+/** Proxies a Postgres server, and rewrites each of its messages of one type. */
+export async function rewritingProxy(
+  url: string,
+  type: string,
+  rewrite: (whole: Buffer) => Buffer,
+): Promise<RewritingProxy> {
   const target = new URL(url);
   const { hostname, port } = target;
   const sockets = new Set<Socket>();
@@ -12,7 +21,7 @@ export async function inGerman(url: string): Promise<{ readonly url: string; clo
     const messages = new Messages(true);
     client.pipe(server);
     server.on('data', (piece) => {
-      for (const whole of messages.add(piece)) client.write(typeOf(whole) === 'E' ? translated(whole) : whole);
+      for (const whole of messages.add(piece)) client.write(typeOf(whole) === type ? rewrite(whole) : whole);
     });
     server.on('close', () => client.destroy());
     for (const socket of [client, server]) {
@@ -29,6 +38,11 @@ export async function inGerman(url: string): Promise<{ readonly url: string; clo
       await new Promise((resolve) => proxy.close(resolve));
     },
   };
+}
+
+/** Imitates `lc_messages = 'de_DE'`, since few machines have that locale installed. */
+export function inGerman(url: string): Promise<RewritingProxy> {
+  return rewritingProxy(url, 'E', translated);
 }
 
 /** The first field of an error is the localized severity. */
