@@ -1,7 +1,9 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { resolve } from 'node:path';
+import { runProgram } from '../support/run-program';
 
 const PROGRAM = resolve(__dirname, '..', '..', 'dist', 'cli', 'ledger-node.js');
+const LEDGER = resolve(PROGRAM, '..', 'ledger.js');
 
 export interface Ended {
   readonly code: number | null;
@@ -75,4 +77,9 @@ export class NodeCommand {
 
 export function runCommand(args: readonly string[], surroundings?: Surroundings): Promise<Ended> {
   return new NodeCommand(args, surroundings).ended;
+}
+
+/** Runs the built `ledger` in a separate process and returns its stdout. Rejects unless its exit status is 0. */
+export function runBuiltLedger(args: readonly string[]): Promise<string> {
+  return runProgram(process.execPath, [LEDGER, ...args]);
 }

@@ -7,9 +7,10 @@ import { formatAmount, isPositive, negate, sum } from '../../src/console/format/
 import { DevNode } from '../docs/dev-node';
 import { fences, read } from '../docs/documents';
 import { IMPORT_MONTH, pathWithLedger } from '../examples/prepaid-credits';
-import { CLIENTS_SCRIPT, MISSING_PYTHON, run } from '../languages/toolchains';
+import { CLIENTS_SCRIPT, MISSING_PYTHON } from '../languages/toolchains';
 import { describeUnless, testUnless } from '../support/optional-tests';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
+import { runProgram } from '../support/run-program';
 import { accessibilityViolations, CHROMIUM, HEADLESS_SHELL, openBrowser, rightEdge, untilLoaded } from './browser';
 
 const DAY_MS = 86_400_000;
@@ -218,7 +219,9 @@ run_month(["${node.rpc}"], node.advance_clock)`;
     .join('\n');
   const cwd = mkdtempSync(join(tmpdir(), 'ledger-recipes-'));
   const env = { ...process.env, PATH: pathWithLedger(cwd) };
-  await run(CLIENTS_SCRIPT, ['python', '-c', program], { cwd, env }).finally(() => rmSync(cwd, { recursive: true }));
+  await runProgram(CLIENTS_SCRIPT, ['python', '-c', program], { cwd, env }).finally(() =>
+    rmSync(cwd, { recursive: true }),
+  );
 }
 
 /** The pages of the recipes that have holds or partial refunds. The test derives all other pages from the API. */

@@ -2,7 +2,8 @@
 import { mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { CLIENTS_SCRIPT, run } from '../languages/toolchains';
+import { CLIENTS_SCRIPT } from '../languages/toolchains';
+import { runProgram } from '../support/run-program';
 import { type Example, ROOT } from './documents';
 
 export const EXAMPLE_TIMEOUT_MS = 240_000;
@@ -48,7 +49,7 @@ export async function checkShell({ block, output }: Example, setting: Setting): 
   const ledger = `node "${join(ROOT, 'dist/cli/ledger.js')}" --addr ${setting.node.rpc} --timeout 2m`;
   const npx = `ledger() { ${ledger} "$@"; }; npx() { [ "$1" = ledger ] || return 2; "$@"; }`;
   const script = ['set -euo pipefail', 'exec < /dev/null', npx, CURL, withOwnAddresses(block.text, setting)].join('\n');
-  const stdout = await run('bash', ['-c', script], { cwd: setting.cwd, timeout: EXAMPLE_TIMEOUT_MS });
+  const stdout = await runProgram('bash', ['-c', script], { cwd: setting.cwd, timeout: EXAMPLE_TIMEOUT_MS });
   expectOutput(stdout, output);
 }
 
@@ -66,7 +67,7 @@ export async function checkHttp(blocks: readonly Example[], setting: Setting): P
     const script = withOwnAddresses(block.text, setting);
     // A request whose response the page does not show must succeed.
     const checked = output === undefined ? script.replace(/^curl /gm, 'curl --fail ') : script;
-    const response = await run('bash', ['-ec', `${CURL}\n${checked}`], {
+    const response = await runProgram('bash', ['-ec', `${CURL}\n${checked}`], {
       cwd: setting.cwd,
       timeout: EXAMPLE_TIMEOUT_MS,
     });
@@ -85,18 +86,18 @@ export async function checkTypeScript(blocks: readonly Example[], connect: Examp
   const args = ['--input-type=module', '-e', `${program}\nawait client.close();`];
   const options = { cwd: setting.cwd, env: { ...process.env, FORCE_COLOR: '0' }, timeout: EXAMPLE_TIMEOUT_MS };
   const expected = blocks.map(({ output }) => (output === undefined ? '' : `${output}\n`));
-  expect(await run(process.execPath, args, options)).toBe(expected.join(''));
+  expect(await runProgram(process.execPath, args, options)).toBe(expected.join(''));
 }
 
 export function runPython(parts: readonly string[], cwd: string): Promise<string> {
-  return run(CLIENTS_SCRIPT, ['python', '-c', parts.join('')], { cwd });
+  return runProgram(CLIENTS_SCRIPT, ['python', '-c', parts.join('')], { cwd });
 }
 
 export async function goCommand(command: string, file: string, source: string, cwd: string): Promise<string> {
   writeFileSync(join(cwd, file), source);
   writeFileSync(join(cwd, 'go.mod'), `module shop\nreplace ledger-node/clients/go => "${join(ROOT, 'clients/go')}"\n`);
-  await run('go', ['mod', 'tidy'], { cwd });
-  return run('go', [command, '.'], { cwd });
+  await runProgram('go', ['mod', 'tidy'], { cwd });
+  return runProgram('go', [command, '.'], { cwd });
 }
 
 /** The first part is a whole program, and the later ones continue its `main`. */

@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../src/bench/free-ports';
-import { run } from '../languages/toolchains';
 import { auditAndClose, auditedChild } from '../support/final-audit';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
+import { runProgram } from '../support/run-program';
 import { until } from '../support/until';
 import { ROOT } from './documents';
 
@@ -72,11 +72,10 @@ export class Terminal {
     for (const [at, part] of this.localize(commands).split(NODE_COMMAND).entries()) {
       if (at % 2 === 0) {
         const script = `set -euo pipefail\nexec < /dev/null\n${part}`;
-        output += await run('bash', ['-c', script], {
+        output += await runProgram('bash', ['-c', script], {
           cwd: this.folder,
           env: this.env,
           timeout: WAIT_MS,
-          maxBuffer: 1 << 26,
         });
       } else {
         this.nodes.push({ command: part, postgres: this.hasPostgres ? await startPostgres() : undefined });

@@ -2,8 +2,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../docs/documents';
-import { run } from '../languages/toolchains';
 import { describeUnless, missingProgram } from '../support/optional-tests';
+import { runProgram } from '../support/run-program';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
@@ -77,7 +77,7 @@ describeUnless(missingProgram('curl') ?? missingProgram('jq'), 'the lender', () 
           }));
           const late = ['-c', 'source lender.sh; repay 2025-06-30 payment-5 ada 1.00'];
           const options = { cwd: FOLDER, env: { ...process.env, ...envFor(0) } };
-          await expect(run('bash', late, options)).rejects.toThrow(/failed with status 422.*period_closed/);
+          await expect(runProgram('bash', late, options)).rejects.toThrow(/failed with status 422.*period_closed/);
         } finally {
           rmSync(TMPDIR, { recursive: true });
         }

@@ -1,8 +1,9 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { CLIENTS_SCRIPT, MISSING_PYTHON, run } from '../languages/toolchains';
+import { CLIENTS_SCRIPT, MISSING_PYTHON } from '../languages/toolchains';
 import { describeUnless } from '../support/optional-tests';
+import { runProgram } from '../support/run-program';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
@@ -62,7 +63,7 @@ describeUnless(MISSING_PYTHON, 'the credits product', () => {
     'prints what its README shows',
     async () => {
       const args = ['python', join(CREDITS_FOLDER, 'month.py')];
-      const output = await run(CLIENTS_SCRIPT, args, { env: { ...process.env, PATH } });
+      const output = await runProgram(CLIENTS_SCRIPT, args, { env: { ...process.env, PATH } });
       expect(output.trimEnd().split('\n')).toEqual(shownLines('prepaid-credits'));
     },
     MONTH_TIMEOUT_MS,

@@ -1,6 +1,4 @@
-import { execFile } from 'node:child_process';
-import { resolve } from 'node:path';
-import { promisify } from 'node:util';
+import { runCommand } from '../cli/node-command';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { type TestPostgres, start } from '../support/postgres';
 import { ApiHistory } from './apis-against-model/history';
@@ -10,7 +8,6 @@ import { testSize } from '../support/test-size';
 
 /** Number of calls per history. Set API_MODEL_CALLS for a longer manual run. */
 const CALLS = Number(process.env['API_MODEL_CALLS'] ?? testSize(150, 250));
-const LEDGER_NODE = resolve(__dirname, '../../dist/cli/ledger-node.js');
 const SEED = testSeed('API_MODEL_SEED');
 const REPEAT = `To repeat: API_MODEL_SEED=${SEED} API_MODEL_CALLS=${CALLS} npm test -- test/integration/apis-against-model`;
 const CONNECTIONS = ['call', 'batch', 'rows', 'payment', 'transaction', 'command', 'account'];
@@ -63,10 +60,7 @@ describe.each([
   test('the projection of that history agrees with the log', async () => {
     await cluster.stop(0);
     const verify = ['verify', '--projection', '--data-dir', cluster.node(0).dataDir, '--database-url', postgres.url];
-    const result = await promisify(execFile)(process.execPath, [LEDGER_NODE, ...verify]).then(
-      () => 'ok',
-      (error: { stdout: string; stderr: string }) => error.stdout + error.stderr,
-    );
-    expect(result).toBe('ok');
+    const { code, stdout, stderr } = await runCommand(verify);
+    expect(code === 0 ? 'ok' : stdout + stderr).toBe('ok');
   });
 });

@@ -1,18 +1,15 @@
-import { execFile } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { LedgerClient, partitionOfKey, type TransactionOutcome } from '../../src/client';
+import { runBuiltLedger } from '../cli/node-command';
 import { ClusterProcess } from '../support/cluster-process';
 import { until } from '../support/until';
 
 const PARTITIONS = 3;
 const GROUPS = 60;
 const IN_FLIGHT = 6;
-const COMMAND = resolve(__dirname, '../../dist/cli/ledger.js');
-const run = promisify(execFile);
 
 /** One account in each partition. */
 const [a, b, c] = Array.from({ length: PARTITIONS }, (_, partition) =>
@@ -94,9 +91,9 @@ describe('transactions with payers in several partitions, on three nodes', () =>
     const typed = transfers.map((one) => ({ ...one, request_id: one.request_id.replace('http', 'typed') }));
     await writeFile(file, JSON.stringify({ id: 'typed', transfers: typed }));
     const ledger = (...args: string[]) =>
-      run(process.execPath, [COMMAND, '--addr', cluster.addresses[2]!, 'transaction', ...args, file]);
-    expect((await ledger('--dry-run')).stdout).toContain('ok');
-    expect((await ledger()).stdout).toContain('ok');
+      runBuiltLedger(['--addr', cluster.addresses[2]!, 'transaction', ...args, file]);
+    expect(await ledger('--dry-run')).toContain('ok');
+    expect(await ledger()).toContain('ok');
     await rm(folder, { recursive: true });
     for (const node of [0, 1, 2]) expect(await postedOn(node)).toEqual(['-2.00', '-2.00', '4.00']);
   }, 180_000);

@@ -1,11 +1,9 @@
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { resolve } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { type BalanceView, LedgerClient, partitionOfKey, verifyConsistency, verifyProof } from '../../src/client';
 import { decodePositions, encodeToken } from '../../src/placement/consistency-token';
 import { joinProofs, splitProof } from '../../src/proof/two-record-proof';
+import { runBuiltLedger } from '../cli/node-command';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
 import { until } from '../support/until';
@@ -13,8 +11,6 @@ import { until } from '../support/until';
 const PARTITIONS = 2;
 const TRANSFERS = 400;
 const IN_FLIGHT = 16;
-const COMMAND = resolve(__dirname, '../../dist/cli/ledger.js');
-const run = promisify(execFile);
 
 /** Returns the first names of this form that map to the partition. */
 function namesIn(partition: number, prefix: string, count: number): string[] {
@@ -55,16 +51,8 @@ describe('a ledger of two partitions on three nodes', () => {
     await postgres?.stop();
   });
 
-  async function ledger(node: number, ...args: string[]): Promise<string> {
-    const { stdout } = await run(process.execPath, [
-      COMMAND,
-      '--addr',
-      cluster.addresses[node]!,
-      '--timeout',
-      '60s',
-      ...args,
-    ]);
-    return stdout;
+  function ledger(node: number, ...args: string[]): Promise<string> {
+    return runBuiltLedger(['--addr', cluster.addresses[node]!, '--timeout', '60s', ...args]);
   }
 
   async function postedOn(node: number, account: string): Promise<string> {

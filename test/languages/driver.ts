@@ -7,7 +7,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { CLIENTS_SCRIPT, ROOT, run } from './toolchains';
+import { runProgram } from '../support/run-program';
+import { CLIENTS_SCRIPT, ROOT } from './toolchains';
 
 /** `client` names a client that the call `connect` has created. */
 export type Request = { call: string; client: string } & Record<string, any>;
@@ -22,13 +23,15 @@ export interface Driver {
 
 export async function goDriver(folder: string): Promise<Driver> {
   const program = join(folder, 'go-driver');
-  await run('go', ['build', '-ldflags=-s', '-o', program, './internal/driver'], { cwd: join(ROOT, 'clients', 'go') });
+  await runProgram('go', ['build', '-ldflags=-s', '-o', program, './internal/driver'], {
+    cwd: join(ROOT, 'clients', 'go'),
+  });
   return processDriver('go', program, []);
 }
 
 export async function pythonDriver(mode: 'asyncio' | 'blocking'): Promise<Driver> {
   // The first run installs packages, which must not count against the time of a scenario.
-  await run(CLIENTS_SCRIPT, ['python', '--version']);
+  await runProgram(CLIENTS_SCRIPT, ['python', '--version']);
   return processDriver(`python-${mode}`, CLIENTS_SCRIPT, [
     'python',
     join(ROOT, 'clients/python/tests/driver.py'),

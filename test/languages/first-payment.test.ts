@@ -6,7 +6,8 @@ import { LedgerClient } from '../../src/client';
 import { DevNode } from '../docs/dev-node';
 import { fences, read } from '../docs/documents';
 import { testUnless } from '../support/optional-tests';
-import { CLIENTS_SCRIPT, MISSING_GO, MISSING_PYTHON, ROOT, run } from './toolchains';
+import { runProgram } from '../support/run-program';
+import { CLIENTS_SCRIPT, MISSING_GO, MISSING_PYTHON, ROOT } from './toolchains';
 
 const GO_MODULE = 'ledger-node/clients/go';
 /** All programs use the same id, so only the first one moves money. */
@@ -32,7 +33,7 @@ beforeAll(async () => {
     each,
   ]);
   for (const command of ['init -b main', 'add .', 'commit -m clients'])
-    await run('git', [...settings, ...command.split(' ')], { cwd: repository });
+    await runProgram('git', [...settings, ...command.split(' ')], { cwd: repository });
   node = await DevNode.start();
   const client = await LedgerClient.connect({ addresses: [node.rpc], timeoutMs: 60_000 });
   await client.createLedgers([{ code: 'EUR', scale: 2, autoOpen: true, defaultMinBalance: null }]);
@@ -48,17 +49,19 @@ afterAll(async () => {
 test('TypeScript makes the first payment', async () => {
   mkdirSync(join(folder, 'node_modules'));
   symlinkSync(ROOT, join(folder, 'node_modules/ledger-node-client'));
-  expect(await run(process.execPath, ['--input-type=module', '-e', program('js')], { cwd: folder })).toBe(OUTPUT);
+  expect(await runProgram(process.execPath, ['--input-type=module', '-e', program('js')], { cwd: folder })).toBe(
+    OUTPUT,
+  );
 });
 
 describe.each(['path', 'git URL'])('installed from a %s,', (source) => {
   testUnless(MISSING_PYTHON, 'Python makes the first payment', async () => {
     const cwd = mkdtempSync(join(folder, 'python-'));
-    const python = (await run(CLIENTS_SCRIPT, ['python', '-c', 'import sys; print(sys.executable)'])).trim();
+    const python = (await runProgram(CLIENTS_SCRIPT, ['python', '-c', 'import sys; print(sys.executable)'])).trim();
     const from =
       source === 'path' ? join(repository, 'clients/python') : `git+file://${repository}#subdirectory=clients/python`;
     // The pinned environment supplies the dependencies, so that a new release of one cannot change the result.
-    await run(python, [
+    await runProgram(python, [
       '-m',
       'pip',
       'install',
@@ -69,7 +72,7 @@ describe.each(['path', 'git URL'])('installed from a %s,', (source) => {
       cwd,
       from,
     ]);
-    expect(await run(python, ['-c', program('python')], { cwd })).toBe(OUTPUT);
+    expect(await runProgram(python, ['-c', program('python')], { cwd })).toBe(OUTPUT);
   });
 
   testUnless(MISSING_GO, 'Go makes the first payment', async () => {
@@ -84,7 +87,7 @@ describe.each(['path', 'git URL'])('installed from a %s,', (source) => {
       GIT_CONFIG_KEY_0: `url.file://${repository}.insteadOf`,
       GIT_CONFIG_VALUE_0: `https://${remote}`,
     };
-    const go = (...args: string[]) => run('go', args, { cwd, env });
+    const go = (...args: string[]) => runProgram('go', args, { cwd, env });
     writeFileSync(join(cwd, 'main.go'), program('go'));
     await go('mod', 'init', 'shop');
     const from = source === 'path' ? join(ROOT, 'clients/go') : `${remote}.git/clients/go@main`;

@@ -10,7 +10,8 @@ import { fences, read } from '../docs/documents';
 import { goCommand, projectFolder, runGo, runPython } from '../docs/example-runners';
 import { testUnless } from '../support/optional-tests';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
-import { MISSING_GO, MISSING_PYTHON, ROOT, run } from './toolchains';
+import { runProgram } from '../support/run-program';
+import { MISSING_GO, MISSING_PYTHON, ROOT } from './toolchains';
 
 let cwd: string;
 let postgres: TestPostgres | undefined;
@@ -68,10 +69,10 @@ describe("an application's test passes", () => {
     const python = (await runPython(['import sys; print(sys.executable)'], cwd)).trim();
     const packages = join(cwd, 'packages');
     const offline = ['--no-index', '--no-deps', '--no-build-isolation'];
-    await run(python, ['-m', 'pip', 'install', ...offline, '--target', packages, join(ROOT, 'clients/python')]);
+    await runProgram(python, ['-m', 'pip', 'install', ...offline, '--target', packages, join(ROOT, 'clients/python')]);
     writeFileSync(join(cwd, 'test_wallet.py'), example('python'));
     const env = { ...process.env, PYTHONPATH: packages };
-    expect(await run(python, ['-m', 'pytest', 'test_wallet.py'], { cwd, env })).toContain('2 passed');
+    expect(await runProgram(python, ['-m', 'pytest', 'test_wallet.py'], { cwd, env })).toContain('2 passed');
   });
 
   testUnless(MISSING_GO, 'in Go', async () => {
@@ -80,6 +81,6 @@ describe("an application's test passes", () => {
 
   test('in JavaScript', async () => {
     writeFileSync(join(cwd, 'shop.test.mjs'), example('js'));
-    expect(await run(process.execPath, ['shop.test.mjs'], { cwd })).toContain('pass 1');
+    expect(await runProgram(process.execPath, ['shop.test.mjs'], { cwd })).toContain('pass 1');
   });
 });

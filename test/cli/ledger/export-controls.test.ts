@@ -1,17 +1,15 @@
-import { execFile } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { LedgerClient, type TransferInput } from '../../../src/client';
 import { type EmbeddedLedger } from '../../../src/embedded';
 import { ClusterProcess, STEADY } from '../../support/cluster-process';
 import { start, type TestPostgres } from '../../support/postgres';
+import { runCommand } from '../node-command';
 import { type CommandResult, ledger, matching } from './run-command';
 import { startLedger } from '../../support/embedded-ledger';
 import { auditAndClose } from '../../support/final-audit';
 
-const LEDGER_NODE = join(__dirname, '../../../dist/cli/ledger-node.js');
 const LIMIT = { amount: '1.00', count: 2, per: 'day', timeZone: 'Europe/Berlin' } as const;
 const NAMES = ['bank', 'a', 'b', 'c'];
 const move = (
@@ -137,5 +135,6 @@ test('reports and checks accept accounts that are outside their limits', async (
   for (const text of ['late-b', 'late-c', '12.00', '70.00']) expect(journal).toContain(text);
   await auditAndClose(cluster.nodes, () => cluster.stop(0));
   const verify = ['verify', '--projection', '--data-dir', cluster.node(0).dataDir, '--database-url', postgres.url];
-  await promisify(execFile)(process.execPath, [LEDGER_NODE, ...verify]);
+  const { code, stdout, stderr } = await runCommand(verify);
+  expect(code === 0 ? 'ok' : stdout + stderr).toBe('ok');
 });

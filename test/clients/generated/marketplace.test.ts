@@ -71,7 +71,7 @@ async function generate(language: string, ...options: string[]): Promise<void> {
   ];
   const onlyCode = '--global-property=apiDocs=false,modelDocs=false,apiTests=false,modelTests=false';
   const args = [...generator, '-i', 'openapi.json', '-g', language, '--package-name', 'ledger', onlyCode, ...options];
-  const log = await runProgram('java', args, cluster.folder);
+  const log = await runProgram('java', args, { cwd: cluster.folder });
   expect(log.split('\n').filter((line) => line.includes(' ERROR '))).toEqual([]);
 }
 
@@ -79,8 +79,8 @@ testUnless(missingGenerator ?? missingProgram('python3'), 'a generated Python cl
   const shop = await startShop(4);
   await generate('python');
   cpSync(join(__dirname, 'marketplace.py'), join(cluster.folder, 'marketplace.py'));
-  const env = { ...shop, PYTHONPATH: join(TOOLS, 'python') };
-  const output = await runProgram('python3', ['marketplace.py'], cluster.folder, env);
+  const env = { ...process.env, ...shop, PYTHONPATH: join(TOOLS, 'python') };
+  const output = await runProgram('python3', ['marketplace.py'], { cwd: cluster.folder, env });
   expect(output.trim().split('\n')).toEqual([...MONTH, ...FURTHER_CALLS]);
 });
 
@@ -89,11 +89,9 @@ testUnless(missingGenerator ?? missingProgram('go'), 'a generated Go client runs
   await generate('go', '-o', 'ledger', '-p', 'withGoMod=false');
   cpSync(join(__dirname, 'marketplace.go'), join(cluster.folder, 'marketplace.go'));
   writeFileSync(join(cluster.folder, 'go.mod'), 'module shop\n\ngo 1.23\n');
-  const output = await runProgram(
-    'go',
-    ['run', '-gcflags=shop/...=-N -l -dwarf=false', 'marketplace.go'],
-    cluster.folder,
-    shop,
-  );
+  const output = await runProgram('go', ['run', '-gcflags=shop/...=-N -l -dwarf=false', 'marketplace.go'], {
+    cwd: cluster.folder,
+    env: { ...process.env, ...shop },
+  });
   expect(output.trim().split('\n')).toEqual([...MONTH, ...FURTHER_CALLS]);
 });

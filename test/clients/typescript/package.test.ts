@@ -11,9 +11,12 @@ const PACKAGE = join(ROOT, 'clients', 'typescript');
 const folder = mkdtempSync(join(tmpdir(), 'ledger-client-package-'));
 const project = join(folder, 'project');
 const manifestIn = (path) => JSON.parse(readFileSync(join(path, 'package.json'), 'utf8'));
-const node = (...args) => runProgram(process.execPath, args, project);
+const node = (...args) => runProgram(process.execPath, args, { cwd: project });
 const npm = (...args) =>
-  runProgram('npm', args, project, { NODE_EXTRA_CA_CERTS: process.env['LEDGER_TEST_EXTRA_CA_CERTS'] });
+  runProgram('npm', args, {
+    cwd: project,
+    env: { ...process.env, NODE_EXTRA_CA_CERTS: process.env['LEDGER_TEST_EXTRA_CA_CERTS'] },
+  });
 
 const NAMES = '{ decodeLedgerRecord, LedgerClient, LedgerError }';
 const PROGRAMS = {

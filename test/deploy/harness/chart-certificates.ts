@@ -22,11 +22,9 @@ export async function chartCertificates(replicas = 3): Promise<ChartCertificates
   const pods = Array.from({ length: replicas }, (_, ordinal) => `${name}-${ordinal}`);
   const folder = mkdtempSync(join(tmpdir(), 'ledger-certificates-'));
   const certs = (...args: string[]): Promise<string> =>
-    runProgram(
-      process.execPath,
-      [join(CHECKOUT, 'dist/cli/ledger-node.js'), 'certs', ...args, '--dir', folder],
-      folder,
-    );
+    runProgram(process.execPath, [join(CHECKOUT, 'dist/cli/ledger-node.js'), 'certs', ...args, '--dir', folder], {
+      cwd: folder,
+    });
   const filesIn = (path: string, prefix = ''): [string, string][] =>
     readdirSync(join(folder, path)).map((file) => [prefix + file, readFileSync(join(folder, path, file), 'utf8')]);
   try {

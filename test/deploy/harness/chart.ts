@@ -87,7 +87,9 @@ export interface Chart {
 /** @param values in the form of `helm --set` */
 export async function renderChart(checkout: string, values: readonly string[]): Promise<Chart> {
   const args = ['template', RELEASE, join(checkout, 'deploy', 'helm'), '--namespace', NAMESPACE];
-  const rendered = await runProgram('helm', [...args, ...values.flatMap((value) => ['--set', value])], checkout);
+  const rendered = await runProgram('helm', [...args, ...values.flatMap((value) => ['--set', value])], {
+    cwd: checkout,
+  });
   // Kubernetes reads YAML 1.1, in which a file mode such as 0440 is octal.
   const resources = parseAllDocuments(rendered, { version: '1.1' }).map(
     (document) => document.toJS() as StatefulSet | Service | null,

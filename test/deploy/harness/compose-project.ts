@@ -57,11 +57,9 @@ export class ComposeProject {
    */
   async up(name: string, checkout = CHECKOUT): Promise<void> {
     await this.down();
-    const json = await runProgram(
-      'docker-compose',
-      ['--file', join('docker', name), 'config', '--format', 'json'],
-      checkout,
-    );
+    const json = await runProgram('docker-compose', ['--file', join('docker', name), 'config', '--format', 'json'], {
+      cwd: checkout,
+    });
     // The output is a Compose file again, so it still escapes its dollar signs.
     this.file = JSON.parse(json.replaceAll('$$', '$')) as ComposeFile;
     this.checkout = checkout;

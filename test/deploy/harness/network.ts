@@ -24,7 +24,8 @@ interface Reply {
 const namespaceOf = ({ pid }: ChildProcess): string => `/proc/${pid}/ns/net`;
 
 async function ip(namespace: string, commands: readonly string[]): Promise<void> {
-  for (const command of commands) await runProgram('nsenter', [`--net=${namespace}`, 'ip', ...command.split(' ')], '/');
+  for (const command of commands)
+    await runProgram('nsenter', [`--net=${namespace}`, 'ip', ...command.split(' ')], { cwd: '/' });
 }
 
 /** Resolves at the first sign of life of a program that `unshare` runs, because its namespace exists from then on. */

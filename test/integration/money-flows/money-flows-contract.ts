@@ -1,13 +1,8 @@
 /** What docs/money-flows.md promises, through every API of a real node. */
-import { execFile } from 'node:child_process';
-import { resolve } from 'node:path';
-import { promisify } from 'node:util';
 import { type FlowOutcome, LedgerClient, partitionOfKey, type SendInput } from '../../../src/client';
+import { runBuiltLedger, runCommand } from '../../cli/node-command';
 import { ClusterProcess } from '../../support/cluster-process';
 import { fetchHistory } from '../../support/fetch-history';
-
-const DIST = resolve(__dirname, '../../../dist/cli');
-const run = promisify(execFile);
 
 interface Running {
   cluster: ClusterProcess;
@@ -66,16 +61,14 @@ async function http(method: string, path: string, body?: object) {
   return { status: response.status, body: JSON.parse(text) as Record<string, never> };
 }
 
-async function ledger(...args: string[]): Promise<string> {
-  return (await run(process.execPath, [`${DIST}/ledger.js`, '--addr', running.cluster.addresses[0]!, ...args])).stdout;
+function ledger(...args: string[]): Promise<string> {
+  return runBuiltLedger(['--addr', running.cluster.addresses[0]!, ...args]);
 }
 
 /** Resolves to `ok`, or to the output of a command that failed. */
-function nodeCommand(...args: string[]): Promise<string> {
-  return run(process.execPath, [`${DIST}/ledger-node.js`, ...args]).then(
-    () => 'ok',
-    (error: { stdout: string; stderr: string }) => error.stdout + error.stderr,
-  );
+async function nodeCommand(...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await runCommand(args);
+  return code === 0 ? 'ok' : stdout + stderr;
 }
 
 export function moneyFlowsContract(partitions: number): void {

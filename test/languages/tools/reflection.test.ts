@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { clientDefinition } from '../../../src/proto/load';
 import { Terminal } from '../../docs/terminal';
 import { describeUnless, missingProgram } from '../../support/optional-tests';
-import { CLIENTS_SCRIPT, MISSING_PYTHON, ROOT, run } from '../toolchains';
+import { runProgram } from '../../support/run-program';
+import { CLIENTS_SCRIPT, MISSING_PYTHON, ROOT } from '../toolchains';
 
 const SERVICES = [
   'log.v1.Log',
@@ -55,7 +56,7 @@ function describeTools(isSecure: boolean): void {
 
   test('grpcurl describes every method, calls every service and shows the details of an error', async () => {
     const access = isSecure ? ['-cacert', authority, '-H', `authorization: Bearer ${token}`] : ['-plaintext'];
-    const grpcurl = (...words: string[]) => run('grpcurl', [...access, '-connect-timeout', '120', ...words]);
+    const grpcurl = (...words: string[]) => runProgram('grpcurl', [...access, '-connect-timeout', '120', ...words]);
     const described = (await grpcurl(address, 'describe')).match(/(?<=rpc )\w+/g)!;
     expect(described.sort()).toEqual(METHODS.map((name) => name.split('.').at(-1)).sort());
     for (const [method, request, part] of CALLS)
@@ -73,11 +74,9 @@ function describeTools(isSecure: boolean): void {
     const cwd = join(ROOT, 'proto');
     const files = readdirSync(cwd, { recursive: true, encoding: 'utf8' }).filter((name) => name.endsWith('.proto'));
     const set = join(folder, 'descriptors');
-    await run('protoc', [`--descriptor_set_out=${set}`, ...files], { cwd });
+    await runProgram('protoc', [`--descriptor_set_out=${set}`, ...files], { cwd });
     const words = ['python', join(__dirname, 'reflect.py'), address, set, JSON.stringify(CALLS), authority, token];
-    const { methods, compiled, served, responses } = JSON.parse(
-      await run(CLIENTS_SCRIPT, words, { maxBuffer: 1 << 24 }),
-    );
+    const { methods, compiled, served, responses } = JSON.parse(await runProgram(CLIENTS_SCRIPT, words));
     expect(served).toHaveLength(files.length);
     expect(served).toEqual(compiled);
     expect(methods.sort()).toEqual(METHODS);

@@ -4,8 +4,9 @@
  */
 import { join } from 'node:path';
 import type { LedgerClient } from '../../../src/client';
-import { CLIENTS_SCRIPT, ROOT, run } from '../../languages/toolchains';
+import { CLIENTS_SCRIPT, ROOT } from '../../languages/toolchains';
 import { buildRelease } from '../../support/released-build';
+import { runProgram } from '../../support/run-program';
 import type { History } from './answers-round';
 import { LEDGER, PAYERS } from './order-book';
 
@@ -48,7 +49,7 @@ export async function expectReleasesToRead(
   );
   const read = async (cwd: string, file: string, program: string, ...args: string[]): Promise<string[]> => {
     const all = [...args, join(__dirname, 'readers', file), node.address, tenantKey, 't:empty', ...PAYERS];
-    return (await run(program, all, { cwd, maxBuffer: 64 << 20 })).trim().split('\n').sort();
+    return (await runProgram(program, all, { cwd })).trim().split('\n').sort();
   };
   const today = await read(ROOT, 'reader.cjs', process.execPath);
   expect(today).toEqual(
