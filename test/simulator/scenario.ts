@@ -160,6 +160,8 @@ export abstract class Scenario {
    * its removal.
    */
   private async expectPeace(): Promise<void> {
+    if (this.serving.some((node) => this.sim.damage.wasHurt(node)))
+      await this.sim.until('stable leader after the repairs', RECOVERY_SECONDS, () => this.hasSettledAfterRepairs());
     // Check only group 0, because the other groups may still be transferring leadership to their preferred members.
     const { raft } = this.sim.groups[0]!;
     const before = raft.elections;
@@ -169,6 +171,18 @@ export abstract class Scenario {
     await this.pass(PEACE_SECONDS);
     if (raft.elections !== before && !wasDamageLeft && !isDamageLeft())
       violated('stability', 'a leader was elected although nothing was broken');
+  }
+
+  /**
+   * A node looks at its repairs once a second, so it may still give way just after the last one. Returns true if every
+   * repaired node has noticed its repair, and no handover is under way.
+   */
+  private hasSettledAfterRepairs(): boolean {
+    const groups = this.serving.flatMap(({ running }) => running?.first ?? []);
+    if (groups.some(({ fitness, repairs }) => fitness.condition.damage !== 'none' && repairs.list().length === 0))
+      return false;
+    const leaders = groups.filter(({ replica }) => replica.isLeader);
+    return leaders.length === 1 && leaders[0]!.replica.status().transferee === '';
   }
 
   protected get serving(): readonly SimNode[] {

@@ -58,3 +58,8 @@ test('a partitioned cluster keeps its guarantees while it is upgraded from rules
   expect(totalOf(text, 'program upgraded')).toBeGreaterThanOrEqual(3);
   expect(totalOf(text, 'rules switched on')).toBeGreaterThan(2);
 });
+
+test('a leader may hand over just after its damaged file was repaired', async () => {
+  const text = await simulateCleanly('--seed', 5, '--nodes', 3, '--partitions', 1, '--seconds', 8);
+  expect(totalOf(text, 'seeds')).toBe(1);
+});
