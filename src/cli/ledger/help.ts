@@ -46,6 +46,7 @@ export const LEDGER_HELP: HelpLayout = {
       'sweep',
       'period',
       'import',
+      'used-ids',
       'compare-balances',
       'reconcile',
       'export',

@@ -29,6 +29,7 @@ import { addSqlCommand } from './commands/sql';
 import { addSignupCommand } from './commands/signup';
 import { addStreamCommands } from './commands/streams';
 import { addSweepCommand } from './commands/sweep';
+import { addUsedIdsCommand } from './commands/used-ids';
 import { addTransactionCommand } from './commands/transactions';
 import { addTokenCommands } from './commands/tokens';
 import { addTopCommand } from './commands/top';
@@ -90,6 +91,7 @@ function buildProgram(terminal: Terminal): Command {
   addSweepCommand(program, session);
   addTransactionCommand(program, session);
   addImportCommand(program, session);
+  addUsedIdsCommand(program, session);
   addCompareBalancesCommand(program, session);
   addWatchCommand(program, session);
   addProofCommands(program, session);

@@ -183,6 +183,7 @@ const CSV_COMMANDS = [
   'token list',
   'totals',
   'transfers',
+  'used-ids',
   'webhook describe',
   'webhook list',
 ];

@@ -120,6 +120,7 @@ const WITH_PERMISSIONS: Readonly<Record<string, string>> = {
   transaction: 'transaction.json',
   transfer: 'Alice Bob 1 --ledger USD',
   transfers: '',
+  'used-ids': '--output csv',
   void: 't1',
   'void-transaction': 't1',
   watch: 'Alice',

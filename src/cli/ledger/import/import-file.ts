@@ -23,6 +23,8 @@ import { type ReaderOptions } from '../../../books/import-files/row-reader';
 import { RowSender } from './row-sender';
 import { withInput } from '../../../books/import-files/sources/opened-input';
 import { type WrittenSheet } from '../../../books/import-files/sources/workbook/sheet-as-csv';
+import { isUsedIdList } from '../../../books/import-files/sources/used-ids';
+import { importUsedIds } from './used-id-import';
 import { type ImportReport, printReport } from './statement/statement-report';
 
 const BULK_OPTIONS = { isBulk: true };
@@ -55,6 +57,7 @@ async function importFile(
   if (options.timeZone === undefined) warnOfZones(terminal, [profile['time-zone']]);
   const refusedPath = options.refused ?? (options.dryRun ? undefined : siblingPath(file, 'refused', '--refused'));
   await withInput(terminal, file, options.sheet, async (path, sheet, folder) => {
+    if (await isUsedIdList(path)) return importUsedIds(session, path, options);
     if (sheet) describeSheet(session, sheet, options.sheet !== undefined);
     const detectOptions = { isSheet: sheet !== undefined, format: options.format, folder, signal: terminal.signal };
     const given = { withControls: options.controls, derivesIds: options.deriveIds !== undefined };

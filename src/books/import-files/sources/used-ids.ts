@@ -1,0 +1,39 @@
+/** The CSV output of `ledger used-ids`: the requests that used up an id and made no transfer. */
+import { createReadStream } from 'node:fs';
+import { UsageError } from '../../../errors/command-errors';
+import { normaliseId } from '../../../ledger/commands/identifiers';
+import { unescapeFormula } from '../../../text/spreadsheet-text';
+import { csvFields } from '../formats/csv-fields';
+import { type InputRecord, RecordSplitter, splitRecords } from '../input-records';
+
+export const USED_ID_COLUMNS = ['used_id', 'kind', 'result', 'time'];
+
+export interface UsedId {
+  readonly id: string;
+  /** Transfers and transactions have separate ids. */
+  readonly kind: 'transfer' | 'transaction';
+  /** A refusal, or `ok` for a transaction that had nothing to move. */
+  readonly result: string;
+}
+
+export async function isUsedIdList(path: string): Promise<boolean> {
+  for await (const head of createReadStream(path, { end: 99, encoding: 'utf8' }) as AsyncIterable<string>)
+    return /^\ufeff?([^\r\n]*)/.exec(head)?.[1] === USED_ID_COLUMNS.join(',');
+  return false;
+}
+
+/** Yields the rows in pieces. Throws a UsageError at the first invalid one. */
+export async function* readUsedIds(path: string): AsyncGenerator<UsedId[]> {
+  for await (const records of splitRecords(createReadStream(path), new RecordSplitter(true)))
+    yield records.filter(({ line, bytes }) => line > 1 && bytes.length > 0).map(usedIdOf);
+}
+
+function usedIdOf({ bytes, line }: InputRecord): UsedId {
+  const cells = csvFields(bytes.toString('utf8'));
+  const [cell = '', kind, result = ''] =
+    typeof cells !== 'string' && cells.length === USED_ID_COLUMNS.length ? cells : [];
+  const id = unescapeFormula(cell);
+  const isKnownKind = kind === 'transaction' || (kind === 'transfer' && result !== 'ok');
+  if (isKnownKind && normaliseId(id) !== undefined && result !== '') return { id, kind, result };
+  throw new UsageError(`import: line ${line} is not a row of \`ledger used-ids\`; nothing was done`);
+}

@@ -1,0 +1,55 @@
+/**
+ * The `used-ids` command. Its rows are not part of `ledger transfers`, whose readers expect a transfer in every row. They
+ * come from the events, because the projection has no row for a send that moved nothing.
+ */
+import { type Command } from 'commander';
+import { USED_ID_COLUMNS } from '../../../books/import-files/sources/used-ids';
+import { type LedgerClient, type LedgerEvent } from '../../../client';
+import { type Cell } from '../output';
+import { type Session } from '../session';
+import { throwIfInterrupted, UsageError } from '../terminal';
+
+const PAGE_SIZE = 1_000;
+
+export function addUsedIdsCommand(program: Command, session: () => Session): void {
+  program
+    .command('used-ids')
+    .description('export the ids of refusals and empty sends, so that their retries cannot pay in a copy')
+    .action(() => printUsedIds(session()));
+}
+
+async function printUsedIds(session: Session): Promise<void> {
+  const { output } = session;
+  if (output.format !== 'csv') throw new UsageError('used-ids: it writes a file for `ledger import`; add --output csv');
+  await session.connected(async (client) => {
+    // This call refuses a tenant, whose events would lack the sends that moved nothing.
+    await client.logRange();
+    await output.longCsv(USED_ID_COLUMNS, pagesOf(session, client));
+    const { partitions } = await client.describeStream();
+    if (partitions.some(({ firstOffset }) => firstOffset > 0))
+      output.printError(
+        'the log no longer has its oldest records, so their ids are missing, and a retry of such a request can pay in a copy',
+      );
+  });
+}
+
+async function* pagesOf(session: Session, { events }: LedgerClient): AsyncGenerator<Cell[][]> {
+  let count = 0;
+  for (let after: string | undefined, hasMore = true; hasMore;) {
+    const page = await events.list({ types: ['transfer.refused', 'transaction.*'], after, pageSize: PAGE_SIZE });
+    const rows = page.events.flatMap(rowsOf);
+    yield rows;
+    session.reportPrinted((count += rows.length), 'ids');
+    throwIfInterrupted(session.terminal);
+    [after, hasMore] = [page.nextCursor, page.hasMore];
+  }
+  session.progress.clear();
+}
+
+function rowsOf({ type, data, time }: LedgerEvent): Cell[][] {
+  if (!('result' in data)) return [];
+  if (!('transfers' in data)) return [[data.id, 'transfer', data.result, time]];
+  const hasNoTransfer =
+    type === 'transaction.refused' || (type !== 'transaction.labelled' && data.transfers.length === 0);
+  return hasNoTransfer ? [[data.id, 'transaction', data.result, time]] : [];
+}

@@ -1,0 +1,103 @@
+/** A copy answers the retry of a request that used up its id and made no transfer, without paying. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { LedgerClient } from '../../../src/client';
+import { ClusterProcess, STEADY } from '../../support/cluster-process';
+import { ledger, matching } from './run-command';
+
+const ODD_ID = '=1, "a";\n-b';
+const FROM_WALLET = { from: [{ account: 'wallet' }], to: [{ account: 'shop' }] };
+const PAYMENT = { debitAccount: 'wallet', creditAccount: 'shop', amount: '5' };
+
+const folder = mkdtempSync(join(tmpdir(), 'ledger-used-ids-'));
+const file = join(folder, 'used-ids.csv');
+const sides: { cluster: ClusterProcess; client: LedgerClient }[] = [];
+
+const run = (side: number, ...args: string[]) =>
+  ledger(['--addr', sides[side]!.cluster.addresses.join(','), '--timeout', '2m', ...args]);
+
+async function requestAll(client: LedgerClient): Promise<string[]> {
+  const outcomes = [
+    await client.send({ id: ODD_ID, amount: 'all', ...FROM_WALLET }),
+    await client.send({ id: 'reserve', amount: 'all', ...FROM_WALLET, pending: true }),
+    await client.send({
+      id: 'repay',
+      amount: 'all',
+      from: [{ account: 'bank' }],
+      to: [{ account: 'loan', upTo: '0' }],
+    }),
+    await client.send({ id: 'declined', amount: '5', ...FROM_WALLET }),
+    await client.transfer({ id: 'declined', ...PAYMENT }),
+    await client.transaction({ id: 'order', transfers: [PAYMENT, PAYMENT] }),
+  ];
+  return outcomes.map(({ result }) => result);
+}
+
+/** Afterwards, each of the requests above could pay. */
+async function fund(client: LedgerClient): Promise<void> {
+  const transfers = [
+    { debitAccount: 'bank', creditAccount: 'wallet', amount: '100' },
+    { debitAccount: 'loan', creditAccount: 'shop', amount: '30' },
+  ];
+  expect((await client.transaction({ id: 'funding', transfers })).result).toBe('ok');
+}
+
+afterAll(() => rmSync(folder, { recursive: true }));
+
+describe.each([
+  [1, 4],
+  [4, 1],
+])('from %i partitions to %i', (...partitions) => {
+  beforeAll(async () => {
+    for (const count of partitions) {
+      const cluster = await ClusterProcess.start({ nodes: 1, flags: [...STEADY, '--partitions', `${count}`] });
+      const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+      sides.push({ cluster, client });
+      await client.openAccounts([
+        ...['bank', 'loan'].map((name) => ({ name, ledger: 'USD', minBalance: null })),
+        ...['wallet', 'shop'].map((name) => ({ name, ledger: 'USD' })),
+      ]);
+    }
+  }, 300_000);
+
+  afterAll(async () => {
+    for (const { cluster, client } of sides.splice(0)) {
+      await client.close();
+      await cluster.close();
+    }
+  });
+
+  test('no retry pays in the copy, and a declined request is not shown as done', async () => {
+    const [source, copy] = [sides[0]!.client, sides[1]!.client];
+    expect(await requestAll(source)).toEqual(['ok', 'ok', 'ok', ...Array(3).fill('insufficient_funds')]);
+    for (const client of [source, copy]) await fund(client);
+    await source.labelTransaction('funding', { month: 'may' });
+    const exported = await run(0, '--output', 'csv', 'used-ids');
+    expect(exported).toMatchObject({ exitCode: 0, stderr: '' });
+    writeFileSync(file, exported.stdout);
+    for (const repeats of [0, 6]) {
+      const stdout = `${JSON.stringify({ rows: 6, repeats, done: true })}\n`;
+      expect(await run(1, 'import', file, '--json')).toMatchObject({ exitCode: 0, stderr: '', stdout });
+    }
+    const idsOf = (csv: string): string[] => csv.match(/^.*,trans(?:fer|action)(?=,)/gm)!.sort();
+    expect(idsOf((await run(1, '--output', 'csv', 'used-ids')).stdout)).toEqual(idsOf(exported.stdout));
+    expect(await requestAll(copy)).toEqual(Array(6).fill(matching(/^exists_with_different_/)));
+    const { balances } = await copy.balances(['wallet', 'shop', 'loan']);
+    expect(balances.map(({ posted, debitsPending }) => `${posted} ${debitsPending}`)).toEqual([
+      '100.00 0.00',
+      '30.00 0.00',
+      '-30.00 0.00',
+    ]);
+    expect((await copy.getTransaction('declined')).result).toBe('debit_account_not_found');
+    expect(await copy.settle('reserve', { cost: '1', ...FROM_WALLET })).toMatchObject({ result: 'ok', sent: '1.00' });
+  });
+
+  test('a wrong row or option stops the import before it uses an id', async () => {
+    writeFileSync(file, 'used_id,kind,result,time\nfree,transaction,ok,\n');
+    expect(await run(1, 'import', file, '--dry-run')).toMatchObject({ exitCode: 2, stderr: matching(/--dry-run/) });
+    writeFileSync(file, 'paid,transfer,ok,\n', { flag: 'a' });
+    expect(await run(1, 'import', file)).toMatchObject({ exitCode: 2, stderr: matching(/line 3/) });
+    await expect(sides[1]!.client.getTransaction('free')).rejects.toMatchObject({ code: 'NOT_FOUND' });
+  });
+});
