@@ -2,8 +2,8 @@ import { LedgerClient, LedgerError, partitionOfKey } from '../../src/client';
 import { ProducerFailures } from '../../src/client/streams/producer-failures';
 import { ProducerOrder } from '../../src/client/streams/producer-order';
 import { Caller } from '../../src/client/transport/caller';
-import { DevNode } from '../docs/dev-node';
 import { ClientProxy } from '../support/client-proxy';
+import { DevNode } from '../support/dev-node';
 import { eventually } from '../support/until';
 
 const proxy = new ClientProxy();

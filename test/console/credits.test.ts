@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { type Browser, type Page } from 'playwright-core';
 import { addCredits } from '../../src/cli/demo/credits-data';
 import { LedgerClient } from '../../src/client';
-import { DevNode } from '../docs/dev-node';
+import { DevNode } from '../support/dev-node';
 import { describeUnless } from '../support/optional-tests';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { accessibilityViolations, CHROMIUM, HEADLESS_SHELL, openBrowser, rightEdge, untilLoaded } from './browser';

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { LedgerClient } from '../../src/client';
-import { startDemo } from './demo-node';
+import { DevNode } from '../support/dev-node';
 
 const MAX_TRIES = 600;
 
@@ -25,9 +25,11 @@ async function checkControlsAndStatement(rpc: string, statement: string): Promis
 }
 
 test('--dev --demo starts with three months of orders, and serves their summary and its own metrics', async () => {
-  const { stop, url, rpc, statement } = await startDemo();
+  const node = await DevNode.start({ hasDatabase: true, flags: ['--demo'] });
+  const url = `http://${node.http}/`;
   const get = async (path: string) => (await fetch(`${url}api/v1/${path}`)).json() as Promise<any>;
   try {
+    const statement = await node.untilDemoData();
     const { days, ...activity } = await get('ledgers/EUR/activity');
     expect(days.length).toBeGreaterThan(90);
     expect(activity).toEqual({
@@ -44,7 +46,7 @@ test('--dev --demo starts with three months of orders, and serves their summary 
     expect((await get('search?q=order%3D1234')).transfers[0].transaction).toBe('order-1234');
     expect(await get('search?q=%25')).toEqual({ accounts: [], transfers: [] });
     expect((await get('search?q=%00')).code).toBe('filter_invalid');
-    await checkControlsAndStatement(rpc, statement);
+    await checkControlsAndStatement(node.rpc, statement);
     expect((await get('streams')).streams).toMatchObject([{ name: 'shipments' }]);
     const hasWrites = (sample): boolean => sample.records_per_second > 0 && sample.write_p99_ms > 0;
     // On a fast machine, the demo data is complete before the first sample.
@@ -56,7 +58,7 @@ test('--dev --demo starts with three months of orders, and serves their summary 
       await pause(200);
     }
   } finally {
-    await stop();
+    await node.stop();
   }
 });
 

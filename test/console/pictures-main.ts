@@ -1,14 +1,16 @@
 /** The program of `./scripts/console-pictures`: takes the screenshots in docs/pictures from the demo data. */
 import { join } from 'node:path';
+import { DevNode } from '../support/dev-node';
 import { openBrowser, untilLoaded } from './browser';
-import { startDemo } from './demo-node';
 
 const FOLDER = join(__dirname, '..', '..', 'docs', 'pictures');
 
 export async function main(): Promise<number> {
-  const { url, stop } = await startDemo();
+  const node = await DevNode.start({ hasDatabase: true, flags: ['--demo'] });
+  const url = `http://${node.http}/`;
   const browser = await openBrowser();
   try {
+    await node.untilDemoData();
     const body = JSON.stringify({ request_id: 'refund-1234', amount: '5.00' });
     await fetch(`${url}api/v1/transactions/order-1234/reverse`, { method: 'POST', body });
     const page = await browser.newPage({ viewport: { width: 1280, height: 860 } });
@@ -21,6 +23,6 @@ export async function main(): Promise<number> {
     return 0;
   } finally {
     await browser.close();
-    await stop();
+    await node.stop();
   }
 }

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parse } from 'yaml';
 import { freePorts } from '../../src/bench/free-ports';
-import { DevNode } from '../docs/dev-node';
 import { anchors, read, ROOT } from '../docs/documents';
+import { DevNode } from '../support/dev-node';
 import { describeWith } from './program';
 import { until as untilTrue } from '../support/until';
 

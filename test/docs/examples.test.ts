@@ -1,4 +1,4 @@
-import { DevNode } from './dev-node';
+import { DevNode } from '../support/dev-node';
 import { documents, ROOT, examples, type Example } from './documents';
 import { checkShell, EXAMPLE_TIMEOUT_MS } from './example-runners';
 

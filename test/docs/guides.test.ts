@@ -4,9 +4,9 @@
  */
 import { rmSync } from 'node:fs';
 import { LedgerClient } from '../../src/client';
+import { DevNode } from '../support/dev-node';
 import { HttpReceiver } from '../support/http-receiver';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
-import { DevNode } from './dev-node';
 import { documents, examples } from './documents';
 import {
   checkHttp,

@@ -7,12 +7,12 @@ import { existsSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
 import { MISSING_GO, MISSING_PYTHON } from '../languages/toolchains';
+import { DevNode } from '../support/dev-node';
 import { HttpReceiver } from '../support/http-receiver';
 import { reportSkipped, testUnless } from '../support/optional-tests';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { missingCommit } from '../support/released-build';
 import { testSize } from '../support/test-size';
-import { DevNode } from './dev-node';
 import { type Example, examplesIn, fences, read, ROOT } from './documents';
 import {
   checkHttp,

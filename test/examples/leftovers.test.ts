@@ -9,8 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { LedgerClient, newKsuid } from '../../src/client';
-import { DevNode } from '../docs/dev-node';
 import { ROOT } from '../docs/documents';
+import { DevNode } from '../support/dev-node';
 import { start as startPostgres } from '../support/postgres';
 import { KilledPrograms } from './killed-programs';
 

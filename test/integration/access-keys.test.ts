@@ -1,6 +1,6 @@
 /** Tests `ledger token` against a real node. */
 import { ledger } from '../cli/ledger/run-command';
-import { DevNode } from './dev-node';
+import { DevNode } from '../support/dev-node';
 
 let node: DevNode;
 
@@ -13,7 +13,7 @@ afterAll(async () => {
   expect(await node.stop()).toBe(0);
 });
 
-const run = (...args: string[]) => ledger(['--addr', `127.0.0.1:${node.rpcPort}`, '--timeout', '60s', ...args]);
+const run = (...args: string[]) => ledger(['--addr', node.rpc, '--timeout', '60s', ...args]);
 
 test('a key is shown once, alone on stdout, and listed by its name until it is revoked', async () => {
   const created = await run('token', 'create', 'shop');
@@ -36,7 +36,7 @@ test('a key is shown once, alone on stdout, and listed by its name until it is r
 test('records written with a key show its name everywhere', async () => {
   const key = (await run('token', 'create', 'desk')).stdout.trim();
   const request_id = '7d1f3f1c-58b2-4b0e-9d5e-0f6f3f0a2b11';
-  const response = await fetch(`http://127.0.0.1:${node.httpPort}/api/v1/transfers`, {
+  const response = await fetch(`http://${node.http}/api/v1/transfers`, {
     method: 'POST',
     headers: { authorization: `Bearer ${key}` },
     body: JSON.stringify({ from: 'Carol', to: 'Dave', amount: '0.50', request_id }),
@@ -48,7 +48,7 @@ test('records written with a key show its name everywhere', async () => {
   expect(found).toMatchObject({ subject: 'desk' });
   expect((await run('lookup', request_id)).stdout).toMatch(/asked for by +desk/);
   expect((await run('lookup', 'of-nobody', '--output', 'json')).json()[0]).not.toHaveProperty('subject');
-  const view = JSON.parse((await node.http('GET', `/api/v1/transfers/${request_id}`)).body) as object;
+  const view = JSON.parse((await node.request('GET', `/api/v1/transfers/${request_id}`)).body) as object;
   expect(view).toMatchObject({ subject: 'desk' });
   const from = String(found!['offset']);
   const records = (await run('consume', '--from', from, '--output', 'json')).json();

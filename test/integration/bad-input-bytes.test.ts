@@ -2,7 +2,7 @@ import { createSocket } from 'node:dgram';
 import { connect as connectHttp2, constants, type ClientHttp2Session } from 'node:http2';
 import { connect, type Socket } from 'node:net';
 import { SeededRandom } from '../support/seeded-random';
-import { attackedNode } from './dev-node';
+import { attackedNode } from './attacked-node';
 import { testSeed } from '../support/test-seed';
 
 const SEED = testSeed('BYTES_SEED');

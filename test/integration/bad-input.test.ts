@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import { clientDefinition } from '../../src/proto/load';
 import { failureOf } from '../support/api-servers';
-import { attackedNode } from './dev-node';
+import { attackedNode } from './attacked-node';
 
 const log = clientDefinition('log.v1.Log');
 const ledger = clientDefinition('ledger.v1.Ledger');
@@ -15,7 +15,7 @@ const attacked = attackedNode();
 describe('invalid HTTP requests', () => {
   const good = (): Record<string, unknown> => ({ from: 'Alice', to: 'Bob', amount: '0.50', request_id: randomUUID() });
   const post = (body: string): Promise<{ status: number; body: string }> =>
-    attacked.node.http('POST', '/api/v1/transfers', body);
+    attacked.node.request('POST', '/api/v1/transfers', body);
 
   test.each<[string, string]>([
     ['nothing', ''],
@@ -81,7 +81,7 @@ describe('invalid HTTP requests', () => {
         controller.close();
       },
     });
-    const url = `http://127.0.0.1:${attacked.node.httpPort}/api/v1/transfers`;
+    const url = `http://${attacked.node.http}/api/v1/transfers`;
     const sent = fetch(url, { method: 'POST', body: chunked, duplex: 'half' }).then(
       (response) => response.status,
       // The server may close the connection while the body is still being sent.
@@ -102,7 +102,7 @@ describe('invalid HTTP requests', () => {
     ['GET', '/api/v1/accounts/Bob/balance?consistency=perhaps', 400],
     ['GET', `/api/v1/accounts/Bob/balance?consistency=at_least&token=${FOREIGN_TOKEN}`, 400],
   ])('%s %s: %d', async (method, path, expected) => {
-    const answer = await attacked.node.http(method, path);
+    const answer = await attacked.node.request(method, path);
     expect([path, answer.status]).toEqual([path, expected]);
     expect(JSON.parse(answer.body)).toMatchObject({ message: expect.any(String) as string });
   });
@@ -110,7 +110,7 @@ describe('invalid HTTP requests', () => {
 
 describe('invalid gRPC calls', () => {
   const transfer = (change: Record<string, unknown>): Promise<string | undefined> =>
-    attacked.node
+    attacked
       .ask(ledger.CreateTransfers, {
         transfers: [
           { id: randomUUID(), debit_account: 'Alice', credit_account: 'Bob', amount: '0.50', ledger: 'USD', ...change },
@@ -143,9 +143,9 @@ describe('invalid gRPC calls', () => {
     expect(await transfer(nobody)).toBe('debit_account_not_found');
     // The retry is logged too, because it is only recognized as a retry when it is applied.
     attacked.logged(2);
-    const missing = attacked.node.ask(ledger.GetBalance, { account: 'Nobody' });
+    const missing = attacked.ask(ledger.GetBalance, { account: 'Nobody' });
     expect(await failureOf(missing)).toMatchObject({ code: status.NOT_FOUND });
-    const unknown = attacked.node.ask(ledger.GetTransfer, { id: randomUUID() });
+    const unknown = attacked.ask(ledger.GetTransfer, { id: randomUUID() });
     expect(await failureOf(unknown)).toMatchObject({ code: status.NOT_FOUND });
   });
 
@@ -165,25 +165,25 @@ describe('invalid gRPC calls', () => {
       credit_account: 'Bob',
       amount: '0.01',
     }));
-    expect(await failureOf(attacked.node.ask(ledger.CreateTransfers, { transfers }))).toMatchObject({
+    expect(await failureOf(attacked.ask(ledger.CreateTransfers, { transfers }))).toMatchObject({
       code: status.INVALID_ARGUMENT,
     });
   });
 
   test('a message of ten megabytes: RESOURCE_EXHAUSTED', async () => {
     const record = { value: Buffer.alloc(TEN_MEGABYTES) };
-    expect(await failureOf(attacked.node.ask(log.Produce, { record }))).toMatchObject({
+    expect(await failureOf(attacked.ask(log.Produce, { record }))).toMatchObject({
       code: status.RESOURCE_EXHAUSTED,
     });
   });
 
   test('a record larger than a megabyte or with a reserved type is refused', async () => {
-    const large = attacked.node.ask(log.Produce, { record: { value: Buffer.alloc((1 << 20) + 1) } });
+    const large = attacked.ask(log.Produce, { record: { value: Buffer.alloc((1 << 20) + 1) } });
     expect((await failureOf(large)).code).toBe(status.INVALID_ARGUMENT);
-    const foreign = attacked.node.ask(log.Produce, { record: { value: Buffer.from('x'), type: 1 } });
+    const foreign = attacked.ask(log.Produce, { record: { value: Buffer.from('x'), type: 1 } });
     expect((await failureOf(foreign)).code).toBe(status.INVALID_ARGUMENT);
     const empty = { ...log.Produce, requestSerialize: () => Buffer.alloc(0) };
-    expect((await failureOf(attacked.node.ask(empty, { record: { value: Buffer.alloc(0) } }))).code).toBe(
+    expect((await failureOf(attacked.ask(empty, { record: { value: Buffer.alloc(0) } }))).code).toBe(
       status.INVALID_ARGUMENT,
     );
   });
@@ -191,7 +191,7 @@ describe('invalid gRPC calls', () => {
   test.each(['1000000', '18446744073709551615', '9007199254740993'])(
     'consume from offset %s: OUT_OF_RANGE',
     async (offset) => {
-      expect(await failureOf(attacked.node.ask(log.Consume, { offset }))).toMatchObject({ code: status.OUT_OF_RANGE });
+      expect(await failureOf(attacked.ask(log.Consume, { offset }))).toMatchObject({ code: status.OUT_OF_RANGE });
     },
   );
 
@@ -202,16 +202,15 @@ describe('invalid gRPC calls', () => {
     ['x'.repeat(200), 1],
     ['', 99],
   ])('a read at least as new as %j, consistency %d: INVALID_ARGUMENT', async (token, level) => {
-    const read = attacked.node.ask(ledger.GetBalance, { account: 'Bob', consistency: { level, token } });
+    const read = attacked.ask(ledger.GetBalance, { account: 'Bob', consistency: { level, token } });
     expect(await failureOf(read)).toMatchObject({ code: status.INVALID_ARGUMENT });
   });
 
   test('invalid operator calls are refused', async () => {
-    const { node } = attacked;
-    const handOver = node.ask(cluster.TransferLeadership, { node_name: 'nobody' });
+    const handOver = attacked.ask(cluster.TransferLeadership, { node_name: 'nobody' });
     expect(await failureOf(handOver)).toMatchObject({ code: status.FAILED_PRECONDITION, reason: 'NOT_A_VOTER' });
     for (const call of [cluster.AddMember, cluster.RemoveMember]) {
-      expect(await failureOf(node.ask(call, { node_name: 'nobody' }))).toMatchObject({
+      expect(await failureOf(attacked.ask(call, { node_name: 'nobody' }))).toMatchObject({
         code: status.NOT_FOUND,
         reason: 'MEMBER_NOT_FOUND',
       });

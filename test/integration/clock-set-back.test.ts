@@ -1,14 +1,14 @@
 import { LedgerClient } from '../../src/client';
+import { DevNode } from '../support/dev-node';
 import { WallClock } from '../support/wall-clock';
-import { DevNode } from './dev-node';
 
 const HOUR = 3_600_000;
 const DEADLINE = 120_000;
 
 test('holds expire on time after a clock was briefly an hour ahead', async () => {
   const clock = new WallClock();
-  const node = await DevNode.start(clock.environment);
-  const client = await LedgerClient.connect({ addresses: [`127.0.0.1:${node.rpcPort}`] });
+  const node = await DevNode.start({ env: clock.environment });
+  const client = await LedgerClient.connect({ addresses: [node.rpc] });
   try {
     const payment = { debitAccount: 'alice', creditAccount: 'bob', amount: '1', ledger: 'USD' };
     clock.setAhead(HOUR);

@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ledger } from '../cli/ledger/run-command';
-import { DevNode } from './dev-node';
+import { DevNode } from '../support/dev-node';
 
 let node: DevNode;
 let folder: string;
@@ -19,7 +19,7 @@ afterAll(async () => {
   expect(await node.stop()).toBe(0);
 });
 
-const run = (...args: string[]) => ledger(['--addr', `127.0.0.1:${node.rpcPort}`, '--timeout', '60s', ...args]);
+const run = (...args: string[]) => ledger(['--addr', node.rpc, '--timeout', '60s', ...args]);
 
 async function set(policy: string): Promise<Awaited<ReturnType<typeof run>>> {
   const file = join(folder, 'policy.csv');
@@ -29,7 +29,7 @@ async function set(policy: string): Promise<Awaited<ReturnType<typeof run>>> {
 
 async function get(path: string, key?: string): Promise<number> {
   const headers = key === undefined ? {} : { authorization: `Bearer ${key}` };
-  const response = await fetch(`http://127.0.0.1:${node.httpPort}${path}`, { headers });
+  const response = await fetch(`http://${node.http}${path}`, { headers });
   await response.text();
   return response.status;
 }

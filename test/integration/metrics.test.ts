@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { DevNode } from './dev-node';
+import { DevNode } from '../support/dev-node';
 
 /** The samples of one scrape, by name and labels. */
 type Samples = ReadonlyMap<string, number>;
@@ -14,7 +14,7 @@ describe('the metrics of a running node', () => {
   });
 
   async function scrape(): Promise<Samples> {
-    const { status, body } = await node.http('GET', '/metrics');
+    const { status, body } = await node.request('GET', '/metrics');
     expect(status).toBe(200);
     const lines = body.split('\n').filter((line) => line !== '' && !line.startsWith('#'));
     return new Map(
@@ -31,7 +31,7 @@ describe('the metrics of a running node', () => {
   };
 
   test('include every documented metric in Prometheus format', async () => {
-    const response = await fetch(`http://127.0.0.1:${node.httpPort}/metrics`);
+    const response = await fetch(`http://${node.http}/metrics`);
     expect(response.headers.get('content-type')).toMatch(/^text\/plain; version=0\.0\.4/);
     await response.text();
     const samples = await scrape();
@@ -56,7 +56,7 @@ describe('the metrics of a running node', () => {
     const id = randomUUID();
     const pay = (to: string): Promise<{ status: number }> => {
       const body = JSON.stringify({ from: 'Alice', to, amount: '0.01', request_id: id });
-      return node.http('POST', '/api/v1/transfers', body);
+      return node.request('POST', '/api/v1/transfers', body);
     };
     expect([(await pay('Carol')).status, (await pay('Carol')).status, (await pay('Dave')).status]).toEqual([
       201, 201, 409,
@@ -81,7 +81,7 @@ describe('the metrics of a running node', () => {
     const bodies = Array.from({ length: 200 }, () =>
       JSON.stringify({ from: 'Alice', to: 'Erin', amount: '0.01', request_id: randomUUID() }),
     );
-    const answers = await Promise.all(bodies.map((body) => node.http('POST', '/api/v1/transfers', body)));
+    const answers = await Promise.all(bodies.map((body) => node.request('POST', '/api/v1/transfers', body)));
     expect(new Set(answers.map(({ status }) => status))).toEqual(new Set([201]));
     const after = await scrape();
     const grown = (name: string): number => valueOf(after, name) - valueOf(before, name);

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ledger } from '../cli/ledger/run-command';
-import { DevNode } from './dev-node';
+import { DevNode } from '../support/dev-node';
 
 const TIMEOUT_MS = 600_000;
 let node: DevNode;
@@ -20,7 +20,7 @@ afterAll(async () => {
   expect(await node.stop()).toBe(0);
 }, TIMEOUT_MS);
 
-const run = (...args: string[]) => ledger(['--addr', `127.0.0.1:${node.rpcPort}`, '--timeout', '60s', ...args]);
+const run = (...args: string[]) => ledger(['--addr', node.rpc, '--timeout', '60s', ...args]);
 const file = (name: string): string => join(folder, name);
 
 test(
@@ -103,22 +103,22 @@ test('an older head is consistent with a new one and with a saved one, and witne
   expect(path.map((hash) => Buffer.from(hash, 'base64').toString('hex'))).toEqual(between.path);
   expect((await run('proof', 'witness-request', file('checkpoint.txt'))).stdout).toBe(`old 0\n\n${checkpoint}`);
 
-  const http = await node.http('GET', `/api/v1/head/consistency?from=${older}&to=${newer}`);
+  const http = await node.request('GET', `/api/v1/head/consistency?from=${older}&to=${newer}`);
   expect(JSON.parse(http.body)).toEqual({ format: 'ledger-node/consistency/1', path: between.path });
-  expect((await node.http('GET', '/api/v1/head/consistency')).status).toBe(400);
-  expect((await node.http('GET', '/api/v1/checkpoint')).body.split('\n')[0]).toBe(checkpoint.split('\n')[0]);
+  expect((await node.request('GET', '/api/v1/head/consistency')).status).toBe(400);
+  expect((await node.request('GET', '/api/v1/checkpoint')).body.split('\n')[0]).toBe(checkpoint.split('\n')[0]);
 });
 
 test("HTTP returns the same document, signed with the node's published key", async () => {
-  const answer = await node.http('GET', '/api/v1/transfers/order-1/proof');
+  const answer = await node.request('GET', '/api/v1/transfers/order-1/proof');
   expect(answer.status).toBe(200);
-  const cluster = JSON.parse((await node.http('GET', '/api/v1/cluster')).body) as { node: { public_key: string } };
+  const cluster = JSON.parse((await node.request('GET', '/api/v1/cluster')).body) as { node: { public_key: string } };
   const proof = JSON.parse(answer.body) as { head: { publicKey: string } };
   expect(proof.head.publicKey).toBe(cluster.node.public_key);
   writeFileSync(file('http.json'), answer.body);
   const verified = await ledger(['verify-proof', file('http.json'), '--keys', file('keys.json')]);
   expect(verified).toMatchObject({ exitCode: 0, stderr: '' });
-  const head = JSON.parse((await node.http('GET', '/api/v1/head')).body) as { size: number; publicKey: string };
+  const head = JSON.parse((await node.request('GET', '/api/v1/head')).body) as { size: number; publicKey: string };
   expect(head).toMatchObject({ publicKey: cluster.node.public_key });
-  expect((await node.http('GET', '/api/v1/transfers/nothing/proof')).status).toBe(404);
+  expect((await node.request('GET', '/api/v1/transfers/nothing/proof')).status).toBe(404);
 });

@@ -1,10 +1,6 @@
-import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { request } from 'node:http';
-import { join } from 'node:path';
-import { freePorts } from '../../src/bench/free-ports';
+import { DevNode } from '../support/dev-node';
 
-const PROGRAM = join(__dirname, '..', '..', 'dist', 'cli', 'ledger-node.js');
 const REQUEST_ID = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11';
 /** The request from the original service's documentation, byte for byte. */
 const BODY = `{"from": "Alice", "to": "Bob", "amount": "0.5", "request_id": "${REQUEST_ID}"}`;
@@ -16,49 +12,21 @@ interface Answer {
 }
 
 describe('the seed’s transfer request against ledger-node --dev', () => {
-  let node: ChildProcess;
-  let port = 0;
+  let node: DevNode;
 
   beforeAll(async () => {
-    const [rpc, gossip, http] = await freePorts(3);
-    port = http as number;
-    const flags = [
-      '--rpc-addr',
-      `127.0.0.1:${rpc}`,
-      '--bind-addr',
-      `127.0.0.1:${gossip}`,
-      '--http-addr',
-      `127.0.0.1:${port}`,
-    ];
-    node = spawn(process.execPath, [PROGRAM, '--dev', '--database-url', 'off', ...flags], {
-      stdio: ['ignore', 'ignore', 'inherit'],
-    });
-    const end = Date.now() + 60_000;
-    for (;;) {
-      if (node.exitCode !== null) throw new Error(`ledger-node --dev ended with status ${node.exitCode}.`);
-      const ready = await send('GET', '/readyz').then(
-        (answer) => answer.status === 200,
-        () => false,
-      );
-      if (ready) return;
-      if (Date.now() > end) throw new Error('ledger-node --dev was not ready within a minute.');
-      await new Promise((resolve) => setTimeout(resolve, 50));
-    }
+    node = await DevNode.start();
   });
 
   afterAll(async () => {
-    if (node.exitCode === null) {
-      node.kill('SIGTERM');
-      await once(node, 'exit');
-    }
-    expect(node.exitCode).toBe(0);
+    expect(await node.stop()).toBe(0);
   });
 
   function send(method: string, path: string, body?: string): Promise<Answer> {
     return new Promise((resolve, reject) => {
       // Like `curl -d`, send a content type that is not JSON.
       const headers = body === undefined ? {} : { 'Content-Type': 'application/x-www-form-urlencoded' };
-      const outgoing = request({ host: '127.0.0.1', port, method, path, headers }, (response) => {
+      const outgoing = request({ host: '127.0.0.1', port: node.httpPort, method, path, headers }, (response) => {
         const chunks: Buffer[] = [];
         response.on('data', (chunk: Buffer) => chunks.push(chunk));
         response.on('end', () =>

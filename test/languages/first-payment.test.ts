@@ -3,8 +3,8 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } fr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
-import { DevNode } from '../docs/dev-node';
 import { fences, read } from '../docs/documents';
+import { DevNode } from '../support/dev-node';
 import { testUnless } from '../support/optional-tests';
 import { runProgram } from '../support/run-program';
 import { CLIENTS_SCRIPT, MISSING_GO, MISSING_PYTHON, ROOT } from './toolchains';

@@ -5,9 +5,9 @@
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
-import { DevNode } from '../docs/dev-node';
 import { fences, read } from '../docs/documents';
 import { goCommand, projectFolder, runGo, runPython } from '../docs/example-runners';
+import { DevNode } from '../support/dev-node';
 import { testUnless } from '../support/optional-tests';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { runProgram } from '../support/run-program';

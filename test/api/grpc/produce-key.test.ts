@@ -3,8 +3,8 @@ import { Client, credentials, Metadata } from '@grpc/grpc-js';
 import { NodeError } from '../../../src/errors/node-error';
 import { RecordType } from '../../../src/log/chunk';
 import { clientDefinition } from '../../../src/proto/load';
-import { DevNode } from '../../docs/dev-node';
 import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
+import { DevNode } from '../../support/dev-node';
 import { SingleNodePort } from '../../support/single-node-port';
 
 const { CreateStream, Produce } = clientDefinition('log.v1.Log');
@@ -13,7 +13,7 @@ let node: DevNode;
 let log: Client;
 
 beforeAll(async () => {
-  node = await DevNode.start({ flags: ['--database-url', 'off'] });
+  node = await DevNode.start();
   log = new Client(node.rpc, credentials.createInsecure());
   await call(log, CreateStream, { name: 'orders', partitions: 4 });
 });
