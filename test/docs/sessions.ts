@@ -143,7 +143,7 @@ END`,
   step(`${ERASURE} 2`, /^not found$/m),
   step(
     'cli.md#Export 2',
-    /posted +5\.00.*exists_with_different_transfers.*declined-1\nresult +ok.*^found in original$/ms,
+    /posted +5\.00.*exists_with_different_transfers.*exists_with_different_debit_account.*^found in original$/ms,
     {
       stopsNodes: true,
       before: 'ledger-node --bootstrap --node-name copy',
