@@ -1,6 +1,6 @@
 /** What the node adds to the rules of grants: the list of grants, the defaults of follow-ups, and `spendable`. */
 import { systemClock } from '../../src/platform/environment';
-import { sendTogether } from '../support/service-calls';
+import { type Answer, sendTogether } from '../support/service-calls';
 import { CreditShop, DAY_MS, JUNE, MAY, OWNER, paidBy, SHAPES, spendableIn } from './credit-shop';
 
 let credits: CreditShop;
@@ -68,11 +68,18 @@ describe.each(SHAPES)('sends with $partitions partitions', (shape) => {
     await credits.fund(OWNER, 1);
     const answers = await Promise.all(await sendTogether(credits.shop.ledger, [local(10), old, local(25)]));
     expect(answers.map(paidBy)).toEqual([[`${JUNE} 10`], [`${MAY} 100`, `${JUNE} 20`], [`${JUNE} 20`, `${OWNER} 5`]]);
+    expect(await state()).toBe('0 0 496 496');
   });
 });
 
 describe.each(SHAPES)('a send whose list of grants is outdated, with $partitions partitions', (shape) => {
   const send = () => credits.spend(10, { id: '{c7} job', to: [{ account: '{c7}:used' }] });
+
+  async function sendCombined(): Promise<Answer[]> {
+    const local = { ledger: 'L', to: [{ account: '{c7}:used' }] };
+    const sends = [credits.spending(10, local), credits.spending(1, { ...local, from: [{ account: OWNER }] })];
+    return Promise.all(await sendTogether(credits.shop.ledger, sends));
+  }
 
   beforeEach(async () => {
     credits = await CreditShop.open(shape);
@@ -82,6 +89,20 @@ describe.each(SHAPES)('a send whose list of grants is outdated, with $partitions
   test('spends the grants that were opened meanwhile', async () => {
     credits.openGrantsBeforeCommits(2);
     expect(paidBy(await send())).toEqual(['{c7}:promo-2 7', '{c7}:promo-1 3']);
+  });
+
+  test('is committed with the new list if it was combined with other calls', async () => {
+    credits.openGrantsBeforeCommits(1);
+    const answers = await sendCombined();
+    expect(answers.map(paidBy)).toEqual([['{c7}:promo-1 7', `${MAY} 3`], ['{c7} 1']]);
+    expect(answers.map(({ result }) => result.replayed)).toEqual([false, false]);
+    expect(await state()).toBe('97 50 499 646');
+  });
+
+  test('fails alone if it was combined with other calls and gives up', async () => {
+    credits.openGrantsBeforeCommits(33);
+    const [spent, other] = await sendCombined();
+    expect([spent.error.reason, paidBy(other)]).toEqual(['OVERLOADED', ['{c7} 1']]);
   });
 
   test('gives up after many attempts, and leaves its id unused', async () => {

@@ -200,3 +200,119 @@ test('the changes of a hold are read in pages, starting from its transaction', a
   expect([last.hold?.changedBy, last.nextPageToken]).toEqual([['p1'], undefined]);
   await expect(client.getTransfer('h', { pageSize: 1001 })).rejects.toMatchObject({ reason: 'PAGE_TOO_LARGE' });
 });
+
+describe('grants, upTo and the divisions of rules version 8', () => {
+  const MAY = Date.parse('2090-05-31T22:00Z') * 1000;
+  const spending = { from: [{ account: 'Alice', grants: true }], to: [{ account: 'Bob' }] };
+  const openGrant = (name: string, terms: object = {}, fields: object = {}) =>
+    client.openAccounts([{ name: `Alice:${name}`, ledger: 'USD', grant: { of: 'Alice', ...terms }, ...fields }]);
+  const fund = (creditAccount: string, amount: string) =>
+    client.transfer({ debitAccount: 'funds', creditAccount, amount });
+  const posted = async (...names: string[]) => (await client.balances(names)).balances.map((one) => one.posted);
+
+  test('an account and its record have the terms, which can open it again', async () => {
+    const [opened] = await openGrant('may', { expiresAt: '2090-06-01', priority: 0 }, { timeZone: 'Europe/Berlin' });
+    await openGrant('plan');
+    await openGrant('old', { expiresAt: '2020-01-01' });
+    await fund('Alice:old', '1');
+    const { accounts } = await client.listAccounts({ prefix: 'Alice', unswept: false });
+    expect(accounts.map(({ account }) => account.grant)).toStrictEqual([
+      undefined,
+      { of: 'Alice', expiresAt: MAY, priority: 0, expired: false },
+      { of: 'Alice', priority: 50, expired: false },
+      { of: 'Alice', expiresAt: Date.parse('2020-01-01') * 1000, priority: 50, expired: true },
+    ]);
+    expect((await client.listAccounts({ unswept: true })).accounts).toEqual([accounts[3]]);
+    expect(await client.openAccounts([accounts[1]!.account])).toMatchObject([{ result: 'ok', replayed: true }]);
+    expect(decodeLedgerRecord((await client.consume(opened!.offset)).value).fields).toMatchObject({
+      grant_of: 'Alice',
+      grant_expires_at: String(MAY),
+      grant_priority: 0,
+    });
+    for (const terms of [{ expiresAt: 0 }, { expiresAt: '0' }])
+      await expect(openGrant('never', terms)).rejects.toThrow(/expiresAt must not be 0/);
+    await expect(openGrant('never', { expire: 1 })).rejects.toMatchObject({ reason: 'INVALID_ARGUMENT' });
+  });
+
+  test('a send spends grants, and only a balance that asks for them lists them, also among other reads', async () => {
+    await openGrant('may', { expiresAt: MAY, priority: 1 });
+    await openGrant('plan');
+    for (const name of ['Alice:may', 'Alice:plan']) await fund(name, '5');
+    const { balances } = await client.send({ ...spending, amount: '2', pending: true, returnBalances: true });
+    expect(balances.filter((one) => 'spendable' in one)).toMatchObject([{ account: 'Alice', spendable: '18.00' }]);
+    const reads = await Promise.all([false, true, true, false].map((grants) => client.balance('Alice', { grants })));
+    expect(reads.map((one) => 'spendable' in one || 'grants' in one)).toEqual([false, true, true, false]);
+    expect([reads[1]!.spendable, reads[2]!.grants]).toStrictEqual([
+      '18.00',
+      [
+        { account: 'Alice:may', expiresAt: MAY, priority: 1, posted: '5.00', spendable: '3.00' },
+        { account: 'Alice:plan', priority: 50, posted: '5.00', spendable: '5.00' },
+      ],
+    ]);
+  });
+
+  test('concurrent reads of a balance keep their own consistency', async () => {
+    const reads = (cluster.shared.beforeRead = jest.fn());
+    await Promise.all(
+      (['at-least', 'linearizable'] as const).map((consistency) => client.balance('Bob', { consistency })),
+    );
+    expect(reads.mock.calls.map(([{ level }]) => level).sort()).toEqual(['AT_LEAST', 'LINEARIZABLE']);
+  });
+
+  test.each([
+    [{ upTo: '12' }, '12.00'],
+    [{ upTo: '19', max: '3' }, '13.00'],
+    [{ upTo: '19', amount: '4' }, '14.00'],
+    [{ upTo: '19', share: '50%' }, '15.00'],
+  ])('a destination with %j is filled to %s', async (fields, balance) => {
+    const to = [
+      { account: 'Alice', ...fields },
+      { account: 'Bob', share: 'remaining' },
+    ];
+    await client.send({ amount: '10', from: [{ account: 'funds' }], to });
+    expect(await posted('Alice')).toEqual([balance]);
+  });
+
+  test.each([
+    [{ max: '3' }, '7.00'],
+    [{ keep: '4' }, '4.00'],
+  ])('a source with grants set to false keeps %j', async (fields, balance) => {
+    await client.send({ ...spending, amount: 'all', from: [{ account: 'Alice', grants: false, ...fields }] });
+    expect(await posted('Alice')).toEqual([balance]);
+  });
+
+  test('a refund has the ledger of its amount and its division', async () => {
+    await client.openAccounts([{ name: 'fees', ledger: 'USD' }]);
+    const transfers = [
+      { ...pay, amount: '4' },
+      { ...pay, creditAccount: 'fees', amount: '4' },
+      { ...pay, debitAccount: 'funds', amount: '12' },
+    ];
+    await client.transaction({ id: 'sale', transfers });
+    const refund = (ledger: string) => client.reverseTransaction('sale', { amount: '5', ledger, divide: 'per_payee' });
+    expect((await refund('EUR')).result).toBe('accounts_must_have_the_same_ledger');
+    await refund('USD');
+    expect(await posted('Alice', 'funds', 'Bob', 'fees')).toEqual(['3.00', '-18.00', '12.00', '3.00']);
+  });
+
+  test('under version 7, the client sends only the values that this version knows', async () => {
+    const older = await InMemoryCluster.start(1, undefined, 7);
+    const other = await older.connect();
+    const send = { amount: '9', ledger: 'USD', from: [{ account: 'a', grants: false }], to: [{ account: 'b' }] };
+    const refund = (fields: object) => other.reverseTransaction('sale', { amount: '1', ...fields });
+    const calls: (() => Promise<any>)[] = [
+      () => other.send({ ...send, id: 'sale' }),
+      () => refund({ divide: 'in_order' }),
+      () => refund({ divide: 'per_payee' }),
+      () => refund({ ledger: 'USD' }),
+      () => other.send({ ...send, from: [{ account: 'a', grants: true }] }),
+      () => other.send({ ...send, amount: 'all', to: [{ account: 'b', upTo: '0' }] }),
+      () => other.dryRun({ accounts: [{ name: 'a:may', ledger: 'USD', grant: { of: 'a' } }] }),
+    ];
+    const results: string[] = [];
+    for (const call of calls) results.push(await call().then(({ result }) => result, String));
+    await other.close();
+    await older.close();
+    expect(results).toEqual(['ok', 'ok', ...Array(5).fill(expect.stringContaining('it was not sent'))]);
+  });
+});

@@ -1,9 +1,14 @@
 /** The events of grants, `up_to` and refunds in one currency, and what each reader learns from them. */
 import { EventSchema } from '../../src/api/http/event-schema';
 import { eventJson } from '../../src/proto/event-json';
+import { type EventMessage } from '../../src/service/events/event-content';
+import { sizeOf } from '../../src/service/events/event-size';
 import { listEvents } from '../../src/service/events/list-events';
+import { storedId, StoredRows } from '../../src/service/events/stored-rows';
 import { typedEventOf } from '../../src/webhooks/webhook-event';
 import { createLedger, linked, openAccount } from '../ledger/ledger-under-test';
+import { recordsOf } from '../ledger/money-flows/flow-drawer';
+import { listed, sendRequest } from '../ledger/money-flows/send-texts';
 import { pay } from '../partitions/funded-partitions';
 import { type Call } from '../support/service-calls';
 import { EventLedger, filterOf, readerOf } from './event-ledger';
@@ -34,6 +39,7 @@ async function eventOf(call: Call): Promise<(...names: string[]) => Promise<any>
   };
 }
 
+const halves = (...names: string[]) => names.map((account) => ({ account, share: '50%' }));
 const ownersItem = (data: any) => data.balances.find(({ account }) => account === OWNER);
 
 afterEach(() => ledger.finish());
@@ -61,7 +67,7 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     const balance = { account: OWNER, ledger: 'USD', posted: '100.00', available: '100.00' };
     for (const names of [[], [OWNER, MAY, JUNE]])
       expect(ownersItem(await seenBy(...names))).toEqual({ ...balance, spendable: '270.00' });
-    expect(ownersItem(await seenBy(OWNER, MAY))).toEqual(balance);
+    expect(ownersItem(await seenBy(OWNER, MAY))).toStrictEqual(balance);
     expect((await seenBy(MAY, JUNE, 'used')).balances.map(({ account }) => account)).toEqual([MAY, 'used']);
     expect(JSON.stringify(await seenBy(OWNER, MAY))).not.toContain('june');
   });
@@ -97,6 +103,60 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     for (const names of [[], [OWNER, MAY, JUNE]])
       expect(await seenBy(...names)).toMatchObject({ requested, transfers: [{ from: OWNER, amount: '301.00' }] });
     expect(await seenBy(OWNER, MAY)).toMatchObject({ requested: { amount: null }, transfers: [{ amount: '0.00' }] });
+  });
+
+  test('the total of a declined send needs permission for each named source and each grant', async () => {
+    const from = [{ account: 'used' }, { account: OWNER, grants: true }];
+    const fromTwo = await eventOf(usage('from two', '301', { from, to: [{ account: 'bank' }] }));
+    expect(await fromTwo(OWNER, MAY, JUNE)).toMatchObject({ requested: { amount: null } });
+    const toTwo = await eventOf(usage('to two', '302', { to: halves('used', 'bank') }));
+    for (const grant of [MAY, JUNE]) expect(await toTwo(OWNER, grant)).toMatchObject({ requested: { amount: null } });
+  });
+
+  test('a payer sees the amount of its declined transfer, although it may not read the rest of the transaction', async () => {
+    const transfers = [
+      { id: 'other', group: 'both', debit_account: 'bank', credit_account: 'used', amount: '1' },
+      { id: 'own', group: 'both', debit_account: OWNER, credit_account: 'used', amount: '101' },
+    ];
+    const seenBy = await eventOf({ method: 'CreateTransfers', request: { transfers } });
+    expect(await seenBy(OWNER)).toMatchObject({ transfers: [{ id: 'own', amount: '101.00' }] });
+  });
+
+  test('a declined send whose record names no ledger has that of its payer', async () => {
+    const request = listed(sendRequest('job', `301: ${OWNER} grants → used`, { ledger: '' }), ledger.ledger.reader);
+    const [event] = await ledger.eventsOf(() => ledger.submit(...recordsOf(request)));
+    expect(event!.data).toMatchObject({ requested: { amount: '301.00', ledger: 'USD' } });
+  });
+
+  test('a transfer has balances without spendable, and a change of labels has no balances', async () => {
+    const transfers = [{ id: 'one', debit_account: OWNER, credit_account: 'used', amount: '1', return_balances: true }];
+    const single = await (await eventOf({ method: 'CreateTransfers', request: { transfers } }))();
+    expect(ownersItem(single)).toStrictEqual({ account: OWNER, ledger: 'USD', posted: '99.00', available: '99.00' });
+    await ledger.run(usage('job', '1'));
+    const request = { id: 'job', labels: [{ key: 'state', value: 'done' }] };
+    const [labelled] = await ledger.eventsOf(() => ledger.run({ method: 'LabelTransaction', request }));
+    expect(labelled!.data).not.toHaveProperty('balances');
+  });
+
+  test('the names of the grants count towards the size of an event, which stays in memory with them', async () => {
+    const { next_cursor: after } = await ledger.page('latest');
+    await ledger.eventsOf(() => ledger.run(usage('paid', '1')));
+    const [paid] = (await ledger.page(after)).events as EventMessage[];
+    const attempt = { from: ['a'], to: ['b', 'c'], grants: ['d', 'e', 'f', 'g'] };
+    const refusal = { attempts: [attempt, attempt] } as any;
+    const plain = { ...paid!, countedGrants: undefined };
+    expect([paid!, { ...plain, refusal }].map((event) => sizeOf(event) - sizeOf(plain))).toEqual([2 * 150, 14 * 150]);
+  });
+
+  test("a send's grants are not taken from a replica that lacks the newest record of the page", async () => {
+    const partition = ledger.ledger.partitionOf(OWNER);
+    const { nextOffset } = ledger.ledger.readerOf(partition);
+    const awaitedFor = (lastOffset: number): number[] => {
+      const rows = new StoredRows(ledger.ledger, partition, lastOffset, new Set());
+      rows.grantsOfSend(storedId('job'));
+      return [...rows.awaited];
+    };
+    expect([nextOffset - 1, nextOffset].map(awaitedFor)).toEqual([[], [partition]]);
   });
 
   test('a send with up_to has the amounts that it has moved', async () => {

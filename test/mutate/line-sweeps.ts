@@ -1,11 +1,14 @@
-/** The code for grants, `up_to` and the ledger of an amount in files that also have other jobs. */
+/** The code for grants, `up_to`, `per_payee` and the ledger of an amount in files that also have other jobs. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type Sweep } from './guard-runs';
 import { type GuardMutant } from './guard-table';
 import { ROOT } from './source-lines';
 
-/** A name selects a whole function, and a pattern selects the lines that match it. */
+/**
+ * A name selects a whole function, and a pattern selects the lines that match it. A sweep loads each file only once, so it
+ * cannot try the code that runs while a file is loaded.
+ */
 type Part = string | RegExp;
 
 const LEDGER: Record<string, Part[]> = {
@@ -19,6 +22,7 @@ const LEDGER: Record<string, Part[]> = {
 const PARTITIONS: Record<string, Part[]> = {
   'src/group/queries/query-reader.ts': [/mayHaveGrants|GRANTS_VERSION/],
   'src/ledger/participant/row-copies.ts': [/grant/i],
+  'src/partitions/ledger-partitions.ts': ['ofGrants'],
   'src/partitions/reads/committed-view.ts': ['grantsOf', 'grantsOfSend'],
   'src/partitions/reads/home-read.ts': ['grantsOfSend'],
   'src/partitions/routing.ts': ['refusalOfDistantOwner'],
@@ -45,6 +49,46 @@ const SERVICE: Record<string, Part[]> = {
   'src/service/transactions/send-order.ts': [/./],
 };
 
+const GRPC: Record<string, Part[]> = {
+  'src/api/grpc/combined-calls/send-combiner.ts': [/hasOutdatedGrants|sendWithCurrentGrants/],
+  'src/api/grpc/ledger-codec.ts': [/grant|spendable/i],
+  'src/api/grpc/ledger-service.ts': [/grants|readOwner|unswept/i],
+};
+
+const HTTP: Record<string, Part[]> = {
+  'src/api/http/json/account-json.ts': [/grant|spendable/i],
+  'src/api/http/json/record-json.ts': [/grantFieldsOf/],
+  'src/api/http/routes/accounts.ts': [/grant|unswept|micros/],
+  'src/api/http/routes/balances.ts': [/grants|readOwner|spendable/i],
+  'src/api/http/zoned-body.ts': [/grant/],
+  'src/proto/grant-fields.ts': [/./],
+};
+
+const EVENTS: Record<string, Part[]> = {
+  'src/proto/event-json.ts': [/grant|spendable/],
+  'src/service/events/account-event.ts': [/terms/],
+  'src/service/events/event-content.ts': [/grants|spendable/],
+  'src/service/events/event-size.ts': [/NAME_BYTES/],
+  'src/service/events/readable-event.ts': ['readableBalances', 'allPayersOf', 'hasWholeSide', /allPayersOf/],
+  'src/service/events/record-event.ts': [/request\.returnBalances|balancesAfter|grantsOfSend|legOf !== storedLeg/],
+  'src/service/events/refused-request.ts': [/grants|namedPayersOf/],
+  'src/service/events/stored-rows.ts': ['grantsOfSend'],
+  'src/webhooks/webhook-event.ts': [/spendable/],
+};
+
+const CLIENT: Record<string, Part[]> = {
+  'src/api/grpc/combined-calls/balance-combiner.ts': [/\.grants/],
+  'src/client/arguments.ts': [/readTimeInput\(value as Time\)\) === 0|'expired'/],
+  'src/client/control-fields.ts': [/rule\.later|SPECIAL_LISTS\./],
+  'src/client/flows/flow-messages.ts': ['sourceToWire', 'destinationToWire'],
+  'src/client/grant-messages.ts': [/./],
+  'src/client/ledger-calls.ts': [/grants|unswept/],
+  'src/client/streams/ledger-record.ts': [/grantFieldsOf/],
+  'src/client/wire-views.ts': [/grant|spendable/],
+};
+
+const PARTS = { ...LEDGER, ...PARTITIONS, ...SERVICE, ...GRPC, ...HTTP, ...EVENTS, ...CLIENT };
+
 const sweepOf = (parts: object, ...names: string[]): Sweep => ({
   files: Object.keys(parts),
   tests: names.map((name) => `test/${name}.test.ts`),
@@ -54,13 +98,17 @@ export const SHARED_SWEEPS: readonly Sweep[] = [
   sweepOf(LEDGER, 'ledger/grants/openings', 'ledger/money-flows/filled-destinations', 'ledger/grants/sends'),
   sweepOf(PARTITIONS, 'partitions/grants'),
   sweepOf(SERVICE, 'api/grant-requests', 'security/permissions/grants', 'api/grants'),
+  sweepOf(GRPC, 'api/grants', 'api/grant-requests'),
+  sweepOf(HTTP, 'api/http/computed-amounts'),
+  sweepOf(EVENTS, 'events/grant-events'),
+  sweepOf(CLIENT, 'client/kinds-of-transfers'),
 ];
 
 /** Returns those of a shared file's mutants that are in its selected parts. */
 export function selectedMutants(file: string, mutants: readonly GuardMutant[]): GuardMutant[] {
   const lines = readFileSync(join(ROOT, file), 'utf8').split('\n');
   const all = mutants.filter((mutant) => mutant.file === file);
-  const selected = { ...LEDGER, ...PARTITIONS, ...SERVICE }[file]!.flatMap((part) => {
+  const selected = PARTS[file]!.flatMap((part) => {
     const own = all.filter(({ key, line }) =>
       typeof part === 'string' ? key.startsWith(`${part}: `) : part.test(lines[line - 1]!),
     );

@@ -112,6 +112,18 @@ test.each(['near', 'far'])('a retry of a send to %s gets its legs after an expir
   }
 });
 
+test('a list leaves out what has expired by the time of the reader, also on a node without the partition', async () => {
+  const later = partitions.groups[1]!['time'] + HOUR_MS * 1_000;
+  for (const ledger of [partitions.ledger, remoteNodeOf(partitions)]) {
+    const { value } = await ledger
+      .ofGrants(OWNER)
+      .read(LINEARIZABLE, TIMEOUT_MS, (reader) =>
+        [undefined, later].map((time) => reader.grantsOf(OWNER, time).length),
+      );
+    expect(value).toEqual([2, 1]);
+  }
+});
+
 test('the grants of a send are found where its first payer is', async () => {
   const [text, legs] = ['105: far max 5, c7 grants → bank', 'far>bank 5, c7:may>bank 100'];
   expect(await send('job', text)).toBe(legs);
@@ -257,12 +269,12 @@ test('a list of grants waits for a round that opens one, and for no other', asyn
   ]);
 });
 
-test("a read waits for the payee's partition of a payment from a grant", async () => {
+test.each([':may', ''])("a read waits for the payee's partition of a payment from c7%s", async (suffix) => {
   const reads = jest.fn();
   const read = (): Promise<unknown> => ((partitions.groups[2]!.beforeRead = reads), spendable());
   const results = await overlapping(
     [1, 'decide_crossing'],
-    () => partitions.results(pay('out', `${OWNER}:may`, FAR, '30')),
+    () => partitions.results(pay('out', OWNER + suffix, FAR, '30')),
     read,
   );
   expect([results, reads.mock.calls.length > 0]).toEqual([[['ok'], 620n], true]);

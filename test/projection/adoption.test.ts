@@ -2,7 +2,10 @@ import { type Database } from '../../src/projection/database';
 import { appliedVersion, migrate, REQUIRED_SCHEMA_VERSION } from '../../src/projection/schema/migrate';
 import { schemaSteps } from '../../src/projection/schema/schema';
 import { STANDBY_REASON } from '../../src/projection/source';
+import { createLedger, openAccount, pending, transfer } from '../ledger/ledger-under-test';
+import { openGrant } from '../ledger/money-flows/send-texts';
 import { dumpRows } from '../support/projected-rows';
+import { compareRows } from './compare-rows';
 import { makeTestDatabase, type TestDatabase } from './databases';
 import { History } from './history';
 import { ledger, RandomHistory } from './random-history';
@@ -22,6 +25,22 @@ afterAll(() => place.remove(), TIMEOUT_MS);
 function historyOf(seed: number, batches: number): RandomHistory {
   const history = new RandomHistory(seed);
   history.grow(batches);
+  return history;
+}
+
+/** The opening of `c7:plan` is the last record, so it is exactly at the point of a restore. */
+function historyOfGrants(): History {
+  const history = new History();
+  history.switchRules();
+  history.appendCommands(
+    createLedger('USD'),
+    openAccount('bank', { min: 'none' }),
+    openAccount('c7'),
+    openGrant('c7:may', { expiresAt: 1_900_000_000_000_000, priority: 7 }, { min: '-1' }),
+    transfer({ id: 'fund', from: 'bank', to: 'c7:may', amount: '10' }),
+    pending({ id: 'hold', from: 'c7:may', to: 'bank', amount: '3' }),
+    openGrant('c7:plan'),
+  );
   return history;
 }
 
@@ -99,6 +118,41 @@ describe('a restored cluster', () => {
       await project(restored, RESTORED);
       const { rows } = await withDatabase((database) => database.query('SELECT code FROM ledger.ledgers'));
       expect(rows).toEqual([{ code: 'USD' }]);
+    },
+    TIMEOUT_MS,
+  );
+
+  test(
+    'takes back the terms of later grants, and keeps those of earlier ones with their balances',
+    async () => {
+      const [old, restored] = [historyOfGrants(), historyOfGrants()];
+      old.appendCommands(openGrant('c7:lost', { priority: 1 }));
+      await project(old, CLUSTER);
+      restored.appendRestore(old);
+      restored.appendCommands(openAccount('c7:plain'));
+      await project(restored, RESTORED);
+      const rowsOf = async (sql: string) => (await withDatabase((database) => database.table(sql))).rows;
+      expect(await rowsOf('SELECT account FROM ledger.grant_terms ORDER BY 1')).toEqual([['3'], ['4']]);
+      expect(
+        await rowsOf(`
+          SELECT account, ledger, grant_of, extract(epoch FROM grant_expires_at)::bigint, grant_priority, posted,
+                 available, closed, handle, labels FROM ledger.grant_balances ORDER BY handle`),
+      ).toEqual([
+        ['c7:may', 'USD', 'c7', '1900000000', '7', '10.00', '8.00', 'f', '3', null],
+        ['c7:plan', 'USD', 'c7', null, '50', '0.00', '0.00', 'f', '4', null],
+      ]);
+      await withDatabase(async (database) => {
+        // The restore by an older release leaves such a row for a handle that it uses again.
+        await database.script(`INSERT INTO ledger.grant_terms VALUES (5, 'epoch', 'c7', NULL, 1)`);
+        expect(await compareRows(database, restored.state.reader)).toMatchObject({ differences: [] });
+        expect((await database.table('SELECT 1 FROM ledger.grant_balances')).rows).toHaveLength(2);
+        await database.script('UPDATE ledger.grant_terms SET grant_expires_at = NULL WHERE account = 3');
+        await database.script('UPDATE ledger.grant_terms SET grant_priority = 0 WHERE account = 4');
+        expect((await compareRows(database, restored.state.reader)).differences).toEqual([
+          expect.stringContaining('grant_expires_at'),
+          expect.stringContaining('grant_priority'),
+        ]);
+      });
     },
     TIMEOUT_MS,
   );

@@ -156,6 +156,16 @@ describe('the rows of two partitions in one database', () => {
     MINUTES,
   );
 
+  test('give the terms and the balance of a grant the global handle of its account', async () => {
+    await caughtUp(1);
+    await database.script(
+      `INSERT INTO ledger_1.grant_terms SELECT handle, opened_at, 'owner', NULL, 50 FROM ledger_1.accounts WHERE handle = 1`,
+    );
+    const rows = await query('SELECT t.account, b.handle FROM ledger.grant_terms t, ledger.grant_balances b');
+    await database.script('DELETE FROM ledger_1.grant_terms');
+    expect(rows).toEqual([{ account: String(2 ** 32 + 1), handle: String(2 ** 32 + 1) }]);
+  });
+
   test(
     'match the current and past balances of both states',
     async () => {

@@ -49,6 +49,9 @@ module.exports = [
   'workloads/timers',
   'workloads/feeds',
   'events/event-content',
+  'events/grant-events',
+  'api/http/computed-amounts',
+  'client/kinds-of-transfers',
   'events/random-requests',
 
   // Serial order

@@ -1,9 +1,10 @@
-/** The JSON and the validation of `up_to`, grants, and `ledger` beside an amount. */
+/** The JSON and the validation of `up_to`, grants, `per_payee`, and `ledger` beside an amount. */
+import { recordJson } from '../../../src/api/http/json/record-json';
 import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { fetch } from './documented-fetch';
 
-const port = new SingleNodePort();
+let port: SingleNodePort;
 let server: HttpTestServer;
 let ids = 0;
 
@@ -24,14 +25,15 @@ const REST = { account: 'shop', share: 'remaining' };
 const FILLED = { account: 'debt', up_to: '0' };
 const OWNER = { account: 'c7', grants: true };
 
-beforeAll(async () => {
+beforeEach(async () => {
+  port = new SingleNodePort();
   port.createUsd();
   server = await new HttpTestServer(port, { strictAmounts: true }).listen();
   for (const name of ['bank', 'debt']) await open(name, { min_balance: null });
   for (const name of ['shop', 'c7']) await open(name);
 });
 
-afterAll(async () => {
+afterEach(async () => {
   await server.close();
   expect(server.unexpectedErrors.errors).toEqual([]);
 });
@@ -107,6 +109,52 @@ test("a grant appears in its account, in its owner's balance and in the balances
   expect(await call('accounts/c7/balance?grants=false')).not.toHaveProperty('grants');
   for (const query of ['grants=yes', 'grants=true&at=2026-01-01'])
     expect(await call(`accounts/c7/balance?${query}`)).toMatchObject({ status: 400, code: 'query_invalid' });
+});
+
+test('an account that is no grant has no terms, and only an expired grant with money is unswept', async () => {
+  const terms = { 'c7:old': '2020-01-01', 'c7:empty': '2020-01-01', 'c7:new': '2090-01-01' };
+  for (const [name, expires_at] of Object.entries(terms)) await open(name, { grant: { of: 'c7', expires_at } });
+  await open('c7:plain', { time_zone: 'Asia/Tokyo' });
+  for (const account of ['c7', 'c7:old', 'c7:new']) await send({ to: [{ account }] });
+  const list = async (query: string) =>
+    (await call(`accounts?prefix=c7&${query}`)).accounts.map((one) => [one.name, 'grant' in one, one.grant_expired]);
+  expect(await list('unswept=true')).toEqual([['c7:old', true, true]]);
+  expect(await list('unswept=false')).toEqual([
+    ['c7', false, undefined],
+    ['c7:old', true, true],
+    ['c7:empty', true, true],
+    ['c7:new', true, undefined],
+    ['c7:plain', false, undefined],
+  ]);
+});
+
+test('the record of an opening has the terms as flat fields', async () => {
+  const from = port.position().offset;
+  await open('c7:may', { grant: { of: 'c7', expires_at: 1_900_000_000_000_000, priority: 7 } });
+  await open('c7:plan', { grant: { of: 'c7' } });
+  const { records } = await port.readRecords(from, Infinity, 1_000);
+  const termsOf = ({ fields }: any) => Object.entries(fields).filter(([name]) => name.startsWith('grant'));
+  expect(records.map((record) => Object.fromEntries(termsOf(recordJson(record))))).toEqual([
+    {},
+    { grant_of: 'c7', grant_expires_at: '1900000000000000', grant_priority: 7 },
+    { grant_of: 'c7', grant_priority: 50 },
+  ]);
+});
+
+test.each([
+  ['per_payee', 'debt>shop 40.00, bank>c7 10.00'],
+  ['in_order', 'debt>shop 50.00'],
+  ['proportional', 'debt>shop 20.00, bank>shop 20.00, bank>c7 10.00'],
+])('a capture with the division %s moves %s', async (divide, expected) => {
+  const transfers = [
+    { from: 'debt', to: 'shop', amount: '80', kind: 'pending' },
+    { from: 'bank', to: 'shop', amount: '80', kind: 'pending' },
+    { from: 'bank', to: 'c7', amount: '40', kind: 'pending' },
+  ];
+  await call('transactions', { id: 'job', transfers });
+  await call('transactions/job/post', { id: 'capture', amount: '50', divide, keep_rest: true });
+  const legs = (await call('transactions/capture')).transfers;
+  expect(legs.map(({ from, to, amount_moved }) => `${from}>${to} ${amount_moved}`).join(', ')).toBe(expected);
 });
 
 test('the amount of a refund has the scale of its ledger', async () => {
