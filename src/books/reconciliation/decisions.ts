@@ -16,6 +16,7 @@ function refusal(field: string, problem: string): NodeError {
 export class DecisionPlanner {
   private readonly lines: ReadonlyMap<string, ScannedLine>;
   private readonly storedByLineId: ReadonlyMap<string | undefined, LedgerTransfer[]>;
+  private readonly byTransaction: ReadonlyMap<string | undefined, LedgerTransfer[]>;
   private readonly decided = new Set<string>();
 
   constructor(
@@ -25,6 +26,7 @@ export class DecisionPlanner {
   ) {
     this.lines = new Map([...comparison.matches.keys(), ...comparison.onlyAtBank].map((line) => [line.key, line]));
     this.storedByLineId = groupByKeys(comparison.transfers, ({ reconciledWith }) => [reconciledWith]);
+    this.byTransaction = groupByKeys(comparison.transfers, ({ transaction, isHold }) => (isHold ? [] : [transaction]));
   }
 
   /** Throws MATCH_INVALID unless all decisions are possible. */
@@ -40,8 +42,10 @@ export class DecisionPlanner {
       if (!proposal) throw refusal('confirm', `Line ${key} has no proposed match. Match it to transfers by their ids.`);
       this.plan.match(line, proposal.transfers);
     }
-    for (const [key, pairs] of groupByKeys(match, ({ line }) => [line]))
-      this.match(this.take(key, 'match'), new Set(pairs.map(({ transfer }) => canonicalId(transfer))));
+    for (const [key, pairs] of groupByKeys(match, ({ line }) => [line])) {
+      const line = this.take(key, 'match');
+      this.match(line, new Set(pairs.flatMap(({ transfer }) => this.transferIdsOf(canonicalId(transfer), line))));
+    }
     for (const key of new Set(bookLines)) this.book(this.take(key, 'book_lines'));
   }
 
@@ -60,6 +64,16 @@ export class DecisionPlanner {
   private storedFor(line: ScannedLine): readonly LedgerTransfer[] {
     const match = this.comparison.matches.get(line);
     return match?.by === 'earlier' ? match.transfers : (this.storedByLineId.get(line.id) ?? []);
+  }
+
+  /** The id of a transaction stands for those of its transfers that no other line has. */
+  private transferIdsOf(id: string, line: ScannedLine): string[] {
+    if (this.plan.transfer(id)) return [id];
+    const stored = this.storedFor(line);
+    const members = (this.byTransaction.get(id) ?? []).filter(
+      (one) => one.reconciledWith === undefined || stored.includes(one),
+    );
+    return members.length > 0 ? members.map((one) => one.id) : [id];
   }
 
   private match(line: ScannedLine, ids: Set<string>): void {

@@ -39,6 +39,7 @@ export interface Evidence {
 }
 
 const MAX_CANDIDATES = 10;
+const MAX_COMPARED_GROUPS = 20;
 /** Items that are this close in time are always tried as parts of one payment. */
 const GROUP_MICROS = 31 * DAY_MICROS;
 /** A bank may have deducted or added a fee of up to this share of a payment. */
@@ -165,13 +166,22 @@ function noteBatchesAndFees(
   const groups = groupsBySum(transfers, ({ references }) => references);
   const [incoming, outgoing] = [new ItemsBySize(transfers, 1n), new ItemsBySize(transfers, -1n)];
   for (const line of lines) {
-    note(line, 'possible_match', groups.get(line.amount)?.[0] ?? []);
+    note(line, 'possible_match', nearestGroup(groups.get(line.amount) ?? [], line));
     const bySize = line.amount > 0n ? incoming : outgoing;
     const differsByFee = ({ amount, time }: LedgerItem): boolean =>
       Math.abs(time - (line.time ?? time)) <= windowMicros &&
       sizeOf(amount - line.amount) * 100n <= sizeOf(amount) * FEE_PERCENT;
     note(line, 'amount_differs', bySize.around(line.amount, MAX_CANDIDATES).filter(differsByFee));
   }
+}
+
+/** A recurring payment has a group of the same sum in each month. */
+function nearestGroup(groups: readonly LedgerItem[][], line: StatementLine): readonly LedgerItem[] {
+  const distanceOf = (group: readonly LedgerItem[]): number =>
+    Math.max(...group.slice(0, MAX_CANDIDATES).map(({ time }) => Math.abs(time - (line.time ?? time))));
+  const compared = groups.slice(0, MAX_COMPARED_GROUPS);
+  const distances = compared.map(distanceOf);
+  return compared[distances.indexOf(Math.min(...distances))] ?? [];
 }
 
 /**

@@ -45,7 +45,8 @@ export function match<Line extends StatementLine, Transfer extends LedgerItem>(
       matcher.byWord(coverage.windowMicros) ||
       matcher.byGroup() ||
       matcher.byInstalments() ||
-      matcher.byAmount(coverage.windowMicros);
+      matcher.byAmount(coverage.windowMicros) ||
+      matcher.byTransaction(coverage.windowMicros);
   return { matches: matcher.matches, ranks: matcher.ranks, possiblyStored: matcher.possiblyStored };
 }
 
@@ -102,16 +103,35 @@ class Matcher<Line extends StatementLine, Transfer extends LedgerItem> {
   }
 
   byAmount(windowMicros: number): boolean {
-    const named = new Set(this.lines.flatMap((line) => this.ranks.namesOf(line)));
-    return this.matchPairs(
-      'amount',
-      (items) => createAmountFinder(items, windowMicros, 2),
-      (line, transfer) => {
-        const names = this.ranks.namesOf(line);
-        if (names.length > 0) return names.some((name) => transfer.references.includes(name));
-        return !transfer.references.some((one) => named.has(one)) && !hasOtherNumber(line, transfer);
-      },
+    return this.matchPairs('amount', (items) => createAmountFinder(items, windowMicros, 2), this.referenceCheck());
+  }
+
+  /**
+   * Matches a line to the transfers of one transaction by their sum. The import of a journal divides an entry of the bank
+   * account among the other accounts of its transaction, but the bank shows it as one payment.
+   */
+  byTransaction(windowMicros: number): boolean {
+    const groups = groupByKeys(this.transfers, ({ transaction, time, isHold }) =>
+      transaction === undefined || isHold ? [] : [`${time} ${transaction}`],
     );
+    const sums = [...groups.values()]
+      .filter(({ length }) => length > 1)
+      .map((members) => ({ ...members[0]!, amount: sumOf(members), members }));
+    const findSums = createAmountFinder(sums, windowMicros, 2);
+    const findTransfers = createAmountFinder(this.transfers, windowMicros, 1);
+    const findLines = createAmountFinder(this.lines, windowMicros, 2);
+    const isAllowed = this.referenceCheck();
+    return this.accept('amount', (line) => {
+      // An interrupted run may have labelled only some transfers of the transaction.
+      const stored = this.storedByLineId.get(line.id);
+      if (stored) {
+        const whole = [...stored, ...(groups.get(`${stored[0]!.time} ${stored[0]!.transaction}`) ?? [])];
+        return sumOf(whole) === line.amount ? whole : [];
+      }
+      const [sum, rival] = findSums(line);
+      if (!sum || rival || findTransfers(line).length > 0 || findLines(sum).length > 1) return [];
+      return sum.members.every((one) => findLines(one).length === 0 && isAllowed(line, one)) ? sum.members : [];
+    });
   }
 
   /** Matches a line to all transfers of the batch that it names, or to all the transfers that it lists. */
@@ -150,6 +170,16 @@ class Matcher<Line extends StatementLine, Transfer extends LedgerItem> {
       taken.add(transfer);
     }
     return this.removeMatched(taken);
+  }
+
+  /** Returns a test of whether the references allow a match by amount. */
+  private referenceCheck(): (line: Line, transfer: Transfer) => boolean {
+    const named = new Set(this.lines.flatMap((line) => this.ranks.namesOf(line)));
+    return (line, transfer) => {
+      const names = this.ranks.namesOf(line);
+      if (names.length > 0) return names.some((name) => transfer.references.includes(name));
+      return !transfer.references.some((one) => named.has(one)) && !hasOtherNumber(line, transfer);
+    };
   }
 
   private matchPairs(

@@ -106,3 +106,9 @@ test('a batch among too many transfers to try every combination is in doubt, but
     fee: 'none',
   });
 });
+
+test('a transaction that was matched by its sum, but only partly stored, is completed', () => {
+  const parts = [{ ...transfer('x', 10, 0), reconciledWith: 'a' }, transfer('y', 20, 0)];
+  const payroll = parts.map((part) => ({ ...part, transaction: 'payroll' }));
+  expect(summary([line('a', 30, 0)], payroll)).toEqual({ a: 'x,y by amount' });
+});

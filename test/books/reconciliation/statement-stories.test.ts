@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { Reconciler } from '../../../src/books/reconciliation/reconciler';
+import { type Decisions } from '../../../src/books/reconciliation/reconciliation-types';
 import { camt, mt940, ofx } from '../../cli/ledger/import/bank-files';
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-stories-'));
@@ -25,7 +26,13 @@ const statement = (text = 'Payment') => ({
   payments: [{ id: 'f', day: '2025-05-14', text, gross: 7000, fee: 0, isBooked: true, balance: 0 }],
 });
 
-async function reconcile(file: string | Buffer, transfers: any[] = [], balance = 0n, options = '') {
+async function reconcile(
+  file: string | Buffer,
+  transfers: any[] = [],
+  balance = 0n,
+  options = '',
+  match?: Decisions['match'],
+) {
   const own = mkdtempSync(join(folder, 'run-'));
   const [reconciler, path] = [new Reconciler(own), join(own, 'upload')];
   writeFileSync(path, file);
@@ -33,7 +40,8 @@ async function reconcile(file: string | Buffer, transfers: any[] = [], balance =
   await reconciler.read({ path, days: 3, account: { name: 'bank', ledger: 'USD', scale: 2 }, reading });
   reconciler.addTransfers(transfers);
   const { balances, report } = reconciler.compare({ days: 3, sides: ['credit'], balance });
-  reconciler.planWrites(true);
+  if (match) reconciler.planDecisions({ match, confirm: [], unmatch: [], bookLines: [] });
+  else reconciler.planWrites(true);
   const planned = reconciler.takeWrites(100);
   const labels = planned.flatMap((write) => ('transfer' in write ? write.update.labels : []));
   const writes = planned.map((write) => ('transfer' in write ? write.transfer : write.amount));
@@ -317,4 +325,36 @@ test.each([
 ])('the line "%s" names the invoice %s', async (text, invoice) => {
   const transfers = [paid('old', 70, '04-10', { labels: { invoice } }), paid('recent', 70, '05-14')];
   expect((await reconcile(csv(`${text},70`), transfers)).writes).toEqual(['old']);
+});
+
+describe('a journal entry that the import has divided into two transfers', () => {
+  const payroll = (group: string, day: string) => [
+    paid(`${group}-tax`, -20, day, { group }),
+    paid(`${group}-wages`, -50, day, { group }),
+  ];
+  const file = csv('Payroll,-70');
+
+  test('matches the line that has their sum', async () => {
+    const { writes } = await reconcile(file, [...payroll('april', '04-14'), ...payroll('may', '05-13')]);
+    expect(writes).toEqual(['may-tax', 'may-wages']);
+  });
+
+  test.each([
+    ['another transaction has that sum', file, payroll('other', '05-15')],
+    ['another line has that sum', csv('Payroll,-70', 'Rent,-70'), []],
+    ['other lines may be one of the transfers', csv('Payroll,-70', 'Tax,-20', 'Fuel,-20'), []],
+  ])('is left to a person if %s', async (_, text, others) => {
+    expect((await reconcile(text, [...payroll('may', '05-13'), ...others])).writes).toEqual([]);
+  });
+
+  test('is the candidate of a late line, unlike that of the month before', async () => {
+    expect(await reconcile(file, [...payroll('april', '04-08'), ...payroll('may', '05-08')])).toMatchObject({
+      only_at_bank: [{ candidates: ['may-tax', 'may-wages'] }],
+    });
+  });
+
+  test('can be matched by the id of its transaction', async () => {
+    const { writes } = await reconcile(file, payroll('may', '05-08'), 0n, '', [{ line: '2', transfer: 'may' }]);
+    expect(writes).toEqual(['may-tax', 'may-wages']);
+  });
 });

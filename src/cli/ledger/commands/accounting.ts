@@ -120,7 +120,11 @@ function addReconcileCommand(program: Command, session: () => Session): void {
     .option('--apply', 'store the matches as labels of the transfers', false)
     .option('--book <account>', 'with --apply: book the lines that have no candidate against this account')
     .option('--confirm <lines>', 'store the proposed matches of these lines, such as 4,7', addLines)
-    .option('--match <line=transfer>', 'store a match; repeat it for a batch or for instalments', addMatch)
+    .option(
+      '--match <line=transfer>',
+      'store a match with a transfer or transaction; repeat it for a batch or for instalments',
+      addMatch,
+    )
     .option('--unmatch <lines>', 'undo the matches of these lines', addLines)
     .option('--book-lines <lines>', 'book these lines against --book, even if they are in doubt', addLines);
   addReadingOptions(command).action(async (file: string, flags: ReconcileFlags) => {
