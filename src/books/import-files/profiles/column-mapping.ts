@@ -137,7 +137,9 @@ export class HeaderMapping {
     this.declaredUnused = new Set(rules.unused.map((name) => this.indexOf(name)));
     this.addImplicitSources();
     this.requireUnused();
-    this.unnamedColumns = rules.ignoresColumns ? [] : [...this.names.keys()].filter((i) => this.names[i] === '');
+    const isUnread = (name: string, i: number): boolean =>
+      name === '' && this.columnUses()[i - firstColumn]?.usedAs.length === 0;
+    this.unnamedColumns = rules.ignoresColumns ? [] : [...this.names.keys()].filter((i) => isUnread(this.names[i]!, i));
   }
 
   get width(): number {
