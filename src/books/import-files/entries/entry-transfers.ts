@@ -18,7 +18,7 @@ import { AMOUNT_COLUMNS, ENTRY_COLUMNS, meaningOfColumn } from './entry-columns'
 import { type DatedEntry, type DatedPair, EntryDays, type MovedEntries } from './entry-days';
 import { EntryStatus } from './entry-status';
 import { type AccountAmount, EntryTable } from './entry-table';
-import { type JournalRow, JournalRows, type NumberedDay } from './journal-rows';
+import { type DayPositions, type JournalRow, JournalRows, type NumberedDay } from './journal-rows';
 import { JournalTotals } from './journal-totals';
 import { PairedTransactions } from './paired-transactions';
 import { transactionIdsOf } from './transaction-ids';
@@ -48,6 +48,7 @@ export interface PairingOptions {
   readonly scales: ReadonlyMap<string, number>;
   /** Directory for temporary files. */
   readonly folder: string;
+  readonly positions?: DayPositions;
 }
 
 export interface PairedEntries {
@@ -67,7 +68,7 @@ export interface PairedEntries {
 /** Throws Refused if a row cannot be read, a transaction does not balance, or the file contradicts a guess. */
 export async function pairJournal(passes: FilePasses, options: PairingOptions): Promise<PairedEntries> {
   const table = new EntryTable(passes, ENTRY_COLUMNS, options.profile, options.scales);
-  const rows = new JournalRows(table, passes.reader.namespace);
+  const rows = new JournalRows(table, passes.reader.namespace, options.positions);
   await rows.survey();
   return new EntryTransfers(passes, table, rows, options).write();
 }

@@ -46,7 +46,12 @@ export interface NumberedDay {
   readonly count: number;
   /** Where the last of them begins. */
   readonly line: number;
+  /** The positions in the ids of its transactions, if they differ from those in the file. */
+  readonly positions?: readonly number[] | undefined;
 }
+
+/** The `positions` of some days, by their dates. */
+export type DayPositions = ReadonlyMap<string, readonly number[]>;
 
 interface Heading {
   readonly transaction: string | undefined;
@@ -74,6 +79,7 @@ export class JournalRows {
   constructor(
     private readonly table: EntryTable,
     private readonly namespace: string | undefined,
+    private readonly positions?: DayPositions,
   ) {}
 
   /** Must be called first. It reads the whole file only if there are filters, or no ids. */
@@ -203,8 +209,9 @@ export class JournalRows {
     if (this.namespace === undefined) throw new UsageError(`import: the transactions have no ids; ${NO_IDS_ADVICE}`);
     const day = dateText(this.table.options.dates.localTime(date));
     const count = (this.numberedDays.get(day)?.count ?? 0) + 1;
-    this.numberedDays.set(day, { count, line });
-    return nameAt(day, count);
+    const positions = this.positions?.get(day);
+    this.numberedDays.set(day, { count, line, positions });
+    return nameAt(day, positions?.[count - 1] ?? count);
   }
 
   /** Returns the cells that the filters see, so that a filter on a column of headings decides whole transactions. */

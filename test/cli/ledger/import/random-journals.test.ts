@@ -283,6 +283,62 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     expect((await client.balance(`${name}:b`)).posted).toBe('21.00');
   });
 
+  test('a transaction without an id can be inserted into an imported day', async () => {
+    await importMay('inserted', '01=5 01=7 01=7 10=9');
+    for (const [payments, booked, posted] of [
+      ['01=2 01=5 01=7 01=7 10=9', 2, '30.00'],
+      ['01=2 01=5 01=7 01=7 10=9', undefined, '30.00'],
+      ['01=7 01=2 01=5 01=7 01=7 10=1 10=9', 4, '38.00'],
+    ] as const) {
+      const { fileRows } = (await importMay('inserted', payments)).json().at(-1) as { fileRows: { booked?: number } };
+      expect([fileRows.booked, (await client.balance('inserted:b')).posted]).toEqual([booked, posted]);
+    }
+  });
+
+  test.each([
+    ['deleted', '01=7 01=9', '16.00'],
+    ['changed', '01=1 01=6 01=7 01=9', '23.00'],
+    ['voided', '01=1 01=0 01=7 01=9', '17.00'],
+  ])('the import names the transaction without an id that was %s in a shifted day', async (name, later, posted) => {
+    await importMay(name, '01=5 01=7 01=9');
+    const { exitCode, stderr } = await importMay(name, later);
+    expect([exitCode, stderr.match(/lacks transaction \S+/g)]).toEqual([1, [`lacks transaction ${name}:2021-05-01/1`]]);
+    await client.reverseTransaction(`${name}:2021-05-01/1`);
+    for (let i = 0; i < 2; i++) expect(await importMay(name, later)).toMatchObject({ exitCode: 0 });
+    expect((await client.balance(`${name}:b`)).posted).toBe(posted);
+  });
+
+  test('a skipped transaction does not hide a change in a shifted day', async () => {
+    const skip = ['--skip', 'amount=*3'];
+    await importMay('hidden', '01=3 01=5 01=7', ...skip);
+    const { exitCode, stderr } = await importMay('hidden', '01=3 01=1 01=6 01=7', ...skip);
+    expect([exitCode, stderr]).toEqual([1, expect.stringContaining('cannot be told from a changed one')]);
+    expect(await importMay('hidden', '01=3 01=1 01=5 01=7', ...skip)).toMatchObject({ exitCode: 0 });
+    expect((await client.balance('hidden:b')).posted).toBe('13.00');
+  });
+
+  test('the import warns of a transaction with an id that a later export lacks', async () => {
+    const run = (...days: number[]) => {
+      const rows = days.flatMap((day) => [
+        `t${day},2021-06-0${day},lost:a,-${day}`,
+        `t${day},2021-06-0${day},lost:b,${day}`,
+      ]);
+      return runImport(['txn,date,account,amount', ...rows].join('\n'), '--derive-ids', 'lost');
+    };
+    await run(1, 2, 3, 4);
+    const lacks = /lacks 1 imported transaction .*\n {2}lost:t3 with lost:a -3.00/;
+    expect(await run(2, 4, 5)).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(lacks) });
+    await client.reverseTransaction('lost:t3');
+    expect((await run(2, 4, 5)).stderr).not.toContain('warning');
+  });
+
+  test('opening balances come from a trial balance whose accounts have no title', async () => {
+    const text = 'Trial Balance,,\n,Debit,Credit\nopening:bank,=45.00,\nopening:equity,,=45.00\nTOTAL,=45.00,=45.00';
+    const fields = ['--map', 'account=1', '--set', 'transaction=opening', '--set', 'effective_time=2020-12-31'];
+    expect(await runImport(text, ...fields)).toMatchObject({ exitCode: 0 });
+    expect((await client.balance('opening:equity')).posted).toBe('45.00');
+  });
+
   test('a recurring payment without an id is not taken for a moved one', async () => {
     const run = async (...args: [string, ...string[]]) => (await importMay('recurring', ...args)).exitCode;
     // The second file repeats a payment after the imported days, and the third lacks more than it repeats.

@@ -1,4 +1,6 @@
 /** The steps that an import of journal entries adds to that of transfers. */
+import { mkdtemp } from 'node:fs/promises';
+import { join } from 'node:path';
 import { type MovedEntries } from '../../../../books/import-files/entries/entry-days';
 import { type PairedEntries, pairJournal } from '../../../../books/import-files/entries/entry-transfers';
 import { type FilePasses, interruptedError } from '../../../../books/import-files/file-passes';
@@ -15,9 +17,11 @@ import { scalesOfLedgers } from '../ledger-scales';
 import { type RowResult, type RowSink } from '../row-sender';
 import { type ImportReport } from '../statement/statement-report';
 import { CountedRows } from './counted-rows';
+import { deletedTransactionsWarning } from './deleted-transactions';
 import { anyHasTransfers, findOverlap, type Overlap, type OverlapScope, overlapWarnings } from './journal-overlap';
 import { requireNoMissingTransactions } from './missing-transactions';
 import { requireNoneMovedFromEnds } from './moved-from-ends';
+import { findShiftedPositions } from './shifted-positions';
 import { isConflict, remainsOf, SameEffects } from './transaction-effects';
 
 const CONFLICT_ADVICE =
@@ -53,7 +57,17 @@ export async function checkJournal(
     await warnBeforeSending(session, options, postingDatesWarning(paired.postingDates), question);
   }
   const transfers = await checkFile(entries.with(paired.transactions.file), { ...context, isJournal: true });
-  return new CheckedJournal(paired, transfers, context);
+  const asNumbered = new CheckedJournal(paired, transfers, context);
+  if (paired.numberedDays.size === 0) return asNumbered;
+  const positions = await session.connected(async (client) =>
+    (await anyHasTransfers(client, transfers.accounts))
+      ? findShiftedPositions(client, paired, transfers.passes, session.terminal.signal)
+      : undefined,
+  );
+  if (!positions?.size) return asNumbered;
+  const again = { ...context, folder: await mkdtemp(join(folder, 'shifted-')), isJournal: true };
+  const shifted = await pairJournal(entries, { profile, scales, folder: again.folder, positions });
+  return new CheckedJournal(shifted, await checkFile(entries.with(shifted.transactions.file), again), context);
 }
 
 class CheckedJournal implements CheckedFile {
@@ -80,18 +94,17 @@ class CheckedJournal implements CheckedFile {
   }
 
   async prepare(client: LedgerClient, isResumed: boolean): Promise<void> {
-    const { options, session } = this.context;
+    const { options } = this.context;
     await this.transfers.prepare(client, isResumed);
     if (!isResumed) await this.compareEmptyTransactions(client);
     if (!isResumed) await this.compareNumberedDays(client);
     if (options.overlap === 'skip') await this.skipOverlap(client);
     if (isResumed) return;
     const newLines = options.rowByRow || options.dryRun ? undefined : await this.dryRun(client);
+    if (options.overlap !== 'take') await this.warnOfDeleted(client);
     if (options.overlap !== undefined || newLines?.count === 0) return;
     const overlap = await findOverlap(client, { ...this.scope, isNew: newLines?.has });
-    const warnings = overlapWarnings(overlap, OVERLAP_ADVICE);
-    for (const warning of warnings) session.output.printError(warning);
-    if (options.json || session.output.json) this.notes.push(...warnings);
+    for (const warning of overlapWarnings(overlap, OVERLAP_ADVICE)) this.warn(warning);
   }
 
   wrapSink(client: LedgerClient, sink: RowSink): RowSink {
@@ -152,6 +165,23 @@ class CheckedJournal implements CheckedFile {
     else if (this.context.options.overlap !== 'take')
       await requireNoneMovedFromEnds(client, this.passes, { dates, booked: search.booked }, signal);
     this.notes.push(movedInNote(dates));
+  }
+
+  private async warnOfDeleted(client: LedgerClient): Promise<void> {
+    const { numberedDays, fates, transactions } = this.paired;
+    const { accounts, signal } = this.scope;
+    if (this.passes.reader.namespace === undefined || numberedDays.size > 0) return;
+    // A filter hides transactions, and a clearing account brings parts of other transactions into the days of the file.
+    if (fates.of('filtered') > 0 || (this.context.profile['clearing-account'] ?? 'none') !== 'none') return;
+    if (!(await anyHasTransfers(client, accounts))) return;
+    const warning = await deletedTransactionsWarning(client, transactions, this.passes, signal);
+    if (warning !== undefined) this.warn(warning);
+  }
+
+  private warn(warning: string): void {
+    const { options, session } = this.context;
+    session.output.printError(warning);
+    if (options.json || session.output.json) this.notes.push(warning);
   }
 
   private async skipOverlap(client: LedgerClient): Promise<void> {

@@ -18,7 +18,7 @@ const MAX_OPEN_TRANSACTIONS = 20_000;
 /** Days that are at most this far apart are read with one query. */
 const MAX_GAP_MICROS = 7 * DAY_MICROS;
 export const PAGE_SIZE = 1000;
-const MAX_EXAMPLES = 10;
+export const MAX_EXAMPLES = 10;
 const MAX_KEPT_IDS = 10_000;
 
 export interface OverlapScope {

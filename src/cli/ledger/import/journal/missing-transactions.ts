@@ -13,13 +13,13 @@ import { MAX_EXTRA_TRANSFERS, PAGE_SIZE } from './journal-overlap';
 import { inGroups, remainsOf, transactionOf } from './transaction-effects';
 
 /** The positions that are tried at a time. A voided or skipped transaction has left its position unused. */
-const POSITIONS_PER_STEP = 5;
+export const POSITIONS_PER_STEP = 5;
 /** Ids are tried for only this many days at each end of a longer gap between two days of the file. */
 const MAX_GAP_DAYS = 366;
 const DAYS_PER_STEP = 100;
 
 const ADVICE =
-  'If they were moved to another day or deleted after an earlier import, undo each with ' +
+  'If they were changed, moved to another day or deleted after an earlier import, undo each with ' +
   '`ledger reverse-transaction ID`, and import the file again. Otherwise, export these days again in full';
 
 export interface NumberedJournal {
@@ -64,6 +64,7 @@ class MissingTransactions {
   readonly booked = new Map<string, number>();
   wasDenied = false;
   private readonly days: readonly Day[];
+  private readonly shiftedDays = new Map<string, ReadonlySet<number>>();
   private readonly comparedIds = new Set<string>();
 
   constructor(
@@ -71,7 +72,11 @@ class MissingTransactions {
     private readonly journal: NumberedJournal,
     private readonly signal: AbortSignal,
   ) {
-    this.days = [...journal.days.keys()].sort().map((date) => ({ date, ...journal.days.get(date)! }));
+    this.days = [...journal.days.keys()].sort().map((date) => {
+      const { count, line, positions } = journal.days.get(date)!;
+      if (positions) this.shiftedDays.set(date, new Set(positions));
+      return { date, line, count: positions?.reduce((a, b) => Math.max(a, b)) ?? count };
+    });
   }
 
   async tryNextIds(): Promise<void> {
@@ -102,8 +107,7 @@ class MissingTransactions {
     const [first, last] = [this.days[0]!.date, this.days.at(-1)!.date];
     const limit = MAX_EXTRA_TRANSFERS + 2 * this.journal.rowCount;
     if (!placeOf(this.idAt(last, limit), this.journal.namespace)) return 'the namespace is too long to appear in ids';
-    // The added days cover every time zone in which the earlier import may have read the dates.
-    const range = { fromTime: Math.max(0, timeOf(first) - DAY_MICROS), toTime: timeOf(last) + 2 * DAY_MICROS };
+    const range = rangeOfDays(first, last);
     const found = new Map<string, Place>();
     let count = 0;
     try {
@@ -114,7 +118,7 @@ class MissingTransactions {
         const place = placeOf(id, this.journal.namespace);
         if (!place || place.day < first || place.day > last) continue;
         this.booked.set(place.day, Math.max(place.position, this.booked.get(place.day) ?? 0));
-        if (place.position > (this.journal.days.get(place.day)?.count ?? 0) && !this.comparedIds.has(id))
+        if (!this.isInFile(place.day, place.position) && !this.comparedIds.has(id))
           found.set(id, { date: place.day, line: this.days.findLast(({ date }) => date <= place.day)!.line, id });
       }
     } catch (error) {
@@ -123,6 +127,10 @@ class MissingTransactions {
     }
     await this.compare([...found.values()]);
     return count > limit ? `the ledger has more than ${limit} transfers on the days of the file` : undefined;
+  }
+
+  private isInFile(date: string, position: number): boolean {
+    return this.shiftedDays.get(date)?.has(position) ?? position <= (this.journal.days.get(date)?.count ?? 0);
   }
 
   private idAt(date: string, position: number): string {
@@ -138,6 +146,11 @@ class MissingTransactions {
       this.errors.add(line, `the file lacks transaction ${id} of ${date}, which the ledger has${effect}`);
     }
   }
+}
+
+/** The added days cover every time zone in which an earlier import may have read the dates. */
+export function rangeOfDays(first: string, last: string): { readonly fromTime: number; readonly toTime: number } {
+  return { fromTime: Math.max(0, timeOf(first) - DAY_MICROS), toTime: timeOf(last) + 2 * DAY_MICROS };
 }
 
 export function timeOf(date: string): number {
