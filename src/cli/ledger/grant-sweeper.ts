@@ -5,6 +5,7 @@
  */
 import { type AccountPage, type LedgerClient, LedgerError } from '../../client';
 import { formatMinor } from '../../ledger/commands/amounts';
+import { smaller } from '../../ledger/splits/shares';
 
 export type ListedAccount = AccountPage['accounts'][number];
 
@@ -32,6 +33,12 @@ export interface SweptPart {
   readonly id?: string;
 }
 
+/** The grant has had at least `minor` from the effective time `since` until now. */
+interface Floor {
+  readonly minor: bigint;
+  readonly since: number;
+}
+
 export class GrantSweeper {
   private hasHistory = true;
 
@@ -47,37 +54,49 @@ export class GrantSweeper {
     if (closed) return [{ result: 'debit_account_closed', message: 'Reopen the grant first.', minor: free }];
     if (!this.options.force && (frozen === 'debits' || frozen === 'all'))
       return [{ result: 'debit_account_frozen', message: 'Lift its freeze, or give --force.', minor: free }];
-    const expiresAt = grant?.expiresAt ?? 0;
-    const early = expiresAt > target.closedBefore ? await this.partAtExpiry(name, expiresAt, balance) : 0n;
-    const first = early > 0n ? await this.send(name, target, early, free - early, expiresAt - 1) : undefined;
-    if (first === undefined || first.result === 'period_closed') return [await this.send(name, target, free, 0n)];
-    if (first.result !== 'ok') return [{ ...first, minor: free }];
-    return early === free ? [first] : [first, await this.send(name, target, free - early, 0n)];
+    const parts: SweptPart[] = [];
+    let left = free;
+    const floors = await this.floorsOf(name, grant?.expiresAt ?? 0, balance);
+    for (const { minor, since } of inOpenPeriod(floors, target.closedBefore)) {
+      const keep = free - minor;
+      if (keep >= left) continue;
+      const part = await this.send(name, target, left - keep, keep, since);
+      if (part.result === 'period_closed') continue;
+      if (part.result !== 'ok') return [...parts, { ...part, minor: left }];
+      parts.push(part);
+      left = keep;
+    }
+    return left > 0n ? [...parts, await this.send(name, target, left, 0n)] : parts;
   }
 
   /**
-   * Returns how much the grant has had at all times since it expired, less what is on hold. If a later refund were dated
-   * back too, the grant would be negative in the books until that refund.
+   * Returns the rising amounts that the grant has had since its expiry and since each later credit, less what is on hold.
+   * If a refund were swept with an earlier date, the grant would be negative in the books until that refund. With a later
+   * date, the refund's month would be closed with expired credits.
    */
-  private async partAtExpiry(name: string, expiresAt: number, balance: ListedAccount['balance']): Promise<bigint> {
-    const free = freeAmountOf(balance);
-    if (!this.hasHistory) return free;
+  private async floorsOf(name: string, expiresAt: number, balance: ListedAccount['balance']): Promise<Floor[]> {
+    const [listed, free] = [minorOf(balance.posted), freeAmountOf(balance)];
+    const unchanged = [{ minor: free, since: expiresAt - 1 }];
+    if (!this.hasHistory) return unchanged;
+    const floors: Floor[] = [];
     try {
-      const listed = minorOf(balance.posted);
-      let [lowest, last] = [listed, listed];
       const later = this.client.iterateTransfers({ account: name, by: 'effective', fromTime: expiresAt });
-      for await (const { entry } of later) {
-        last = minorOf(entry!.balance!);
-        for (const posted of [last - minorOf(entry!.change), last]) if (posted < lowest) lowest = posted;
+      for await (const { entry, effectiveTime, timestamp } of later) {
+        const minor = minorOf(entry!.balance!);
+        if (floors.length === 0) floors.push({ minor: minor - minorOf(entry!.change), since: expiresAt - 1 });
+        let since = effectiveTime || timestamp;
+        while (floors.length > 0 && floors.at(-1)!.minor >= minor) ({ since } = floors.pop()!);
+        floors.push({ minor, since });
       }
-      // A hold that was captured after the grant was listed has already lowered the balance, and must not count twice.
-      if (last < listed) return lowest < free ? lowest : free;
-      return lowest - minorOf(balance.debitsPending);
     } catch (error) {
       if (!(error instanceof LedgerError) || error.reason !== 'NO_PROJECTION') throw error;
       this.hasHistory = false;
-      return free;
     }
+    const last = floors.at(-1);
+    if (last === undefined) return unchanged;
+    // A hold that was captured after the grant was listed has already lowered the balance, and must not count twice.
+    const held = last.minor < listed ? 0n : minorOf(balance.debitsPending);
+    return floors.map(({ minor, since }) => ({ minor: smaller(minor - held, free), since }));
   }
 
   private async send(
@@ -100,6 +119,13 @@ export class GrantSweeper {
       return { result: 'not_permitted', message: error.message, minor: max };
     }
   }
+}
+
+/** What has been in the grant since a closed period belongs to the first open one. */
+function inOpenPeriod(floors: readonly Floor[], closedBefore: number): readonly Floor[] {
+  const closed = floors.findLast(({ since }) => since < closedBefore);
+  if (closed === undefined) return floors;
+  return [{ minor: closed.minor, since: closedBefore }, ...floors.filter(({ since }) => since >= closedBefore)];
 }
 
 /** A hold outlives the expiry, so its money is left for the capture. */

@@ -176,15 +176,15 @@ describe.each([
     expect(await posted(expired)).toEqual(['460.00']);
   });
 
-  test('a grant of a closed period is swept with the present time', async () => {
+  test('a grant of a closed period is swept at the start of the open one', async () => {
     const [may] = await openGrants(['may'], '10');
     await client.accounting.closePeriod(code, JUNE);
-    expect((await sweep()).json()[0]).toMatchObject({ grant: may, amount: '10.00', result: 'ok', effectiveTime: null });
+    expect((await sweep()).json()[0]).toMatchObject({ grant: may, amount: '10.00', result: 'ok', effectiveTime: JUNE });
   });
 
   if (!hasHistory) return;
 
-  test('a refund after the expiry is not dated back', async () => {
+  test('a refund after the expiry is swept with its own time', async () => {
     const [may] = await openGrants(['may'], '100');
     await client.transfer({
       id: code,
@@ -193,16 +193,35 @@ describe.each([
       amount: '80',
       effectiveTime: '2020-05-09',
     });
-    await client.reverse(code, { amount: '30' });
+    const refund = await client.reverse(code, { amount: '30' });
     const parts = [
       { amount: '20.00', effectiveTime: JUNE - 1 },
-      { amount: '30.00', effectiveTime: null },
+      { amount: '30.00', effectiveTime: refund.timestamp },
     ];
     for (const flags of ['--dry-run', ''])
       expect((await sweep(flags)).json()).toMatchObject([...parts, { ledgers: [{ grants: 1, amount: '50.00' }] }]);
-    await client.reverse(code, { amount: '5' });
-    expect((await sweep()).json()[0]).toMatchObject({ amount: '5.00', effectiveTime: null });
+    const { timestamp } = await client.reverse(code, { amount: '5' });
+    expect((await sweep()).json()[0]).toMatchObject({ amount: '5.00', effectiveTime: timestamp });
     expect((await client.balance(may!, { before: { time: JUNE, by: 'effective' } })).posted).toBe('0.00');
+  });
+
+  test.each([
+    ['2020-05-01', ['20.00', '50.00', '55.00']],
+    ['2020-06-01', ['0.00', '50.00', '55.00']],
+    ['2020-07-01', ['0.00', '0.00', '55.00']],
+  ])('refunds are swept in their months if the books are closed before %s', async (closed, expected) => {
+    const [may] = await openGrants(['may'], '100');
+    const charge = { debitAccount: may!, creditAccount: issued, amount: '80', effectiveTime: '2020-05-09' };
+    await client.transfer({ ...charge, id: code });
+    await client.reverse(code, { amount: '30', effectiveTime: '2020-06-13' });
+    await client.reverse(code, { amount: '5', effectiveTime: '2020-07-02' });
+    await client.accounting.closePeriod(code, micros(closed));
+    await Promise.all([sweep(), sweep()]);
+    const ends = ['2020-06-01', '2020-07-01', '2020-08-01'].map((day) =>
+      client.balance(expired, { before: { time: micros(day), by: 'effective' } }),
+    );
+    expect((await Promise.all(ends)).map((balance) => balance.posted)).toEqual(expected);
+    expect(await posted(may!, expired)).toEqual(['0.00', '55.00']);
   });
 
   test('the refund of a capture after the expiry is not dated back, with or without an open hold', async () => {
