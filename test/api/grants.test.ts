@@ -163,7 +163,7 @@ describe.each(SHAPES)('balances and follow-ups with $partitions partitions', (sh
     });
   });
 
-  test('partial captures and refunds keep the shares of the destinations', async () => {
+  test('partial captures and refunds keep the shares of the destinations, and the order of the grants', async () => {
     await credits.shop.openAccounts(['seller-8', 'platform-8']);
     const to = [
       { account: 'seller-8', share: '80%' },
@@ -174,13 +174,12 @@ describe.each(SHAPES)('balances and follow-ups with $partitions partitions', (sh
         ({ posted }) => posted,
       );
     await credits.spend(200, { id: 'job', pending: true, to });
-    expect(
-      amountsOf(await follow('Post', 'a', { amount: '100', keep_rest: true, divide: 'in_order', dry_run: true })),
-    ).toEqual(['100']);
-    await follow('Post', 'a', { amount: '150' });
-    expect([await received(), await state()]).toEqual([['120', '30'], '0 30 470 500']);
-    await follow('Reverse', 'b', { amount: '50' });
-    expect([await received(), await state()]).toEqual([['80', '20'], '20 50 480 550']);
+    await follow('Post', 'a', { amount: '125', keep_rest: true });
+    expect([await received(), await state()]).toEqual([['100', '25'], '0 25 500 450']);
+    await follow('Post', 'b', { amount: '50' });
+    expect([await received(), await state()]).toEqual([['140', '35'], '0 0 475 475']);
+    await follow('Reverse', 'c', { amount: '50' });
+    expect([await received(), await state()]).toEqual([['100', '25'], '0 25 500 525']);
   });
 
   test('a send in which no grant has paid keeps the usual follow-ups', async () => {

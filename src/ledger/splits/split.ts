@@ -19,6 +19,8 @@ export type * from '../commands/split-command';
 
 export const MAX_SOURCES = 32;
 export const MAX_DESTINATIONS = 250;
+/** Maximum number of legs of a send with grants in which each source pays each destination. */
+export const MAX_PROPORTIONAL_LEGS = 250;
 /** Maximum number of transfers that one post, void or reversal of a transaction can refer to. */
 export const MAX_TARGETS = 1_000;
 
@@ -45,7 +47,15 @@ export function targetLegSelector(target: number, voids = false): number {
 
 /** Returns how many records a split must reserve. */
 export function maxLegsOf(order: Send | FollowUp): number {
-  return order.action === 'send' ? order.sources.length + order.destinations.length - 1 : order.targets.length;
+  if (order.action !== 'send') return order.targets.length;
+  const { sources, destinations } = order;
+  const inOrder = sources.length + destinations.length - 1;
+  if (!spendsGrants(order)) return inOrder;
+  return Math.max(inOrder, Math.min(sources.length * destinations.length, MAX_PROPORTIONAL_LEGS));
+}
+
+export function spendsGrants({ sources }: Send): boolean {
+  return sources.some(({ grants }) => grants);
 }
 
 /** Returns the names of the accounts that may pay. */

@@ -36,7 +36,15 @@ test.each([
   ['650: c7 grants → used', 'c7:may>used 100, c7:june>used 50, c7>used 500'],
   ['651: c7 grants → used', 'insufficient_funds'],
   ['all: c7 grants → used', 'c7:may>used 100, c7:june>used 50, c7>used 500'],
-  ['160: c7 grants → bank 110, used', 'c7:may>bank 100, c7:june>bank 10, c7:june>used 40, c7>used 10'],
+  [
+    '160: c7 grants → bank 110, used',
+    'c7:may>bank 69, c7:may>used 31, c7:june>bank 35, c7:june>used 15, c7>bank 6, c7>used 4',
+  ],
+  ['160: c7:may, c7:june, c7 → bank 110, used', 'c7:may>bank 100, c7:june>bank 10, c7:june>used 40, c7>used 10'],
+  [
+    'all: c7 grants → used up to 90, bank up to 0 max 30',
+    'c7:may>used 75, c7:may>bank 25, c7:june>used 15, c7:june>bank 5',
+  ],
   ['110: bank max 5, c7 grants → used', 'bank>used 5, c7:may>used 100, c7:june>used 5'],
   ['651: c7 grants, bank → used', 'c7:may>used 100, c7:june>used 50, c7>used 500, bank>used 1'],
   ['all: c7 grants → used up to 120', 'c7:may>used 100, c7:june>used 20'],
@@ -50,6 +58,21 @@ test.each([
   const ledger = new Customer();
   expect(ledger.send(text, 'job')).toBe(expected);
   expect(ledger.send(text, 'job')).toBe(`${expected} again`);
+});
+
+test.each([
+  [125, 125, 250],
+  [126, 1, 127],
+])('two payers of %i destinations: the first has %i legs of %i, also in a retry', (count, first, all) => {
+  const ledger = new Customer();
+  const shops = Array.from({ length: count }, (_, i) => `shop-${i}`);
+  ledger.do(...shops.map((name) => openAccount(name)));
+  ledger.fund({ 'c7:may': 25, 'c7:june': 99_950 });
+  const text = `${count * 200}: c7 grants → ${shops.map((name) => `${name} 200`).join(', ')}`;
+  const legs = ledger.send(text, 'job');
+  expect([legs.match(/may>/g)!.length, legs.split(', ').length]).toEqual([first, all]);
+  ledger.moveTo(JUNE);
+  expect(sendWith(ledger, ['c7:may', 'c7:june'], 'job', text)).toBe(`${legs} again`);
 });
 
 test('priority comes before expiry', () => {

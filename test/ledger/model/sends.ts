@@ -60,7 +60,7 @@ export function legsOfSend(facts: Facts, request: SplitRequest, asSent: Send, ti
   const offers = caps.map((cap, i) => lowest(cap, availableOf(sources[i]!)));
   if (!offers.every((offer) => offer !== undefined)) return 'source_unlimited';
   // Whichever line is shorter ends the overlaps.
-  if (onlyFills) return overlaps(send, offers, rooms as bigint[]);
+  if (onlyFills) return transfersOf(send, offers, rooms as bigint[]);
   const total = asked ?? sum(offers);
   if (total === 0n) return [];
   const fixed = send.destinations.map((one) => (one.amount === undefined ? 0n : minorIn(ledger, one.amount)));
@@ -71,28 +71,40 @@ export function legsOfSend(facts: Facts, request: SplitRequest, asSent: Send, ti
   for (const i of [...offers.keys()].reverse())
     if (force && sum(offers) < total) offers[i] = least(caps[i]!, offers[i]! + total - sum(offers));
   if (sum(offers) < total) return 'insufficient_funds';
-  return overlaps(send, offers, hasShares ? sharedOut(send, rooms, total, fixed) : fixed);
+  return transfersOf(send, offers, hasShares ? sharedOut(send, rooms, total, fixed) : fixed);
 }
 
-/** Lays the sources and the destinations out on two lines. Each overlap is a transfer. */
-function overlaps(send: Send, offers: readonly bigint[], wanted: readonly bigint[]): Leg[] {
+/** Lays the sources and the destinations out on two lines, and returns how far each pair overlaps. */
+function overlaps(offers: readonly bigint[], wanted: readonly bigint[]): bigint[][] {
   const end = (amounts: readonly bigint[], i: number): bigint => sum(amounts.slice(0, i + 1));
+  return offers.map((_, s) =>
+    wanted.map((_, d) => {
+      const [given, taken] = [end(offers, s - 1), end(wanted, d - 1)];
+      return lowest(least(end(offers, s), end(wanted, d)) - (given > taken ? given : taken))!;
+    }),
+  );
+}
+
+/** Keeps the totals of each source and each destination, but lets each source pay all destinations. */
+function inProportion(table: bigint[][]): bigint[][] {
+  const paid = table.map(sum);
+  let lacking = table[0]!.map((_, d) => sum(table.map((row) => row[d]!)));
+  if (paid.filter(Boolean).length * lacking.filter(Boolean).length > 250) return table;
+  return paid.map((amount) => {
+    const row = amount === 0n ? [] : divided(amount, lacking);
+    lacking = lacking.map((left, d) => left - (row[d] ?? 0n));
+    return row;
+  });
+}
+
+function transfersOf(send: Send, offers: readonly bigint[], wanted: readonly bigint[]): Leg[] {
+  const inOrder = overlaps(offers, wanted);
+  const table = send.sources.some(({ grants }) => grants) ? inProportion(inOrder) : inOrder;
+  const kind = { flags: send.isPending ? TransferFlag.PENDING : 0, timeoutMs: send.timeoutMs };
   return send.sources.flatMap((source, s) =>
     send.destinations.flatMap((destination, d): Leg[] => {
-      const [given, taken] = [end(offers, s - 1), end(wanted, d - 1)];
-      const minor = least(end(offers, s), end(wanted, d)) - (given > taken ? given : taken);
-      const kind = { flags: send.isPending ? TransferFlag.PENDING : 0, timeoutMs: send.timeoutMs };
-      return minor > 0n
-        ? [
-            {
-              kind: 'transfer',
-              debit: { name: source.account },
-              credit: { name: destination.account },
-              amount: { minor },
-              ...kind,
-            },
-          ]
-        : [];
+      const [debit, credit, minor] = [{ name: source.account }, { name: destination.account }, table[s]![d]];
+      return minor ? [{ kind: 'transfer', debit, credit, amount: { minor }, ...kind }] : [];
     }),
   );
 }
