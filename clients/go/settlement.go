@@ -3,7 +3,8 @@ package ledger
 // The first request of a settlement ends the reservation. It is a post, a void or, after the expiry, a send of the whole
 // cost. All three have the same transaction id, so the ledger accepts only one of them. That request has the cost as a
 // label, so the ledger also refuses a repeat with another cost. A second request sends what the post did not cover. A
-// send that found nothing to hold is settled like an expired one. The other clients make the same requests.
+// send that found nothing to hold is settled like an expired one, and so is a reservation that partial captures have used
+// up. The other clients make the same requests.
 //
 // The post is divided per_payee. Where an older division gives the same result, that one is used, so that the cluster
 // needs no rules version 8. The choice does not depend on the cluster, so a repeat after an upgrade makes the same post.
@@ -351,11 +352,13 @@ func (s *settler) postOrVoid(ctx context.Context, covered *big.Int, divide strin
 	return s.client.PostTransaction(ctx, request)
 }
 
-// sendIfTooLate sends the whole cost if the reservation has expired, and otherwise returns the error of the post or void.
+// sendIfTooLate sends the whole cost if the reservation has expired or is used up, and otherwise returns the error of the
+// post or void.
 func (s *settler) sendIfTooLate(ctx context.Context, refusal error, cost *big.Int) (*Receipt, error) {
-	// After the expiry, the id may already belong to the send of an earlier call.
+	// If it is too late for a post, the id may already belong to the send of an earlier call.
 	isIDUsed := errors.Is(refusal, ResultExistsWithDifferentTransfers)
-	if !isIDUsed && !errors.Is(refusal, ResultPendingTransferExpired) {
+	isPosted := errors.Is(refusal, ResultPendingTransferAlreadyPosted)
+	if !isIDUsed && !isPosted && !errors.Is(refusal, ResultPendingTransferExpired) {
 		return nil, refusal
 	}
 	// The ledger releases a hold a moment after its expiry. Until then, a send could not use the reserved money.
@@ -364,8 +367,8 @@ func (s *settler) sendIfTooLate(ctx context.Context, refusal error, cost *big.In
 		switch {
 		case err != nil:
 			return nil, err
-		case isIDUsed && !now.hasExpired:
-			return nil, refusal
+		case isPosted || isIDUsed && !now.hasExpired:
+			return s.sendIfUsedUp(ctx, refusal, now.holds, cost)
 		case now.held.Sign() == 0:
 			return s.send(ctx, "settle", cost)
 		case reads == 0 && now.isTransaction:
@@ -378,6 +381,27 @@ func (s *settler) sendIfTooLate(ctx context.Context, refusal error, cost *big.In
 			return nil, contextError(ctx.Err())
 		}
 	}
+}
+
+// sendIfUsedUp sends the whole cost if posts with keep_rest have ended all holds, so that none of them was meant as the last
+// charge. A lookup does not show that flag, but a repeat of the post compares it first, and cannot move anything.
+func (s *settler) sendIfUsedUp(ctx context.Context, refusal error, holds []*ledgerv1.TransferView, cost *big.Int) (*Receipt, error) {
+	for _, transfer := range holds {
+		hold := transfer.Hold
+		if hold.Status != ledgerv1.HoldStatus_HOLD_POSTED {
+			return nil, refusal
+		}
+		_, err := s.client.Transfer(ctx, &Transfer{Id: hold.ResolvedBy, Kind: ledgerv1.TransferKind_POST, PendingId: transfer.Id,
+			Amount: hold.Amount, KeepRest: true})
+		if conflict := (*Refusal)(nil); errors.As(err, &conflict) {
+			if conflict.Result == ResultExistsWithDifferentFlags || !strings.HasPrefix(string(conflict.Result), "exists_with_different_") {
+				return nil, refusal
+			}
+		} else if err != nil {
+			return nil, err
+		}
+	}
+	return s.send(ctx, "settle", cost)
 }
 
 // send moves on to the next id if an earlier call has burnt one, which can then never pay. All callers try the ids in the

@@ -223,6 +223,23 @@ test('the cost is charged in addition to an earlier partial capture, and another
   expect(await balances()).toEqual(['0.00', '500.00']);
 });
 
+test('the cost is sent if partial captures have used up the holds of a grant and of its owner', async () => {
+  await reserve('200');
+  for (const amount of ['150', '50']) await client.postTransaction(job, { amount, keepRest: true });
+  for (const replayed of [false, true])
+    expect(await settle('20')).toMatchObject({ result: 'ok', replayed, posted: '0.00', sent: '20.00' });
+  expect((await settle('30')).result).toBe('exists_with_different_transfers');
+  expect(await balances()).toEqual(['0.00', '400.00']);
+});
+
+test('nothing is charged if a last capture follows a partial one', async () => {
+  await reserve('200');
+  await client.postTransaction(job, { amount: '150', keepRest: true });
+  await client.postTransaction(job, { amount: '50' });
+  expect(await settle('20')).toMatchObject({ result: 'pending_transfer_already_posted', sent: '0.00' });
+  expect(await balances()).toEqual(['0.00', '420.00']);
+});
+
 test('both transactions have the details, and ids with the time of the reservation', async () => {
   job = uuidV7();
   await reserve('100');

@@ -215,6 +215,21 @@ describe.each([1, 4])('with %i partitions, every client', (partitions) => {
       }
     });
 
+    test.each([true, false])('that captures have ended, only if the last has kept the rest: %s', async (keepRest) => {
+      for (const first of drivers) {
+        const { step, available } = await newReservation(kind);
+        const capture = (kind === 'send' ? client.postTransaction : client.post).bind(client, step.of);
+        await capture({ amount: '60', keepRest: true });
+        await capture({ amount: '40', keepRest, code: 7 });
+        const settle = { ...step, amount: '30' };
+        const refusal = { refused: 'pending_transfer_already_posted' };
+        await expectAnswer(first, settle, keepRest ? { posted: '0.00', sent: '30.00', replayed: false } : refusal);
+        await forAll((driver) => expectAnswer(driver, settle, keepRest ? { sent: '30.00', replayed: true } : refusal));
+        const total = (await available()).reduce((a, b) => a + b);
+        expect(total).toBe((kind === 'send' ? 620 : 500) - (keepRest ? 130 : 100));
+      }
+    });
+
     test('for only one of several costs that arrive at once', async () => {
       const { step, available } = await newReservation(kind);
       const costs = [130, 100, 0, 160];

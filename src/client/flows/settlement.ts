@@ -5,7 +5,7 @@
  * The first request ends the reservation. It is a post, a void or, after the expiry, a send of the whole cost. All three
  * have the same transaction id, so the ledger accepts only one of them. That request has the cost as a label, so the ledger
  * also refuses a repeat with another cost. A second request sends what the post did not cover. A send that found nothing to
- * hold is settled like an expired one.
+ * hold is settled like an expired one, and so is a reservation that partial captures have used up.
  *
  * The post is divided `per_payee`. Where an older division gives the same result, that one is used, so that the cluster
  * needs no rules version 8. The choice does not depend on the cluster, so a repeat after an upgrade makes the same request.
@@ -20,6 +20,7 @@ import {
   type GetTransactionOptions,
   type TransactionInput,
   type TransactionOutcome,
+  type TransferOutcome,
   type TransferView,
 } from '../types';
 import {
@@ -36,6 +37,8 @@ const RELEASE_POLL_MS = 50;
 const MAX_SEND_IDS = 100;
 /** The refusals of a forced send that burn its id, and whose cause the caller can remove. */
 const ACCOUNT_REFUSAL = /^(debit|credit)_account_(not_found|closed)$/;
+/** The refusals of a repeated transfer whose flags are those of the original. */
+const SAME_FLAGS = /^exists_with_different_(?!flags$)/;
 
 type Outcome = FlowOutcome | TransactionOutcome;
 type Division = NonNullable<FollowUpInput['divide']>;
@@ -47,6 +50,11 @@ interface Calls {
   getTransaction(id: string, options: GetTransactionOptions): Promise<TransactionView>;
   transaction(transaction: TransactionInput, options: CallOptions): Promise<TransactionOutcome>;
   send(send: SendInput, options: CallOptions): Promise<FlowOutcome>;
+  post(
+    id: string,
+    input: { id: string; amount: string; keepRest: true },
+    options: CallOptions,
+  ): Promise<TransferOutcome>;
   postTransaction(id: string, input: FollowUpInput, options: CallOptions): Promise<FlowOutcome>;
   voidTransaction(id: string, input: FollowUpInput, options: CallOptions): Promise<FlowOutcome>;
 }
@@ -178,10 +186,26 @@ class Settler {
     });
   }
 
-  /** After the expiry, the id may already belong to the send of an earlier call. */
+  /** If it is too late for a post, the id may already belong to the send of an earlier call. */
   private async isTooLate({ result }: Outcome): Promise<boolean> {
-    if (result === 'exists_with_different_transfers') return (await this.reread()).hasExpired;
-    return result === 'pending_transfer_expired';
+    if (result === 'pending_transfer_expired') return true;
+    if (result !== 'exists_with_different_transfers' && result !== 'pending_transfer_already_posted') return false;
+    const { hasExpired, holds } = await this.reread();
+    return (hasExpired && result === 'exists_with_different_transfers') || this.areUsedUp(holds);
+  }
+
+  /**
+   * Returns whether posts with `keep_rest` have ended all holds, so that none of them was meant as the last charge. A lookup
+   * does not show that flag, but a repeat of the post compares it first, and cannot move anything.
+   */
+  private async areUsedUp(holds: readonly TransferView[]): Promise<boolean> {
+    for (const { id, hold } of holds) {
+      if (hold?.status !== 'posted') return false;
+      const repeat = { id: hold.resolvedBy, amount: hold.amount, keepRest: true } as const;
+      const { result } = await this.host.step((client, options) => client.post(id, repeat, options));
+      if (result !== 'ok' && !SAME_FLAGS.test(result)) return false;
+    }
+    return true;
   }
 
   /** The ledger releases a hold a moment after its expiry. Until then, a send could not use the reserved money. */

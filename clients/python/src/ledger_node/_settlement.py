@@ -3,7 +3,7 @@
 The first request ends the reservation. It is a post, a void or, after the expiry, a send of the whole cost. All three
 have the same transaction id, so the ledger accepts only one of them. That request has the cost as a label, so the
 ledger also refuses a repeat with another cost. A second request sends what the post did not cover. A send that
-found nothing to hold is settled like an expired one.
+found nothing to hold is settled like an expired one, and so is a reservation that partial captures have used up.
 
 The post is divided `per_payee`. Where an older division gives the same result, that one is used, so that the cluster
 needs no rules version 8. The choice does not depend on the cluster, so a repeat after an upgrade makes the same post.
@@ -36,6 +36,8 @@ _RELEASE_POLL_SECONDS = 0.05
 _MAX_SEND_IDS = 100
 _ACCOUNT_REFUSAL = re.compile(r"(debit|credit)_account_(not_found|closed)")
 """The refusals of a forced send that burn its id, and whose cause the caller can remove."""
+_SAME_FLAGS = re.compile(r"exists_with_different_(?!flags$)")
+"""The refusals of a repeated transfer whose flags are those of the original."""
 _MAX_DIGITS = 38
 _DECIMAL = re.compile(r"([0-9]+)(?:\.([0-9]+))?")
 
@@ -284,10 +286,28 @@ class _Settler:
         return await client._create(pb.CreateTransfersRequest(transfers=[transfer]), id, timeout)
 
     async def _is_too_late(self, refusal: errors.Refused) -> bool:
-        """After the expiry, the id may already belong to the send of an earlier call."""
-        if refusal.result == "exists_with_different_transfers":
-            return (await self._reread()).has_expired
-        return refusal.result == "pending_transfer_expired"
+        """If it is too late for a post, the id may already belong to the send of an earlier call."""
+        is_id_used = refusal.result == "exists_with_different_transfers"
+        if not is_id_used and refusal.result != "pending_transfer_already_posted":
+            return refusal.result == "pending_transfer_expired"
+        now = await self._reread()
+        return (is_id_used and now.has_expired) or await self._are_used_up(now.holds)
+
+    async def _are_used_up(self, holds: list[PastTransfer]) -> bool:
+        """Returns whether posts with `keep_rest` have ended all holds, so that none was meant as the last charge.
+
+        A lookup does not show that flag, but a repeat of the post compares it first, and cannot move anything.
+        """
+        for transfer in holds:
+            if (hold := transfer.hold) is None or hold.status != "posted":
+                return False
+            try:
+                timeout = self._time_left()
+                await self._client.post(transfer.id, hold.amount, id=hold.resolved_by, keep_rest=True, timeout=timeout)
+            except errors.Refused as refusal:
+                if not _SAME_FLAGS.match(refusal.result):
+                    return False
+        return True
 
     async def _until_released(self) -> None:
         """The ledger releases a hold a moment after its expiry. Until then, a send could not use the reserved money."""

@@ -233,6 +233,8 @@ class Hold:
     amount: Decimal
     status: HoldStatus
     expires_at: datetime | None
+    resolved_by: str | None = None
+    """The id of the transfer that posted or voided the hold."""
 
 
 @dataclass(slots=True)
@@ -262,7 +264,8 @@ def transfer_of(m: pb.TransferView, entry: pb.StatementEntry | None = None) -> P
     hold = None
     if m.HasField("hold"):
         status = cast(HoldStatus, pb.HoldStatus.Name(m.hold.status).removeprefix("HOLD_").lower())
-        hold = Hold(Decimal(m.hold.amount), status, time_of(m.hold.expires_at) if m.hold.expires_at else None)
+        expires_at = time_of(m.hold.expires_at) if m.hold.expires_at else None
+        hold = Hold(Decimal(m.hold.amount), status, expires_at, m.hold.resolved_by or None)
     return PastTransfer(
         id=m.id,
         result=cast(Result, m.result),
