@@ -86,6 +86,8 @@ export class GrantSweeper {
         if (floors.length === 0) floors.push({ minor: minor - minorOf(entry!.change), since: expiresAt - 1 });
         let since = effectiveTime || timestamp;
         while (floors.length > 0 && floors.at(-1)!.minor >= minor) ({ since } = floors.pop()!);
+        // The transfers of one refund need only one send.
+        if (floors.at(-1)?.since === since) floors.pop();
         floors.push({ minor, since });
       }
     } catch (error) {

@@ -193,10 +193,10 @@ describe.each([
       amount: '80',
       effectiveTime: '2020-05-09',
     });
-    const refund = await client.reverse(code, { amount: '30' });
+    const refund = await client.transaction({ transfers: ['24', '6'].map((amount) => ({ reverses: code, amount })) });
     const parts = [
       { amount: '20.00', effectiveTime: JUNE - 1 },
-      { amount: '30.00', effectiveTime: refund.timestamp },
+      { amount: '30.00', effectiveTime: (await client.getTransaction(refund.id)).timestamp },
     ];
     for (const flags of ['--dry-run', ''])
       expect((await sweep(flags)).json()).toMatchObject([...parts, { ledgers: [{ grants: 1, amount: '50.00' }] }]);
