@@ -246,7 +246,9 @@ test("a local send's grants are looked up in its own partition", async () => {
   await partitions.submit(createLedger('EUR'));
   await send(`${NEAR}job`, '1: c7 grants → near');
   partitions.groups[2]!.beforeRead = () => Promise.reject(new Error('The partition is down.'));
+  const lookups = jest.spyOn(partitions.groups[2]!.reader, 'grantsOfSend');
   expect(await grantsOfSend(`${NEAR}job`)).toEqual({ owner: OWNER, names: [`${OWNER}:may`] });
+  expect(lookups).not.toHaveBeenCalled();
 });
 
 test('a list of grants waits for a round that opens one, and for no other', async () => {
