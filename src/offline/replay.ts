@@ -43,6 +43,8 @@ export interface ReplayResult {
   /** Hash of the state after entry `to`. */
   readonly stateHash: string | undefined;
   readonly nextOffset: number;
+  /** The rules version that is active after entry `to`. */
+  readonly rulesVersion?: number;
   /** The groups listed in the catalog after entry `to`. */
   readonly catalog: readonly number[];
 }
@@ -106,6 +108,7 @@ export class Replay {
       to: this.at,
       stateHash: machine.hash(),
       nextOffset: machine.nextOffset,
+      rulesVersion: machine.reader.rulesVersion(),
       catalog: machine.reader.catalog.groups().map(({ group }) => group),
     };
     this.options.onCatalog?.(machine.reader.catalog);

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { NEWEST_RULES_VERSION } from '../../ledger/rules-versions';
 import { restore, type RestoreResult } from '../../offline/restore';
 import { OptionError } from '../../node/config/units';
 import { isCopy } from '../../platform/cluster-identity';
@@ -104,7 +105,16 @@ export function newClusterLines(restored: RestoreResult, dataDir: string, flags 
     ...missingGroupLines(verified.elsewhere ?? []),
     ...wrongSeals.map((what) => `WRONG SEAL: ${what} It was kept; see "A wrong seal" in docs/offline.md.`),
     `start it with: ledger-node --node-name ${nodeName} --data-dir ${shellWord(dataDir)}${flags}`,
+    ...olderRulesLines(verified.replayed.rulesVersion),
     'then add others with --start-join-addrs, each on an empty directory',
+  ];
+}
+
+/** The data does not record that the rules were held, and a single voter activates the newest ones as soon as it starts. */
+function olderRulesLines(version = NEWEST_RULES_VERSION): string[] {
+  if (version >= NEWEST_RULES_VERSION) return [];
+  return [
+    `that activates rules version ${NEWEST_RULES_VERSION}, after which you cannot go back to an earlier release; to keep version ${version}, give every node --max-rules-version ${version}`,
   ];
 }
 
