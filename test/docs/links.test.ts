@@ -29,6 +29,14 @@ describe('links', () => {
     expect(missing).toEqual([]);
   });
 
+  test('lead from the pages for operators to files of the package, unless they are for building an image', () => {
+    const { files } = JSON.parse(read('package.json')) as { files: string[] };
+    const pages = ['deployment', 'operations', 'upgrading', 'recovery', 'archive', 'security'];
+    const linked = pages.flatMap((page) => [...read(`docs/${page}.md`).matchAll(/\]\(\.\.\/([^/)#]+)/g)]);
+    const unpacked = new Set(linked.map(([, name]) => name!).filter((name) => !files.includes(name)));
+    expect([...unpacked]).toEqual(['docker']);
+  });
+
   test('lead from each of the pitfalls to tests that exist', () => {
     const rows = [...read('docs/internals/pitfalls.md').matchAll(/^\| (\d+) \|.*/gm)];
     expect(rows.map(([, number]) => Number(number))).toEqual(Array.from({ length: 42 }, (_, at) => at + 1));
