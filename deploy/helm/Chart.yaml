@@ -5,3 +5,6 @@ type: application
 version: 0.7.0
 appVersion: 0.7.0
 kubeVersion: '>=1.25.0-0'
+annotations:
+  # The newest rules version that appVersion supports.
+  ledger-node/rules-version: '8'

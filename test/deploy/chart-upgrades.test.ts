@@ -1,4 +1,5 @@
 /** The life of a release on a real API server, with the commands of the manual. Each test continues where the last ended. */
+import { NEWEST_RULES_VERSION } from '../../src/ledger/rules-versions';
 import { commandBlocks } from '../docs/command-blocks';
 import { describeUnless } from '../support/optional-tests';
 import { missingCommit } from '../support/released-build';
@@ -9,6 +10,8 @@ import { ControlPlane, missingControlPlane } from './control-plane';
 const RELEASE = '3779823';
 const KUBECTL = 'kubectl --namespace money';
 const UPGRADE = 'helm upgrade pay deploy/helm --namespace money --reuse-values';
+/** Without `--reuse-values`, as with a values file, it forgets what earlier upgrades have set. */
+const DRY_RUN = 'helm upgrade pay deploy/helm --namespace money --dry-run=server --set tls.secret=certificates';
 const CERT_MANAGER = 'enabled=true,csi=true,serverIssuer.name=s,peerIssuer.name=p,gossipSecret=g';
 
 let plane: ControlPlane;
@@ -107,6 +110,18 @@ describeUnless(missingControlPlane() ?? missingCommit(RELEASE), 'the Helm chart 
     expect(uids(await list('pvc'))).toEqual(firstClaims);
   });
 
+  test('an upgrade that forgets the hold is refused, and one that names a value is not', async () => {
+    await expect(plane.shell(DRY_RUN)).rejects.toThrow(/held at rules version 7, but this upgrade has no max/);
+
+    const held = await plane.shell(`${DRY_RUN},maxRulesVersion=7`);
+    expect(held).toMatch(/Kubernetes replaces changed pods.*no rules above version 7/s);
+    expect(await plane.shell(`${DRY_RUN},settings.max-rules-version=7`)).toContain('--max-rules-version=7');
+    const released = await plane.shell(`${DRY_RUN},maxRulesVersion=${NEWEST_RULES_VERSION}`);
+    expect(released).not.toContain('no rules above');
+    const back = await plane.shell(`${UPGRADE} --dry-run=server --set image.tag=0.6.0,maxRulesVersion=0`);
+    expect(back).not.toContain('--max-rules-version');
+  });
+
   test('another size is refused before anything changes, but not another notation of the same size', async () => {
     await expect(plane.shell(`${UPGRADE} --set storage.size=50Gi`)).rejects.toThrow(/follow "Grow the volumes"/);
     expect(JSON.parse(await plane.shell('helm status pay --namespace money --output json')).info.status).toBe(
@@ -149,6 +164,11 @@ describeUnless(missingControlPlane() ?? missingCommit(RELEASE), 'the Helm chart 
     expect(await args()).toEqual(expect.arrayContaining(['--http-keep-alive=620s', '--max-rules-version=7']));
     await plane.shell('helm rollback pay --namespace money');
     expect(await args()).toEqual(before);
+  });
+
+  test('once the newest rules are allowed, an upgrade needs no value for them', async () => {
+    await plane.shell(`${UPGRADE} --set maxRulesVersion=${NEWEST_RULES_VERSION}`);
+    expect(await plane.shell(`${DRY_RUN},storage.size=50Gi`)).not.toContain('--max-rules-version');
   });
 
   test.each([

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { connect } from 'node:tls';
 import { parse, parseAllDocuments } from 'yaml';
+import { NEWEST_RULES_VERSION } from '../../src/ledger/rules-versions';
 import { nodeConfig } from '../../src/node/config/node-config';
 import { OPTIONS } from '../../src/node/config/option-table';
 import { mergeSources } from '../../src/node/config/sources';
@@ -40,6 +41,11 @@ test('the chart has a default and a schema for each value that its templates use
   expect(new Set(Object.keys(parse(read('deploy/helm/values.yaml'))))).toEqual(used);
   // Helm adds `global` to the values of a chart that is used as a subchart.
   expect(new Set(Object.keys(properties))).toEqual(new Set([...used, 'global']));
+});
+
+test('the chart knows the newest rules version', () => {
+  const { annotations } = parse(read('deploy/helm/Chart.yaml'));
+  expect(annotations['ledger-node/rules-version']).toBe(String(NEWEST_RULES_VERSION));
 });
 
 describeWith('helm', 'the Helm chart', () => {
@@ -86,6 +92,7 @@ describeWith('helm', 'the Helm chart', () => {
   test.each([
     [[], /Set tls.secret .* or insecure=true/],
     [['tls.secret=x', 'insecure=true'], /exclude each other/],
+    [['insecure=true', 'image.tag=0.6.0', 'maxRulesVersion=7'], /To go back to 0.6.0, set maxRulesVersion=0/],
     [['insecure=true', 'replicas=1'], /replicas is 1, but the cluster begins only once 3 nodes are up/],
     [['insecure=true', 'database.url=a', 'database.secret=b'], /not both/],
     [['tls.certManager.enabled=true'], /needs serverIssuer.name/],

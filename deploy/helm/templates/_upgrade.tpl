@@ -39,3 +39,27 @@ the upgrade that first sets minReadySeconds does that.
 {{- end }}
 {{- end }}
 {{- end }}
+
+{{- define "ledger.newestRules" -}}
+{{ index .Chart.Annotations "ledger-node/rules-version" }}
+{{- end }}
+
+{{/*
+An older image would exit at every start because of the unknown flag. An upgrade with a values file forgets an earlier `--set`, and
+would thereby activate newer rules, which cannot be undone.
+*/}}
+{{- define "ledger.checkHold" -}}
+{{- $newest := include "ledger.newestRules" . | int }}
+{{- $tag := .Values.image.tag | default "" }}
+{{- if and .Values.maxRulesVersion (regexMatch "^v?0[.][1-6]([.-]|$)" $tag) }}
+{{- fail (printf "image.tag is %s, but maxRulesVersion needs release 0.7 or later. To upgrade, set image.tag too. To go back to %s, set maxRulesVersion=0." $tag $tag) }}
+{{- end }}
+{{- if and (kindIs "invalid" .Values.maxRulesVersion) (not (get (.Values.settings | default dict) "max-rules-version")) }}
+{{- range dig "template" "spec" "containers" list (include "ledger.installedSpec" . | fromJson) }}
+{{- $held := join " " .args | regexFind "--max-rules-version=[0-9]+" | trimPrefix "--max-rules-version=" | int }}
+{{- if and $held (lt $held $newest) }}
+{{- fail (printf "The release is held at rules version %d, but this upgrade has no maxRulesVersion. Add maxRulesVersion: %d to your values to keep the hold. Set it to %d to activate the new rules, which cannot be undone, or to 0 if you are going back to an image of 0.6 or earlier." $held $held $newest) }}
+{{- end }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,5 +1,6 @@
 {{- include "ledger.check" . }}
 {{- include "ledger.checkStorage" . }}
+{{- include "ledger.checkHold" . }}
 {{- $name := include "ledger.name" . }}
 {{- $tls := include "ledger.tlsMode" . }}
 {{- $copiesKeys := has $tls (list "secret" "certificates") }}
