@@ -208,6 +208,68 @@ describe('with several destinations', () => {
   });
 });
 
+describe('the division of the post', () => {
+  const [ONE_PAYEE, PASSED_ON] = ['grant>seller 120, owner>seller 80', 'owner>seller 200, seller>platform 40'];
+  const [ONE_HOLD_EACH, MIXED] = [
+    'owner>seller 160, owner>platform 40',
+    'grant>seller 120, owner>seller 40, owner>platform 40',
+  ];
+
+  /** Places the holds, and returns a function that settles them and resolves to the posts that it has requested. */
+  async function settlerOf(holds: string): Promise<(cost: string) => Promise<string>> {
+    const names: Record<string, string> = { owner, grant, seller: `seller-${number}`, platform: `platform-${number}` };
+    await client.openAccounts(
+      [names.seller!, names.platform!].map((name) => ({ name, ledger: 'USD', minBalance: null })),
+    );
+    const transfers = holds.split(', ').map((hold) => {
+      const [from, to, amount] = hold.split(/[> ]/) as [string, string, string];
+      return {
+        kind: 'pending',
+        debitAccount: names[from]!,
+        creditAccount: names[to]!,
+        amount,
+        timeoutMs: DAY_MS,
+      } as const;
+    });
+    expect(await client.transaction({ id: job, transfers })).toMatchObject({ result: 'ok' });
+    const posts = jest.spyOn(client, 'postTransaction');
+    return async (cost) => {
+      posts.mockClear();
+      await settle(cost);
+      return posts.mock.calls.map(([, input]) => `${Number(input!.amount)} ${input!.divide}`).join(', ');
+    };
+  }
+
+  test.each([
+    [ONE_PAYEE, '100', '100 in_order'],
+    [PASSED_ON, '100', '100 in_order'],
+    [ONE_HOLD_EACH, '100', '100 proportional'],
+    [MIXED, '200', '200 proportional'],
+    [MIXED, '300', '200 proportional'],
+  ])('of %s for a cost of %s is %s, which needs no rules version 8', async (holds, cost, expected) => {
+    const postsFor = await settlerOf(holds);
+    expect([await postsFor(cost), await postsFor(cost)]).toEqual([expected, expected]);
+  });
+
+  test('is per_payee for a part of other holds, and only a repeat with the same cost tries both divisions', async () => {
+    const postsFor = await settlerOf(MIXED);
+    expect([await postsFor('100'), await postsFor('100'), await postsFor('50'), await postsFor('150')]).toEqual([
+      '100 per_payee',
+      '100 proportional, 100 per_payee',
+      '50 proportional',
+      '100 proportional',
+    ]);
+    expect(await balances()).toEqual(['40.00', '480.00']);
+  });
+
+  test('needs no rules version 8 after an expiry', async () => {
+    const postsFor = await settlerOf(MIXED);
+    await expire(1);
+    while ((await client.getTransaction(job)).held !== '80.00') await client.balance(owner);
+    expect([await postsFor('50'), await postsFor('50')]).toEqual(['50 proportional', '50 proportional']);
+  });
+});
+
 test('a refusal of the rest says what was posted', async () => {
   await reserve('100');
   await client.updateAccounts([{ account: owner, closed: true }]);

@@ -87,7 +87,11 @@ const CLIENT: Record<string, Part[]> = {
   'src/client/wire-views.ts': [/grant|spendable/],
 };
 
-const PARTS = { ...LEDGER, ...PARTITIONS, ...SERVICE, ...GRPC, ...HTTP, ...EVENTS, ...CLIENT };
+const SETTLEMENT: Record<string, Part[]> = {
+  'src/client/flows/settlement.ts': ['endReservation', 'equivalentDivision'],
+};
+
+const PARTS = { ...SETTLEMENT, ...LEDGER, ...PARTITIONS, ...SERVICE, ...GRPC, ...HTTP, ...EVENTS, ...CLIENT };
 
 const sweepOf = (parts: object, ...names: string[]): Sweep => ({
   files: Object.keys(parts),
@@ -102,6 +106,7 @@ export const SHARED_SWEEPS: readonly Sweep[] = [
   sweepOf(HTTP, 'api/http/computed-amounts'),
   sweepOf(EVENTS, 'events/grant-events'),
   sweepOf(CLIENT, 'client/kinds-of-transfers'),
+  sweepOf(SETTLEMENT, 'client/settlement'),
 ];
 
 /** Returns those of a shared file's mutants that are in its selected parts. */

@@ -52,6 +52,7 @@ module.exports = [
   'events/grant-events',
   'api/http/computed-amounts',
   'client/kinds-of-transfers',
+  'client/settlement',
   'events/random-requests',
 
   // Serial order
