@@ -68,9 +68,13 @@ test.each([
   const shops = Array.from({ length: count }, (_, i) => `shop-${i}`);
   ledger.do(...shops.map((name) => openAccount(name)));
   ledger.fund({ 'c7:may': 25, 'c7:june': 99_950 });
-  const text = `${count * 200}: c7 grants → ${shops.map((name) => `${name} 200`).join(', ')}`;
+  // Parties without an amount do not count towards the limit of legs.
+  const destinations = [...shops.map((name) => `${name} 200`), 'used'];
+  const text = `${count * 200}: bank max 0, c7 grants → ${destinations.join(', ')}`;
   const legs = ledger.send(text, 'job');
   expect([legs.match(/may>/g)!.length, legs.split(', ').length]).toEqual([first, all]);
+  const amounts = legs.split(', ').map((leg) => Number(leg.split(' ')[1]));
+  expect(amounts.reduce((sum, amount) => sum + amount)).toBe(count * 200);
   ledger.moveTo(JUNE);
   expect(sendWith(ledger, ['c7:may', 'c7:june'], 'job', text)).toBe(`${legs} again`);
 });
