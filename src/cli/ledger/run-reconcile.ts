@@ -6,6 +6,7 @@ import { profileFromOptions, withEnvironmentZone } from './import/given-profile'
 import { type ImportOptions } from './import/import-options';
 import { type Output } from './output';
 import { readBytes } from './read-document';
+import { describeMatches, timeOfDayNotes } from './reconcile-notes';
 import { type Session } from './session';
 import { CommandRefusedError, UsageError } from './terminal';
 
@@ -20,24 +21,24 @@ export async function runReconcile(session: Session, file: string, flags: Reconc
   const statement = await readBytes(terminal, 'reconcile', file, MAX_STATEMENT_BYTES);
   const profile = flags.profile === undefined ? undefined : { ...baseProfile };
   const options = {
-    ...definedFields({
-      days,
-      moneyIn,
-      apply,
-      book,
-      format,
-      sheet,
-      deriveIds,
-      profile,
-      fileOptions: { ...fileOptions },
-    }),
-    ...definedFields({ confirm, match, unmatch, bookLines }),
+    ...definedFields({ days, moneyIn, format, sheet, deriveIds, profile, fileOptions: { ...fileOptions } }),
     signal: terminal.signal,
   };
-  const result = await session.whileWaiting('reconciling', (client) =>
-    client.accounting.reconcile(account, statement, options),
+  const writes = definedFields({ apply, book, confirm, match, unmatch, bookLines });
+  // Programs read JSON and CSV, in which `earlier` means that the match is stored.
+  const isForPerson = !session.output.json && session.output.format !== 'csv';
+  const comparesFirst = isForPerson && [book, confirm, match, unmatch].some((option) => option !== undefined);
+  const [before, result] = await session.whileWaiting(
+    'reconciling',
+    async ({ accounting }) =>
+      [
+        comparesFirst ? await accounting.reconcile(account, statement, options) : undefined,
+        await accounting.reconcile(account, statement, { ...options, ...writes }),
+      ] as const,
   );
-  print(session.output, result);
+  print(session.output, result, describeMatches(result, before));
+  if (!session.output.json && days !== undefined)
+    for (const note of timeOfDayNotes(result, days)) session.output.note(note);
   const { 0: first, length } = result.refused;
   if (first)
     throw new CommandRefusedError(
@@ -46,7 +47,7 @@ export async function runReconcile(session: Session, file: string, flags: Reconc
     );
 }
 
-function print(output: Output, result: Reconciliation): void {
+function print(output: Output, result: Reconciliation, matchedBy: readonly string[]): void {
   if (output.json) return output.document(result);
   const { account, moneyIn, matched, onlyAtBank, onlyInLedger, balances, applied } = result;
   const section = (title: string, rows: readonly object[]): void => {
@@ -57,7 +58,7 @@ function print(output: Output, result: Reconciliation): void {
   };
   section(
     'matched',
-    matched.map(({ key, ...row }) => ({ ...row, line: key })),
+    matched.map(({ key, ...row }, i) => ({ ...row, line: key, by: matchedBy[i] })),
   );
   section(
     'only at the bank',
