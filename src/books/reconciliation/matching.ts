@@ -130,7 +130,10 @@ class Matcher<Line extends StatementLine, Transfer extends LedgerItem> {
       }
       const [sum, rival] = findSums(line);
       if (!sum || rival || findTransfers(line).length > 0 || findLines(sum).length > 1) return [];
-      return sum.members.every((one) => findLines(one).length === 0 && isAllowed(line, one)) ? sum.members : [];
+      // A printed journal has the cheque number only in its first row, so only some of the transfers have it.
+      const references = sum.members.flatMap((one) => one.references);
+      const isFree = sum.members.every((one) => findLines(one).length === 0);
+      return isFree && isAllowed(line, { ...sum, references }) ? sum.members : [];
     });
   }
 

@@ -12,6 +12,7 @@ import { type RowFate, RowFates } from '../row-fates';
 import { RowError } from '../row-values';
 import { ZERO } from '../statement/exact';
 import { ValidationErrors } from '../validation-errors';
+import { ChequeNumbers } from './cheque-numbers';
 import { ColumnGuesses } from './column-guesses';
 import { type PlacedEntry, withoutCopies } from './copied-entries';
 import { AMOUNT_COLUMNS, ENTRY_COLUMNS, meaningOfColumn } from './entry-columns';
@@ -63,6 +64,7 @@ export interface PairedEntries {
   /** Empty if the journal has ids. */
   readonly numberedDays: ReadonlyMap<string, NumberedDay>;
   readonly warnings: readonly string[];
+  readonly chequeNote: string | undefined;
 }
 
 /** Throws Refused if a row cannot be read, a transaction does not balance, or the file contradicts a guess. */
@@ -82,6 +84,7 @@ class EntryTransfers {
   private readonly fates = new RowFates();
   private readonly status: EntryStatus;
   private readonly guesses: ColumnGuesses;
+  private readonly cheques: ChequeNumbers;
   private readonly days: EntryDays;
   private readonly output: PairedTransactions;
   private readonly isHledger: boolean;
@@ -98,6 +101,7 @@ class EntryTransfers {
   ) {
     this.status = new EntryStatus(table);
     this.guesses = new ColumnGuesses(table);
+    this.cheques = new ChequeNumbers(table);
     this.days = new EntryDays(passes.calendar, profile['clearing-account']);
     this.output = new PairedTransactions(join(folder, 'transfers'), table.options.dates.zone);
     this.isHledger = table.names.includes('txnidx');
@@ -131,6 +135,7 @@ class EntryTransfers {
       postingDates: this.days.postingDates,
       numberedDays: this.rows.numberedDays,
       warnings: this.warnings(),
+      chequeNote: this.cheques.note,
     };
   }
 
@@ -186,6 +191,7 @@ class EntryTransfers {
     const entries = this.waiting.get(transaction) ?? [];
     entries.push(this.entryOf(row));
     this.totals?.add(row);
+    this.cheques.check(row);
     if (++this.waitingCount > MAX_WAITING_ENTRIES) {
       this.errors.throwIfAny();
       const problem = `more than ${MAX_WAITING_ENTRIES} entries wait for the rest of their transactions`;

@@ -7,6 +7,7 @@ import { checkAccounts } from './account-check';
 import { type CheckedFile } from './checked-file';
 import { checkedExport } from './export-import';
 import { type ImportOptions } from './import-options';
+import { withLateRowsMoved } from './journal/late-entries';
 import { haveThreeDecimals } from './ledger-scales';
 import { heldBalances } from './statement/opening-balance';
 import { CheckedStatement } from './statement/statement-import';
@@ -64,7 +65,10 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
     prepare: async (client, isResumed) => {
       if (!isResumed && !options.rowByRow) await checkAccounts(client, check, errors);
     },
-    wrapSink: (client, sink) => new VerbatimRows(client, options.force ? withForcedRows(sink) : sink),
+    wrapSink: (client, sink) => {
+      const verbatim = new VerbatimRows(client, options.force ? withForcedRows(sink) : sink);
+      return options.bookLate ? withLateRowsMoved(client, verbatim) : verbatim;
+    },
     report: () => Promise.resolve({ notes, ...(isMapped && { columns: check.columnUses }) }),
   };
 }

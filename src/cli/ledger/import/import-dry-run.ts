@@ -15,6 +15,7 @@ import { type RowResult } from './row-sender';
 import { RowDryRunner } from './row-dry-runner';
 import { printReport } from './statement/statement-report';
 import { DateRange } from './row-dates';
+import { withUnchartedAccounts } from './uncharted-accounts';
 
 /** Maximum number of refused rows listed in the output. The file given with `--refused` receives every refused row. */
 const MAX_LISTED_ROWS = 8190;
@@ -46,7 +47,10 @@ export async function dryRunImport(
     { isJson, isQuiet: session.isQuiet },
     input.bytes,
   );
-  const range = new DateRange(checked.wrapSink(client, dryRunner), checked.passes.calendar);
+  const range = new DateRange(
+    checked.wrapSink(client, withUnchartedAccounts(client, dryRunner)),
+    checked.passes.calendar,
+  );
   const run = new ImportRun({
     sink: range,
     reader: checked.passes.reader,

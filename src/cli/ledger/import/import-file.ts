@@ -24,6 +24,7 @@ import { RowSender } from './row-sender';
 import { withInput } from '../../../books/import-files/sources/opened-input';
 import { type WrittenSheet } from '../../../books/import-files/sources/workbook/sheet-as-csv';
 import { isUsedIdList } from '../../../books/import-files/sources/used-ids';
+import { withUnchartedAccounts } from './uncharted-accounts';
 import { importUsedIds } from './used-id-import';
 import { type ImportReport, printReport } from './statement/statement-report';
 
@@ -57,13 +58,17 @@ async function importFile(
   if (options.timeZone === undefined) warnOfZones(terminal, [profile['time-zone']]);
   const refusedPath = options.refused ?? (options.dryRun ? undefined : siblingPath(file, 'refused', '--refused'));
   await withInput(terminal, file, options.sheet, async (path, sheet, folder) => {
-    if (await isUsedIdList(path)) return importUsedIds(session, path, options);
+    if (await isUsedIdList(path)) {
+      checkLateOptions(options, false, false);
+      return importUsedIds(session, path, options);
+    }
     if (sheet) describeSheet(session, sheet, options.sheet !== undefined);
     const detectOptions = { isSheet: sheet !== undefined, format: options.format, folder, signal: terminal.signal };
     const given = { withControls: options.controls, derivesIds: options.deriveIds !== undefined };
     const input = await detectFileFormat(path, overrides, { ...detectOptions, ...given });
     if (options.controls && input.format === 'csv')
       throw new UsageError('import --controls: the file must be JSON or an export of `ledger account list`');
+    checkLateOptions(options, input.entryProfile !== undefined, input.isRefusedJson === true);
     const kind = profile.kind === 'entries' ? 'transfers' : profile.kind;
     const defaults = { kind, ledger: profile.ledger, namespace: options.deriveIds };
     const passes = new FilePasses({ signal: terminal.signal, progress: session.progress }, input, defaults);
@@ -138,7 +143,7 @@ async function send(session: Session, file: string, options: ImportOptions, prep
     const lines = isJson ? terminal.stdout : terminal.stderr;
     const progressLine = new ImportProgressLine(terminal.stderr, lines, { isJson, isQuiet: session.isQuiet }, bytes);
     const run = new ImportRun({
-      sink: checked.wrapSink(client, new RowSender(client, options.controls)),
+      sink: checked.wrapSink(client, withUnchartedAccounts(client, new RowSender(client, options.controls))),
       reader: checked.passes.reader,
       skipped: checked.skipped,
       refused,
@@ -201,6 +206,15 @@ function reportResult(session: Session, tally: ImportTally, report: ImportReport
   }
   if (file !== undefined)
     throw new CommandRefusedError('rows_refused', `${tally.refused} of ${tally.rows} rows, in ${file}`);
+}
+
+function checkLateOptions({ bookLate, acceptLate }: ImportOptions, isJournal: boolean, isRefusedJson: boolean): void {
+  // With a whole export and a new namespace, it would book all transactions of the closed periods a second time.
+  if (bookLate && !isRefusedJson)
+    throw new UsageError(
+      'import --book-late: import the journal without it, and then its file of refused rows with it',
+    );
+  if (acceptLate && !isJournal) throw new UsageError('import --accept-late: the file must have journal entries');
 }
 
 function rejectResumeOptions({ resume, state }: ImportOptions): void {

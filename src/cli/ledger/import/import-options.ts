@@ -26,6 +26,8 @@ export interface ImportOptions {
   readonly moneyIn?: Side;
   readonly overlap?: OverlapChoice;
   readonly splitDays?: boolean;
+  readonly bookLate?: boolean;
+  readonly acceptLate?: boolean;
   readonly controls: boolean;
   readonly force: boolean;
   readonly yes: boolean;
@@ -106,6 +108,8 @@ export function addImportOptions(command: Command): Command {
       oneOf('--overlap', OVERLAP_CHOICES),
     )
     .option('--split-days', 'the files can begin within a day, so a row that two of them have needs --overlap')
+    .option('--book-late', "book a journal's refused rows of a closed period at the start of the open period")
+    .option('--accept-late', "count a journal's transaction of a closed period as already there if it was booked later")
     .option('--save-profile <file>', 'save the parsing options to a profile file')
     .option('--list-profiles', 'list the built-in profiles', false)
     .option('--row-by-row', 'do not validate the whole file first; import the valid rows and refuse the others', false)

@@ -9,6 +9,7 @@ import { type LedgerClient, LedgerError } from '../../../../client';
 import { chunksOf } from '../input-chunks';
 import { canonicalId } from '../known-ids';
 import { MAX_EXAMPLES, MAX_EXTRA_TRANSFERS, PAGE_SIZE } from './journal-overlap';
+import { ORIGINAL_TIME_LABEL } from './late-entries';
 import { remainsOf } from './transaction-effects';
 
 /** A file that lacks more is taken for an export of a part of the books. */
@@ -40,6 +41,8 @@ export async function deletedTransactionsWarning(
     for await (const view of client.iterateTransfers({ fromTime, toTime, by: 'effective', pageSize: PAGE_SIZE })) {
       if (signal.aborted) throw interruptedError();
       if (++count > MAX_EXTRA_TRANSFERS + 2 * transferCount) break;
+      // The books have a late entry on its original day, which this export need not cover.
+      if (view.labels?.[ORIGINAL_TIME_LABEL] !== undefined) continue;
       const id = view.transaction;
       if (id.startsWith(`${passes.reader.namespace}:`) && ids.get(id) === undefined) lacking.add(id);
       if (lacking.size > MAX_LACKING) return undefined;

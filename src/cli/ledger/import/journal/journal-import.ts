@@ -19,6 +19,7 @@ import { type ImportReport } from '../statement/statement-report';
 import { CountedRows } from './counted-rows';
 import { deletedTransactionsWarning } from './deleted-transactions';
 import { anyHasTransfers, findOverlap, type Overlap, type OverlapScope, overlapWarnings } from './journal-overlap';
+import { LATE_ENTRIES_NOTE, LateEntries } from './late-entries';
 import { requireNoMissingTransactions } from './missing-transactions';
 import { requireNoneMovedFromEnds } from './moved-from-ends';
 import { findShiftedPositions } from './shifted-positions';
@@ -78,6 +79,7 @@ class CheckedJournal implements CheckedFile {
   /** Set with `--overlap skip`. */
   private skippedOverlap: Overlap | undefined;
   private otherDetailsCount = 0;
+  private lateEntries: LateEntries | undefined;
 
   constructor(
     private readonly paired: PairedEntries,
@@ -87,6 +89,7 @@ class CheckedJournal implements CheckedFile {
     this.passes = transfers.passes;
     this.warning = transfers.warning;
     this.skipped = paired.fates.of('zero');
+    if (paired.chequeNote !== undefined) this.notes.push(paired.chequeNote);
   }
 
   throwIfInvalid(): void {
@@ -110,7 +113,8 @@ class CheckedJournal implements CheckedFile {
   wrapSink(client: LedgerClient, sink: RowSink): RowSink {
     const { fates, transactions } = this.paired;
     const sending = this.transfers.wrapSink(client, sink);
-    const compared = new SameEffects(client, this.passes.calendar, sending, () => this.otherDetailsCount++);
+    const compared = this.compared(client, sending, () => this.otherDetailsCount++);
+    this.lateEntries = compared;
     return this.withoutOverlap(new CountedRows(compared, fates, (line) => transactions.entriesAt(line)), (line) =>
       fates.add('overlap', transactions.entriesAt(line)),
     );
@@ -121,7 +125,8 @@ class CheckedJournal implements CheckedFile {
     const count = this.otherDetailsCount;
     const subject = count === 1 ? '1 transaction was' : `${count} transactions were`;
     const details = `${subject} already there with the same effect, but other details such as labels; these stay as they are`;
-    const notes = count === 0 ? this.notes : [...this.notes, details];
+    const notes = count === 0 ? [...this.notes] : [...this.notes, details];
+    if (this.lateEntries?.hasRefusedLate) notes.push(LATE_ENTRIES_NOTE);
     return Promise.resolve({ notes, columns, fileRows: fates.countsOf(rowCount) });
   }
 
@@ -191,6 +196,11 @@ class CheckedJournal implements CheckedFile {
       throw new UsageError(`import --overlap skip: the file could not be compared with the ledger, because ${gap}`);
   }
 
+  private compared(client: LedgerClient, sink: RowSink, onOtherDetails?: () => void): LateEntries {
+    const sameEffects = new SameEffects(client, this.passes.calendar, sink, onOtherDetails);
+    return new LateEntries(client, this.context.options.acceptLate === true, sameEffects);
+  }
+
   private withoutOverlap(sink: RowSink, onSkip?: (line: number) => void): RowSink {
     const overlap = this.skippedOverlap;
     if (!overlap) return sink;
@@ -227,7 +237,7 @@ class CheckedJournal implements CheckedFile {
       else if (!force && LIMIT_RESULT.test(result)) refusals.add(row.line, refusalText(one));
       else count++;
     };
-    const wrap = (sink: RowSink): RowSink => this.withoutOverlap(new SameEffects(client, this.passes.calendar, sink));
+    const wrap = (sink: RowSink): RowSink => this.withoutOverlap(this.compared(client, sink));
     const [note] = await checkWithDryRun(client, this.passes, this.scope.signal, check, { force, wrap });
     conflicts.throwIfAny();
     refusals.throwIfAny();

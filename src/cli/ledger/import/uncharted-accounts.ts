@@ -1,0 +1,57 @@
+/** Adds the name of the account to `account_not_in_chart`. A profile can supply names that the row does not show. */
+import { type ImportRow, transfersOf } from '../../../books/import-files/import-row';
+import { type LedgerClient } from '../../../client';
+import { PatternList } from '../../../ledger/accounting/name-pattern';
+import { type RowResult, type RowSink } from './row-sender';
+import { ifReadable } from './statement/account-history';
+
+const NAMES_PER_CALL = 1000;
+
+export function withUnchartedAccounts(client: LedgerClient, next: RowSink): RowSink {
+  const isUncharted = ({ result }: RowResult): boolean => result === 'account_not_in_chart';
+  return {
+    submit: async (units, isWholeInput) => {
+      const results = await next.submit(units, isWholeInput);
+      const rows = results.filter(isUncharted).map(({ row }) => row);
+      if (rows.length === 0) return results;
+      const charts = new Map<string, PatternList | undefined>();
+      for (const ledger of new Set(rows.map(ledgerOf))) charts.set(ledger, await patternsOf(client, ledger));
+      const existing = await existingNames(client, [...new Set(rows.flatMap(namesOf))]);
+      return results.map((one) => {
+        if (!isUncharted(one)) return one;
+        const chart = charts.get(ledgerOf(one.row));
+        const names = namesOf(one.row).filter((name) => !existing?.has(name) && (chart?.indexOf(name) ?? -1) < 0);
+        if (names.length === 0) return one;
+        // A caller that may not read the chart or the accounts still learns which names are in question.
+        return {
+          ...one,
+          message: `${one.message} Add ${names.join(chart && existing ? ' and ' : ' or ')} to the chart.`,
+        };
+      });
+    },
+  };
+}
+
+function ledgerOf({ account, transfer }: ImportRow): string {
+  return (account ?? transfer)?.ledger ?? '';
+}
+
+function namesOf(row: ImportRow): string[] {
+  const names = transfersOf(row).flatMap(({ debitAccount, creditAccount }) => [debitAccount, creditAccount]);
+  return [...new Set([row.account?.name, ...names].flatMap((name) => name?.normalize('NFC') ?? []))];
+}
+
+async function patternsOf(client: LedgerClient, ledger: string): Promise<PatternList | undefined> {
+  const chart = ledger === '' ? undefined : await ifReadable(client.accounting.chart(ledger));
+  return chart && new PatternList(chart.accounts.map(({ pattern }) => pattern));
+}
+
+async function existingNames(client: LedgerClient, names: readonly string[]): Promise<Set<string> | undefined> {
+  const existing = new Set<string>();
+  for (let i = 0; i < names.length; i += NAMES_PER_CALL) {
+    const handles = await ifReadable(client.accountHandles(names.slice(i, i + NAMES_PER_CALL)));
+    if (!handles) return undefined;
+    for (const { name } of handles) existing.add(name);
+  }
+  return existing;
+}
