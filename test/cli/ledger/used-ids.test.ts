@@ -29,7 +29,8 @@ async function requestAll(client: LedgerClient): Promise<string[]> {
     }),
     await client.send({ id: 'declined', amount: '5', ...FROM_WALLET }),
     await client.transfer({ id: 'declined', ...PAYMENT }),
-    await client.transaction({ id: 'order', transfers: [PAYMENT, PAYMENT] }),
+    await client.transaction({ id: 'order', transfers: [{ id: 'first', ...PAYMENT }, PAYMENT] }),
+    await client.transfer({ id: 'first', ...PAYMENT }),
   ];
   return outcomes.map(({ result }) => result);
 }
@@ -70,19 +71,22 @@ describe.each([
 
   test('no retry pays in the copy, and a declined request is not shown as done', async () => {
     const [source, copy] = [sides[0]!.client, sides[1]!.client];
-    expect(await requestAll(source)).toEqual(['ok', 'ok', 'ok', ...Array(3).fill('insufficient_funds')]);
+    expect(await requestAll(source)).toEqual(['ok', 'ok', 'ok', ...Array(4).fill('insufficient_funds')]);
     for (const client of [source, copy]) await fund(client);
     await source.labelTransaction('funding', { month: 'may' });
     const exported = await run(0, '--output', 'csv', 'used-ids');
     expect(exported).toMatchObject({ exitCode: 0, stderr: '' });
     writeFileSync(file, exported.stdout);
-    for (const repeats of [0, 6]) {
-      const stdout = `${JSON.stringify({ rows: 6, repeats, done: true })}\n`;
+    // The import of the declined send can already use up the derived id of its transfer.
+    for (const repeats of ['[01]', '8']) {
+      const stdout = matching(new RegExp(`^{"rows":8,"repeats":${repeats},"done":true}\\n$`));
       expect(await run(1, 'import', file, '--json')).toMatchObject({ exitCode: 0, stderr: '', stdout });
     }
     const idsOf = (csv: string): string[] => csv.match(/^.*,trans(?:fer|action)(?=,)/gm)!.sort();
-    expect(idsOf((await run(1, '--output', 'csv', 'used-ids')).stdout)).toEqual(idsOf(exported.stdout));
-    expect(await requestAll(copy)).toEqual(Array(6).fill(matching(/^exists_with_different_/)));
+    expect(idsOf((await run(1, '--output', 'csv', 'used-ids')).stdout)).toEqual(
+      expect.arrayContaining(idsOf(exported.stdout)),
+    );
+    expect(await requestAll(copy)).toEqual(Array(7).fill(matching(/^exists_with_different_/)));
     const { balances } = await copy.balances(['wallet', 'shop', 'loan']);
     expect(balances.map(({ posted, debitsPending }) => `${posted} ${debitsPending}`)).toEqual([
       '100.00 0.00',

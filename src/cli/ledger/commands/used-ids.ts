@@ -49,7 +49,9 @@ async function* pagesOf(session: Session, { events }: LedgerClient): AsyncGenera
 function rowsOf({ type, data, time }: LedgerEvent): Cell[][] {
   if (!('result' in data)) return [];
   if (!('transfers' in data)) return [[data.id, 'transfer', data.result, time]];
-  const hasNoTransfer =
-    type === 'transaction.refused' || (type !== 'transaction.labelled' && data.transfers.length === 0);
-  return hasNoTransfer ? [[data.id, 'transaction', data.result, time]] : [];
+  const row = [data.id, 'transaction', data.result, time];
+  // The transfer that failed has used up its own id too, and can be sent again without its transaction.
+  if (type === 'transaction.refused')
+    return [row, ...data.transfers.map(({ id }) => [id, 'transfer', data.result, time])];
+  return type !== 'transaction.labelled' && data.transfers.length === 0 ? [row] : [];
 }

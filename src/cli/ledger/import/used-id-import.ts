@@ -38,7 +38,11 @@ async function useUpAll({ progress, terminal }: Session, user: IdUser, path: str
     for (let i = 0; i < piece.length; i += CONCURRENT_WRITES) {
       if (terminal.signal.aborted)
         throw new CommandRefusedError('interrupted', `stopped after ${done} rows; import the file again`);
-      const wereFree = await Promise.all(piece.slice(i, i + CONCURRENT_WRITES).map((row) => user.useUp(row)));
+      const rows = piece.slice(i, i + CONCURRENT_WRITES);
+      const useUp = (kind: UsedId['kind']): Promise<boolean[]> =>
+        Promise.all(rows.filter((row) => row.kind === kind).map((row) => user.useUp(row)));
+      // A transaction would stay free if the derived id of its transfer were used up before it.
+      const wereFree = [...(await useUp('transaction')), ...(await useUp('transfer'))];
       repeats += wereFree.filter((wasFree) => !wasFree).length;
       progress.showText(`${(done += wereFree.length)} ids`);
     }
