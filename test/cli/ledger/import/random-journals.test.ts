@@ -308,6 +308,61 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     expect((await client.balance(`${name}:b`)).posted).toBe(posted);
   });
 
+  test.each([
+    ['deleted', '01=5 10=9', '14.00'],
+    ['corrected', '01=5 03=8 10=9', '22.00'],
+    ['voided', '01=5 03=0 10=9', '14.00'],
+    ['moved', '01=5 04=7 10=9', '21.00'],
+  ])('the advice for a %s transaction without an id corrects its own month', async (change, later, balance) => {
+    const name = `advice-${change}`;
+    const zone = ['--time-zone', 'America/New_York'];
+    await importMay(name, '01=5 03=7 10=9', ...zone);
+    const { stderr } = await importMay(name, later, ...zone);
+    expect(stderr).toContain('`ledger reverse-transaction ID --effective-time TIME`');
+    const [, id, time] = /transaction (\S+\/\d).*, dated (\S+)/.exec(stderr)!;
+    const run = (...args: string[]) => ledger(['--addr', cluster.addresses.join(), '--timeout', '120s', ...args]);
+    expect(await run('reverse-transaction', id!, '--effective-time', time!)).toMatchObject({ exitCode: 0 });
+    expect(await importMay(name, later, ...zone)).toMatchObject({ exitCode: 0 });
+    for (const [before, expected] of [
+      ['2021-05-04', change === 'corrected' ? '13' : '5'],
+      ['2021-06-01', balance],
+    ]) {
+      writeFileSync(lastFile, `account,balance\n${name}:b,${expected}\n`);
+      const compared = await run('compare-balances', lastFile, '--only-listed', '--before', before!, ...zone);
+      expect(compared).toMatchObject({ exitCode: 0 });
+    }
+  });
+
+  test('a reversed transaction without an id that is in the file again needs a decision', async () => {
+    const run = async (payments: string, ...options: string[]) => {
+      const { exitCode } = await importMay('returned', payments, ...options);
+      return [exitCode, (await client.balance('returned:b')).posted];
+    };
+    await run('01=5 01=5 01=7');
+    await client.reverseTransaction('returned:2021-05-01/2');
+    await client.reverseTransaction('returned:2021-05-01/3', { amount: '1' });
+    expect(await run('01=5 01=7')).toEqual([0, '11.00']);
+    expect(await run('01=5 01=5 01=7')).toEqual([1, '11.00']);
+    expect(await run('01=5 01=7 01=5')).toEqual([1, '11.00']);
+    expect(await run('01=5 01=7 01=5', '--overlap', 'skip')).toEqual([0, '11.00']);
+    for (const options of [['--overlap', 'take'], ['--overlap', 'take'], []])
+      expect(await run('01=5 01=5 01=7', ...options)).toEqual([0, '16.00']);
+  });
+
+  test('a journal without ids is not booked again after an import that took the date for the id', async () => {
+    const byDate = ['--map', 'transaction=date'];
+    expect(await importMay('by-date', '01=5 01=7 02=9', ...byDate)).toMatchObject({ exitCode: 0 });
+    const stop = { exitCode: 1, stderr: expect.stringContaining('has booked by-date:2021-05-01 on 2021-05-01') };
+    expect(await importMay('by-date', '01=5 01=7 02=9 03=1')).toMatchObject(stop);
+    expect(await importMay('by-date', '03=1')).toMatchObject({ exitCode: 0 });
+    expect((await client.balance('by-date:b')).posted).toBe('22.00');
+  });
+
+  test('an opening entry on the first day does not stop a journal without ids', async () => {
+    await importMay('opened', '01=100', '--set', 'transaction=opening');
+    expect(await importMay('opened', '01=5 02=9')).toMatchObject({ exitCode: 0 });
+  });
+
   test('a skipped transaction does not hide a change in a shifted day', async () => {
     const skip = ['--skip', 'amount=*3'];
     await importMay('hidden', '01=3 01=5 01=7', ...skip);

@@ -10,13 +10,13 @@ import { chunksOf } from '../input-chunks';
 import { canonicalId } from '../known-ids';
 import { MAX_EXAMPLES, MAX_EXTRA_TRANSFERS, PAGE_SIZE } from './journal-overlap';
 import { ORIGINAL_TIME_LABEL } from './late-entries';
-import { remainsOf } from './transaction-effects';
+import { remainsOf, UNDO_EACH } from './transaction-effects';
 
 /** A file that lacks more is taken for an export of a part of the books. */
 const MAX_LACKING = 1000;
 
 const ADVICE =
-  'If they were deleted after an earlier import, undo each with `ledger reverse-transaction ID`. If the file has only ' +
+  `If they were deleted after an earlier import, ${UNDO_EACH}. If the file has only ` +
   'a part of the books, nothing is wrong';
 
 interface Contents {

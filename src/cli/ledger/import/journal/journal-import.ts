@@ -23,7 +23,7 @@ import { LATE_ENTRIES_NOTE, LateEntries } from './late-entries';
 import { requireNoMissingTransactions } from './missing-transactions';
 import { requireNoneMovedFromEnds } from './moved-from-ends';
 import { findShiftedPositions } from './shifted-positions';
-import { isConflict, remainsOf, SameEffects } from './transaction-effects';
+import { datedText, isConflict, remainsOf, SameEffects, UNDO_EACH } from './transaction-effects';
 
 const CONFLICT_ADVICE =
   'The ledger has other accounts, amounts or days under these ids. Use the same --time-zone as in the earlier import. ' +
@@ -31,8 +31,12 @@ const CONFLICT_ADVICE =
   'transactions have been renumbered, give them a new prefix with --derive-ids, and add --overlap skip to leave out ' +
   'those that the ledger has. --row-by-row imports the other rows anyway, but books a renumbered transaction twice';
 
+const CHANGED_ADVICE =
+  'The ledger has other accounts, amounts or days under these ids. Use the same --time-zone as in the earlier import. ' +
+  `If they were changed after that import, ${UNDO_EACH}, and import the file again`;
+
 const VOIDED_ADVICE =
-  'If they were voided after an earlier import, undo each with `ledger reverse-transaction ID`, and import the file ' +
+  `If they were voided after an earlier import, ${UNDO_EACH}, and import the file ` +
   'again. If the transactions have been renumbered, give them a new prefix with --derive-ids, and add --overlap skip';
 
 const UNCHECKED_ADVICE =
@@ -62,7 +66,7 @@ export async function checkJournal(
   if (paired.numberedDays.size === 0) return asNumbered;
   const positions = await session.connected(async (client) =>
     (await anyHasTransfers(client, transfers.accounts))
-      ? findShiftedPositions(client, paired, transfers.passes, session.terminal.signal)
+      ? findShiftedPositions(client, paired, transfers.passes, options.overlap, session.terminal.signal)
       : undefined,
   );
   if (!positions?.size) return asNumbered;
@@ -80,6 +84,8 @@ class CheckedJournal implements CheckedFile {
   private skippedOverlap: Overlap | undefined;
   private otherDetailsCount = 0;
   private lateEntries: LateEntries | undefined;
+  /** Whether a reversal frees the place of a changed transaction. That needs a journal without ids, and its history. */
+  private followsChanges = false;
 
   constructor(
     private readonly paired: PairedEntries,
@@ -165,9 +171,18 @@ class CheckedJournal implements CheckedFile {
     if (days.size === 0 || !(await anyHasTransfers(client, accounts))) return;
     const { namespace } = this.passes.reader;
     const dates = [...days.keys()].sort();
-    const search = await requireNoMissingTransactions(client, { days, namespace, rowCount }, signal);
+    const { overlap } = this.context.options;
+    const journal = {
+      days,
+      namespace,
+      rowCount,
+      calendar: this.passes.calendar,
+      isOverlapDecided: overlap !== undefined,
+    };
+    const search = await requireNoMissingTransactions(client, journal, signal);
+    this.followsChanges = 'booked' in search;
     if ('gap' in search) this.notes.push(`could not find all imported transactions that the file lacks: ${search.gap}`);
-    else if (this.context.options.overlap !== 'take')
+    else if (overlap !== 'take')
       await requireNoneMovedFromEnds(client, this.passes, { dates, booked: search.booked }, signal);
     this.notes.push(movedInNote(dates));
   }
@@ -225,14 +240,18 @@ class CheckedJournal implements CheckedFile {
     client: LedgerClient,
   ): Promise<{ readonly count: number; readonly has: (line: number) => boolean } | undefined> {
     const { force, yes } = this.context.options;
-    const conflicts = new ValidationErrors(CONFLICT_ADVICE);
+    const conflicts = new ValidationErrors(this.followsChanges ? CHANGED_ADVICE : CONFLICT_ADVICE);
     const refusals = new ValidationErrors();
     refusals.hint = 'if the old system allowed these transactions, --force imports them as they were';
     const knownLines = new SeenTexts();
     let count = 0;
     const check = (one: RowResult): void => {
       const { row, result, replayed } = one;
-      if (isConflict(one)) conflicts.add(row.line, refusalText(one));
+      if (isConflict(one))
+        conflicts.add(
+          row.line,
+          refusalText(one) + (this.followsChanges && row.transfer ? datedText([row.transfer]) : ''),
+        );
       else if (replayed) knownLines.add(String(row.line), row.line);
       else if (!force && LIMIT_RESULT.test(result)) refusals.add(row.line, refusalText(one));
       else count++;

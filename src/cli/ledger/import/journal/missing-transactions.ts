@@ -7,10 +7,10 @@ import { nameAt, placeOf, transactionIdsOf } from '../../../../books/import-file
 import { interruptedError } from '../../../../books/import-files/file-passes';
 import { ValidationErrors } from '../../../../books/import-files/validation-errors';
 import { type LedgerClient, LedgerError } from '../../../../client';
-import { DAY_MICROS } from '../../../../text/calendar';
+import { type Calendar, DAY_MICROS } from '../../../../text/calendar';
 import { dateText } from '../../../../text/time-text';
-import { MAX_EXTRA_TRANSFERS, PAGE_SIZE } from './journal-overlap';
-import { inGroups, remainsOf, transactionOf } from './transaction-effects';
+import { MAX_EXAMPLES, MAX_EXTRA_TRANSFERS, PAGE_SIZE } from './journal-overlap';
+import { inGroups, remainsOf, transactionOf, UNDO_EACH } from './transaction-effects';
 
 /** The positions that are tried at a time. A voided or skipped transaction has left its position unused. */
 export const POSITIONS_PER_STEP = 5;
@@ -19,13 +19,20 @@ const MAX_GAP_DAYS = 366;
 const DAYS_PER_STEP = 100;
 
 const ADVICE =
-  'If they were changed, moved to another day or deleted after an earlier import, undo each with ' +
-  '`ledger reverse-transaction ID`, and import the file again. Otherwise, export these days again in full';
+  'If they were changed, moved to another day or deleted after an earlier import, ' +
+  `${UNDO_EACH}, and import the file again. Otherwise, export these days again in full`;
+
+const OTHER_IDS_ADVICE =
+  'Import the file with the options of that earlier import, or export only later days. If each of those transactions ' +
+  'is one transaction of this file, add --overlap skip. If the file has none of them, add --overlap take';
 
 export interface NumberedJournal {
   readonly days: ReadonlyMap<string, NumberedDay>;
   readonly namespace: string | undefined;
   readonly rowCount: number;
+  readonly calendar: Calendar;
+  /** Whether the user has said what to do with transactions that the ledger may have under other ids. */
+  readonly isOverlapDecided: boolean;
 }
 
 /** The last position that earlier imports have booked on each day, from the first day of the file to its last. */
@@ -55,6 +62,7 @@ export async function requireNoMissingTransactions(
   await search.tryNextIds();
   const gap = await search.readHistory();
   search.errors.throwIfAny();
+  if (!journal.isOverlapDecided) search.requireNoOtherIds();
   if (search.wasDenied) return { gap: 'you may not read all of them' };
   return gap === undefined ? { booked: search.booked } : { gap };
 }
@@ -66,6 +74,8 @@ class MissingTransactions {
   private readonly days: readonly Day[];
   private readonly shiftedDays = new Map<string, ReadonlySet<number>>();
   private readonly comparedIds = new Set<string>();
+  /** Some transactions of the namespace and the file's days whose ids are not positions, with their days. */
+  private readonly otherIds = new Map<string, string>();
 
   constructor(
     private readonly client: LedgerClient,
@@ -116,10 +126,11 @@ class MissingTransactions {
         if (++count > limit) break;
         const id = view.transaction || view.id;
         const place = placeOf(id, this.journal.namespace);
+        if (!place) this.noteOtherId(id, view.effectiveTime || view.timestamp);
         if (!place || place.day < first || place.day > last) continue;
         this.booked.set(place.day, Math.max(place.position, this.booked.get(place.day) ?? 0));
         if (!this.isInFile(place.day, place.position) && !this.comparedIds.has(id))
-          found.set(id, { date: place.day, line: this.days.findLast(({ date }) => date <= place.day)!.line, id });
+          found.set(id, { date: place.day, line: this.lineOf(place.day), id });
       }
     } catch (error) {
       if (!(error instanceof LedgerError)) throw error;
@@ -127,6 +138,26 @@ class MissingTransactions {
     }
     await this.compare([...found.values()]);
     return count > limit ? `the ledger has more than ${limit} transfers on the days of the file` : undefined;
+  }
+
+  /** An import that took its ids from a column has booked these days already. A single id is an opening entry. */
+  requireNoOtherIds(): void {
+    if (this.otherIds.size < 2) return;
+    const errors = new ValidationErrors(OTHER_IDS_ADVICE);
+    for (const [id, date] of this.otherIds)
+      errors.add(this.lineOf(date), `the file has no ids, but an earlier import has booked ${id} on ${date}`);
+    errors.throwIfAny();
+  }
+
+  private noteOtherId(id: string, time: number): void {
+    const { namespace, calendar } = this.journal;
+    if (namespace === undefined || !id.startsWith(`${namespace}:`) || this.otherIds.size >= MAX_EXAMPLES) return;
+    const date = calendar.dateAt(time);
+    if (date >= this.days[0]!.date && date <= this.days.at(-1)!.date) this.otherIds.set(id, date);
+  }
+
+  private lineOf(day: string): number {
+    return this.days.findLast(({ date }) => date <= day)!.line;
   }
 
   private isInFile(date: string, position: number): boolean {

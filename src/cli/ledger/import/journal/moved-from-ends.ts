@@ -12,7 +12,7 @@ import { chunksOf } from '../input-chunks';
 import { Fingerprints } from './fingerprints';
 import { PAGE_SIZE } from './journal-overlap';
 import { type BookedDays, timeOf } from './missing-transactions';
-import { inGroups, transactionOf } from './transaction-effects';
+import { datedText, inGroups, transactionOf, UNDO_EACH } from './transaction-effects';
 
 /** With more transactions beyond one end, the file is taken for an export of a part of the books. */
 const MAX_OUTSIDE_TRANSACTIONS = 20;
@@ -20,7 +20,7 @@ const MAX_OUTSIDE_TRANSACTIONS = 20;
 const MAX_OUTSIDE_TRANSFERS = 10_000;
 
 const ADVICE =
-  'If they were moved after an earlier import, undo each with `ledger reverse-transaction ID`, and import the file ' +
+  `If they were moved after an earlier import, ${UNDO_EACH}, and import the file ` +
   'again. If they are further payments, add --overlap take';
 
 /** The first or the last day of the file. */
@@ -36,6 +36,7 @@ interface End {
 interface OutsideTransaction {
   readonly id: string;
   readonly fingerprint: bigint;
+  readonly dated: string;
 }
 
 /**
@@ -97,8 +98,8 @@ class MovedFromEnds {
         const fingerprint = this.fingerprintOf(rows.flatMap(({ transfer }) => transfer ?? []));
         const index = unmatched.findIndex((outside) => outside.fingerprint === fingerprint);
         if (index < 0) continue;
-        const { id } = unmatched.splice(index, 1)[0]!;
-        const message = `the file lacks transaction ${id}, and has a new one with its accounts and amounts on ${place.day}`;
+        const { id, dated } = unmatched.splice(index, 1)[0]!;
+        const message = `the file lacks transaction ${id}${dated}, and has a new one with its accounts and amounts on ${place.day}`;
         matches.push({ line: rows[0]!.line, message });
       }
     }
@@ -127,7 +128,7 @@ class MovedFromEnds {
       ...one,
       amount: new ExactDecimal(one.posted).minus(one.reversed).toFixed(),
     }));
-    return { id, fingerprint: this.fingerprintOf(remains) };
+    return { id, fingerprint: this.fingerprintOf(remains), dated: datedText(transfers) };
   }
 
   private fingerprintOf(

@@ -7,17 +7,24 @@ import { type DayPositions } from '../../../../books/import-files/entries/journa
 import { nameAt, placeOf, transactionIdsOf } from '../../../../books/import-files/entries/transaction-ids';
 import { type FilePasses, interruptedError } from '../../../../books/import-files/file-passes';
 import { ValidationErrors } from '../../../../books/import-files/validation-errors';
-import { type LedgerClient, LedgerError } from '../../../../client';
+import { type LedgerClient, LedgerError, type TransferView } from '../../../../client';
+import { type ImportOptions } from '../import-options';
 import { chunksOf } from '../input-chunks';
+import { reversalsInForce } from '../statement/undone-rows';
 import { Fingerprints } from './fingerprints';
 import { MAX_EXTRA_TRANSFERS, PAGE_SIZE } from './journal-overlap';
 import { POSITIONS_PER_STEP, rangeOfDays } from './missing-transactions';
 import { inGroups, transactionOf } from './transaction-effects';
 
+const UNDONE_ADVICE =
+  'If they belong in the books, --overlap take books them again. If they should stay reversed, add --overlap skip';
+
 interface Booked {
   readonly position: number;
   fingerprint: bigint;
   isReversed: boolean;
+  /** Its transfers, as long as each of them has a reversal. */
+  readonly reversed: TransferView[];
 }
 
 interface ImportedDay {
@@ -31,9 +38,10 @@ export function findShiftedPositions(
   client: LedgerClient,
   paired: PairedEntries,
   passes: FilePasses,
+  overlap: ImportOptions['overlap'],
   signal: AbortSignal,
 ): Promise<DayPositions> {
-  return new ShiftSearch(client, paired, passes, signal).run();
+  return new ShiftSearch(client, paired, passes, signal).run(overlap);
 }
 
 class ShiftSearch {
@@ -47,20 +55,43 @@ class ShiftSearch {
     private readonly signal: AbortSignal,
   ) {}
 
-  async run(): Promise<DayPositions> {
+  async run(overlap: ImportOptions['overlap']): Promise<DayPositions> {
     const shifted = new Map<string, readonly number[]>();
     if (!(await this.readHistory()) || this.days.size === 0) return shifted;
     await this.readFile();
     const errors = new ValidationErrors('Import these days without --only and --skip');
+    const returned = new ValidationErrors(UNDONE_ADVICE);
     for (const [date, day] of this.days) {
       const { count, line } = this.paired.numberedDays.get(date)!;
-      const positions = positionsOf(day, count);
+      const undone = overlap === 'skip' ? new Set<number>() : await this.undoneOf(day);
+      const positions = positionsOf(day, count, overlap === 'take' ? undone : new Set());
+      for (const [inFile, fingerprint] of day.inFile) {
+        const position = Array.isArray(positions) ? positions[inFile - 1]! : inFile;
+        if (undone.has(position) && day.booked.get(position)!.fingerprint === fingerprint)
+          returned.add(line, `the file has transaction ${this.idAt(date, position)}, which the ledger has reversed`);
+      }
       if (positions === 'unclear')
         errors.add(line, `a new transaction of ${date} cannot be told from a changed one, because others are skipped`);
       else if (positions && (await this.hasSeenAll(date, day))) shifted.set(date, positions);
     }
     errors.throwIfAny();
+    returned.throwIfAny();
     return shifted;
+  }
+
+  /** Returns the positions of the transactions that were reversed in full, and that have an equal in the file. */
+  private async undoneOf({ booked, inFile }: ImportedDay): Promise<Set<number>> {
+    const fingerprints = new Set(inFile.values());
+    const reversed = [...booked.values()].filter((one) => one.isReversed && fingerprints.has(one.fingerprint));
+    const positions = await inGroups(reversed, async (one) => {
+      for (const transfer of one.reversed) if ((await reversalsInForce(this.client, transfer)).length === 0) return [];
+      return [one.position];
+    });
+    return new Set(positions.flat());
+  }
+
+  private idAt(date: string, position: number): string {
+    return transactionIdsOf(nameAt(date, position), this.passes.reader.namespace).transaction;
   }
 
   /** Returns whether it could read all days. The search for missing transactions reports why it could not. */
@@ -77,7 +108,7 @@ class ShiftSearch {
         if (!place || !numberedDays.has(place.day)) continue;
         const { day: date, position } = place;
         const day: ImportedDay = this.days.get(date) ?? { booked: new Map(), inFile: new Map() };
-        const one = day.booked.get(position) ?? { position, fingerprint: 0n, isReversed: true };
+        const one = day.booked.get(position) ?? { position, fingerprint: 0n, isReversed: true, reversed: [] };
         one.fingerprint = this.fingerprints.add(
           one.fingerprint,
           view.debitAccount,
@@ -85,6 +116,7 @@ class ShiftSearch {
           view.amountMoved,
         );
         one.isReversed &&= view.reversedBy.length > 0;
+        if (one.isReversed) one.reversed.push(view);
         day.booked.set(position, one);
         this.days.set(date, day);
       }
@@ -122,8 +154,7 @@ class ShiftSearch {
     const all = Array.from({ length: lastOf(booked) + POSITIONS_PER_STEP }, (_, i) => i + 1);
     const views = await inGroups(
       all.filter((position) => !booked.has(position)),
-      (position) =>
-        transactionOf(this.client, transactionIdsOf(nameAt(date, position), this.passes.reader.namespace).transaction),
+      (position) => transactionOf(this.client, this.idAt(date, position)),
     );
     return !views.includes('denied');
   }
@@ -132,8 +163,13 @@ class ShiftSearch {
 /**
  * Gives each transaction of a day the position of its equal in the ledger, and the others unused positions. What the
  * ledger has beyond these is then reported as missing. Returns undefined if nothing has shifted.
+ * @param replaced the positions of reversed transactions whose equals in the file are to be booked again
  */
-function positionsOf({ booked, inFile }: ImportedDay, count: number): number[] | 'unclear' | undefined {
+function positionsOf(
+  { booked, inFile }: ImportedDay,
+  count: number,
+  replaced: ReadonlySet<number>,
+): number[] | 'unclear' | undefined {
   const equals = new Map<bigint | undefined, Booked[]>();
   // Each list is used from its end, which has the first transaction that was not reversed.
   const sorted = [...booked.values()].sort((a, b) => +b.isReversed - +a.isReversed || b.position - a.position);
@@ -149,12 +185,12 @@ function positionsOf({ booked, inFile }: ImportedDay, count: number): number[] |
   for (const [key, list] of equals)
     equals.set(
       key,
-      list.filter(({ position }) => !isInPlace[position - 1]),
+      list.filter(({ position }) => !isInPlace[position - 1] && !replaced.has(position)),
     );
   const found = fingerprints.map((each, i) => (isInPlace[i] ? i + 1 : equals.get(each)?.pop()?.position));
   const left = [...equals.values()].flat();
   const hasShifted = found.some((position, i) => position !== undefined && position !== i + 1);
-  if (!hasShifted && !left.some(({ isReversed }) => isReversed)) return undefined;
+  if (!hasShifted && replaced.size === 0 && !left.some(({ isReversed }) => isReversed)) return undefined;
   const inForce = left.filter(({ isReversed }) => !isReversed);
   const hasNew = fingerprints.some((each, i) => found[i] === undefined && each !== undefined && each !== 0n);
   if (hasNew && inForce.length > 0 && fingerprints.includes(undefined)) return 'unclear';
