@@ -148,7 +148,11 @@ describe.each([1, 4])('with %i partitions, every client', (partitions) => {
       await expectAnswer(driver, { call: 'accounts', prefix: owner, unswept: true }, { items: [old] });
       const send = { call: 'send', from: owner, grants: true, to: 'used', fee: 'fees', amount: '50' };
       const balances = { [owner]: '500.00 500.00 580.00', [may]: '80.00 80.00' };
-      await expectAnswer(driver, { ...send, returnBalances: true }, { moved: ['30.00', '15.00', '5.00'], balances });
+      await expectAnswer(
+        driver,
+        { ...send, returnBalances: true },
+        { moved: ['27.00', '3.00', '18.00', '2.00'], balances },
+      );
       const grants = [
         [plan, 0, 0, '0.00', '0.00'],
         [may, FUTURE, 50, '80.00', '80.00'],
