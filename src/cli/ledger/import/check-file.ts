@@ -7,7 +7,7 @@ import { checkAccounts } from './account-check';
 import { type CheckedFile } from './checked-file';
 import { checkedExport } from './export-import';
 import { type ImportOptions } from './import-options';
-import { withLateRowsMoved } from './journal/late-entries';
+import { LateBookings } from './journal/late-entries';
 import { haveThreeDecimals } from './ledger-scales';
 import { heldBalances } from './statement/opening-balance';
 import { CheckedStatement } from './statement/statement-import';
@@ -67,7 +67,7 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
     },
     wrapSink: (client, sink) => {
       const verbatim = new VerbatimRows(client, options.force ? withForcedRows(sink) : sink);
-      return options.bookLate ? withLateRowsMoved(client, verbatim) : verbatim;
+      return options.bookLate ? new LateBookings(client, options.overlap, verbatim) : verbatim;
     },
     report: () => Promise.resolve({ notes, ...(isMapped && { columns: check.columnUses }) }),
   };

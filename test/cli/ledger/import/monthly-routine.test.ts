@@ -143,4 +143,17 @@ describe.each([
       expect(await importFile(journal(transaction), '--accept-late')).toMatchObject({ exitCode });
     expect(await posted(bank)).toBe('-260.00');
   });
+
+  test('is not booked again under a new namespace, unless it is declared to be another payment', async () => {
+    const bookLate = async (transaction: string, ...options: string[]): Promise<CommandResult> => {
+      const path = journal(transaction);
+      await run('import', path, '--ledger', code, '--derive-ids', `new-${files}`);
+      return run('import', `${path}.refused`, '--book-late', ...options);
+    };
+    expect(await bookLate('5 03-21 16')).toMatchObject({ exitCode: 1, stderr: matching(/as EUR:5, .*--overlap take/) });
+    expect(await posted(bank)).toBe('-260.00');
+    expect(await bookLate('5 03-21 17')).toMatchObject({ exitCode: 0 });
+    expect(await bookLate('5 03-21 16', '--overlap', 'take')).toMatchObject({ exitCode: 0 });
+    expect(await posted(bank)).toBe('-293.00');
+  });
 });

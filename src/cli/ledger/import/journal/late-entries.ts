@@ -1,18 +1,21 @@
 /** Handles the transactions that the old books have gained in a period that the ledger has already closed. */
 import { type ImportRow } from '../../../../books/import-files/import-row';
+import { SeenTexts } from '../../../../books/import-files/ids/seen-texts';
 import { type LedgerClient, type LedgerInfo, type TransferView } from '../../../../client';
+import { CommandRefusedError } from '../../terminal';
 import { type RowUnit } from '../input-chunks';
-import { lookUp } from '../known-ids';
+import { canonicalId, lookUp } from '../known-ids';
 import { type RowResult, type RowSink } from '../row-sender';
 import { ifReadable } from '../statement/account-history';
+import { type OverlapChoice } from '../statement/overlap';
 import { haveSameSums, inGroups, isConflict, transactionOf } from './transaction-effects';
 
 export const ORIGINAL_TIME_LABEL = 'original-time';
 
 export const LATE_ENTRIES_NOTE =
-  'some transactions are dated in a closed period. Make sure that the ledger does not have them under other ids, such ' +
-  'as from an earlier --book-late. Then `ledger import FILE.refused --book-late` books them at the start of the open ' +
-  'period, and later exports that have them need --accept-late';
+  'some transactions are dated in a closed period. If the ledger does not have them under other ids, ' +
+  '`ledger import FILE.refused --book-late` books them at the start of the open period. Later exports that have ' +
+  'them need --accept-late';
 
 const ACCEPT_ADVICE =
   'Its period is closed, and the ledger has the same accounts and amounts on a later day. If that is this ' +
@@ -36,11 +39,35 @@ class ClosedPeriods {
   }
 }
 
-/** Implements `--book-late`. The ids stay, so a transaction cannot be booked both on its own day and late. */
-export function withLateRowsMoved(client: LedgerClient, next: RowSink): RowSink {
-  const periods = new ClosedPeriods(client);
-  const moved = async (row: ImportRow): Promise<ImportRow> => {
-    const effectiveTime = await periods.openingAfter(row);
+/**
+ * Implements `--book-late`. The ids stay, so a transaction cannot be booked both on its own day and late. Under a new
+ * namespace it has another id, so the label of its original time is searched too.
+ */
+export class LateBookings implements RowSink {
+  private readonly periods: ClosedPeriods;
+  /** Equal transactions of one file are separate payments. */
+  private readonly fileIds = new SeenTexts();
+
+  constructor(
+    private readonly client: LedgerClient,
+    private readonly overlap: OverlapChoice | undefined,
+    private readonly next: RowSink,
+  ) {
+    this.periods = new ClosedPeriods(client);
+  }
+
+  async submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
+    const moved: RowUnit[] = [];
+    for (const unit of units) {
+      this.fileIds.add(canonicalId(unit.transaction), 1);
+      moved.push({ ...unit, rows: await inGroups(unit.rows, (row) => this.moved(row)) });
+    }
+    if (this.overlap !== 'take') await inGroups(moved, (unit) => this.requireNotBooked(unit));
+    return this.next.submit(moved, isWholeInput);
+  }
+
+  private async moved(row: ImportRow): Promise<ImportRow> {
+    const effectiveTime = await this.periods.openingAfter(row);
     if (effectiveTime === undefined) return row;
     const transfer = row.transfer!;
     const labels = {
@@ -48,14 +75,27 @@ export function withLateRowsMoved(client: LedgerClient, next: RowSink): RowSink 
       [ORIGINAL_TIME_LABEL]: new Date(transfer.effectiveTime! / 1000).toISOString(),
     };
     return { ...row, transfer: { ...transfer, effectiveTime, labels } };
-  };
-  return {
-    submit: async (units, isWholeInput) => {
-      const movedUnits: RowUnit[] = [];
-      for (const unit of units) movedUnits.push({ ...unit, rows: await inGroups(unit.rows, moved) });
-      return next.submit(movedUnits, isWholeInput);
-    },
-  };
+  }
+
+  private async requireNotBooked({ transaction, rows }: RowUnit): Promise<void> {
+    const late = rows.find(({ transfer }) => transfer?.labels?.[ORIGINAL_TIME_LABEL] !== undefined);
+    if (!late) return;
+    const { debitAccount: account = '', labels } = late.transfer!;
+    const query = { account, labels: { [ORIGINAL_TIME_LABEL]: labels![ORIGINAL_TIME_LABEL]! } };
+    const ids = new Set<string>();
+    for await (const view of this.client.iterateTransfers(query))
+      if (view.result === 'ok' && view.reversedBy.length === 0) ids.add(view.transaction);
+    if (ids.has(canonicalId(transaction))) return;
+    for (const id of ids) {
+      if (id === '' || this.fileIds.get(id) !== undefined) continue;
+      if (!haveSameSums(rows, (await this.client.getTransaction(id)).transfers)) continue;
+      throw new CommandRefusedError(
+        'already_booked_late',
+        `${transaction} has the same day, accounts and amounts as ${id}, which was already booked late. Remove it ` +
+          'from the file, or add --overlap take if it is another payment.',
+      );
+    }
+  }
 }
 
 /** Implements `--accept-late`, and names that option in the conflicts that it would settle. */
