@@ -30,7 +30,7 @@ type Manual = ReadonlyMap<string, string>;
 type OwnSetting = Setting & { readonly manual: Manual };
 
 /** Every release, oldest first. */
-const COMMITS = ['60a31dd', 'f0ce82c', '7baa989', 'ebdb59c', '46b5804', 'a57be4b', '8aa2ee9'];
+const COMMITS = ['60a31dd', 'f0ce82c', '7baa989', 'ebdb59c', '46b5804', 'a57be4b', '8aa2ee9', '28866f8'];
 /** These pages start clusters or run test frameworks, and their own tests cover today's versions of them. */
 const LEFT_OUT = /^examples\/.+\/|^docs\/testing\.md$/;
 /** It gets a node of its own, because its programs of version 0.1 use the same ids as that version's guides. */
