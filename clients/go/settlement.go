@@ -357,8 +357,8 @@ func (s *settler) postOrVoid(ctx context.Context, covered *big.Int, divide strin
 func (s *settler) sendIfTooLate(ctx context.Context, refusal error, cost *big.Int) (*Receipt, error) {
 	// If it is too late for a post, the id may already belong to the send of an earlier call.
 	isIDUsed := errors.Is(refusal, ResultExistsWithDifferentTransfers)
-	isPosted := errors.Is(refusal, ResultPendingTransferAlreadyPosted)
-	if !isIDUsed && !isPosted && !errors.Is(refusal, ResultPendingTransferExpired) {
+	hasEnded := errors.Is(refusal, ResultPendingTransferAlreadyPosted) || errors.Is(refusal, ResultPendingTransferAlreadyVoided)
+	if !isIDUsed && !hasEnded && !errors.Is(refusal, ResultPendingTransferExpired) {
 		return nil, refusal
 	}
 	// The ledger releases a hold a moment after its expiry. Until then, a send could not use the reserved money.
@@ -367,7 +367,7 @@ func (s *settler) sendIfTooLate(ctx context.Context, refusal error, cost *big.In
 		switch {
 		case err != nil:
 			return nil, err
-		case isPosted || isIDUsed && !now.hasExpired:
+		case hasEnded || isIDUsed && !now.hasExpired:
 			return s.sendIfUsedUp(ctx, refusal, now.holds, cost)
 		case now.held.Sign() == 0:
 			return s.send(ctx, "settle", cost)
@@ -383,13 +383,18 @@ func (s *settler) sendIfTooLate(ctx context.Context, refusal error, cost *big.In
 	}
 }
 
-// sendIfUsedUp sends the whole cost if posts with keep_rest have ended all holds, so that none of them was meant as the last
+// sendIfUsedUp sends the whole cost if posts with keep_rest have used up the holds, so that none of them was meant as the last
 // charge. A lookup does not show that flag, but a repeat of the post compares it first, and cannot move anything.
 func (s *settler) sendIfUsedUp(ctx context.Context, refusal error, holds []*ledgerv1.TransferView, cost *big.Int) (*Receipt, error) {
+	if isPosted, err := s.hasEndedWithPost(ctx, holds); err != nil {
+		return nil, err
+	} else if !isPosted {
+		return nil, refusal
+	}
 	for _, transfer := range holds {
 		hold := transfer.Hold
 		if hold.Status != ledgerv1.HoldStatus_HOLD_POSTED {
-			return nil, refusal
+			continue
 		}
 		_, err := s.client.Transfer(ctx, &Transfer{Id: hold.ResolvedBy, Kind: ledgerv1.TransferKind_POST, PendingId: transfer.Id,
 			Amount: hold.Amount, KeepRest: true})
@@ -402,6 +407,26 @@ func (s *settler) sendIfUsedUp(ctx context.Context, refusal error, holds []*ledg
 		}
 	}
 	return s.send(ctx, "settle", cost)
+}
+
+// hasEndedWithPost ignores a void that came before the last post, because it has only made the reservation smaller.
+func (s *settler) hasEndedWithPost(ctx context.Context, holds []*ledgerv1.TransferView) (bool, error) {
+	const posted, voided = ledgerv1.HoldStatus_HOLD_POSTED, ledgerv1.HoldStatus_HOLD_VOIDED
+	count, last := map[ledgerv1.HoldStatus]int{}, map[ledgerv1.HoldStatus]uint64{}
+	for _, transfer := range holds {
+		count[transfer.Hold.Status]++
+	}
+	if count[posted] == 0 || count[voided] == 0 || count[posted]+count[voided] < len(holds) {
+		return count[posted] == len(holds), nil
+	}
+	for _, transfer := range holds {
+		ending, err := s.client.GetTransfer(ctx, transfer.Hold.ResolvedBy)
+		if err != nil {
+			return false, err
+		}
+		last[transfer.Hold.Status] = max(last[transfer.Hold.Status], ending.Timestamp)
+	}
+	return last[voided] < last[posted], nil
 }
 
 // send moves on to the next id if an earlier call has burnt one, which can then never pay. All callers try the ids in the

@@ -181,6 +181,25 @@ describe.each([1, 4])('with %i partitions, every client', (partitions) => {
       await expectAnswer(driver, { ...refund, amount: '1600', ledger: 'JPY' }, { moved: ['1600', '10.00'] });
     }));
 
+  test.each([true, false])('settles after a void and a capture, if the void came first: %s', async (isVoidFirst) => {
+    for (const first of drivers) {
+      const { step, available, owner } = await newReservation('send');
+      const of = `both-${step.of}`;
+      await client.voidTransaction(step.of);
+      // The grant holds 120 and the owner 80, so each of the next two requests ends one hold.
+      const parties = { from: [{ account: owner, grants: true }], to: [{ account: 'used' }] };
+      await client.send({ id: of, amount: '200', ...parties, pending: true });
+      if (isVoidFirst) await client.voidTransaction(of, { amount: '80' });
+      await client.postTransaction(of, { amount: '120', keepRest: true });
+      if (!isVoidFirst) await client.voidTransaction(of, { amount: '80' });
+      const settle = { ...step, of, amount: '30' };
+      const refusal = { refused: 'pending_transfer_already_posted' };
+      await expectAnswer(first, settle, isVoidFirst ? { posted: '0.00', sent: '30.00', replayed: false } : refusal);
+      await forAll((driver) => expectAnswer(driver, settle, isVoidFirst ? { sent: '30.00', replayed: true } : refusal));
+      expect(await available()).toEqual([isVoidFirst ? 470 : 500, 0]);
+    }
+  });
+
   describe.each(['hold', 'send'])('settles a %s', (kind) => {
     test.each([
       [false, 0, 0],

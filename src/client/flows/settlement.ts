@@ -37,6 +37,7 @@ const RELEASE_POLL_MS = 50;
 const MAX_SEND_IDS = 100;
 /** The refusals of a forced send that burn its id, and whose cause the caller can remove. */
 const ACCOUNT_REFUSAL = /^(debit|credit)_account_(not_found|closed)$/;
+const ALREADY_ENDED = /^pending_transfer_already_(posted|voided)$/;
 /** The refusals of a repeated transfer whose flags are those of the original. */
 const SAME_FLAGS = /^exists_with_different_(?!flags$)/;
 
@@ -189,23 +190,40 @@ class Settler {
   /** If it is too late for a post, the id may already belong to the send of an earlier call. */
   private async isTooLate({ result }: Outcome): Promise<boolean> {
     if (result === 'pending_transfer_expired') return true;
-    if (result !== 'exists_with_different_transfers' && result !== 'pending_transfer_already_posted') return false;
+    if (result !== 'exists_with_different_transfers' && !ALREADY_ENDED.test(result)) return false;
     const { hasExpired, holds } = await this.reread();
     return (hasExpired && result === 'exists_with_different_transfers') || this.areUsedUp(holds);
   }
 
   /**
-   * Returns whether posts with `keep_rest` have ended all holds, so that none of them was meant as the last charge. A lookup
+   * Returns whether posts with `keep_rest` have used up the holds, so that none of them was meant as the last charge. A lookup
    * does not show that flag, but a repeat of the post compares it first, and cannot move anything.
    */
   private async areUsedUp(holds: readonly TransferView[]): Promise<boolean> {
+    if (!(await this.hasEndedWithPost(holds))) return false;
     for (const { id, hold } of holds) {
-      if (hold?.status !== 'posted') return false;
+      if (hold?.status !== 'posted') continue;
       const repeat = { id: hold.resolvedBy, amount: hold.amount, keepRest: true } as const;
       const { result } = await this.host.step((client, options) => client.post(id, repeat, options));
       if (result !== 'ok' && !SAME_FLAGS.test(result)) return false;
     }
     return true;
+  }
+
+  /** A void that came before the last post has only made the reservation smaller. */
+  private async hasEndedWithPost(holds: readonly TransferView[]): Promise<boolean> {
+    const statuses = new Set(holds.map(({ hold }) => hold?.status));
+    if (!statuses.has('posted') || statuses.has('pending') || statuses.has('expired')) return false;
+    if (!statuses.has('voided')) return true;
+    let [lastPost, lastVoid] = [0, 0];
+    for (const { hold } of holds) {
+      const { timestamp } = await this.host.step((client, options) =>
+        client.getTransfer(hold!.resolvedBy, { ...options, pageSize: 1 }),
+      );
+      if (hold!.status === 'posted') lastPost = Math.max(lastPost, timestamp);
+      else lastVoid = Math.max(lastVoid, timestamp);
+    }
+    return lastVoid < lastPost;
   }
 
   /** The ledger releases a hold a moment after its expiry. Until then, a send could not use the reserved money. */

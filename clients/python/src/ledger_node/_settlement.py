@@ -29,7 +29,7 @@ from ._ids import Id, derived_id, id_text
 from ._inputs import Annotations, Destination, Details, Divide, Source, add_details, send_request
 from ._money import MoneyCalls
 from ._values import Amount, amount_text, seconds
-from ._views import PastTransfer, Receipt
+from ._views import Hold, PastTransfer, Receipt
 from .proto import ledger_pb2 as pb
 
 _RELEASE_POLL_SECONDS = 0.05
@@ -288,19 +288,22 @@ class _Settler:
     async def _is_too_late(self, refusal: errors.Refused) -> bool:
         """If it is too late for a post, the id may already belong to the send of an earlier call."""
         is_id_used = refusal.result == "exists_with_different_transfers"
-        if not is_id_used and refusal.result != "pending_transfer_already_posted":
+        has_ended = refusal.result in ("pending_transfer_already_posted", "pending_transfer_already_voided")
+        if not is_id_used and not has_ended:
             return refusal.result == "pending_transfer_expired"
         now = await self._reread()
         return (is_id_used and now.has_expired) or await self._are_used_up(now.holds)
 
     async def _are_used_up(self, holds: list[PastTransfer]) -> bool:
-        """Returns whether posts with `keep_rest` have ended all holds, so that none was meant as the last charge.
+        """Returns whether posts with `keep_rest` have used up the holds, so that none was meant as the last charge.
 
         A lookup does not show that flag, but a repeat of the post compares it first, and cannot move anything.
         """
+        if not await self._has_ended_with_post([transfer.hold for transfer in holds if transfer.hold]):
+            return False
         for transfer in holds:
             if (hold := transfer.hold) is None or hold.status != "posted":
-                return False
+                continue
             try:
                 timeout = self._time_left()
                 await self._client.post(transfer.id, hold.amount, id=hold.resolved_by, keep_rest=True, timeout=timeout)
@@ -308,6 +311,17 @@ class _Settler:
                 if not _SAME_FLAGS.match(refusal.result):
                     return False
         return True
+
+    async def _has_ended_with_post(self, holds: list[Hold]) -> bool:
+        """A void that came before the last post has only made the reservation smaller."""
+        statuses = {hold.status for hold in holds}
+        if statuses != {"posted", "voided"}:
+            return statuses == {"posted"}
+        last = {"posted": 0, "voided": 0}
+        for hold in holds:
+            ending = await self._client.get_transfer(cast(str, hold.resolved_by), timeout=self._time_left())
+            last[hold.status] = max(last[hold.status], ending.message.timestamp)
+        return last["voided"] < last["posted"]
 
     async def _until_released(self) -> None:
         """The ledger releases a hold a moment after its expiry. Until then, a send could not use the reserved money."""
