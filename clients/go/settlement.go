@@ -367,7 +367,7 @@ func (s *settler) sendIfTooLate(ctx context.Context, refusal error, cost *big.In
 		switch {
 		case err != nil:
 			return nil, err
-		case hasEnded || isIDUsed && !now.hasExpired:
+		case (hasEnded || isIDUsed) && !now.hasExpired:
 			return s.sendIfUsedUp(ctx, refusal, now.holds, cost)
 		case now.held.Sign() == 0:
 			return s.send(ctx, "settle", cost)

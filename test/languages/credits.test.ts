@@ -200,6 +200,25 @@ describe.each([1, 4])('with %i partitions, every client', (partitions) => {
     }
   });
 
+  test('settles at no cost after a capture has ended one hold and the other has expired', async () => {
+    for (const first of drivers) {
+      const { step, available, owner } = await newReservation('send');
+      const of = `late-${step.of}`;
+      await client.voidTransaction(step.of);
+      const parties = { from: [{ account: owner, grants: true }], to: [{ account: 'used' }] };
+      await client.send({ id: of, amount: '200', ...parties, pending: true, timeoutMs: 86_400_000 });
+      await client.postTransaction(of, { amount: '120', keepRest: true });
+      await client.adjust((await client.getTransaction(of)).transfers[1]!.id, { timeoutMs: 1 });
+      while ((await client.getTransaction(of)).held !== '0.00') await client.balance(owner);
+      const settle = { ...step, of, amount: '0' };
+      await expectAnswer(first, settle, { posted: '0.00', sent: '0.00', replayed: false });
+      await forAll((driver) => expectAnswer(driver, settle, { sent: '0.00', replayed: true }));
+      const refused = expect.stringMatching(/^exists_with_different_/);
+      await forAll((driver) => expectAnswer(driver, { ...settle, amount: '30' }, { refused }));
+      expect(await available()).toEqual([500, 0]);
+    }
+  });
+
   describe.each(['hold', 'send'])('settles a %s', (kind) => {
     test.each([
       [false, 0, 0],

@@ -187,12 +187,15 @@ class Settler {
     });
   }
 
-  /** If it is too late for a post, the id may already belong to the send of an earlier call. */
+  /**
+   * If it is too late for a post, the id may already belong to the send of an earlier call. The refusal of a void can be about
+   * another hold than the one that has expired.
+   */
   private async isTooLate({ result }: Outcome): Promise<boolean> {
     if (result === 'pending_transfer_expired') return true;
     if (result !== 'exists_with_different_transfers' && !ALREADY_ENDED.test(result)) return false;
     const { hasExpired, holds } = await this.reread();
-    return (hasExpired && result === 'exists_with_different_transfers') || this.areUsedUp(holds);
+    return hasExpired || this.areUsedUp(holds);
   }
 
   /**
@@ -213,7 +216,7 @@ class Settler {
   /** A void that came before the last post has only made the reservation smaller. */
   private async hasEndedWithPost(holds: readonly TransferView[]): Promise<boolean> {
     const statuses = new Set(holds.map(({ hold }) => hold?.status));
-    if (!statuses.has('posted') || statuses.has('pending') || statuses.has('expired')) return false;
+    if (!statuses.has('posted') || statuses.has('pending')) return false;
     if (!statuses.has('voided')) return true;
     let [lastPost, lastVoid] = [0, 0];
     for (const { hold } of holds) {

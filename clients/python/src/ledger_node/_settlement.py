@@ -287,12 +287,11 @@ class _Settler:
 
     async def _is_too_late(self, refusal: errors.Refused) -> bool:
         """If it is too late for a post, the id may already belong to the send of an earlier call."""
-        is_id_used = refusal.result == "exists_with_different_transfers"
         has_ended = refusal.result in ("pending_transfer_already_posted", "pending_transfer_already_voided")
-        if not is_id_used and not has_ended:
+        if not has_ended and refusal.result != "exists_with_different_transfers":
             return refusal.result == "pending_transfer_expired"
         now = await self._reread()
-        return (is_id_used and now.has_expired) or await self._are_used_up(now.holds)
+        return now.has_expired or await self._are_used_up(now.holds)
 
     async def _are_used_up(self, holds: list[PastTransfer]) -> bool:
         """Returns whether posts with `keep_rest` have used up the holds, so that none was meant as the last charge.
