@@ -367,7 +367,8 @@ func (s *settler) sendIfTooLate(ctx context.Context, refusal error, cost *big.In
 		switch {
 		case err != nil:
 			return nil, err
-		case (hasEnded || isIDUsed) && !now.hasExpired:
+		// A void can find that the holds have ended although one has timed out, which a lookup shows only after its release.
+		case (hasEnded && now.held.Sign() == 0 || isIDUsed) && !now.hasExpired:
 			return s.sendIfUsedUp(ctx, refusal, now.holds, cost)
 		case now.held.Sign() == 0:
 			return s.send(ctx, "settle", cost)

@@ -1,5 +1,5 @@
 /** What can go wrong between the steps of a settlement. test/languages/credits.test.ts has the results in all clients. */
-import { LedgerClient, LedgerError, type SettleInput, uuidV7 } from '../../src/client';
+import { type FlowOutcome, LedgerClient, LedgerError, type SettleInput, uuidV7 } from '../../src/client';
 import { type EmbeddedLedger } from '../../src/embedded';
 import { startLedger } from '../support/embedded-ledger';
 
@@ -61,7 +61,7 @@ test('a failed send of the rest is not reported as nothing done, and a repeat fi
   await expect(settle('150')).rejects.toMatchObject({
     outcomeUnknown: true,
     id: job,
-    message: expect.stringMatching(/was posted.*NO_LEADER.*Call settle again/),
+    message: expect.stringMatching(/was posted.*NO_LEADER: "Nothing was done.*Call settle again/),
   });
   expect(await settle('100')).toMatchObject({ result: 'exists_with_different_labels', posted: '0.00', sent: '0.00' });
   expect(await settle('150.0')).toMatchObject({ result: 'ok', replayed: false, posted: '100.00', sent: '50.00' });
@@ -114,11 +114,131 @@ test.each([
   expect(await balances()).toEqual([left, '500.00']);
 });
 
+describe('a single hold', () => {
+  const hold = (timeoutMs = DAY_MS) =>
+    client.hold({ id: job, debitAccount: owner, creditAccount: 'used', amount: '100', timeoutMs });
+
+  test.each([
+    ['0', '0.00', '0.00', 1, '500.00'],
+    ['40', '40.00', '0.00', 1, '460.00'],
+    ['100', '100.00', '0.00', 1, '400.00'],
+    ['150', '100.00', '50.00', 2, '350.00'],
+  ])('is settled between its own accounts for %s', async (cost, posted, sent, count, left) => {
+    await hold();
+    for (const replayed of [false, true]) {
+      const settlement = await client.settle(job, { cost });
+      expect(settlement).toMatchObject({ result: 'ok', message: '', replayed, posted, sent });
+      expect(settlement.transactions).toHaveLength(count);
+    }
+    expect(await balances()).toEqual(['120.00', left]);
+  });
+
+  test('is charged with a send after its expiry', async () => {
+    const { timestamp } = await hold(1);
+    while (Date.now() * 1000 <= timestamp + 2000) await client.balance('used');
+    expect(await client.settle(job, { cost: '40' })).toMatchObject({ result: 'ok', posted: '0.00', sent: '40.00' });
+    expect(await balances()).toEqual(['120.00', '460.00']);
+  });
+});
+
+test('a cost of zero uses up the id if a capture has ended one hold and the other has expired', async () => {
+  await reserve('200');
+  await client.postTransaction(job, { amount: '120', keepRest: true });
+  await expire();
+  const sends = jest.spyOn(client, 'send');
+  expect(await settle('0')).toMatchObject({ result: 'ok', posted: '0.00', sent: '0.00' });
+  expect(sends.mock.calls.map(([{ to }]) => to)).toEqual([parties().to]);
+  expect((await settle('30')).result).toBe('exists_with_different_transfers');
+  expect(await balances()).toEqual(['0.00', '500.00']);
+});
+
+test('a cost of zero voids the hold that has not expired, and another cost is then refused', async () => {
+  await reserve('200');
+  await expire(1);
+  while ((await client.getTransaction(job)).held !== '80.00') await client.balance(owner);
+  expect((await settle('0')).result).toBe('ok');
+  expect((await settle('30')).result).toBe('exists_with_different_transfers');
+  expect(await balances()).toEqual(['120.00', '500.00']);
+});
+
+test('another cost is refused after a cost of zero, if a capture has used up the first hold', async () => {
+  await reserve('200');
+  await client.postTransaction(job, { amount: '120', keepRest: true });
+  expect((await settle('0')).result).toBe('ok');
+  expect((await settle('30')).result).toBe('exists_with_different_transfers');
+  expect(await balances()).toEqual(['0.00', '500.00']);
+});
+
+test('captures with labels use up a reservation, in any order of its holds', async () => {
+  const from = [{ account: grant, max: '120' }, { account: owner, max: '30' }, { account: 'issued' }];
+  await client.send({ id: job, amount: '230', ...parties(), from, pending: true });
+  const [first, second, third] = (await client.getTransaction(job)).transfers.map(({ id }) => id);
+  await client.post(second!, { amount: '30', keepRest: true, labels: { step: '1' } });
+  await client.void(third!);
+  await client.post(first!, { amount: '120', keepRest: true, labels: { step: '2' } });
+  expect(await settle('20')).toMatchObject({ result: 'ok', sent: '20.00' });
+});
+
+test('if a hold and a send have the same id, from decides which is settled', async () => {
+  await reserve('100');
+  await client.hold({ id: job, debitAccount: owner, creditAccount: 'used', amount: '7' });
+  expect(await settle('100')).toMatchObject({ result: 'ok', posted: '100.00' });
+  expect((await client.getTransfer(job)).hold?.status).toBe('pending');
+});
+
+test.each([
+  ['void 80, post 120, post 30', 'ok', '450.00'],
+  ['post 120, void 80, post 30', 'ok', '450.00'],
+  ['post 120, post 30, void 80', 'pending_transfer_already_posted', '470.00'],
+  ['void 80, post 120, void 30', 'pending_transfer_already_posted', '500.00'],
+])('the last step of "%s" decides whether the reservation is used up', async (steps, result, left) => {
+  const from = [{ account: grant, max: '120' }, { account: owner, max: '30' }, { account: 'issued' }];
+  await client.send({ id: job, amount: '230', ...parties(), from, pending: true });
+  for (const [action, amount] of steps.split(', ').map((step) => step.split(' ') as [string, string])) {
+    const { result: stepResult } = await (action === 'void'
+      ? client.voidTransaction(job, { amount, divide: 'in_order' })
+      : client.postTransaction(job, { amount, divide: 'in_order', keepRest: true }));
+    expect(stepResult).toBe('ok');
+  }
+  expect((await settle('20')).result).toBe(result);
+  expect(await balances()).toEqual(['0.00', left]);
+});
+
+test('each repeat after a refusal for a closed account uses one more id, and only one of them pays', async () => {
+  await reserve('100');
+  await expire();
+  while ((await client.getTransaction(job)).held !== '0.00') await client.balance(owner);
+  await client.updateAccounts([{ account: owner, closed: true }]);
+  const sends = jest.spyOn(client, 'send');
+  for (const count of [1, 3]) {
+    const refusal = await settle('150');
+    expect(refusal).toMatchObject({ result: 'debit_account_closed', replayed: false, sent: '0.00' });
+    expect(refusal.message).toBe(refusal.transactions[0]!.message);
+    expect(sends).toHaveBeenCalledTimes(count);
+  }
+  await client.updateAccounts([{ account: owner, closed: false }]);
+  for (const replayed of [false, true])
+    expect(await settle('150')).toMatchObject({ result: 'ok', replayed, sent: '150.00' });
+  expect(await balances()).toEqual(['0.00', '470.00']);
+});
+
+test('a settlement tries at most 100 ids', async () => {
+  await reserve('100');
+  await client.updateAccounts([{ account: owner, closed: true }]);
+  const refusal = (await settle('150')).transactions[1] as FlowOutcome;
+  const sends = jest.spyOn(client, 'send').mockRejectedValue(new Error('The settlement has tried too many ids.'));
+  for (let i = 0; i < 100; i++) sends.mockResolvedValueOnce({ ...refusal, replayed: true });
+  expect((await settle('150')).result).toBe('debit_account_closed');
+  expect(new Set(sends.mock.calls.map(([{ id }]) => id)).size).toBe(100);
+});
+
 describe('a reservation that found nothing to hold', () => {
   test('is charged once with a forced send, which uses credits that have arrived since', async () => {
     await client.send({ amount: 'all', ...parties() });
     expect(await reserve('all')).toMatchObject({ result: 'ok', transfers: [] });
     await client.transfer({ debitAccount: 'issued', creditAccount: grant, amount: '10' });
+    for (const empty of [{ from: [] }, { to: [] }])
+      await expect(settle('25', empty)).rejects.toThrow('from and to must name accounts');
     for (const replayed of [false, true])
       expect(await settle('25')).toMatchObject({ result: 'ok', replayed, posted: '0.00', sent: '25.00' });
     expect((await settle('0')).result).toBe('exists_with_different_transfers');
@@ -195,6 +315,21 @@ describe('with several destinations', () => {
   ])('%j is refused for a cost of %s', async (first, cost) => {
     await expect(settle(cost, await reserveFor(first))).rejects.toMatchObject({ details: { field: 'input.to' } });
     expect((await client.getTransaction(job)).held).toBe('200.00');
+  });
+
+  test('a fixed amount applies to the whole cost once one hold has expired', async () => {
+    const sides = await reserveFor({ amount: '150' });
+    await expire(1);
+    while ((await client.getTransaction(job)).held === '200.00') await client.balance(owner);
+    expect(await settle('300', sides)).toMatchObject({ result: 'ok', sent: '300.00' });
+    expect(await received()).toEqual([150, 150]);
+  });
+
+  test('a source with a max that paid nothing of the reservation can pay the rest', async () => {
+    const sides = await reserveFor({ share: '80%' }, [{ account: owner }]);
+    const from = [{ account: grant, max: '50' }, { account: owner }];
+    expect(await settle('300', { ...sides, from })).toMatchObject({ result: 'ok', sent: '100.00' });
+    expect(await balances()).toEqual(['70.00', '250.00']);
   });
 
   test('a source does not pay its max twice', async () => {
@@ -327,6 +462,8 @@ test('wrong arguments are refused before anything is posted', async () => {
     [() => client.settle(`${job}-paid`, { cost: '1' }), 'reservation'],
   ] as const)
     await expect(call()).rejects.toMatchObject({ reason: 'INVALID_ARGUMENT', details: { field } });
+  await expect(settle('1,5')).rejects.toThrow('The cost must be a plain decimal');
+  await expect(client.settle(job, { cost: '1' })).rejects.toThrow('is a send or a transaction');
   await expect(client.settle('unknown', { cost: '1' })).rejects.toMatchObject({ code: 'NOT_FOUND' });
   expect((await client.getTransaction(job)).held).toBe('100.00');
 });

@@ -208,8 +208,8 @@ describe.each([1, 4])('with %i partitions, every client', (partitions) => {
       const parties = { from: [{ account: owner, grants: true }], to: [{ account: 'used' }] };
       await client.send({ id: of, amount: '200', ...parties, pending: true, timeoutMs: 86_400_000 });
       await client.postTransaction(of, { amount: '120', keepRest: true });
-      await client.adjust((await client.getTransaction(of)).transfers[1]!.id, { timeoutMs: 1 });
-      while ((await client.getTransaction(of)).held !== '0.00') await client.balance(owner);
+      const { timestamp } = await client.adjust((await client.getTransaction(of)).transfers[1]!.id, { timeoutMs: 1 });
+      while (Date.now() * 1000 <= timestamp + 2000) await client.balance(owner);
       const settle = { ...step, of, amount: '0' };
       await expectAnswer(first, settle, { posted: '0.00', sent: '0.00', replayed: false });
       await forAll((driver) => expectAnswer(driver, settle, { sent: '0.00', replayed: true }));

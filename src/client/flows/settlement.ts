@@ -187,13 +187,12 @@ class Settler {
     });
   }
 
-  /**
-   * If it is too late for a post, the id may already belong to the send of an earlier call. The refusal of a void can be about
-   * another hold than the one that has expired.
-   */
+  /** If it is too late for a post, the id may already belong to the send of an earlier call. */
   private async isTooLate({ result }: Outcome): Promise<boolean> {
     if (result === 'pending_transfer_expired') return true;
-    if (result !== 'exists_with_different_transfers' && !ALREADY_ENDED.test(result)) return false;
+    // A void can get this refusal although another hold has timed out, which a lookup shows only after its release.
+    if (ALREADY_ENDED.test(result)) await this.untilReleased();
+    else if (result !== 'exists_with_different_transfers') return false;
     const { hasExpired, holds } = await this.reread();
     return hasExpired || this.areUsedUp(holds);
   }

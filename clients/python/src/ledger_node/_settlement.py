@@ -287,8 +287,10 @@ class _Settler:
 
     async def _is_too_late(self, refusal: errors.Refused) -> bool:
         """If it is too late for a post, the id may already belong to the send of an earlier call."""
-        has_ended = refusal.result in ("pending_transfer_already_posted", "pending_transfer_already_voided")
-        if not has_ended and refusal.result != "exists_with_different_transfers":
+        if refusal.result in ("pending_transfer_already_posted", "pending_transfer_already_voided"):
+            # A void can get this refusal although another hold has timed out, which a lookup shows only later.
+            await self._until_released()
+        elif refusal.result != "exists_with_different_transfers":
             return refusal.result == "pending_transfer_expired"
         now = await self._reread()
         return now.has_expired or await self._are_used_up(now.holds)
