@@ -3,8 +3,11 @@ package ledger
 import (
 	"testing"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/reflect/protoregistry"
+
+	"ledger-node/clients/go/ledgerv1"
 )
 
 func TestMarkedFieldsNeedTheirVersion(t *testing.T) {
@@ -34,6 +37,17 @@ func TestMarkedFieldsNeedTheirVersion(t *testing.T) {
 		}
 		if got := requiredRules(message); got != rule.version {
 			t.Errorf("%s needs version %d, want %d", rule.name, got, rule.version)
+		}
+	}
+}
+
+func TestMarkedValuesNeedTheirVersionOnlyInTheirField(t *testing.T) {
+	for request, want := range map[*ledgerv1.FollowUpRequest]uint32{
+		{Divide: proto.String("per_payee")}:                 8,
+		{Id: "per_payee", Divide: proto.String("in_order")}: 6,
+	} {
+		if got := requiredRules(request.ProtoReflect()); got != want {
+			t.Errorf("%v needs version %d, want %d", request, got, want)
 		}
 	}
 }

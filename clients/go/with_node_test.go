@@ -110,6 +110,13 @@ func TestWithANode(t *testing.T) {
 		}
 	})
 
+	t.Run("a balance with grants passes on its consistency", func(t *testing.T) {
+		_, err := client.BalanceWithGrants(t.Context(), "nobody", ledger.AtLeast("no token"))
+		if status.Code(err) != codes.InvalidArgument {
+			t.Error(err)
+		}
+	})
+
 	t.Run("a journal needs a projection", func(t *testing.T) {
 		err := client.Journal(t.Context(), &ledgerv1.ExportJournalRequest{Ledger: "USD", Format: "hledger"}, io.Discard)
 		if !errors.Is(err, ledger.ReasonNoProjection) {

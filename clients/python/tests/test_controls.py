@@ -3,6 +3,7 @@ from google.protobuf import descriptor_pool, json_format, message_factory
 
 from ledger_node._controls import required_rules
 from ledger_node._field_rules import FIELD_RULES
+from ledger_node.proto.ledger_pb2 import FollowUpRequest
 
 
 @pytest.mark.parametrize("name", FIELD_RULES)
@@ -17,3 +18,8 @@ def test_a_marked_field_needs_its_version(name: str) -> None:
     message = json_format.ParseDict({field.name: [value] if is_list else value}, message_class())
     assert required_rules(message) == version
     assert required_rules(json_format.ParseDict({field.name: unless}, message_class())) == 0
+
+
+def test_a_marked_value_needs_its_version_only_in_its_field() -> None:
+    assert required_rules(FollowUpRequest(divide="per_payee")) == 8
+    assert required_rules(FollowUpRequest(id="per_payee", divide="in_order")) == 6

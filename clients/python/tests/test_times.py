@@ -31,5 +31,6 @@ class TimesTest(unittest.TestCase):
         self.assertEqual(second, microseconds(datetime.fromisoformat("2025-11-02T01:30-05:00")))
 
     def test_a_grant_cannot_expire_at_the_time_that_means_never(self) -> None:
-        with self.assertRaisesRegex(ValueError, "must be after 1970-01-01"):
-            grant_message(Grant("c7", expires_at=date(1970, 1, 1)))
+        for day in date(1970, 1, 1), date(1969, 12, 31):
+            with self.assertRaisesRegex(ValueError, "must be after 1970-01-01"):
+                grant_message(Grant("c7", expires_at=day))
