@@ -10,6 +10,7 @@ const JUNE = Date.UTC(2099, 5, 1) * 1000;
 const folder = mkdtempSync(join(tmpdir(), 'ledger-grants-'));
 const refused = join(folder, 'refused');
 let target: EmbeddedLedger;
+let number = 0;
 
 beforeAll(async () => {
   target = await startLedger();
@@ -40,14 +41,14 @@ test('a table opens owners and their grants, with dates in its own format and zo
 
 test('a JSON row has the columns, or the object of the HTTP API', async () => {
   const rows = [
-    { name: 'c:flat', grant_of: 'c', grant_expires_at: JUNE, grant_priority: 3 },
+    { name: 'c:flat', grant_of: 'c', grant_expires_at: JUNE, grant_priority: 100 },
     { name: 'c:nested', grant: { of: 'c', expires_at: '2099-06-01T00:00:00Z', priority: 3 } },
     { name: 'c:forever', grant: { of: 'c', expires_at: null } },
     { name: 'c:plain', grant: null },
   ];
   expect(await importText(JSON.stringify(rows))).toMatchObject({ exitCode: 0 });
   expect(await termsOf(...rows.map(({ name }) => name))).toEqual([
-    ['c', JUNE, 3],
+    ['c', JUNE, 100],
     ['c', JUNE, 3],
     ['c', undefined, 50],
     undefined,
@@ -58,6 +59,7 @@ test.each<[object, string]>([
   [{ grant_priority: 0 }, 'grant_of is missing'],
   [{ grant_expires_at: JUNE }, 'grant_of is missing'],
   [{ grant: {} }, 'grant must be an object such as'],
+  [{ grant: { priority: 1 } }, 'grant must be an object such as'],
   [{ grant: 'c' }, 'grant must be an object such as'],
   [{ grant: { of: 'c', expires: JUNE } }, 'is not a known column'],
   [{ grant: { of: 'c', priority: 101 } }, 'grant_priority must be from 0 to 100'],
@@ -66,9 +68,16 @@ test.each<[object, string]>([
   [{ grant: { of: 'c' }, grant_of: 'c' }, 'another column already sets this field'],
   [{ grant_of: 'c:bad:owner' }, 'grant_invalid'],
 ])('a row with %j opens no account', async (fields, message) => {
-  expect(await importText(`${JSON.stringify({ name: 'c:bad', ...fields })}\n`)).toMatchObject({ exitCode: 1 });
+  const name = `c:bad-${++number}`;
+  expect(await importText(`${JSON.stringify({ name, ...fields })}\n`)).toMatchObject({ exitCode: 1 });
   expect(await readFile(refused, 'utf8')).toContain(message);
-  expect(await target.client.accountHandles(['c:bad'])).toEqual([]);
+  expect(await target.client.accountHandles([name])).toEqual([]);
+});
+
+test('a transfer has no grant', async () => {
+  const row = { id: 'paid', from: 'c', to: 'other', amount: '1', grant: 'c' };
+  expect(await importText(`${JSON.stringify(row)}\n`)).toMatchObject({ exitCode: 1 });
+  expect(await readFile(refused, 'utf8')).toContain('is not a known column');
 });
 
 test('a grant that precedes its owner is refused, and can be imported from the refused rows', async () => {
@@ -97,6 +106,30 @@ test.each([
   const table = `name,${column},grant_expires_at,grant_priority\nc:${column},c,2099-06-01,7\n`;
   expect(await importText(table, ...options)).toMatchObject({ exitCode: 0 });
   expect(await termsOf(`c:${column}`)).toEqual([['c', JUNE, 7]]);
+});
+
+test('a table without owners can use the title of a term for another field', async () => {
+  const table = 'name,grant_priority\nc:ranked,7\n';
+  expect(await importText(table, '--map', 'user_data=grant_priority')).toMatchObject({ exitCode: 0 });
+  expect(await termsOf('c:ranked')).toEqual([undefined]);
+});
+
+test('a table that opens grants still ignores its other columns', async () => {
+  const table = 'name,customer,labels\nc:unlabelled,c,none\n';
+  expect(await importText(table, '--map', 'grant_of=customer', '--ignore-columns')).toMatchObject({ exitCode: 0 });
+  expect(await termsOf('c:unlabelled')).toEqual([['c', undefined, 50]]);
+});
+
+test.each([[[]], [['--details']]])('an export with the options %j opens its grants again', async (options) => {
+  const owner = `exported-${++number}x`;
+  const grant = { of: owner, expiresAt: JUNE + 7, priority: 0 };
+  await target.client.openAccounts(
+    [{ name: owner }, { name: `${owner}:a`, grant }].map((one) => ({ ledger: 'USD', ...one })),
+  );
+  const list = ['account', 'list', '--prefix', owner, ...options];
+  const { stdout } = await ledger(['--addr', target.address, '--output', 'csv', ...list]);
+  expect(await importText(stdout.replaceAll(owner, `new-${owner}`))).toMatchObject({ exitCode: 0 });
+  expect(await termsOf(`new-${owner}:a`)).toEqual([[`new-${owner}`, JUNE + 7, 0]]);
 });
 
 test('an export of version 0.6 is still recognized', async () => {
