@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { type LedgerClient } from '../../src/client';
-import { Rules } from '../../src/ledger/rules-versions';
+import { Rules, RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { DirectorySource } from '../../src/offline/directory-source';
+import { NewPartition } from '../../src/offline/repartition/new-partition';
 import { repartition } from '../../src/offline/repartition/repartition';
 import { NodeFiles } from '../../src/platform/node-files';
 import { polledEvents } from '../events/event-ledger';
@@ -23,8 +24,12 @@ function newCluster(): NodesInProcess {
   return clusters[clusters.push(new NodesInProcess()) - 1]!;
 }
 
-async function whileRunning(cluster: NodesInProcess, work: (client: LedgerClient) => Promise<unknown>): Promise<void> {
-  await cluster.start('a', new Rules());
+async function whileRunning(
+  cluster: NodesInProcess,
+  work: (client: LedgerClient) => Promise<unknown>,
+  rules = new Rules(),
+): Promise<void> {
+  await cluster.start('a', rules);
   await eventually('the partitions', () => portOf(cluster.node('a')).cluster.readiness().ready);
   const client = await cluster.client('a');
   await work(client).finally(() => client.close());
@@ -54,6 +59,8 @@ beforeAll(async () => {
     alerts = await alertsOf(client);
   });
 });
+
+afterEach(() => jest.restoreAllMocks());
 
 afterAll(async () => {
   for (const cluster of clusters) await cluster.close();
@@ -89,4 +96,14 @@ test('if the names have no key, the command recommends names with one', async ()
     client.openAccounts([{ name: 'c7' }, ...grants].map((account) => ({ ledger: 'USD', ...account }))),
   );
   await expect(divide(from, newCluster(), 4, true)).rejects.toThrow(/its owner "c7".*placement key in both names/);
+});
+
+test('a ledger under rules version 7 stays under them, so that an older program can run it', async () => {
+  const [from, to, rules] = [newCluster(), newCluster(), new Rules(RULES_VERSIONS.slice(0, 7))];
+  await whileRunning(from, (client) => client.openAccounts([{ name: 'c7', ledger: 'USD' }]), rules);
+  const finish = jest.spyOn(NewPartition.prototype, 'finish');
+  await divide(from, to, 2, false);
+  await divide(from, newCluster(), 1, false);
+  expect(finish.mock.calls).toEqual([true, true, false].map((isPartitioned) => [7, isPartitioned, expect.anything()]));
+  await whileRunning(to, (client) => client.balance('c7'), rules);
 });

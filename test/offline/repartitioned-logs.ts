@@ -38,8 +38,12 @@ export async function repartitioned(
 }
 
 export async function logOf(partition: NewPartition): Promise<Buffer[]> {
-  const log: Buffer[] = [];
   partition.finish(RULES_VERSIONS.length, false, new OldRefusals());
+  return entriesOf(partition);
+}
+
+export async function entriesOf(partition: NewPartition): Promise<Buffer[]> {
+  const log: Buffer[] = [];
   const source = await partition.toBackupSource({} as BackupHeader, 0);
   for await (const { batches } of source.entries()) log.push(...batches);
   return log;
