@@ -17,6 +17,7 @@ export interface CommandOptions {
   readonly environment?: Readonly<Record<string, string>>;
   /** Called with each piece of text as it is written to stdout. */
   readonly onOutput?: (text: string) => void;
+  readonly continueIfStdoutCloses?: () => void;
 }
 
 /** Runs `ledger` in this process, with in-memory streams instead of a terminal. */
@@ -33,7 +34,7 @@ export async function ledger(args: readonly string[], options: CommandOptions = 
     colors: false,
     environment,
     signal,
-    continueIfStdoutCloses: () => undefined,
+    continueIfStdoutCloses: options.continueIfStdoutCloses ?? (() => undefined),
   };
   const exitCode = await runLedger(args, terminal);
   const stdout = out.text();
