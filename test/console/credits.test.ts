@@ -46,6 +46,12 @@ async function fill(values: Record<string, string>): Promise<void> {
   for (const [label, value] of Object.entries(values)) await field(label).fill(value);
 }
 
+/** The new field takes the focus a moment later, and would get the text that is being typed elsewhere. */
+async function addPayee(index: number): Promise<void> {
+  await button('Split with another account').click();
+  await page.locator(`dialog [name="to-${index}"]:focus`).waitFor();
+}
+
 async function review(): Promise<void> {
   await button('Review').click();
   await button('Confirm').waitFor();
@@ -212,7 +218,8 @@ function repayments(): void {
       await api('transfers', { id: `loan-${name}`, from: `loan:${name}`, to: 'loan:bank', amount });
     const repay = async (): Promise<void> => {
       await visit('accounts/loan:bank');
-      for (const name of ['New payment', 'Split with another account']) await button(name).click();
+      await button('New payment').click();
+      await addPayee(1);
       await field('Fill the payees only up to a balance').check();
       await fill({ Amount: 'all', 'To account': 'loan:fees', 'To account 2': 'loan:interest' });
       await fill({ 'Up to balance 1': '0', 'Up to balance 2': '-3' });
@@ -276,6 +283,192 @@ function currencies(): void {
     await review();
     await confirm();
     expect(await balancesOf('late:eur', 'late:jpy')).toEqual(['-70.00', '11126']);
+  });
+}
+
+/** Presses a button, and returns the body of the request that the form sends. */
+async function sentBy(name: string): Promise<any> {
+  const [request] = await Promise.all([page.waitForRequest((one) => one.method() === 'POST'), button(name).click()]);
+  return request.postDataJSON();
+}
+
+function sentGrants(): void {
+  let number = 0;
+  const begin = async (values: Record<string, string>): Promise<void> => {
+    await visit(`accounts/${encodeURIComponent('{terms}')}`);
+    await button('Open a grant').click();
+    await fill({ Name: ` ${++number} `, ...values });
+  };
+  beforeAll(() => api('accounts', { name: '{terms}', ledger: 'JPY' }));
+
+  test('a grant without a last day never expires, and has a whole priority of at most 100', async () => {
+    await begin({});
+    for (const Priority of ['', '1.5', '101']) {
+      await fill({ Priority });
+      await button('Open').click();
+      await page.getByText('The priority is a whole number').waitFor();
+    }
+    await fill({ Priority: '100' });
+    const { name, ledger, grant } = await sentBy('Open');
+    expect([name, ledger, grant]).toEqual([`{terms}:${number}`, 'JPY', { of: '{terms}', priority: 100 }]);
+    await untilHeading(`{terms}:${number} Grant`);
+    await untilLoaded(page);
+    expect(await button('Open a grant').count()).toBe(0);
+  });
+
+  test('the last day of a grant ends in the time zone of the console', async () => {
+    await visit('');
+    await page.evaluate(`localStorage.setItem('time-zone', 'Asia/Tokyo')`);
+    await begin({ 'Last day (Asia/Tokyo)': '2090-05-31' }).finally(() => page.evaluate('localStorage.clear()'));
+    expect(await sentBy('Open')).toMatchObject({
+      time_zone: 'Asia/Tokyo',
+      grant: { expires_at: '2090-06-01', priority: 50 },
+    });
+  });
+}
+
+function sentPayments(): void {
+  test('each payee gets its own part and limit, and only an owner of grants spends them', async () => {
+    await visit('accounts/credits:sold');
+    await button('New payment').click();
+    await field('Fill the payees only up to a balance').check();
+    for (const index of [1, 2, 3]) await addPayee(index);
+    await fill({ Amount: '10', 'To account': 'a', 'To account 2': 'b', 'To account 3': 'c', 'To account 4': 'd' });
+    await fill({
+      'Share 1': '10%',
+      'Up to balance 1': '1',
+      'Share 2': '2',
+      'Up to balance 2': '3',
+      'Up to balance 3': '4',
+    });
+    expect((await sentBy('Review')).send).toEqual({
+      amount: '10',
+      from: [{ account: 'credits:sold' }],
+      to: [
+        { account: 'a', share: '10%', up_to: '1' },
+        { account: 'b', amount: '2', up_to: '3' },
+        { account: 'c', up_to: '4' },
+        { account: 'd', share: 'remaining' },
+      ],
+    });
+  });
+
+  test('funding a grant names it only as the first payee, and one limit is enough to need a payee for the rest', async () => {
+    await visit(`accounts/${ACME}:plan`);
+    await button('Fund').click();
+    await addPayee(1);
+    expect([await field('To account').inputValue(), await field('To account 2').inputValue()]).toEqual([
+      '{acme}:plan',
+      '',
+    ]);
+    await field('Fill the payees only up to a balance').check();
+    await fill({ 'From account': 'a', Amount: '10', 'To account 2': 'b', 'Up to balance 1': '1', 'Share 2': '5' });
+    await button('Review').click();
+    await page.getByText('Add a payee for the rest').waitFor();
+  });
+
+  test('shares without limits need no payee for the rest', async () => {
+    await visit(`accounts/${ACME}`);
+    await page.getByText(/^Spendable\d/).waitFor();
+    await button('New payment').click();
+    await addPayee(1);
+    await fill({ Amount: '10', 'To account': 'a', 'To account 2': 'b', 'Share 1': '50%', 'Share 2': '5' });
+    expect((await sentBy('Review')).send).toEqual({
+      amount: '10',
+      from: [{ account: '{acme}', grants: true }],
+      to: [
+        { account: 'a', share: '50%' },
+        { account: 'b', amount: '5' },
+      ],
+    });
+  });
+}
+
+async function bookSales(): Promise<void> {
+  const pay = (text: string) => {
+    const [id, from, to, amount, kind] = text.split(' ');
+    return { id, from, to, amount, ...(kind && { kind }) };
+  };
+  for (const name of ['{c9}', 'card', 'shop', 'tax'])
+    await api('accounts', { name, ledger: 'CREDITS', min_balance: null });
+  await api('accounts', { name: '{c9}:may', ledger: 'CREDITS', grant: { of: '{c9}' } });
+  await api('transfers', pay('c9-may credits:given {c9}:may 1000'));
+  const sales = {
+    granted: ['g1 {c9}:may shop 60', 'g2 {c9} shop 40'],
+    plain: ['p1 card shop 60', 'p2 {c9} shop 40'],
+    direct: [
+      'd1 {c9}:may shop 60',
+      'd2 {c9} shop 20',
+      'd3 {c9}:may tax 10',
+      'd4 {c9} tax 10',
+      'd5 shop {c9} 1 pending',
+    ],
+    ungranted: ['u1 card shop 60', 'u2 {c9} shop 40', 'u3 shop {c9} 1 pending'],
+    passed: ['t1 {c9}:may shop 60', 't2 {c9} shop 40', 't3 shop tax 10', 't4 shop {c9} 1 pending'],
+  };
+  for (const [id, legs] of Object.entries(sales)) await api('transactions', { id, transfers: legs.map(pay) });
+  await exchange('sent');
+  await exchange('sent-held', { kind: 'pending' });
+  await exchange('sent-late', {}, [pay('delay sent-late:jpy sent-late:fx:jpy 15894 pending')]);
+}
+
+/** These cases end with the dry run, so they share their transactions. */
+function sentFollowUps(): void {
+  const begin = async (id: string, action = 'Refund'): Promise<void> => {
+    await visit(`transactions/${id}`);
+    await button(action).click();
+  };
+  beforeAll(bookSales);
+
+  test('a refund sends the division that was chosen, and otherwise none', async () => {
+    await begin('granted');
+    expect(Object.keys(await sentBy('Review')).sort()).toEqual(['amount', 'dry_run', 'request_id']);
+    await begin('granted');
+    await field('Division').selectOption('proportional');
+    expect(await sentBy('Review')).toMatchObject({ amount: '100', divide: 'proportional' });
+    await begin('plain');
+    await field('Pay back the last payer first').check();
+    expect(await sentBy('Review')).toMatchObject({ divide: 'in_order' });
+  });
+
+  test('the console remembers which payers are grants', async () => {
+    await visit('');
+    for (const id of ['granted', 'sent', 'granted', 'sent']) {
+      await page.evaluate(`location.hash = '#/transactions/${id}'`);
+      await untilHeading(new RegExp(id));
+      await untilLoaded(page);
+      expect(await page.getByText('Paid by grants').count()).toBe(id === 'granted' ? 1 : 0);
+    }
+  });
+
+  test.each([
+    ['sent', 'Refund'],
+    ['sent-held', 'Void'],
+    ['sent-held', 'Capture'],
+  ])('the amount of %s for %s begins as all that is left in the chosen ledger', async (id, action) => {
+    await begin(id, action);
+    await field('Enter').selectOption('EUR');
+    await fill({ 'Amount in EUR': '1' });
+    await field('Enter').selectOption('JPY');
+    expect(await sentBy('Review')).toMatchObject({ amount: '15894', ledger: 'JPY' });
+  });
+
+  test.each([
+    ['direct', 'd4 10, d2 20, d1 20'],
+    ['ungranted', 'u2 20, u1 30'],
+    ['passed', 't3 5, t2 20, t1 30'],
+  ])('half of the delayed sale %s is refunded as %s', async (id, expected) => {
+    await begin(id);
+    await fill({ 'Amount in CREDITS': '50' });
+    const reversals = (await sentBy('Review')).transfers.filter((one: any) => one.reverses);
+    expect(reversals.map((one: any) => `${one.reverses} ${one.amount}`).join(', ')).toBe(expected);
+  });
+
+  test('a delayed exchange is refunded by an amount in its second ledger', async () => {
+    await begin('sent-late');
+    await field('Enter').selectOption('JPY');
+    await fill({ 'Amount in JPY': '7947' });
+    expect((await sentBy('Review')).transfers.map((one: any) => one.amount)).toEqual(['0.75', '49.25', '7947', '7947']);
   });
 }
 
@@ -413,6 +606,11 @@ describeUnless(CHROMIUM ? undefined : 'there is no Chromium on PATH', 'credits a
   grants();
   repayments();
   currencies();
+  describe('what the forms send', () => {
+    sentGrants();
+    sentPayments();
+    sentFollowUps();
+  });
   baseCurrency();
   test('while the rules are held at version 7, the console works and says what is not available', checkHeldRules);
   test('a caller who may read only some accounts of a customer sees those, and no totals', checkPartialReader);
