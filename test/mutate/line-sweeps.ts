@@ -91,7 +91,52 @@ const SETTLEMENT: Record<string, Part[]> = {
   'src/client/flows/settlement.ts': ['endReservation', 'equivalentDivision'],
 };
 
-const PARTS = { ...SETTLEMENT, ...LEDGER, ...PARTITIONS, ...SERVICE, ...GRPC, ...HTTP, ...EVENTS, ...CLIENT };
+const IMPORT: Record<string, Part[]> = {
+  'src/books/import-files/formats/file-header.ts': ['opensGrants', /GRANT_COLUMNS\.includes/],
+  'src/books/import-files/grant-values.ts': ['withGrantColumns', 'grantOf'],
+  'src/books/import-files/row-columns.ts': ['readGrantPriority'],
+  'src/books/import-files/row-reader.ts': [/grant|flatEntries/i],
+};
+
+const REPARTITION: Record<string, Part[]> = {
+  'src/offline/repartition/balance-report.ts': [/grant &&/],
+  'src/offline/repartition/ledger-replay.ts': ['assertStaysWithOwner', /command\.grant|isFirstLeg/],
+  'src/offline/repartition/new-partition.ts': ['finish'],
+  'src/offline/repartition/repartition.ts': [/oldVersion/],
+  'src/offline/repartition/transfer-placer.ts': ['dependsOnTime', /dependsOnTime/],
+};
+
+const AUDIT: Record<string, Part[]> = {
+  'src/audit/history/ledger-rows.ts': ['isSameGrant', /isSameGrant/],
+};
+
+const COMPARISON: Record<string, Part[]> = {
+  'src/projection/compare/accounts.ts': [/grant_/],
+};
+
+const COMMAND: Record<string, Part[]> = {
+  'src/cli/ledger/commands/accounting.ts': [/unsweptGrants/],
+  'src/cli/ledger/commands/accounts.ts': [
+    'grantOf',
+    'listsGrant',
+    'grantRows',
+    'expiryCell',
+    /[gG]rant|[sS]pendable|unswept/,
+  ],
+  'src/cli/ledger/commands/cluster.ts': ['rulesText'],
+  'src/cli/ledger/commands/flows.ts': ['withGrants', /upTo|bound === ''|ledger, share/],
+  'src/cli/ledger/commands/transfers.ts': [/grants/],
+  'src/cli/ledger/dry-run.ts': [/[sS]pendable/],
+  'src/cli/ledger/export-rows.ts': [/withGrants/],
+};
+
+const SWEEP_COMMAND: Record<string, Part[]> = {
+  'src/cli/ledger/commands/sweep.ts': [/./],
+  'src/cli/ledger/grant-sweeper.ts': [/./],
+};
+
+const TOOLS = { ...IMPORT, ...REPARTITION, ...AUDIT, ...COMPARISON, ...COMMAND, ...SWEEP_COMMAND };
+const PARTS = { ...SETTLEMENT, ...LEDGER, ...PARTITIONS, ...SERVICE, ...GRPC, ...HTTP, ...EVENTS, ...CLIENT, ...TOOLS };
 
 const sweepOf = (parts: object, ...names: string[]): Sweep => ({
   files: Object.keys(parts),
@@ -107,6 +152,12 @@ export const SHARED_SWEEPS: readonly Sweep[] = [
   sweepOf(EVENTS, 'events/grant-events'),
   sweepOf(CLIENT, 'client/kinds-of-transfers'),
   sweepOf(SETTLEMENT, 'client/settlement'),
+  sweepOf(IMPORT, 'cli/ledger/import/grant-columns'),
+  sweepOf(REPARTITION, 'offline/repartition-short-logs', 'offline/repartition-grants'),
+  sweepOf(AUDIT, 'audit/ledger-rows'),
+  sweepOf(COMPARISON, 'projection/compared-grants'),
+  sweepOf(COMMAND, 'cli/ledger/grant-options'),
+  sweepOf(SWEEP_COMMAND, 'cli/ledger/grant-sweeper', 'cli/ledger/sweep'),
 ];
 
 /** Returns those of a shared file's mutants that are in its selected parts. */

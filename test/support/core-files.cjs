@@ -55,6 +55,16 @@ module.exports = [
   'client/settlement',
   'events/random-requests',
 
+  // Grants in the tools that copy, check and sweep a ledger
+  'audit/ledger-rows',
+  'cli/ledger/grant-options',
+  'cli/ledger/grant-sweeper',
+  'cli/ledger/import/grant-columns',
+  'cli/ledger/sweep',
+  'offline/repartition-grants',
+  'offline/repartition-short-logs',
+  'projection/compared-grants',
+
   // Serial order
   'api/grpc/write-order',
   'partitions/against-model',
