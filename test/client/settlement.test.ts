@@ -1,6 +1,8 @@
 /** What can go wrong between the steps of a settlement. test/languages/credits.test.ts has the results in all clients. */
 import { type FlowOutcome, LedgerClient, LedgerError, type SettleInput, uuidV7 } from '../../src/client';
 import { type EmbeddedLedger } from '../../src/embedded';
+import { derivedId } from '../../src/ledger/commands/derived-id';
+import { formatId, normaliseId } from '../../src/ledger/commands/identifiers';
 import { startLedger } from '../support/embedded-ledger';
 
 const DAY_MS = 86_400_000;
@@ -167,6 +169,26 @@ test('another cost is refused after a cost of zero, if a capture has used up the
   expect((await settle('0')).result).toBe('ok');
   expect((await settle('30')).result).toBe('exists_with_different_transfers');
   expect(await balances()).toEqual(['0.00', '500.00']);
+});
+
+test('an open hold stays if another request has used the id of the settlement', async () => {
+  await reserve('200');
+  await client.postTransaction(job, { amount: '120', keepRest: true });
+  await client.send({ id: formatId(derivedId(normaliseId(job)!, 'settle')), amount: '1', ...parties() });
+  expect((await settle('30')).result).toBe('exists_with_different_transfers');
+  expect((await client.getTransaction(job)).held).toBe('80.00');
+});
+
+test('nothing is charged if one transaction has captured one hold and then voided the other', async () => {
+  await reserve('200');
+  const [first, second] = (await client.getTransaction(job)).transfers.map(({ id }) => id);
+  const { result } = await client.transaction({
+    transfers: [
+      { kind: 'post', pendingId: first!, amount: '120', keepRest: true },
+      { kind: 'void', pendingId: second! },
+    ],
+  });
+  expect([result, (await settle('30')).result]).toEqual(['ok', 'pending_transfer_already_posted']);
 });
 
 test('captures with labels use up a reservation, in any order of its holds', async () => {

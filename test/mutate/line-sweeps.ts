@@ -88,7 +88,7 @@ const CLIENT: Record<string, Part[]> = {
 };
 
 const SETTLEMENT: Record<string, Part[]> = {
-  'src/client/flows/settlement.ts': ['endReservation', 'equivalentDivision'],
+  'src/client/flows/settlement.ts': [/./],
 };
 
 const IMPORT: Record<string, Part[]> = {
