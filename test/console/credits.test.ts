@@ -435,7 +435,7 @@ function sentFollowUps(): void {
     await visit('');
     for (const id of ['granted', 'sent', 'granted', 'sent']) {
       await page.evaluate(`location.hash = '#/transactions/${id}'`);
-      await untilHeading(new RegExp(id));
+      await page.locator('.above').filter({ hasText: id }).waitFor();
       await untilLoaded(page);
       expect(await page.getByText('Paid by grants').count()).toBe(id === 'granted' ? 1 : 0);
     }

@@ -123,8 +123,15 @@ class History {
 
 describe(`random money flows (LEDGER_SEED=${SEED})`, () => {
   test('have the outcomes of the model, and survive replays and snapshots', () => {
-    const results = new Set<string>();
-    for (let run = 0; run < 20; run++) {
+    const missing = new Set([
+      'condition_failed',
+      'exists_with_different_labels',
+      'source_unlimited',
+      'pending_transfer_expired',
+      'exceeds_max_balance',
+    ]);
+    // Some seeds need more than 20 histories to reach all of these results.
+    for (let run = 0; run < (missing.size > 0 ? 200 : 20); run++) {
       const history = new History(new SeededRandom(SEED + run));
       const { ledger } = history;
       for (let step = 0; step < 60; step++) history.step();
@@ -134,17 +141,9 @@ describe(`random money flows (LEDGER_SEED=${SEED})`, () => {
       expect([restored.hash(), ledger.replayed(7).hash()]).toEqual([ledger.state.hash(), ledger.state.hash()]);
       restored.assertInvariants();
       history.expectSameLabelsAndVersions();
-      for (const result of history.results) results.add(result);
+      for (const result of history.results) missing.delete(result);
     }
-    const expected = [
-      'condition_failed',
-      'exists_with_different_labels',
-      'source_unlimited',
-
-      'pending_transfer_expired',
-      'exceeds_max_balance',
-    ];
-    expect([...results]).toEqual(expect.arrayContaining(expected));
+    expect([...missing]).toEqual([]);
   });
 
   test.each([4, 5])(
