@@ -1,6 +1,9 @@
 import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Archive } from '../../src/archive/archive';
+import { planRestore } from '../../src/archive/restore-source';
+import { FolderStore } from '../../src/archive/store/folder-store';
 import { type LedgerClient } from '../../src/client';
 import { RowMaker } from '../../src/bench/load/row-maker';
 import { runCommand } from '../cli/node-command';
@@ -64,6 +67,13 @@ beforeAll(async () => {
 
     // The stream retries its upload on its own schedule, which can be later than that of partition 0.
     await eventually('all uploads to work', async () => (await client.status())[0]?.status?.archive === 'running');
+    // Snapshots are uploaded after the log. Without one, a restore would have the whole log, and never read the archive.
+    const stored = new Archive(new FolderStore(archive), `${archive}/`, undefined);
+    await eventually(
+      'a snapshot in the archive',
+      async () => ((await planRestore(stored, clusterId, undefined))[0].snapshot?.last.index ?? 0) >= 12,
+      TIMEOUT_MS,
+    );
     expect(await firstRecords(client)).toEqual(oldRecords);
     expect((await client.logRange()).firstOffset).toBe(0);
     await pay(client, 'good', '7');
