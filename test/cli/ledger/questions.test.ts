@@ -2,7 +2,8 @@ import { PassThrough, Readable } from 'node:stream';
 import { offerToStop } from '../../../src/cli/ledger/questions';
 
 function terminalWith(stdin: Readable, signal = new AbortController().signal) {
-  const stderr = new PassThrough();
+  // Without an encoding, `read` returns only the first chunk on Node.js 26.
+  const stderr = new PassThrough({ encoding: 'utf8' });
   for (const stream of [stdin, stderr]) Object.assign(stream, { isTTY: true });
   return {
     stdin,
