@@ -81,8 +81,12 @@ class Story {
     for (const [i, format] of FORMATS.entries()) {
       const receiver = this.receivers[i]!;
       receiver.secret = await client.createWebhook(format, receiver.url, { format, batchSize: 200 });
+      // Without a backlog, deliveries can keep up with the payments, and no batch exceeds the limit.
+      await client.pauseWebhook(format);
     }
     await this.pay(client, 120);
+    for (const format of FORMATS) await client.resumeWebhook(format);
+    await until('each receiver refuses a batch', () => this.receivers.every((one) => one.refusalsForSize > 0));
     await this.untilBooked(['sale-0']);
   }
 
@@ -167,11 +171,10 @@ test.each([1, 4])(
         const revoked = lost
           .filter((one) => !resent.includes(one))
           .map(({ id, amount }) => [id, `${amount}.00`] as const);
-        for (const { books, repeatedTransfers, faults, refusalsForSize } of story.receivers) {
+        for (const { books, repeatedTransfers, faults } of story.receivers) {
           expect(books).toEqual(new Map([...paid, ...revoked]));
           expect(repeatedTransfers).toEqual(new Set(resent.map(({ id }) => id)));
           expect(faults).toEqual([]);
-          expect(refusalsForSize).toBeGreaterThan(0);
         }
       });
     } finally {
