@@ -136,7 +136,7 @@ async function send(session: Session, file: string, options: ImportOptions, prep
     const { clusterId } = client;
     if (savedProgress && savedProgress.clusterId !== clusterId)
       throw new UsageError('import: the earlier import went to another cluster');
-    if (savedProgress) refused.resume(savedProgress.refusedBytes);
+    if (savedProgress) await refused.resume(savedProgress);
     else refused.begin();
     await session.waiting('checking the accounts', () => checked.prepare(client, savedProgress !== undefined));
     const { stream, bytes } = checked.passes.file.open();

@@ -133,7 +133,7 @@ export class ImportRun {
   private save(place: InputPosition): void {
     const { progress, refused, state } = this.options;
     const { results, repeats } = this.tally;
-    state?.write({ ...progress, place, results, repeats, refusedBytes: refused.bytes });
+    state?.write({ ...progress, place, results, repeats, ...refused.progress });
   }
 }
 

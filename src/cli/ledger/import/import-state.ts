@@ -17,6 +17,8 @@ export interface ImportProgress {
   readonly repeats: number;
   /** Length in bytes that the file of refused rows had when the import reached `place`. */
   readonly refusedBytes: number;
+  /** The CRC-32 of those bytes. State files of 0.7.0 and earlier lack it. */
+  readonly refusedCrc?: number;
 }
 
 /**

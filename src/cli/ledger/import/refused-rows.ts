@@ -1,4 +1,6 @@
-import { closeSync, existsSync, ftruncateSync, fstatSync, openSync, writeSync } from 'node:fs';
+import { closeSync, createReadStream, existsSync, ftruncateSync, openSync, statSync, writeSync } from 'node:fs';
+import { crc32 } from 'node:zlib';
+import { type ImportProgress } from './import-state';
 import { csvCell } from '../../../text/csv-cell';
 import { escapeUnlessNumber, unescapeCellStart, unescapeFormula } from '../../../text/spreadsheet-text';
 import { UsageError } from '../terminal';
@@ -16,6 +18,7 @@ import { type TableOptions } from '../../../books/import-files/formats/table-opt
 export class RefusedRows {
   private fd: number | undefined;
   private length = 0;
+  private crc = 0;
   /** Whether the input is itself a file of refused rows, whose cells are fully escaped already. */
   private isInputEscaped = false;
 
@@ -37,8 +40,8 @@ export class RefusedRows {
     this.hasQuotes = table?.hasQuotes !== false;
   }
 
-  get bytes(): number {
-    return this.length;
+  get progress(): Pick<ImportProgress, 'refusedBytes' | 'refusedCrc'> {
+    return { refusedBytes: this.length, refusedCrc: this.crc };
   }
 
   /** Starts the file for a new import. Throws a UsageError if the file exists, so that it is not overwritten. */
@@ -49,13 +52,23 @@ export class RefusedRows {
     );
   }
 
-  /** Continues the file when an import is resumed. `bytes` is the length that the file had when the state was saved. */
-  resume(bytes: number): void {
-    if (bytes === 0 && !existsSync(this.path)) return;
-    this.fd = openSync(this.path, existsSync(this.path) ? 'r+' : 'w');
-    const { size } = fstatSync(this.fd);
-    if (size < bytes)
+  /**
+   * Continues the file when an import is resumed. Rows that were added after the state was saved are cut off, so the file
+   * must be the import's own, and not one that the user has corrected or named by mistake.
+   */
+  async resume({ refusedBytes: bytes, refusedCrc }: ImportProgress): Promise<void> {
+    if (bytes === 0) return this.begin();
+    if (!existsSync(this.path) || statSync(this.path).size < bytes)
       throw new UsageError(`import: ${this.path} is shorter than it was; the complete file is needed to resume`);
+    for await (const piece of createReadStream(this.path, { end: bytes - 1 }))
+      this.crc = crc32(piece as Buffer, this.crc);
+    if (refusedCrc !== undefined && refusedCrc !== this.crc) {
+      throw new UsageError(
+        `import: ${this.path} is not the file of refused rows as the earlier import left it. ` +
+          'Name that file with --refused, or remove the state file and run the import again without --resume',
+      );
+    }
+    this.fd = openSync(this.path, 'r+');
     ftruncateSync(this.fd, bytes);
     this.length = bytes;
   }
@@ -111,6 +124,7 @@ export class RefusedRows {
       at += writeSync(this.fd as number, bytes, at, bytes.length - at, this.length + at);
     }
     this.length += bytes.length;
+    this.crc = crc32(bytes, this.crc);
   }
 
   private lineOf({ row, result, message: reason }: RowResult): string {

@@ -97,6 +97,24 @@ describe('an import that stops', () => {
     expect(cluster.shared.posted('Bob')).toBe(((LINES - 1) / 100).toFixed(2));
   });
 
+  test.each(['nobody', 'Alice'])("does not cut off a file of the user's own (first payer %s)", async (payer) => {
+    const path = big();
+    writeFileSync(path, readFileSync(path, 'utf8').replace('Alice', payer));
+    const stop = new AbortController();
+    cluster.api(0).beforeWrite = () => stop.abort();
+    await run(`import ${path} --row-by-row`, { signal: stop.signal });
+    cluster.api(0).beforeWrite = () => undefined;
+    const text = 'a row of my own\n'.repeat(100);
+    writeFileSync(at('mine.csv'), text);
+    expect(await run(`import ${path} --row-by-row --resume --refused ${at('mine.csv')}`)).toMatchObject({
+      exitCode: 2,
+      stderr: matching(/mine\.csv.*--refused/),
+    });
+    expect(readFileSync(at('mine.csv'), 'utf8')).toBe(text);
+    expect(await run(`import ${path} --row-by-row --resume`)).toMatchObject({ exitCode: 1 });
+    expect(readFileSync(`${path}.refused`, 'utf8').match(/nobody,Bob/g)).toHaveLength(payer === 'nobody' ? 2 : 1);
+  });
+
   test('does not resume with a different input, interpretation or cluster', async () => {
     const path = big();
     const stop = new AbortController();
