@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
 import { open, rename, rm, type FileHandle, stat } from 'node:fs/promises';
@@ -23,11 +24,10 @@ const FILE_MODE = 0o600;
  */
 export async function writeBackupToTarget(target: string, bytes: AsyncIterable<Buffer>): Promise<BackupHeader> {
   if (target === STDIO_PATH) return writeToStdout(bytes);
-  if (await new NodeFiles().exists(target)) {
-    throw new StartupError(`${target} already exists; choose a new file, since backups are never overwritten`, 2);
-  }
-  const partialPath = target + PARTIAL_SUFFIX;
-  const file = await open(partialPath, 'w', FILE_MODE).catch((error: NodeJS.ErrnoException) => {
+  await requireNewFile(target);
+  // Two backups that overlap, such as those of a scheduled job, must not write into one file.
+  const partialPath = `${target}.${randomUUID()}${PARTIAL_SUFFIX}`;
+  const file = await open(partialPath, 'wx', FILE_MODE).catch((error: NodeJS.ErrnoException) => {
     const reason = error.code === 'ENOENT' ? `there is no folder ${dirname(target)}; make it first` : reasonOf(error);
     throw new StartupError(`backup: ${target} cannot be written: ${reason}`, 2);
   });
@@ -39,6 +39,7 @@ export async function writeBackupToTarget(target: string, bytes: AsyncIterable<B
     const header = await writeAndVerify(bytes, (piece) => writeAll(file, piece).catch(fail));
     await file.sync().catch(fail);
     await file.close();
+    await requireNewFile(target);
     await rename(partialPath, target);
     await new NodeFiles().syncDirectory(dirname(target));
     return header;
@@ -47,6 +48,11 @@ export async function writeBackupToTarget(target: string, bytes: AsyncIterable<B
     await rm(partialPath, { force: true });
     throw error;
   }
+}
+
+async function requireNewFile(target: string): Promise<void> {
+  if (await new NodeFiles().exists(target))
+    throw new StartupError(`${target} already exists; choose a new file, since backups are never overwritten`, 2);
 }
 
 /**

@@ -1,3 +1,7 @@
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { writeBackupToTarget } from '../../../src/cli/offline/backup-file';
 import { BatchKind, readHeader } from '../../../src/log/batch';
 import { INITIAL_BOUNDARY } from '../../../src/log/continuity';
 import { BackupError, BackupReader, type BackupSource, writeBackup } from '../../../src/raft/backup';
@@ -115,5 +119,23 @@ test('a whole frame that is missing or there twice is refused', async () => {
     const twice = [backup.subarray(0, 8), ...frames.slice(0, i + 1), ...frames.slice(i)];
     await expect(readAll(Buffer.concat(without))).rejects.toThrow(BackupError);
     await expect(readAll(Buffer.concat(twice))).rejects.toThrow(BackupError);
+  }
+});
+
+test('a backup does not overwrite one that was written to the same file in the meantime', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ledger-backups-'));
+  const target = join(folder, 'daily.backup');
+  const first = source();
+  const second = { ...first, header: { ...first.header, createdAt: 8 } };
+  async function* overtaken() {
+    await writeBackupToTarget(target, writeBackup(second));
+    yield* writeBackup(first);
+  }
+  try {
+    await expect(writeBackupToTarget(target, overtaken())).rejects.toThrow('already exists');
+    expect(readdirSync(folder)).toEqual(['daily.backup']);
+    expect(readFileSync(target)).toEqual(await collected(writeBackup(second)));
+  } finally {
+    rmSync(folder, { recursive: true });
   }
 });
