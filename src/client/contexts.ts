@@ -64,6 +64,6 @@ export function writeContexts(environment: Environment, contexts: ReadonlyMap<st
   const file = contextsFile(environment);
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
   const text = `${JSON.stringify(Object.fromEntries(contexts), undefined, 2)}\n`;
-  writeFileSync(`${file}.new`, text, { mode: 0o600 });
+  writeFileSync(`${file}.new`, text, { mode: 0o600, flush: true });
   renameSync(`${file}.new`, file);
 }

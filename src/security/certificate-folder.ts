@@ -1,7 +1,7 @@
 import { randomBytes, X509Certificate } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { Authority, type KeyPair } from './authority';
 
 const AUTHORITY_DAYS = 3_650;
@@ -110,6 +110,10 @@ async function loadOrCreateAuthority(path: string, name: string): Promise<Author
   if (existsSync(`${path}.crt`)) {
     return Authority.load({ cert: await readFile(`${path}.crt`, 'utf8'), key: await readFile(`${path}.key`, 'utf8') });
   }
+  if (existsSync(`${path}.key`)) {
+    const advice = `Copy ${basename(path)}.crt back from a node's folder, or move the key away to begin a new authority.`;
+    throw new Error(`${path}.crt is missing, and a new authority would overwrite ${path}.key. ${advice}`);
+  }
   const newAuthority = await Authority.create(name, AUTHORITY_DAYS);
   await savePair(path, newAuthority.pair);
   return newAuthority;
@@ -126,7 +130,7 @@ async function savePair(path: string, { cert, key }: KeyPair): Promise<void> {
 
 /** Writes a file atomically, readable only by its owner. */
 async function save(path: string, content: string): Promise<void> {
-  await writeFile(`${path}.new`, content, { mode: 0o600 });
+  await writeFile(`${path}.new`, content, { mode: 0o600, flush: true });
   await rename(`${path}.new`, path);
 }
 

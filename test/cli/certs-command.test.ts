@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseAllDocuments } from 'yaml';
@@ -35,4 +35,14 @@ test('`certs client` prints a command whose paths survive the shell', async () =
   const words = execFileSync('sh', ['-c', `ledger() { printf '%s\\0' "$@"; }; ${stdout}`], { encoding: 'utf8' });
   const [ca, cert, key] = ['ca.crt', 'client.crt', 'client.key'].map((name) => join(dir, 'clients', 'root', name));
   expect(words.split('\0')).toEqual(['--ca', ca, '--cert', cert, '--key', key, 'status', '']);
+});
+
+test('the key of an authority is not overwritten when its certificate is missing', async () => {
+  const own = join(folder, 'without-certificate');
+  await runCommand(['certs', 'client', 'root', '--dir', own]);
+  const key = readFileSync(join(own, 'ca.key'), 'utf8');
+  rmSync(join(own, 'ca.crt'));
+  const { code, stderr } = await runCommand(['certs', 'client', 'shop', '--dir', own]);
+  expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining('ca.crt is missing') });
+  expect(readFileSync(join(own, 'ca.key'), 'utf8')).toBe(key);
 });
