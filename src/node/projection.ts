@@ -7,13 +7,12 @@ import { HistoryRefusal, type HistoryRefusalReason } from '../projection/history
 import type { ProjectionTarget } from '../projection/database';
 import { budgetProblem, readConnections } from '../projection/connection-budget';
 import { ProjectionProcess } from '../projection/process';
-import { type FetchResult } from '../log/fetched-batches';
+import { type FetchResult, TrimmedLogError } from '../log/fetched-batches';
 import { type ProjectionStatus, STANDBY_REASON } from '../projection/source';
 import { ReadRefusedError, type ReadResult, type ReadFailure, type ReadRequest } from '../projection/read-rows';
 import type { EventLog } from '../platform/environment';
 import { maintenanceTimers } from '../platform/maintenance-timers';
 import { StartupError } from '../platform/startup-error';
-import { UNREAD_RETENTION_FACTOR } from '../raft/replica/unread-log';
 import { CatchUpForecast } from './catch-up-forecast';
 import { type ProjectionPeers, ProjectionWriter, serveProjectionWaits } from './peers/projection-writers';
 import { messageOf } from '../platform/error-text';
@@ -36,8 +35,6 @@ const STALL_SAMPLE_INTERVAL_MS = 2_000;
 const FORECAST_MARGIN = 1.5;
 /** A shorter time without progress may be one large transaction. */
 const MIN_STALL_MS = 15_000;
-/** The longest time after the node's start for which the projection's unread entries do not expire. */
-const START_GRACE_MS = 600_000;
 const STALE_HINT = ' To read the rows that it has now, use the consistency level stale (HTTP: consistency=stale).';
 const SQL_STALE_HINT = ' To read the rows that it has now, use the consistency level stale, and no token.';
 
@@ -64,12 +61,13 @@ export function retentionWarning({
 }
 
 /** Retains the whole log until the projection is running and reports its position. */
-export function expectProjection({ database }: NodeConfig, { unread }: Pick<GroupRuntime, 'unread'>): void {
-  if (database.kind !== 'off') unread.setReader('projection', () => 1, { isStarting: () => true });
+export function expectProjection({ database, archive }: NodeConfig, { unread }: Pick<GroupRuntime, 'unread'>): void {
+  if (database.kind !== 'off') unread.setReader('projection', () => 1, { needsOnlyCopy: () => !archive });
 }
 
 interface ProjectedGroup extends Pick<GroupRuntime, 'id' | 'unread' | 'projectionFeed'> {
   readonly machine: Pick<GroupRuntime['machine'], 'nextOffset'>;
+  readonly log: Pick<GroupRuntime['log'], 'firstOffset'>;
   readonly replica: Pick<GroupRuntime['replica'], 'awaitingCommits' | 'appliedIndex'>;
 }
 
@@ -120,7 +118,8 @@ export class NodeProjection {
   private readonly stallClocks: readonly StallClock[];
   private readonly forecasts: readonly CatchUpForecast[];
   private readonly writers: readonly (ProjectionWriter | undefined)[];
-  private readonly startedAt = performance.now();
+  /** The partitions whose latest fetch asked for entries that no node has any more. */
+  private readonly trimmedPartitions = new Set<number>();
   private stopSampling: (() => void) | undefined;
   private readonly lastLoggedStatus = new Map<number, string>();
 
@@ -323,11 +322,16 @@ export class NodeProjection {
     return Math.max(0, lastOffset - this.statusOf(partition).checkpointOffset);
   }
 
-  private fetch(fromIndex: number, maxBytes: number, partition: number): Promise<FetchResult> {
-    return (this.parts.remotePartition?.(partition) ?? this.retainLog(partition).projectionFeed).fetch(
-      fromIndex,
-      maxBytes,
-    );
+  private async fetch(fromIndex: number, maxBytes: number, partition: number): Promise<FetchResult> {
+    const source = this.parts.remotePartition?.(partition) ?? this.retainLog(partition).projectionFeed;
+    try {
+      const result = await source.fetch(fromIndex, maxBytes);
+      this.trimmedPartitions.delete(partition);
+      return result;
+    } catch (error) {
+      if (error instanceof TrimmedLogError) this.trimmedPartitions.add(partition);
+      throw error;
+    }
   }
 
   /** Returns the partition's group, and makes the group retain the entries that have not been projected yet. */
@@ -338,7 +342,7 @@ export class NodeProjection {
       const { database, archive } = this.parts.config;
       const needsLogAfterCrash = database.kind === 'embedded' && !archive;
       group.unread.setReader('projection', () => this.statusOf(partition).checkpointIndex + 1, {
-        isStarting: () => this.isStarting(partition),
+        needsOnlyCopy: () => !archive && !this.hasGap(partition, group),
         release: (lastIndex) =>
           needsLogAfterCrash ? this.processOf(partition).savedRows.release(partition, lastIndex) : lastIndex,
       });
@@ -347,13 +351,14 @@ export class NodeProjection {
     return group;
   }
 
-  /** Entries also age while the node is down, so they could expire before the projection has had a chance to read them. */
-  private isStarting(partition: number): boolean {
-    const { retentionAge = 0 } = this.parts.config;
-    const pausedMs = Math.min(UNREAD_RETENTION_FACTOR * retentionAge, START_GRACE_MS);
-    return (
-      performance.now() - this.startedAt < (this.statusOf(partition).state === 'paused' ? pausedMs : START_GRACE_MS)
-    );
+  /**
+   * Whether the rows are known to end before the log begins, so that keeping the log would fill the disk for nothing.
+   * A projection that cannot reach its database does not know where its rows end.
+   */
+  private hasGap(partition: number, { log }: ProjectedGroup): boolean {
+    const { why, checkpointOffset } = this.statusOf(partition);
+    const knowsPosition = this.trimmedPartitions.has(partition) || why === STANDBY_REASON;
+    return knowsPosition && checkpointOffset + 1 < log.firstOffset;
   }
 
   private logFields(partition: number): { readonly partition?: number } {

@@ -1,8 +1,5 @@
 import { type ProjectionStatus } from './source';
 
-/** Retention waits this long for a checkpoint, so that a broken database cannot fill the disk. */
-const MAX_WAIT_MS = 300_000;
-
 /**
  * Tracks which rows of the embedded Postgres survive a crash. The others are written again from the log, so retention
  * asks for a checkpoint before it deletes their entries.
@@ -11,17 +8,14 @@ export class SavedRows {
   private saved: ReadonlyMap<number, ProjectionStatus> = new Map();
   /** The statuses at the time of the request that is in flight. */
   private requested: ReadonlyMap<number, ProjectionStatus> | undefined;
-  private waitingSince: number | undefined;
 
   /**
    * @param statuses the current status of each partition
    * @param request asks for a checkpoint
-   * @param now a monotonic clock, in milliseconds
    */
   constructor(
     private readonly statuses: ReadonlyMap<number, ProjectionStatus>,
     private readonly request: () => void,
-    private readonly now: () => number,
   ) {}
 
   /** Returns how far the entries up to `index` may be deleted now, and asks for a checkpoint that covers the rest. */
@@ -34,15 +28,11 @@ export class SavedRows {
       this.requested = new Map(this.statuses);
       this.request();
     }
-    this.waitingSince ??= this.now();
-    return this.now() - this.waitingSince >= MAX_WAIT_MS ? index : savedIndex;
+    return savedIndex;
   }
 
   onAnswer(isSaved: boolean): void {
-    if (isSaved && this.requested) {
-      this.saved = this.requested;
-      this.waitingSince = undefined;
-    }
+    if (isSaved && this.requested) this.saved = this.requested;
     this.requested = undefined;
   }
 

@@ -193,11 +193,11 @@ describe('retention by age', () => {
     await kit.close();
   });
 
-  test('expired entries wait for a reader that is starting, and for its release', async () => {
+  test('expired entries wait for a reader that needs their only copy, and for its release', async () => {
     const { kit, clock, maintenance, write } = await keep({ retentionAge: HOUR });
     const firstIndexes: number[] = [];
     await write(4);
-    for (const delays of [{ isStarting: () => true }, { release: () => 3 }, {}]) {
+    for (const delays of [{ needsOnlyCopy: () => true }, { release: () => 3 }, {}]) {
       kit.storage.unread.setReader('projection', () => 1, delays);
       await clock.pass(5 * HOUR);
       firstIndexes.push(kit.storage.log.firstIndex);

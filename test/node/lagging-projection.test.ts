@@ -1,5 +1,7 @@
 /** A node refuses at once the reads that its projection cannot answer in time. The process and the clock are simulated. */
 import { type PastTransfersQuery } from '../../src/partitions/history';
+import { TrimmedLogError, type TrimmedStart } from '../../src/log/fetched-batches';
+import { UnreadLog } from '../../src/raft/replica/unread-log';
 import { NodeProjection } from '../../src/node/projection';
 import { ProjectionProcess } from '../../src/projection/process';
 import { type ProjectionStatus, STANDBY_REASON } from '../../src/projection/source';
@@ -97,4 +99,53 @@ test('a stalled projection refuses reads until it advances, and a pause is no st
   report(81, LAST_INDEX - 1);
   expect(await ask()).toBe(ANSWER);
   await projection.stop();
+});
+
+describe('retention keeps the entries that have no rows yet, beyond any limit', () => {
+  const trimmed = new TrimmedLogError('trimmed', { index: 50 } as TrimmedStart);
+  const fetch = jest.fn();
+  let unread: UnreadLog;
+
+  function start(archive?: object): void {
+    unread = new UnreadLog();
+    const group = { machine, unread, log: { firstOffset: 50 * RECORDS_PER_ENTRY }, projectionFeed: { fetch } };
+    projection = new NodeProjection({
+      config: { database: { kind: 'embedded' }, dataDir: 'unused', archive },
+      data: { partitions: 1 },
+      group: () => group,
+      events: { info: jest.fn(), warn: jest.fn() },
+    } as unknown as ConstructorParameters<typeof NodeProjection>[0]);
+  }
+
+  test.each(['', 'the connection is lost', STANDBY_REASON])('while the projection is behind (%p)', (why) => {
+    start();
+    report(0, 60, why);
+    report(30 * 86_400, 60, why);
+    expect([60, 61].map((index) => unread.isOnlyCopy(index))).toEqual([false, true]);
+  });
+
+  test('while the projection does not know where its rows end', () => {
+    start();
+    report(0, 0, 'the database cannot be reached');
+    expect(unread.isOnlyCopy(51)).toBe(true);
+  });
+
+  test('unless the archive has them', () => {
+    start({});
+    report(0, 60, 'the connection is lost');
+    expect(unread.isOnlyCopy(61)).toBe(false);
+  });
+
+  test('unless the projection cannot continue from this log', async () => {
+    start();
+    report(0, 10, STANDBY_REASON);
+    expect(unread.isOnlyCopy(51)).toBe(false);
+    report(1, 10, 'the log was trimmed');
+    const { source } = Process.mock.lastCall![0];
+    fetch.mockRejectedValueOnce(trimmed);
+    await expect(source.fetch(11, 1, 0)).rejects.toBe(trimmed);
+    expect(unread.isOnlyCopy(51)).toBe(false);
+    await source.fetch(11, 1, 0);
+    expect(unread.isOnlyCopy(51)).toBe(true);
+  });
 });

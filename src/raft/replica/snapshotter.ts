@@ -408,10 +408,7 @@ export class Snapshotter {
   private async trimLog(oldest = 0): Promise<void> {
     if (this.logHoldCount > 0) return;
     const lastIndexToDrop = this.lastDroppableIndex(oldest);
-    // A full disk stops all writes, and leaves a reader no room to save its state.
-    const released = this.isDiskFull
-      ? lastIndexToDrop
-      : (this.options.unread?.release(lastIndexToDrop) ?? lastIndexToDrop);
+    const released = this.options.unread?.release(lastIndexToDrop) ?? lastIndexToDrop;
     this.isTrimPostponed = released < lastIndexToDrop;
     if (released > 0) await this.options.log.truncatePrefix(released);
   }
@@ -435,7 +432,7 @@ export class Snapshotter {
     let totalBytes = segments.reduce((sum, segment) => sum + segment.bytes, 0);
     let lastIndexToDrop = 0;
     for (const segment of segments) {
-      if (unread?.isUnarchived(segment.lastIndex)) break;
+      if (unread?.isOnlyCopy(segment.lastIndex)) break;
       const maxBytes = unread?.has(segment.lastIndex) ? retentionBytes * UNREAD_RETENTION_FACTOR : retentionBytes;
       if (totalBytes - segment.bytes < maxBytes || segment.lastIndex > index) break;
       totalBytes -= segment.bytes;

@@ -1,7 +1,7 @@
-/** How a reader can postpone retention for a limited time. */
+/** How a reader can postpone retention. */
 export interface ReaderDelays {
-  /** Whether the reader has had no chance to read since the node started. Its unread entries do not expire meanwhile. */
-  readonly isStarting?: () => boolean;
+  /** Whether the reader's unread entries would be lost for good. They are then kept, no matter how large the log grows. */
+  readonly needsOnlyCopy?: () => boolean;
   /** Returns the last of the entries up to `lastIndex` that the reader would not need again after a crash. */
   readonly release?: (lastIndex: number) => number;
 }
@@ -9,7 +9,7 @@ export interface ReaderDelays {
 /**
  * Tracks the part of the log that readers still need. A reader is this node's projection, a named consumer, or a peer
  * that was sent a snapshot. Retention keeps this part longer, but only up to UNREAD_RETENTION_FACTOR times the usual
- * limit, so that a slow reader cannot fill the disk.
+ * limit, so that a slow reader cannot fill the disk. The exception is history that is not stored anywhere else yet.
  */
 export class UnreadLog {
   private readonly readers = new Map<string, ReaderDelays & { readonly from: () => number | undefined }>();
@@ -20,9 +20,14 @@ export class UnreadLog {
     this.archivedIndex = archivedIndex;
   }
 
-  /** Whether an entry at or below `lastIndex` must be kept because it is not archived yet. */
-  isUnarchived(lastIndex: number): boolean {
-    return lastIndex > this.archivedIndex();
+  /** Whether an entry at or below `lastIndex` must be kept, because the archive or the projection does not have it yet. */
+  isOnlyCopy(lastIndex: number): boolean {
+    return (
+      lastIndex > this.archivedIndex() ||
+      [...this.readers.values()].some(
+        ({ from, needsOnlyCopy }) => needsOnlyCopy?.() && (from() ?? Infinity) <= lastIndex,
+      )
+    );
   }
 
   /**
@@ -31,13 +36,6 @@ export class UnreadLog {
    */
   setReader(reader: string, from: () => number | undefined, delays: ReaderDelays = {}): void {
     this.readers.set(reader, { from, ...delays });
-  }
-
-  /** Whether a reader that is still starting needs an entry at or below `lastIndex`. */
-  isAwaited(lastIndex: number): boolean {
-    return [...this.readers.values()].some(
-      ({ from, isStarting }) => isStarting?.() && (from() ?? Infinity) <= lastIndex,
-    );
   }
 
   /** Returns how far the entries up to `lastIndex` may be dropped now. Ask again soon for the rest. */

@@ -155,6 +155,16 @@ describe('Snapshotter', () => {
       expect(group.log.firstIndex).toBeGreaterThan(100);
     });
 
+    test('but keeps the only copy of entries beyond four times the limit', async () => {
+      await open({ retentionBytes: 1_000 });
+      group.unread.setReader('projection', () => 1, { needsOnlyCopy: () => true });
+      for (const count of [200, 100, 100]) {
+        await group.write(count);
+        await group.snapshotter.take();
+      }
+      expect(group.log.firstIndex).toBe(1);
+    });
+
     test('but keeps entries that a reader still needs, up to four times the limit', async () => {
       await open({ retentionBytes: 10_000 });
       let read = 1;
