@@ -1,4 +1,6 @@
 #!/usr/bin/env node
+import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
+import { ADDRESS_ATTEMPT_MS } from '../platform/name-lookup';
 import { exitWhenOnlyLookupsRemain } from '../platform/process-exit';
 import { enlargeThreadPool } from '../platform/tuning/thread-pool';
 import { runLedger } from './ledger/program';
@@ -12,6 +14,8 @@ let exitOnClosedStdout = true;
 process.once('SIGINT', () => interruptController.abort());
 
 enlargeThreadPool();
+// The libraries of the relay open their own sockets.
+setDefaultAutoSelectFamilyAttemptTimeout(ADDRESS_ATTEMPT_MS);
 reportUncaughtErrors('ledger');
 retryPartialStdoutWrites();
 onStdoutClosed(() => {

@@ -15,8 +15,22 @@ const SLOW_LOOKUP_MS = 500;
 const MAX_STALE_MS = 24 * 3_600_000;
 const MAX_NAMES = 4_096;
 
+/**
+ * How long a socket waits for one address of a name before it tries the next. Node.js abandons the attempt after
+ * 250 ms, so a distant host is unreachable if its last address has no route (nodejs/node#54359). This time also covers
+ * one lost packet, and leaves the next address some of the shortest connection timeout, which is 2 seconds.
+ */
+export const ADDRESS_ATTEMPT_MS = 1_500;
+
 type Addresses = readonly LookupAddress[];
+/** Returns the addresses that a socket may use. It throws rather than return none. */
+export type AddressFilter = (name: string, addresses: Addresses) => Addresses;
 type Result = { readonly addresses: Addresses } | { readonly error: Error };
+
+export interface SocketOptions {
+  readonly lookup: LookupFunction;
+  readonly autoSelectFamilyAttemptTimeout: number;
+}
 
 interface NameState {
   lastGood?: { readonly addresses: Addresses; readonly at: number } | undefined;
@@ -57,11 +71,15 @@ export class NameLookup {
     return result.addresses;
   }
 
-  /** The `lookup` option of `net.connect` and of HTTP agents. */
-  readonly forSockets = this.forSocketsTo((_, addresses) => addresses);
+  /** The options of `net.connect` for every outbound connection. */
+  readonly socketOptions = this.socketOptionsFor((_, addresses) => addresses);
 
-  /** Like `forSockets`, but sockets get only the addresses that `select` returns. It throws rather than return none. */
-  forSocketsTo(select: (name: string, addresses: Addresses) => Addresses): LookupFunction {
+  /** Like `socketOptions`, but sockets get only the addresses that pass the filter. */
+  socketOptionsFor(filter: AddressFilter): SocketOptions {
+    return { lookup: this.lookupFunction(filter), autoSelectFamilyAttemptTimeout: ADDRESS_ATTEMPT_MS };
+  }
+
+  private lookupFunction(select: AddressFilter): LookupFunction {
     return (name, { all }, callback) => {
       this.addressesOf(name)
         .then((addresses) => select(name, addresses))

@@ -68,6 +68,11 @@ export class AllowedTargets {
     return (isPublicAllowed || this.matchesWildcard(host)) && isPublic(address);
   }
 
+  /** Whether the operator allowed this lower-case host name whatever address it resolves to. */
+  allowsEveryAddressOf(host: string): boolean {
+    return this.rules.names.includes(host);
+  }
+
   private matchesWildcard(host: string): boolean {
     return this.rules.names.some((name) => name.startsWith('*.') && host.endsWith(name.slice(1)));
   }

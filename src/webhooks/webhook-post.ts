@@ -1,7 +1,8 @@
-import { Agent as HttpAgent, type ClientRequestArgs, request as httpRequest } from 'node:http';
-import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
-import { isIP, type LookupFunction } from 'node:net';
-import { systemNames } from '../platform/name-lookup';
+import { type ClientRequestArgs, request as httpRequest } from 'node:http';
+import { request as httpsRequest } from 'node:https';
+import { isIP } from 'node:net';
+import { type AddressFilter } from '../platform/name-lookup';
+import { OutboundAgent, type OutboundOptions, type Protocol } from '../platform/outbound-agent';
 import { type AllowedTargets } from '../security/allowed-targets';
 
 /** A response body is read up to this size, so that its connection can be reused. */
@@ -27,20 +28,22 @@ export interface WebhookResponse {
  * Sends requests to allowed addresses only. Redirects are not followed, and connections stay open for the next request.
  */
 export class WebhookPoster {
-  private readonly agents = {
-    'http:': new HttpAgent({ keepAlive: true, timeout: IDLE_TIMEOUT_MS }),
-    'https:': new HttpsAgent({ keepAlive: true, timeout: IDLE_TIMEOUT_MS }),
-  };
-  private readonly lookUpAllowedAddresses: LookupFunction;
+  private readonly agents: Readonly<Record<Protocol, OutboundAgent>>;
 
   constructor(private readonly targets: AllowedTargets) {
     // Check the address inside the DNS lookup, so that the connection goes to exactly the checked address even if the
     // DNS record changes.
-    this.lookUpAllowedAddresses = systemNames.forSocketsTo((host, addresses) => {
+    const keepAllowed: AddressFilter = (host, addresses) => {
       const allowedAddresses = addresses.filter(({ address }) => targets.allows(host.toLowerCase(), address));
       if (allowedAddresses.length === 0) throw notAllowedError(host);
       return allowedAddresses;
-    });
+    };
+    const options: OutboundOptions = {
+      keepAlive: true,
+      timeout: IDLE_TIMEOUT_MS,
+      filterFor: (host) => (targets.allowsEveryAddressOf(host.toLowerCase()) ? undefined : keepAllowed),
+    };
+    this.agents = { 'http:': new OutboundAgent('http:', options), 'https:': new OutboundAgent('https:', options) };
   }
 
   /** Sends a POST request. Rejects if there is no response within the timeout. */
@@ -52,7 +55,6 @@ export class WebhookPoster {
     const options: ClientRequestArgs = {
       method: 'POST',
       agent: this.agents[url.protocol === 'https:' ? 'https:' : 'http:'],
-      lookup: this.lookUpAllowedAddresses,
       headers: { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body), ...headers },
     };
     return new Promise((resolve, reject) => {
@@ -69,7 +71,12 @@ export class WebhookPoster {
         response.on('error', () => undefined);
         response.on('close', () => end(() => resolve(received)));
       });
-      const fail = (error: Error): void => void request.destroy(error);
+      const settleWith = (error: Error): void => end(() => (answer ? resolve(answer) : reject(error)));
+      // A request that still waits for its connection would report its end only after that.
+      const fail = (error: Error): void => {
+        request.destroy(error);
+        settleWith(error);
+      };
       const timer = setTimeout(() => fail(new Error(`no answer within ${timeoutMs / 1000} seconds`)), timeoutMs);
       const abort = (): void => fail(new Error('the node stopped sending'));
       const end = (settle: () => void): void => {
@@ -79,7 +86,7 @@ export class WebhookPoster {
       };
       signal.addEventListener('abort', abort, { once: true });
       // A server may answer 413 and close the connection while the body is still being written.
-      request.on('error', (error) => end(() => (answer ? resolve(answer) : reject(error))));
+      request.on('error', settleWith);
       if (signal.aborted) abort();
       request.end(body);
     });

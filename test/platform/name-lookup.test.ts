@@ -100,7 +100,7 @@ test('sockets get a remembered address only if it is selected again', async () =
   const select = jest.fn(() => {
     throw new Error('not allowed');
   });
-  const result = new Promise((resolve) => names.forSocketsTo(select)('a', { all: true }, resolve));
+  const result = new Promise((resolve) => names.socketOptionsFor(select).lookup('a', { all: true }, resolve));
   await jest.advanceTimersByTimeAsync(SLOW_MS);
   expect(await result).toEqual(new Error('not allowed'));
   expect(select.mock.calls).toEqual([['a', [{ address: '10.0.0.1', family: 4 }]]]);

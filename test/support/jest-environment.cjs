@@ -16,6 +16,13 @@ Object.assign(process.env, auditVariables(process.env.NODE_OPTIONS));
 // A node tolerates a missed prefetch, but no test does. Nodes that a test starts inherit the variable.
 process.env.LEDGER_TEST_STRICT_PREFETCH = '1';
 
+// Tests reach only servers on this machine. Those that install packages get the proxy through npm's own variables.
+for (const name of Object.keys(process.env).filter((name) => /^(https?|all|no)_proxy$/i.test(name))) {
+  const setting = { https_proxy: 'https_proxy', http_proxy: 'proxy', no_proxy: 'noproxy' }[name.toLowerCase()];
+  if (setting !== undefined) process.env[`npm_config_${setting}`] ??= process.env[name];
+  delete process.env[name];
+}
+
 // With this variable, Node.js parses all its certificates at every start. Only tests that install packages need it.
 if (process.env.NODE_EXTRA_CA_CERTS !== undefined) {
   process.env.LEDGER_TEST_EXTRA_CA_CERTS = process.env.NODE_EXTRA_CA_CERTS;

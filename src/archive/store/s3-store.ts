@@ -1,8 +1,6 @@
 /** This module is loaded on demand, because loading the AWS SDK takes time and memory, and most nodes do not use S3. */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
-import { Agent as HttpAgent } from 'node:http';
-import { Agent as HttpsAgent } from 'node:https';
 import {
   DeleteObjectCommand,
   GetObjectCommand,
@@ -13,7 +11,7 @@ import {
   type S3ClientConfig,
 } from '@aws-sdk/client-s3';
 import { errorText } from '../../platform/error-text';
-import { systemNames } from '../../platform/name-lookup';
+import { OutboundAgent } from '../../platform/outbound-agent';
 import { copyInto } from '../../platform/tuning/rarely-counted-memory';
 import { sleep, yieldToEventLoop } from '../../platform/waiting';
 import { ArchiveUnavailableError } from '../archive-error';
@@ -32,8 +30,8 @@ export type BucketAccess = { readonly region: string } | (AccessKey & { readonly
 /** Timeout of a request. It includes the retries and the transfer of the body, which can be a few MiB. */
 const REQUEST_TIMEOUT_MS = 60_000;
 const CONNECT_TIMEOUT_MS = 5_000;
-/** The SDK's own settings, with the lookup that the rest of the node uses. */
-const AGENT_OPTIONS = { keepAlive: true, maxSockets: 50, lookup: systemNames.forSockets };
+/** The SDK's own settings. */
+const AGENT_OPTIONS = { keepAlive: true, maxSockets: 50 };
 const DOWNLOAD_ATTEMPTS = 5;
 const RETRY_STEP_MS = 200;
 /**
@@ -78,8 +76,8 @@ export class S3Store implements ObjectStore {
       requestHandler: {
         connectionTimeout: CONNECT_TIMEOUT_MS,
         socketTimeout: REQUEST_TIMEOUT_MS,
-        httpAgent: new HttpAgent(AGENT_OPTIONS),
-        httpsAgent: new HttpsAgent(AGENT_OPTIONS),
+        httpAgent: new OutboundAgent('http:', AGENT_OPTIONS),
+        httpsAgent: new OutboundAgent('https:', AGENT_OPTIONS),
       },
       // The SDK does not wait for `100 Continue` on the connections of these agents.
       expectContinueHeader: false,

@@ -11,8 +11,8 @@ import { ClientReason, LedgerError } from '../errors';
 export async function checkPort(address: string, timeoutMs: number, signal: AbortSignal): Promise<void> {
   const colon = address.lastIndexOf(':');
   const host = address.slice(0, colon).replace(/^\[|\]$/g, '');
-  const lookup = systemNamesOfAllFamilies.forSockets;
-  const socket = connect({ host, port: Number(address.slice(colon + 1)), timeout: timeoutMs, lookup });
+  const { socketOptions } = systemNamesOfAllFamilies;
+  const socket = connect({ host, port: Number(address.slice(colon + 1)), timeout: timeoutMs, ...socketOptions });
   socket.once('timeout', () => socket.destroy(new Error(`no connection within ${timeoutMs} ms`)));
   try {
     await once(socket, 'connect', { signal });

@@ -1,14 +1,19 @@
 /** The entry point of the worker thread that sends spans, using OpenTelemetry's batch processor and OTLP exporters. */
+import { setDefaultAutoSelectFamilyAttemptTimeout } from 'node:net';
 import { parentPort, workerData } from 'node:worker_threads';
 import { diag, DiagLogLevel, type HrTime, SpanKind, SpanStatusCode, TraceFlags } from '@opentelemetry/api';
 import { detectResources, envDetector, type Resource, resourceFromAttributes } from '@opentelemetry/resources';
 import { BatchSpanProcessor, type ReadableSpan, type SpanExporter } from '@opentelemetry/sdk-trace-base';
 import { errorText } from '../../platform/error-text';
+import { ADDRESS_ATTEMPT_MS } from '../../platform/name-lookup';
 import type { OtlpSettings } from './otlp-settings';
 import type { ExportThreadData, MessageFromExportThread, Span, MessageToExportThread } from './span-messages';
 
 const SCOPE = { name: 'ledger-node' };
 const port = parentPort!;
+
+// The exporters open their own sockets.
+setDefaultAutoSelectFamilyAttemptTimeout(ADDRESS_ATTEMPT_MS);
 
 function post(message: MessageFromExportThread): void {
   port.postMessage(message);

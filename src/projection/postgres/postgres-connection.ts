@@ -210,7 +210,7 @@ function socketWithSharedLookup(): Socket {
   const connect = socket.connect.bind(socket);
   return Object.assign(socket, {
     connect: (port: number | string, host?: string) =>
-      typeof port === 'string' ? connect(port) : connect({ port, host, lookup: systemNames.forSockets }),
+      typeof port === 'string' ? connect(port) : connect({ port, host, ...systemNames.socketOptions }),
   });
 }
 

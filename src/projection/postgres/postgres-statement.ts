@@ -125,7 +125,7 @@ function sendCancelRequest({ host, port, processID, secretKey }: KeyedClient): P
   [request.length, CANCEL_REQUEST_CODE, processID, secretKey].forEach((field, i) => request.writeInt32BE(field, 4 * i));
   const address: NetConnectOpts = host.startsWith('/')
     ? { path: `${host}/.s.PGSQL.${port}` }
-    : { host, port, lookup: systemNames.forSockets };
+    : { host, port, ...systemNames.socketOptions };
   return new Promise((resolve) => {
     const socket = connect(address, () => socket.write(request));
     socket.setTimeout(CANCEL_TIMEOUT_MS, () => socket.destroy());

@@ -37,7 +37,7 @@ export function isConnectionRefused(failure: Error): boolean {
 /** Opens a TCP connection. Rejects with the operating system's error, or when `signal` is aborted. */
 export async function dialTcp(address: string, signal: AbortSignal): Promise<Socket> {
   const { host, port } = splitAddress(address);
-  const socket = connect({ host, port, signal, lookup: systemNames.forSockets });
+  const socket = connect({ host, port, signal, ...systemNames.socketOptions });
   await once(socket, 'connect');
   tuneSocket(socket);
   return socket;
