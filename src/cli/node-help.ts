@@ -86,7 +86,6 @@ export const NODE_HELP: HelpLayout = {
       '--heartbeat-interval',
       '--catch-up-bytes',
       '--max-rules-version',
-      '--keep-old-refusals',
       '--replace-failed-after',
       '--remove-failed-after',
     ],

@@ -69,7 +69,6 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
     /** The heartbeat interval in milliseconds. */
     readonly heartbeatInterval: number;
     readonly electionTimeout: readonly [number, number];
-    readonly keepOldRefusals?: boolean;
     readonly maxRulesVersion?: number | undefined;
   };
   readonly data: GroupDirectory & { readonly nodeName: string; readonly partitions: number };
@@ -572,14 +571,12 @@ export class GroupRuntime {
   private makeRulesUpgrade(): RulesUpgrade {
     const facts = new SwitchFactsFinder({
       log: this.log,
-      activeVersion: () => this.machine.rulesVersion,
+      state: this.machine,
       appliedIndex: () => this.replica.appliedIndex,
       readOutcomes: (offset, count, batches) => this.outcomes.read(offset, count, batches),
       repairOutcomes: (damage) => this.outcomes.repair(damage),
-      unheldPostsFrom: () => this.machine.oldPosts.unheldPostsFrom,
       isPartitioned: () => this.options.data.partitions > 1,
       hasLedger: () => this.id < this.options.data.partitions,
-      keepsOldRefusals: this.options.config.keepOldRefusals ?? false,
       events: this.options.events,
     });
     return new RulesUpgrade({

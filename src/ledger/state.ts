@@ -73,7 +73,7 @@ export class LedgerState {
   }
 
   /** What the state knows of the forced posts that older rules refused. */
-  get oldPosts(): Pick<Tables['rounds'], 'awaitsOldRefusals' | 'unheldPostsFrom'> {
+  get oldPosts(): Pick<Tables['rounds'], 'awaitsOldRefusals' | 'firstOffset' | 'unheldPostsFrom'> {
     return this.tables.rounds;
   }
 

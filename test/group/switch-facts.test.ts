@@ -8,7 +8,7 @@ import { MAX_OLD_REFUSALS, OldRefusals } from '../../src/ledger/tables/old-refus
 import { type SwitchFacts } from '../../src/ledger/tables/tables';
 import { BatchKind, MAX_PAYLOAD_BYTES } from '../../src/log/batch';
 import { encodeValues, RecordType } from '../../src/log/chunk';
-import { createLedger, linked, openAccount, pending, post, voids } from '../ledger/ledger-under-test';
+import { createLedger, linked, openAccount, pending, post, transfer, voids } from '../ledger/ledger-under-test';
 import { BatchChain } from '../support/batch-chain';
 import { MemoryLog } from '../support/memory-log';
 
@@ -22,12 +22,20 @@ class Partition {
   private readonly chain = new BatchChain();
   private readonly outcomes: Buffer[] = [];
 
-  constructor() {
-    this.switchTo(5);
+  /** A partition that begins with another version has refused nothing. */
+  constructor(firstVersion = 5, isRepartitioned = false) {
+    if (!isRepartitioned) this.log.append(this.chain.next({ kind: BatchKind.NoOp, payload: Buffer.alloc(0) }));
+    this.switchTo(firstVersion);
     this.write(createLedger('USD'));
     for (const name of ['card', 'scheme']) this.write(openAccount(name, { min: '-1000' }));
     this.holdAndVoid('voided');
-    expect(this.clear('unknown', 'voided')).toEqual([NOT_FOUND, VOIDED]);
+    if (firstVersion === 5) expect(this.clear('unknown', 'voided')).toEqual([NOT_FOUND, VOIDED]);
+  }
+
+  forceTransfer(): void {
+    expect(this.write({ ...transfer({ id: 'instead', from: 'card', to: 'scheme', amount: '1' }), force: true })).toBe(
+      'ok',
+    );
   }
 
   holdAndVoid(id: string): void {
@@ -52,23 +60,21 @@ class Partition {
     await this.log.truncatePrefix(this.log.lastIndex);
   }
 
-  /** Writes one entry of version 7 as a new leader would. Each read returns one batch, so that a short log counts as long. */
-  async upgrade(keepsOldRefusals = false): Promise<void> {
+  /** Writes one version entry as a new leader would. Each read returns one batch, so that a short log counts as long. */
+  async upgrade(version = 7): Promise<void> {
     const { log, state } = this;
     await log.sync();
     const finder = new SwitchFactsFinder({
       log: { firstIndex: log.firstIndex, firstOffset: log.firstOffset, read: (from) => log.read(from, 1) },
       readOutcomes: async (offset, count) => Buffer.concat(this.outcomes.slice(offset, offset + count)),
       repairOutcomes: async () => false,
-      activeVersion: () => state.rulesVersion,
-      unheldPostsFrom: () => state.oldPosts.unheldPostsFrom,
+      state,
       appliedIndex: () => log.lastIndex,
       isPartitioned: () => false,
       hasLedger: () => true,
-      keepsOldRefusals,
       events: { debug: jest.fn(), info: jest.fn(), warn: this.warn, error: this.warn },
     });
-    this.switchTo(7, await finder.find());
+    this.switchTo(version, await finder.find());
   }
 
   /** Returns the result of the last command. */
@@ -107,17 +113,61 @@ test.each([false, true])('after version 6, only the refusals of version 5 stay; 
   expect(partition.clear('unknown', 'voided', 'later', 'newer')).toEqual([NOT_FOUND, VOIDED, 'ok', 'ok']);
 });
 
-test.each([
-  [false, ['ok', 'ok', 'ok'], 1],
-  [true, [NOT_FOUND, VOIDED, VOIDED], 0],
-])('without the old log, and with --keep-old-refusals %s, the results are %j', async (keeps, results, warnings) => {
-  partition.switchTo(6);
-  await partition.trim();
-  lengthenLog();
-  await partition.upgrade(keeps);
-  await partition.upgrade(keeps);
-  expect(partition.clear('unknown', 'voided', 'other 1')).toEqual(results);
-  expect(partition.warn).toHaveBeenCalledTimes(warnings);
+describe('a log that may lack refusals', () => {
+  async function resultsAfterUpgrade(): Promise<string[]> {
+    do await partition.upgrade();
+    while (partition.state.oldPosts.awaitsOldRefusals);
+    return partition.clear('unknown', 'voided', 'new');
+  }
+
+  test.each([5, 6])('keeps all posts without a hold refused if it was trimmed under version %i', async (version) => {
+    partition.forceTransfer();
+    partition.switchTo(version);
+    lengthenLog();
+    await partition.trim();
+    expect(await resultsAfterUpgrade()).toEqual([NOT_FOUND, VOIDED, NOT_FOUND]);
+    expect(partition.warn).toHaveBeenCalledTimes(1);
+  });
+
+  test('keeps them refused if it still has the end of version 5', async () => {
+    await partition.trim();
+    partition.switchTo(6);
+    expect(await resultsAfterUpgrade()).toEqual([NOT_FOUND, VOIDED, NOT_FOUND]);
+  });
+
+  test.each([
+    [5, [NOT_FOUND, VOIDED, NOT_FOUND]],
+    [6, ['ok', 'ok', 'ok']],
+  ])('gives a repartitioned ledger with records of version %i the results %j', async (version, results) => {
+    partition = new Partition(version, true);
+    partition.switchTo(6);
+    expect(await resultsAfterUpgrade()).toEqual(results);
+  });
+
+  test.each<[string, number, () => unknown]>([
+    ['skipped version 5', 4, () => undefined],
+    ['has no forced transfer', 6, lengthenLog],
+    [
+      'paid a post without a hold before its forced transfer',
+      6,
+      () => [partition.clear('a'), partition.forceTransfer()],
+    ],
+  ])('lets new posts pay if the cluster %s', async (_, firstVersion, write) => {
+    partition = new Partition(firstVersion);
+    write();
+    await partition.trim();
+    if (firstVersion < 6) partition.switchTo(6);
+    expect((await resultsAfterUpgrade()).at(-1)).toBe('ok');
+    expect(partition.warn).not.toHaveBeenCalled();
+  });
+
+  test('changes nothing once version 7 has its facts', async () => {
+    partition.forceTransfer();
+    await resultsAfterUpgrade();
+    await partition.trim();
+    await partition.upgrade(8);
+    expect(partition.clear('unknown', 'voided', 'newer')).toEqual([NOT_FOUND, VOIDED, 'ok']);
+  });
 });
 
 test('the longest list fits into an entry, and a longer one refuses every post without a hold', () => {

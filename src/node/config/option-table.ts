@@ -92,7 +92,6 @@ export const OPTIONS: readonly OptionSpec[] = [
   valueOption('catch-up-bytes', 'SIZE', 'bytes per second sent to a member that is catching up', { default: '32MiB' }),
   valueOption('dedup-age', 'DURATION', 'how long ids are remembered, fixed at bootstrap (default: for ever)'),
   valueOption('max-rules-version', 'N', 'keeps newer rules from taking effect, so that an upgrade can be undone'),
-  switchOption('keep-old-refusals', 'at an upgrade, keep refusing all forced posts that version 0.3 may have refused'),
   valueOption('refusal-quota', 'N|off', 'refusals that use up an id, per caller and hour', { default: '1000000' }),
   ...LIMIT_OPTIONS,
   valueOption('election-timeout', 'MIN-MAX', 'randomised election timeout', { default: '300ms-600ms' }),

@@ -63,31 +63,6 @@ async function startOldRelease(partitions: number): Promise<void> {
   await nodes.answer({ method: 'OpenAccounts', request: { accounts } });
 }
 
-/** Makes one call for each card, and returns the different results. */
-async function forAllCards(
-  method: 'Send' | 'PostTransaction' | 'VoidTransaction',
-  requestOf: (card: string) => object,
-) {
-  const answers = await Promise.all(CARDS.map((card) => nodes.answer({ method, request: requestOf(card) })));
-  return [...new Set(answers.map((answer) => answer.code ?? answer.result.result))];
-}
-
-const authorize = (order: string) =>
-  forAllCards('Send', (card) => ({
-    id: `${order} ${card}`,
-    amount: '50',
-    pending: true,
-    from: [{ account: card }],
-    to: [{ account: 'scheme' }],
-  }));
-const clear = (order: string) =>
-  forAllCards('PostTransaction', (card) => ({
-    id: `clear ${order} ${card}`,
-    transaction: `${order} ${card}`,
-    amount: '50',
-    force: true,
-  }));
-
 async function restartWith(program: string, version: number): Promise<void> {
   if (cluster.node(0).isRunning) await cluster.stop(0);
   cluster.node(0).program = program;
@@ -145,30 +120,6 @@ describe.each([
       await expectOnlyNewClearingsToPay('after the upgrade');
       await repartition(3);
       await expectOnlyNewClearingsToPay('after the repartition');
-    },
-  );
-
-  testUnless(
-    missingCommit(RULES_5),
-    '--keep-old-refusals covers a transaction that arrives after its clearing',
-    async () => {
-      await startOldRelease(partitions);
-      expect(await clear('late')).toEqual(['NOT_FOUND']);
-      if (isStepwise) await restartWith(programOf(RULES_6), 6);
-      const { flags } = cluster.node(0);
-      cluster.node(0).flags = [...flags, '--keep-old-refusals'];
-      await restartWith(PROGRAM_PATH, RULES_VERSIONS.length);
-      expect([await authorize('late'), await authorize('open'), await clear('open')].flat()).toEqual([
-        'ok',
-        'ok',
-        'ok',
-      ]);
-      await forAllCards('VoidTransaction', (card) => ({ id: `void ${card}`, transaction: `late ${card}` }));
-      expect(await clear('late')).toEqual(['pending_transfer_already_voided']);
-      await repartition(3);
-      cluster.node(0).flags = flags;
-      await restartWith(PROGRAM_PATH, RULES_VERSIONS.length);
-      expect([await clear('late'), await clear('open')].flat()).toEqual(['pending_transfer_already_voided', 'ok']);
     },
   );
 });
