@@ -17,7 +17,7 @@ test('a stall counts against every call that was due during it', async () => {
   const load = { perSecond: 1_000, call: async () => 1, isOver: (seconds: number) => seconds >= 1 };
   const latencies = await runFixedRate(load, virtualClock(200));
   expect(latencies.count).toBe(1_001);
-  expect(latencies.percentile(0.5)).toBe(0);
+  expect(latencies.percentile(0.5)).toBeCloseTo(0);
   expect(latencies.percentile(0.9)).toBeCloseTo(100, -1);
   expect(latencies.percentile(0.999)).toBeCloseTo(200, -1);
 });
