@@ -3,7 +3,7 @@ import { type IncomingMessage } from 'node:http';
 import { isObject } from '../../platform/values';
 import { ApiError } from '../../service/errors';
 import { type Lease } from '../../service/limits/lease';
-import { JsonTextError, parseJson } from '../../service/text/json-text';
+import { decodeDocument, JsonTextError, parseJsonText } from '../../service/text/json-text';
 
 /**
  * If a body is too large, up to this many further bytes are read and discarded, so that the caller receives the 413
@@ -90,7 +90,7 @@ export function asObject(value: unknown): JsonObject {
 /** Parses the body as a JSON object. The content type is ignored, because curl sends a different one by default. */
 export function parseObject(body: Buffer): JsonObject {
   try {
-    return asObject(parseJson(body));
+    return asObject(parseJsonText(decodeDocument(body)));
   } catch (error) {
     throw error instanceof JsonTextError ? invalidJson(error.message) : error;
   }

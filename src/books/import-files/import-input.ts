@@ -17,7 +17,7 @@ import {
 import { StatedPeriods } from './sources/bank/stated-periods';
 import { tableOptions } from './formats/table-layout';
 import { type TableOptions } from './formats/table-options';
-import { detectEncoding, headOf, openAsUtf8 } from './formats/text-encoding';
+import { checkText, headOf, openAsUtf8 } from './formats/text-encoding';
 import { messageOf } from '../../platform/error-text';
 import { Calendar } from '../../text/calendar';
 import { kindOfTable } from './entries/journal-header';
@@ -70,13 +70,12 @@ export interface DetectOptions {
 }
 
 export async function detectFileFormat(
-  path: string,
+  { head, text, open }: InputText,
   overrides: ProfileAndFlags,
   form: DetectOptions,
 ): Promise<ImportFile> {
   const { isSheet } = form;
   const profile = withFlags(overrides.baseProfile, overrides.flags);
-  const { head, text, open } = await openText(path, profile.encoding, isSheet);
   const bankFormat = form.format === undefined ? bankFormatOf(text) : undefined;
   if (bankFormat !== undefined) return prepareBankFile(bankFormat, open, overrides, form);
   const exportColumns = exportColumnsOf(text);
@@ -86,7 +85,7 @@ export async function detectFileFormat(
   const format = formatOf(head, form.format);
   if (format === 'ndjson') {
     // The refused transfers of a journal must be importable with the options of the journal.
-    const isRefusedJson = /^\ufeff?\{"line":\d+,"result":/.test(head);
+    const isRefusedJson = /^\{"line":\d+,"result":/.test(head);
     if (!isRefusedJson) rejectTableOptions(profile);
     const zone = profile['time-zone'] === undefined ? undefined : new Calendar(profile['time-zone']);
     return { format, records: jsonFormOf(head), table: undefined, zone, isRefusedJson, open };
@@ -94,26 +93,29 @@ export async function detectFileFormat(
   if (form.format === undefined) rejectUnsupportedFormats(text);
   const { entryProfile, unusedColumns = [], warning } = kindOfTable(text, profile, form.derivesIds ?? false);
   // The refused rows of a bank file must be importable with the same options as the original file.
-  const isRefusedBankRows =
-    /^\ufeff?line,result,message,/.test(text) && text.split('\n', 1)[0]?.includes(BANK_TABLE_HEADER);
+  const isRefusedBankRows = /^line,result,message,/.test(text) && text.split('\n', 1)[0]?.includes(BANK_TABLE_HEADER);
   const table = isRefusedBankRows
     ? tableOptions(text, profileForBankFile(BANK_TABLE_PROFILE, overrides.baseProfile, overrides.flags), true)
     : tableOptions(text, entryProfile ?? withFlags(profile, { unused: [...unusedColumns] }), false);
   return { format, records: isSheet ? 'sheet' : 'lines', table, entryProfile, warning, open };
 }
 
-/** Detects the encoding. `head` is the start of the file, and `text` is the same with the line endings of `open`. */
-export async function openText(
-  path: string,
-  givenEncoding: string | undefined,
-  isSheet: boolean,
-): Promise<{ readonly head: string; readonly text: string; readonly open: () => ImportInput }> {
+export interface InputText {
+  /** The start of the file. */
+  readonly head: string;
+  /** The same with the line endings of `open`. */
+  readonly text: string;
+  readonly open: () => ImportInput;
+}
+
+/** Throws a UsageError unless the whole file decodes. */
+export async function openText(path: string, givenEncoding: string | undefined, isSheet: boolean): Promise<InputText> {
   const bytes = sizeOf(path);
-  const encoding = await detectEncoding(path, givenEncoding);
-  const head = isSheet ? withRowsAsLines(await headOf(path, encoding)) : await headOf(path, encoding);
+  const file = await checkText(path, isSheet ? 'utf-8' : givenEncoding);
+  const head = isSheet ? withRowsAsLines(await headOf(file)) : await headOf(file);
   const hasMacLines = head.includes('\r') && !head.includes('\n');
   const text = hasMacLines ? head.replaceAll('\r', '\n') : head;
-  return { head, text, open: () => ({ stream: openAsUtf8(path, encoding, hasMacLines), bytes }) };
+  return { head, text, open: () => ({ stream: openAsUtf8(file, hasMacLines), bytes }) };
 }
 
 /** Options that don't affect how the CSV output of `ledger transfers` or `ledger account list` is parsed. */
@@ -162,8 +164,8 @@ async function prepareBankFile(
 
 function rejectUnsupportedFormats(head: string): void {
   const advice = 'export CSV, .xlsx, CAMT.053, MT940 or OFX instead';
-  if (/^\ufeff?\s*!(?:Type|Account|Option)\b/i.test(head)) throw new UsageError(`import: the file is QIF; ${advice}`);
-  if (/^\ufeff?\s*<(?:\?xml|!doctype|html|table|Document)/i.test(head)) {
+  if (/^\s*!(?:Type|Account|Option)\b/i.test(head)) throw new UsageError(`import: the file is QIF; ${advice}`);
+  if (/^\s*<(?:\?xml|!doctype|html|table|Document)/i.test(head)) {
     throw new UsageError(`import: the file is XML or HTML, but not a bank statement; ${advice}`);
   }
 }
@@ -188,7 +190,7 @@ function sizeOf(file: string): number {
  * bracket.
  */
 function formatOf(head: string, requested: string | undefined): ImportFormat {
-  return requested === 'csv' || (requested === undefined && !/^\ufeff?\s*[{[]/.test(head)) ? 'csv' : 'ndjson';
+  return requested === 'csv' || (requested === undefined && !/^\s*[{[]/.test(head)) ? 'csv' : 'ndjson';
 }
 
 /**
@@ -196,9 +198,6 @@ function formatOf(head: string, requested: string | undefined): ImportFormat {
  * Any other input is an array or a sequence of multi-line objects.
  */
 function jsonFormOf(head: string): RecordForm {
-  const [first = ''] = head
-    .replace(/^\ufeff/, '')
-    .trimStart()
-    .split('\n', 1);
+  const [first = ''] = head.trimStart().split('\n', 1);
   return first.startsWith('{') && first.trimEnd().endsWith('}') ? 'lines' : 'documents';
 }

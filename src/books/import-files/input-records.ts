@@ -4,6 +4,7 @@ const LINE_FEED = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
 const QUOTE = 0x22;
 const SPACE = 0x20;
+const BYTE_ORDER_MARK = Buffer.from('\ufeff');
 /**
  * Maximum size of a record. It is far above the size of any valid row. Without a limit, an unclosed quote would turn
  * the rest of the input into one record.
@@ -14,7 +15,7 @@ export const MAX_RECORD_BYTES = 64 * 1024;
 export interface InputRecord {
   /** The 1-based line number at which the record starts. */
   readonly line: number;
-  /** The record without its trailing line break. */
+  /** The record without a byte-order mark and its trailing line break. */
   readonly bytes: Buffer;
   /** The record including its line break. Concatenating `raw` of all records reproduces the input. */
   readonly raw: Buffer;
@@ -119,5 +120,6 @@ function recordOf(line: number, raw: Buffer): InputRecord {
   let end = raw.length;
   if (raw[end - 1] === LINE_FEED) end--;
   if (raw[end - 1] === CARRIAGE_RETURN) end--;
-  return { line, raw, bytes: raw.subarray(0, end) };
+  const hasMark = line === 1 && raw.subarray(0, BYTE_ORDER_MARK.length).equals(BYTE_ORDER_MARK);
+  return { line, raw, bytes: raw.subarray(hasMark ? BYTE_ORDER_MARK.length : 0, end) };
 }

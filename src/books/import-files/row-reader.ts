@@ -1,4 +1,3 @@
-import { isUtf8 } from 'node:buffer';
 import { UsageError } from '../../errors/command-errors';
 import { type AmountOwner } from './formats/amount-format';
 import { type ColumnUse, type HeaderMapping, isBlank, REFUSED_ROW_COLUMNS } from './profiles/column-mapping';
@@ -47,7 +46,6 @@ export interface ReaderObservers {
   readonly total?: (row: TotalRow) => void;
 }
 
-const BYTE_ORDER_MARK = '\ufeff';
 /** Parses records into rows. The header record of a CSV file produces no row. */
 export class RowReader {
   private header: HeaderMapping | undefined;
@@ -115,9 +113,7 @@ export class RowReader {
   private rowOrFateOf(record: InputRecord): ImportRow | RowFate | undefined {
     const { bytes, line } = record;
     if (bytes.length === 0) return 'empty';
-    if (!isUtf8(bytes)) return { record, line, parseError: 'the row is not UTF-8', transaction: undefined };
-    const decoded = bytes.toString('utf8');
-    const text = line === 1 && decoded.startsWith(BYTE_ORDER_MARK) ? decoded.slice(1) : decoded;
+    const text = bytes.toString('utf8');
     try {
       if (this.options.format === 'csv') return this.readCsv(record, text);
       return this.readJson(record, parseJson(text));

@@ -13,7 +13,7 @@ import { messageOf } from '../../platform/error-text';
 import { MAX_STATEMENT_BYTES } from '../../proto/field-limits';
 import { FilePasses } from '../import-files/file-passes';
 import { scanFile } from '../import-files/first-pass';
-import { detectFileFormat, type DetectOptions, type ProfileAndFlags } from '../import-files/import-input';
+import { detectFileFormat, type DetectOptions, openText, type ProfileAndFlags } from '../import-files/import-input';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../import-files/import-row';
 import { BUILT_IN_PROFILES } from '../import-files/profiles/built-in-profiles';
 import { type ImportProfile, withFlags } from '../import-files/profiles/import-profile';
@@ -167,7 +167,8 @@ async function readWithProfile(
   form: DetectOptions,
 ): Promise<Statement> {
   const namespace = reading.deriveIds || `reconcile:${account.name}`;
-  const file = await detectFileFormat(path, overrides, form);
+  const { encoding } = withFlags(overrides.baseProfile, overrides.flags);
+  const file = await detectFileFormat(await openText(path, encoding, form.isSheet), overrides, form);
   const firstPass = new FilePasses({ signal }, file, { kind: 'transfers', ledger: account.ledger, namespace });
   let rows = 0;
   for await (const records of firstPass.records()) {

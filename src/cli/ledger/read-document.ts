@@ -1,7 +1,7 @@
 /** Reads a whole document from a file or from standard input. */
 import { createReadStream } from 'node:fs';
 import { reasonOf } from '../../platform/error-text';
-import { decodeJson } from '../../service/text/json-text';
+import { decodeDocument } from '../../service/text/json-text';
 import { type Terminal, UsageError } from './terminal';
 
 /**
@@ -37,7 +37,7 @@ export async function readBytes(terminal: Terminal, command: string, file: strin
 export async function readDocument(terminal: Terminal, command: string, file: string): Promise<string> {
   const bytes = await readBytes(terminal, command, file, MAX_BYTES);
   try {
-    return decodeJson(bytes).replace(/\r(?!\n)/g, '\n');
+    return decodeDocument(bytes).replace(/\r(?!\n)/g, '\n');
   } catch (error) {
     throw new UsageError(`${command}: ${reasonOf(error)}`);
   }

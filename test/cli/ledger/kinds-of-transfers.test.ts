@@ -156,8 +156,8 @@ describe('transaction', () => {
   });
 
   test.each([
-    ['nonsense', 'line 1: a value is expected, not "nonsense"'],
-    ['{"transfers":[\n{"from":"A"},\n]}', 'line 2: nothing follows the comma'],
+    ['nonsense', 'this is not JSON: Unexpected token'],
+    ['{"transfers":[\n{"from":"A"},\n]}', "this is not JSON: Unexpected token ']'"],
     ['{"from":"A"}\n[]', 'line 2 is not a JSON object'],
     ['{"id":5,"transfers":[]}', 'id must be text'],
     ['{"transfers":[5]}', 'transfer 1 is not a JSON object'],

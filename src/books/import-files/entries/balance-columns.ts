@@ -61,7 +61,7 @@ export function balanceProfilesOf(head: string, flags: ImportProfile): BalancePr
 
 function titlesOf(head: string, profile: ImportProfile): readonly string[] {
   const { names, headerLine, separator } = tableOptions(head, profile, false).layout;
-  const header = head.replace(/^\ufeff/, '').split(/\r?\n/, headerLine)[headerLine - 1] ?? '';
+  const header = head.split(/\r?\n/, headerLine)[headerLine - 1] ?? '';
   const titles = names ?? csvFields(header, separator);
   return typeof titles === 'string' ? header.split(separator) : titles;
 }

@@ -1,5 +1,4 @@
 /** Reads a table in which each row has one account and an amount. */
-import { isUtf8 } from 'node:buffer';
 import { type Decimal } from 'decimal.js';
 import { UsageError } from '../../../errors/command-errors';
 import { normaliseName } from '../../../ledger/commands/identifiers';
@@ -249,8 +248,7 @@ export class EntryTable {
 
   private cellsOf({ bytes }: InputRecord): readonly string[] | RowFate {
     const { hasQuotes, layout } = this.options;
-    if (!isUtf8(bytes)) throw new RowError('the row is not UTF-8');
-    const text = bytes.toString('utf8').replace(/^\ufeff/, '');
+    const text = bytes.toString('utf8');
     const fields = hasQuotes ? csvFields(text, layout.separator) : text.split(layout.separator);
     if (typeof fields === 'string') throw new RowError(`the row has ${fields}`);
     const cells = text.includes(COPY_NULL) ? fields.map((cell) => (cell === COPY_NULL ? '' : cell)) : fields;

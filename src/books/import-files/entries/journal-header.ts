@@ -201,7 +201,7 @@ function hasRule(field: string, { map, set }: MappingRules): boolean {
 
 /** Returns the line with the most known titles. */
 function headerOf(head: string, mapping: MappingRules): Header {
-  const lines = head.replace(/^\ufeff/, '').split(/\r?\n/);
+  const lines = head.split(/\r?\n/);
   const cellsOf = (line: string, separator: string): string[] => {
     const cells = csvFields(line, separator);
     return typeof cells === 'string' ? [] : cells;

@@ -35,13 +35,13 @@ export function describeInferredFormats({ amounts, dates }: TableOptions): strin
  */
 export function tableOptions(head: string, profile: ImportProfile, isBankFile: boolean): TableOptions {
   const explicitMapping = mappingOf(profile);
-  const [, decimal, dates] = FORMAT_LINE_PATTERN.exec(head.replace(/^\ufeff/, '')) ?? [];
+  const [, decimal, dates] = FORMAT_LINE_PATTERN.exec(head) ?? [];
   const zone = profile['time-zone'];
   const layout = layoutOf(head, namedColumns(explicitMapping), profile.columns);
   // A column that has a number but no name cannot be recognized, so such a column is ignored unless it is mapped.
   const hasNumberedColumns = layout.names !== undefined && profile.columns === undefined;
   const mapping =
-    hasNumberedColumns || /^\ufeff?(?:.*\n)?line.result.message.1.2\b/.test(head)
+    hasNumberedColumns || /^(?:.*\n)?line.result.message.1.2\b/.test(head)
       ? { ...explicitMapping, ignoresColumns: true }
       : explicitMapping;
   const isStatement = mapping.map.has('own_account') || mapping.set.has('own_account');
@@ -75,7 +75,7 @@ function statementRules(format: AmountFormat, profile: ImportProfile, isBankFile
  * @param columns the value of `--columns`
  */
 function layoutOf(head: string, mappedNames: ReadonlySet<string>, columns: string | undefined): TableLayout {
-  const lines = head.replace(/^\ufeff/, '').split(/\r?\n/, MAX_TITLE_ROWS);
+  const lines = head.split(/\r?\n/, MAX_TITLE_ROWS);
   const first = lines.findIndex((line) => line.trim() !== '');
   if (first < 0) throw new UsageError('import: the file is empty');
   const refusedHeaderIndex = lines.slice(0, 2).findIndex((line) => /^line([,;\t|])result\1message\1/.test(line));

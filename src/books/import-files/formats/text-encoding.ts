@@ -1,8 +1,12 @@
-/** Detects the encoding of an input file and converts it to UTF-8. */
+/**
+ * Decodes an input file. Its encoding is stated and never guessed, and no byte is replaced, because the ids of rows
+ * derive from their text.
+ */
 import { createReadStream } from 'node:fs';
-import { pipeline, Readable, Transform } from 'node:stream';
+import { pipeline, Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { UsageError } from '../../../errors/command-errors';
+import { errorCode } from '../../../platform/error-text';
 
 const BLOCK_BYTES = 256 * 1024;
 const UTF8 = 'utf-8';
@@ -22,125 +26,105 @@ const BINARY_SIGNATURES: readonly (readonly [string, string])[] = [
   ['fffe0000', 'is UTF-32: save it as UTF-8'],
 ];
 
-/** How to read a file. */
-export interface FileEncoding {
+const BYTE_ORDER_MARKS = [
+  ['efbbbf', UTF8],
+  ['fffe', 'utf-16le'],
+  ['feff', 'utf-16be'],
+] as const;
+const XML_DECLARATION_PATTERN = /^\s*<\?xml[^>]*encoding\s*=\s*["']([\w-]+)/i;
+const OFX_HEADER_PATTERN = /^\s*OFXHEADER(?![^<]*ENCODING:\s*UTF-8)[^<]*CHARSET:\s*([\w-]*\d)/i;
+const ADVICE =
+  'save it as UTF-8, or name its encoding, for example with --encoding windows-1252 or --encoding utf-16le';
+
+/** A file whose bytes all decode. */
+export interface TextFile {
+  readonly path: string;
   readonly isGzip: boolean;
-  /** A label of the WHATWG Encoding Standard. */
+  /** A name of the WHATWG Encoding Standard. */
   readonly encoding: string;
 }
 
 /**
- * Detects the encoding of a file. A byte-order mark is used if there is one, but UTF-16 is also recognized without a
- * mark. Windows-1252 is chosen if nothing else fits. If the encoding is ambiguous, throws a UsageError that names the
- * line and suggests `--encoding`.
+ * Checks that the whole file decodes, so that no import stops halfway. Throws a UsageError that names `--encoding`.
  *
- * @param requested the value of `--encoding`. As on the web, a UTF-8 byte-order mark overrides this value.
+ * @param requested the value of `--encoding`. It overrides a declaration in the file, but not a byte-order mark.
  */
-export async function detectEncoding(file: string, requested: string | undefined): Promise<FileEncoding> {
-  const head = await beginningOf(file, false);
-  const isGzip = head[0] === 0x1f && head[1] === 0x8b;
-  const firstBytes = isGzip ? await beginningOf(file, true) : head;
-  const hex = firstBytes.subarray(0, 8).toString('hex');
+export async function checkText(path: string, requested: string | undefined): Promise<TextFile> {
+  const isGzip = (await beginningOf(path, false)).toString('hex', 0, 2) === '1f8b';
+  const start = await beginningOf(path, isGzip);
+  const hex = start.toString('hex', 0, 8);
   const binarySignature = BINARY_SIGNATURES.find(([magic]) => hex.startsWith(magic));
-  if (binarySignature) throw new UsageError(`import: ${file} ${binarySignature[1]}`);
-  if (requested !== undefined)
-    return { isGzip, encoding: hex.startsWith('efbbbf') ? UTF8 : canonicalEncodingName(requested) };
-  const utf16Encoding = detectUtf16(firstBytes);
-  if (utf16Encoding !== undefined) return { isGzip, encoding: utf16Encoding };
-  return { isGzip, encoding: await detectUtf8OrWindows1252(file, isGzip, declaredEncodingOf(firstBytes)) };
+  if (binarySignature) throw new UsageError(`import: ${path} ${binarySignature[1]}`);
+  const stated = BYTE_ORDER_MARKS.find(([mark]) => hex.startsWith(mark))?.[1] ?? requested;
+  const file = { path, isGzip, encoding: encodingNamed(stated ?? declaredEncodingOf(start) ?? UTF8) };
+  const name = file.encoding.toUpperCase();
+  // Without a mark, the ASCII characters of UTF-16 and UTF-32 would decode, with NUL characters between them.
+  if (!name.startsWith('UTF-16') && start.subarray(0, 2).includes(0))
+    throw new UsageError(`import: the file has zero bytes, so it is not ${name}: ${ADVICE}`);
+  const content = await contentOf(file);
+  if (content === 'invalid')
+    throw new UsageError(`import: line ${await firstInvalidLine(file)} is not ${name}: ${ADVICE}`);
+  // Banks often keep an old header on a file in UTF-8. A code page decodes any bytes, and would garble its text.
+  const isDeclared = stated === undefined && file.encoding !== UTF8;
+  if (isDeclared && content === 'other' && (await contentOf({ ...file, encoding: UTF8 })) === 'other') {
+    const advice = `add --encoding utf-8 or --encoding ${file.encoding}`;
+    throw new UsageError(`import: the file declares ${name}, but its text looks like UTF-8: ${advice}`);
+  }
+  return file;
 }
 
-/** Returns the encoding named by an XML declaration or an OFX header, unless it is UTF-8. */
-function declaredEncodingOf(firstBytes: Buffer): string | undefined {
-  const head = firstBytes.subarray(0, 512).toString('latin1');
-  const [, xml, ofx] = /^<\?xml[^>]*encoding=["']([\w-]+)|^\s*OFXHEADER[^<]*CHARSET:\s*([\w-]+)/i.exec(head) ?? [];
-  const [, page, part] = /^(?:windows-|cp)?(125\d)$|8859-(\d+)$/i.exec(xml ?? ofx ?? '') ?? [];
-  if (page !== undefined) return canonicalEncodingName(`windows-${page}`);
-  return part === undefined ? undefined : canonicalEncodingName(`iso-8859-${part}`);
+/** Returns the encoding that an XML declaration or an OFX header names. */
+function declaredEncodingOf(start: Buffer): string | undefined {
+  const head = start.toString('latin1', 0, 512);
+  const label = (XML_DECLARATION_PATTERN.exec(head) ?? OFX_HEADER_PATTERN.exec(head))?.[1];
+  // A declaration that can be read as single bytes is not in UTF-16, whatever it says.
+  if (label === undefined || /^utf/i.test(label)) return undefined;
+  return label.replace(/^(?=125\d$)/, 'windows-').replace(/^(?=8859-)/, 'iso-');
+}
+
+function encodingNamed(label: string): string {
+  try {
+    return new TextDecoder(label).encoding;
+  } catch {
+    const advice = 'use --encoding with utf-8, utf-16le, windows-1252 or another WHATWG label';
+    throw new UsageError(`import: the encoding "${label}" is unknown: ${advice}`);
+  }
+}
+
+async function contentOf(file: TextFile): Promise<'ascii' | 'other' | 'invalid'> {
+  let isAscii = true;
+  try {
+    for await (const text of decoded(file)) isAscii &&= !/\P{ASCII}/u.test(text);
+  } catch (error) {
+    if (errorCode(error) === 'ERR_ENCODING_INVALID_ENCODED_DATA') return 'invalid';
+    throw error;
+  }
+  return isAscii ? 'ascii' : 'other';
+}
+
+/** A decoder's error has no position, but a lenient decoder marks it. */
+async function firstInvalidLine(file: TextFile): Promise<number> {
+  let line = 1;
+  for await (const text of decoded(file, false)) {
+    const [valid = ''] = text.split('\ufffd', 1);
+    line += valid.split('\n').length - 1;
+    if (valid !== text) break;
+  }
+  return line;
+}
+
+async function* decoded({ path, isGzip, encoding }: TextFile, fatal = true): AsyncGenerator<string> {
+  // The mark of UTF-8 stays, because the positions in an import's state file count its bytes.
+  const decoder = new TextDecoder(encoding, { fatal, ignoreBOM: encoding === UTF8 });
+  // Without `stream`, Node.js 20 would also decode Windows-1252 as Latin-1.
+  for await (const part of rawBytes(path, isGzip) as AsyncIterable<Buffer>)
+    yield decoder.decode(part, { stream: true });
+  yield decoder.decode();
 }
 
 async function beginningOf(file: string, isGzip: boolean): Promise<Buffer> {
   for await (const part of rawBytes(file, isGzip) as AsyncIterable<Buffer>) return part;
   return Buffer.alloc(0);
-}
-
-function canonicalEncodingName(name: string): string {
-  try {
-    return new TextDecoder(name).encoding;
-  } catch {
-    throw new UsageError(`--encoding: "${name}" is unknown: use utf-8, utf-16le, windows-1252 or another WHATWG label`);
-  }
-}
-
-/** Detects UTF-16 by its byte-order mark, or by a zero byte in each of the first characters. */
-function detectUtf16(firstBytes: Buffer): string | undefined {
-  const byteOrderMark = firstBytes.subarray(0, 2).toString('hex');
-  if (byteOrderMark === 'fffe') return 'utf-16le';
-  if (byteOrderMark === 'feff') return 'utf-16be';
-  const bytePairCount = Math.min(8, Math.floor(firstBytes.length / 2));
-  if (bytePairCount < 4) return undefined;
-  const hasZerosAt = (odd: 0 | 1): boolean =>
-    Array.from({ length: bytePairCount }).every((_, i) => firstBytes[2 * i + odd] === 0);
-  if (hasZerosAt(1) && !hasZerosAt(0)) return 'utf-16le';
-  return hasZerosAt(0) && !hasZerosAt(1) ? 'utf-16be' : undefined;
-}
-
-/**
- * Bytes that are the same letter in all Latin Windows code pages: ÄÖÜäöüßÉé. If such a byte is next to an ASCII letter,
- * it cannot be a Cyrillic or Greek letter either.
- */
-const COMMON_LATIN_BYTES = new Set([0xc4, 0xd6, 0xdc, 0xe4, 0xf6, 0xfc, 0xdf, 0xc9, 0xe9]);
-
-async function detectUtf8OrWindows1252(file: string, isGzip: boolean, declared: string | undefined): Promise<string> {
-  const utf8Decoder = new TextDecoder(UTF8, { fatal: true });
-  let isUtf8 = true;
-  let isCommonLatin = true;
-  let previousByte = 0;
-  let line = 1;
-  let firstNonAscii: { line: number; text: string } | undefined;
-  for await (const part of rawBytes(file, isGzip) as AsyncIterable<Buffer>) {
-    if (isUtf8) {
-      try {
-        utf8Decoder.decode(part, { stream: true });
-      } catch {
-        isUtf8 = false;
-      }
-    }
-    for (let i = 0; i < part.length && (isCommonLatin || !firstNonAscii); i++) {
-      const byte = part[i] as number;
-      if (byte === 0x0a) line++;
-      if (byte >= 0x80) {
-        const next = part[i + 1] ?? 0;
-        isCommonLatin &&= COMMON_LATIN_BYTES.has(byte) && (isLetter(previousByte) || isLetter(next));
-        firstNonAscii ??= { line, text: wordAround(part, i) };
-      }
-      previousByte = byte;
-    }
-  }
-  try {
-    if (isUtf8) utf8Decoder.decode();
-  } catch {
-    isUtf8 = false;
-  }
-  if (isUtf8) return UTF8;
-  if (declared !== undefined) return declared;
-  if (isCommonLatin) return 'windows-1252';
-  const advice = `if line ${firstNonAscii?.line} has ${JSON.stringify(firstNonAscii?.text)}, add --encoding windows-1252`;
-  throw new UsageError(`import: the file is not UTF-8: save it as UTF-8, or name its encoding: ${advice}`);
-}
-
-function isLetter(byte: number): boolean {
-  const lowerCaseByte = byte | 0x20;
-  return lowerCaseByte >= 0x61 && lowerCaseByte <= 0x7a;
-}
-
-function wordAround(bytes: Buffer, at: number): string {
-  const isWordByte = (byte: number | undefined): boolean => byte !== undefined && (byte >= 0x80 || isLetter(byte));
-  let [from, to] = [at, at];
-  while (isWordByte(bytes[from - 1]) && at - from < 30) from--;
-  while (isWordByte(bytes[to]) && to - at < 30) to++;
-  // Without `stream`, Node 20 decodes Windows-1252 as Latin-1.
-  return new TextDecoder('windows-1252').decode(bytes.subarray(from, to), { stream: true });
 }
 
 function rawBytes(file: string, isGzip: boolean): Readable {
@@ -157,32 +141,17 @@ async function* unpacked(file: string, bytes: Readable): AsyncGenerator<Buffer> 
   }
 }
 
-/** Returns up to the first 64 KiB of the file as text. */
-export async function headOf(file: string, encoding: FileEncoding): Promise<string> {
-  for await (const part of openAsUtf8(file, encoding) as AsyncIterable<Buffer>) {
-    if (part.length > 0) return part.subarray(0, 64 * 1024).toString('utf8');
-  }
+/** Returns up to the first 64 KiB of the file as text, without a byte-order mark. */
+export async function headOf(file: TextFile): Promise<string> {
+  for await (const part of openAsUtf8(file) as AsyncIterable<Buffer>)
+    return new TextDecoder().decode(part.subarray(0, 64 * 1024));
   return '';
 }
 
-/** Opens the file as a UTF-8 stream. A file that is already UTF-8 is passed through unchanged. */
-export function openAsUtf8(file: string, options: FileEncoding, hasMacLines = false): Readable {
-  const text = openDecoded(file, options);
-  if (!hasMacLines) return text;
-  const lines = new Transform({
-    transform: (part: Buffer, _, done) =>
-      done(null, Buffer.from(part.toString('latin1').replaceAll('\r', '\n'), 'latin1')),
-  });
-  return pipeline(text, lines, () => undefined);
-}
-
-function openDecoded(file: string, { encoding, isGzip }: FileEncoding): Readable {
-  const bytes = rawBytes(file, isGzip);
-  if (encoding === UTF8) return bytes;
-  const decoder = new TextDecoder(encoding);
-  const text = new Transform({
-    transform: (part: Buffer, _, done) => done(null, Buffer.from(decoder.decode(part, { stream: true }), 'utf8')),
-    flush: (done) => done(null, Buffer.from(decoder.decode(), 'utf8')),
-  });
-  return pipeline(bytes, text, () => undefined);
+export function openAsUtf8(file: TextFile, hasMacLines = false): Readable {
+  async function* parts(): AsyncGenerator<Buffer> {
+    for await (const text of decoded(file))
+      if (text !== '') yield Buffer.from(hasMacLines ? text.replaceAll('\r', '\n') : text);
+  }
+  return Readable.from(parts(), { objectMode: false });
 }

@@ -62,7 +62,7 @@ export interface ExportOmissions {
 
 /** @returns the export's columns if the text starts with the header of an export, otherwise undefined */
 export function exportColumnsOf(head: string): readonly string[] | undefined {
-  const header = /^\ufeff?([^\r\n]*)/.exec(head)?.[1];
+  const header = /^([^\r\n]*)/.exec(head)?.[1];
   return EXPORT_HEADERS.find((columns) => columns.join(',') === header);
 }
 

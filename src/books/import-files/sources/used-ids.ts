@@ -1,9 +1,9 @@
 /** The CSV output of `ledger used-ids`: the requests that used up an id and made no transfer. */
-import { createReadStream } from 'node:fs';
 import { UsageError } from '../../../errors/command-errors';
 import { normaliseId } from '../../../ledger/commands/identifiers';
 import { unescapeFormula } from '../../../text/spreadsheet-text';
 import { csvFields } from '../formats/csv-fields';
+import { type InputText } from '../import-input';
 import { type InputRecord, RecordSplitter, splitRecords } from '../input-records';
 
 export const USED_ID_COLUMNS = ['used_id', 'kind', 'result', 'time'];
@@ -16,15 +16,13 @@ export interface UsedId {
   readonly result: string;
 }
 
-export async function isUsedIdList(path: string): Promise<boolean> {
-  for await (const head of createReadStream(path, { end: 99, encoding: 'utf8' }) as AsyncIterable<string>)
-    return /^\ufeff?([^\r\n]*)/.exec(head)?.[1] === USED_ID_COLUMNS.join(',');
-  return false;
+export function isUsedIdList({ text }: InputText): boolean {
+  return /^[^\r\n]*/.exec(text)?.[0] === USED_ID_COLUMNS.join(',');
 }
 
 /** Yields the rows in pieces. Throws a UsageError at the first invalid one. */
-export async function* readUsedIds(path: string): AsyncGenerator<UsedId[]> {
-  for await (const records of splitRecords(createReadStream(path), new RecordSplitter(true)))
+export async function* readUsedIds(input: InputText): AsyncGenerator<UsedId[]> {
+  for await (const records of splitRecords(input.open().stream, new RecordSplitter(true)))
     yield records.filter(({ line, bytes }) => line > 1 && bytes.length > 0).map(usedIdOf);
 }
 

@@ -1,7 +1,7 @@
 /** The `proof`, `keys` and `verify-proof` commands. */
 import { readFileSync } from 'node:fs';
 import { type Command } from 'commander';
-import { decodeJson } from '../../../service/text/json-text';
+import { decodeDocument } from '../../../service/text/json-text';
 import {
   balanceProofJson,
   checkpointSize,
@@ -248,7 +248,7 @@ function refuseOnProofError<T>(check: () => T): T {
 
 function readText(file: string): string {
   try {
-    return decodeJson(readFileSync(file));
+    return decodeDocument(readFileSync(file));
   } catch (error) {
     throw new UsageError(`${file}: ${reasonOf(error)}`);
   }

@@ -9,7 +9,7 @@ import { FilePasses } from '../../../books/import-files/file-passes';
 import { checkFile } from './check-file';
 import { profileFromOptions, withEnvironmentZone } from './given-profile';
 import { dryRunImport, printTally } from './import-dry-run';
-import { detectFileFormat, type ProfileAndFlags } from '../../../books/import-files/import-input';
+import { detectFileFormat, openText, type ProfileAndFlags } from '../../../books/import-files/import-input';
 import { type ImportOptions } from './import-options';
 import { type ImportProfile, withFlags } from '../../../books/import-files/profiles/import-profile';
 import { ImportProgressLine } from './import-progress';
@@ -58,14 +58,15 @@ async function importFile(
   if (options.timeZone === undefined) warnOfZones(terminal, [profile['time-zone']]);
   const refusedPath = options.refused ?? (options.dryRun ? undefined : siblingPath(file, 'refused', '--refused'));
   await withInput(terminal, file, options.sheet, async (path, sheet, folder) => {
-    if (await isUsedIdList(path)) {
+    const text = await openText(path, profile.encoding, sheet !== undefined);
+    if (isUsedIdList(text)) {
       checkLateOptions(options, false, false);
-      return importUsedIds(session, path, options);
+      return importUsedIds(session, text, options);
     }
     if (sheet) describeSheet(session, sheet, options.sheet !== undefined);
     const detectOptions = { isSheet: sheet !== undefined, format: options.format, folder, signal: terminal.signal };
     const given = { withControls: options.controls, derivesIds: options.deriveIds !== undefined };
-    const input = await detectFileFormat(path, overrides, { ...detectOptions, ...given });
+    const input = await detectFileFormat(text, overrides, { ...detectOptions, ...given });
     if (options.controls && input.format === 'csv')
       throw new UsageError('import --controls: the file must be JSON or an export of `ledger account list`');
     checkLateOptions(options, input.entryProfile !== undefined, input.isRefusedJson === true);

@@ -169,7 +169,10 @@ function addProfileFlags(command: Command): Command {
     )
     .option('--ignore-columns', 'ignore unknown columns')
     .option('--columns <names>', 'column names to use if the file has no header, such as Date,Text,Amount')
-    .option('--encoding <name>', 'text encoding of the file (default: UTF-8 or UTF-16, detected automatically)')
+    .option(
+      '--encoding <name>',
+      'text encoding of the file, such as windows-1252 (default: the one that the file states, or UTF-8)',
+    )
     .option('--decimal <point|comma>', 'decimal mark used in amounts', oneOf('--decimal', ['point', 'comma']))
     .option('--dates <ymd|dmy|mdy>', 'order of day, month and year in dates', oneOf('--dates', DATE_ORDERS))
     .option(...TIME_ZONE_OPTION)

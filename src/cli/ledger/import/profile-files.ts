@@ -1,4 +1,5 @@
 /** Loads and saves import profiles. */
+import { isUtf8 } from 'node:buffer';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
 import { UsageError } from '../terminal';
@@ -17,7 +18,9 @@ export function loadProfile(name: string): ImportProfile {
     const builtInNames = [...BUILT_IN_PROFILES.keys()].join(', ');
     throw new UsageError(`--profile: there is no file ${name}, and the built-in profiles are ${builtInNames}`);
   }
-  return parseProfile(readFileSync(name, 'utf8'), `--profile: ${name}`);
+  const bytes = readFileSync(name);
+  if (!isUtf8(bytes)) throw new UsageError(`--profile: ${name} is not UTF-8; save it as UTF-8`);
+  return parseProfile(bytes.toString(), `--profile: ${name}`);
 }
 
 export function saveProfile(file: string, profile: ImportProfile): void {

@@ -3,6 +3,7 @@
  * refusal, so that no lookup in the copy reports a declined payment as `ok`.
  */
 import { randomUUID } from 'node:crypto';
+import { type InputText } from '../../../books/import-files/import-input';
 import { readUsedIds, type UsedId } from '../../../books/import-files/sources/used-ids';
 import { type LedgerClient, LedgerError } from '../../../client';
 import { type Session } from '../session';
@@ -11,11 +12,11 @@ import { type ImportOptions } from './import-options';
 
 const CONCURRENT_WRITES = 200;
 /** The time zone can come from the environment, and every import from stdin needs `--refused`. */
-const APPLICABLE_OPTIONS = ['json', 'yes', 'timeZone', 'refused'];
+const APPLICABLE_OPTIONS = ['json', 'yes', 'timeZone', 'refused', 'encoding'];
 /** After these results, no request with the id can pay. */
 const USED_UP_PATTERN = /^(?:ok|debit_account_not_found|exists_with_different_\w+|id_expired|id_must_carry_time)$/;
 
-export async function importUsedIds(session: Session, path: string, options: ImportOptions): Promise<void> {
+export async function importUsedIds(session: Session, input: InputText, options: ImportOptions): Promise<void> {
   const [other] = Object.entries(options).filter(([name, value]) => value && !APPLICABLE_OPTIONS.includes(name));
   if (other) {
     const flag = other[0].replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
@@ -24,17 +25,17 @@ export async function importUsedIds(session: Session, path: string, options: Imp
     );
   }
   let rows = 0;
-  for await (const piece of readUsedIds(path)) rows += piece.length;
-  const repeats = await session.connected((client) => useUpAll(session, new IdUser(client), path));
+  for await (const piece of readUsedIds(input)) rows += piece.length;
+  const repeats = await session.connected((client) => useUpAll(session, new IdUser(client), input));
   if (options.json || session.output.json) return session.output.document({ rows, repeats, done: true });
   session.output.line(`${rows} ids are used up`);
   if (repeats > 0) session.output.note(`${repeats} of them had already been used`);
 }
 
 /** Returns the number of ids that were not free. */
-async function useUpAll({ progress, terminal }: Session, user: IdUser, path: string): Promise<number> {
+async function useUpAll({ progress, terminal }: Session, user: IdUser, input: InputText): Promise<number> {
   let [done, repeats] = [0, 0];
-  for await (const piece of readUsedIds(path)) {
+  for await (const piece of readUsedIds(input)) {
     for (let i = 0; i < piece.length; i += CONCURRENT_WRITES) {
       if (terminal.signal.aborted)
         throw new CommandRefusedError('interrupted', `stopped after ${done} rows; import the file again`);

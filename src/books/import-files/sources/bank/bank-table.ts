@@ -42,7 +42,7 @@ export const BANK_TABLE_PROFILE: ImportProfile = {
  * @param head the start of the file
  */
 export function bankFormatOf(head: string): BankFormat | undefined {
-  const text = head.replace(/^[\s\p{Cc}\ufeff]+/u, '');
+  const text = head.replace(/^[\s\p{Cc}]+/u, '');
   if (/^OFXHEADER\s*:/i.test(text) || (text.startsWith('<') && /<\??OFX[\s>]/i.test(text))) return 'OFX';
   if (text.startsWith('<') && /camt\.05[234]|BkToCstmr/.test(text)) return 'CAMT.053';
   // A few envelope lines may precede the `:20:` tag. Only the first lines are searched, because further down, a line
