@@ -1,7 +1,7 @@
 # Three nodes that project into one Postgres server, a database each. From the root of the checkout:
 #   docker compose -f docker/compose.yaml up --build
 # The containers talk to each other without TLS on a network of their own, hence --insecure; the ports are published on
-# loopback only. No node has --bootstrap, with which it would begin a second ledger after losing its volume.
+# loopback only.
 name: ledger
 
 x-node: &node

@@ -118,7 +118,12 @@ test('Start all nodes with the same flags', async () => {
   await operator.close();
   operator = await Operator.create();
   const [words] = commandsOf('operations.md', 'Start all nodes with the same flags');
-  for (const name of THREE) operator.launch([...words!.slice(1, words!.indexOf('…')), '--node-name', name]);
+  for (const name of THREE) {
+    const flags = words!
+      .slice(1, words!.indexOf('…'))
+      .map((word) => word.replace('/var/lib/ledger-node', `data/${name}`));
+    operator.launch([...flags, '--node-name', name]);
+  }
   for (const name of THREE) await operator.untilReady(name);
   await operator.untilVoters(...THREE);
   await operator.pay();

@@ -26,7 +26,7 @@ const valueOption = (name: string, placeholder: string, help: string, rest: Part
 const switchOption = (name: string, help: string): OptionSpec => ({ name, kind: 'switch', help });
 
 export const OPTIONS: readonly OptionSpec[] = [
-  switchOption('bootstrap', 'start a new cluster; ignored if the data directory already belongs to one'),
+  switchOption('bootstrap', 'start a new cluster on loopback; ignored if the data directory already belongs to one'),
   valueOption(
     'bootstrap-expect',
     'N',

@@ -14,6 +14,12 @@ import { JointBootstrap } from './joint-bootstrap';
 import { BootstrapVote, NO_BALLOT } from './bootstrap-vote';
 import type { BootstrapMode } from './introduction';
 import type { JoinService } from './join-service';
+import {
+  bootstrapBeyondLoopbackError,
+  confirmationCheck,
+  defaultDataDirError,
+  listensBeyondLoopback,
+} from './lone-bootstrap';
 import { Neighbours } from './neighbours';
 import { isLoopback } from '../../platform/loopback';
 
@@ -21,7 +27,10 @@ export interface ClusterEntryOptions {
   readonly config: NodeConfig;
   /** If true, no other node can know about this node, so this node bootstraps a cluster without searching first. */
   readonly alone: boolean;
-  readonly data: Pick<DataDirectory, 'nodeId' | 'beginCluster' | 'leaveCluster' | 'vote' | 'saveVote'>;
+  readonly data: Pick<
+    DataDirectory,
+    'nodeId' | 'path' | 'files' | 'beginCluster' | 'leaveCluster' | 'vote' | 'saveVote'
+  >;
   readonly rpcAddr: string;
   readonly rulesVersion: number;
   readonly joinService: JoinService;
@@ -116,10 +125,14 @@ export class ClusterEntry {
     const { bootstrap, bootstrapExpect, startJoinAddrs: joinAddrs } = config;
     if (bootstrap && data.vote?.accepted) throw bootstrapAfterVoteError(config.dataDir);
     if (alone) return this.bootstrapAlone();
+    const isExposed = listensBeyondLoopback(config);
+    if (isExposed && bootstrapExpect !== undefined && config.hasDefaultDataDir)
+      throw defaultDataDirError(config.dataDir);
     if (bootstrap || bootstrapExpect !== undefined) {
       const searchResult = await this.searchForCluster(signal);
       if (searchResult.kind === 'former_cluster') this.logRejoin(searchResult.clusterId);
       else if (bootstrap && searchResult.kind === 'cluster_at_address') throw this.clusterExistsError(searchResult);
+      else if (bootstrap && isExposed) throw bootstrapBeyondLoopbackError(config.dataDir);
       else if (bootstrap) return this.bootstrapAlone();
     }
     events.info({ joinAddrs }, 'looking for the cluster');
@@ -199,12 +212,14 @@ export class ClusterEntry {
 
   private async bootstrapTogether(signal: AbortSignal): Promise<void> {
     const { config, gossip, transport, data, joinService, random, events, rulesVersion } = this.options;
+    const needsConfirmation = config.bootstrapExpect === 1 && listensBeyondLoopback(config);
     const jointBootstrap = new JointBootstrap({
       self: this.self,
       // Without `--bootstrap-expect`, this only checks whether the cluster was already created with this node as a
       // bootstrap member.
       expected: config.bootstrapExpect ?? Infinity,
       addresses: config.startJoinAddrs.length,
+      mayPropose: needsConfirmation ? confirmationCheck(data, events) : () => Promise.resolve(true),
       partitions: config.partitions,
       rulesVersion,
       vote: new BootstrapVote(data.vote ?? { promised: NO_BALLOT }, (record) => data.saveVote(record)),

@@ -24,6 +24,8 @@ export interface JointBootstrapOptions {
   readonly expected: number;
   /** Number of join addresses. */
   readonly addresses: number;
+  /** Asked before each proposal, once enough nodes are up. */
+  readonly mayPropose: () => Promise<boolean>;
   readonly partitions: number;
   readonly rulesVersion: number;
   readonly vote: BootstrapVote;
@@ -96,7 +98,7 @@ export class JointBootstrap {
       return this.enterExistingCluster();
     const peers = this.peers();
     this.report(peers);
-    if (peers.length + 1 < expected || !this.isListed()) {
+    if (peers.length + 1 < expected || !this.isListed() || !(await this.options.mayPropose())) {
       this.pollsWithQuorum = 0;
       return;
     }

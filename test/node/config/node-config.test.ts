@@ -30,6 +30,7 @@ describe('the configuration of a node', () => {
       demo: false,
       nodeName: 'n1',
       dataDir: resolve('data/n1'),
+      hasDefaultDataDir: true,
       bindAddr: { host: '127.0.0.1', port: 8301 },
       rpcAddr: { host: '127.0.0.1', port: 8300 },
       advertiseAddr: undefined,
