@@ -39,6 +39,7 @@ import {
   type ReadConsistency,
   type GetTransactionOptions,
   type GetTransferOptions,
+  type ProofOptions,
   type ReadOptions,
   type RecordFilter,
   type SqlOptions,
@@ -448,6 +449,7 @@ export const getTransferOptions = optionsOf<GetTransferOptions>({
   pageSize: uint32,
   pageToken: text,
 });
+export const proofOptions = optionsOf<ProofOptions>({ ...COMMON_OPTION_FIELDS, wholeBatch: flag });
 export const balanceOptions = optionsOf<BalanceOptions>({
   ...COMMON_OPTION_FIELDS,
   at: pointInTime,

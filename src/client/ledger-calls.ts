@@ -71,6 +71,7 @@ import {
   type OpenAccountOutcome,
   type GetTransactionOptions,
   type GetTransferOptions,
+  type ProofOptions,
   type ReadOptions,
   type ReadPosition,
   type Timed,
@@ -349,8 +350,8 @@ export class LedgerCalls {
    * Fetches an inclusion proof. Any server can provide the proof, because every server has the whole log and its own
    * signing key. Check the proof with `verifyProof`.
    */
-  async proof(id: string, options: Timed<ReadOptions>): Promise<TransferProof> {
-    const request = { id, consistency: this.consistency(options) };
+  async proof(id: string, options: Timed<ProofOptions>): Promise<TransferProof> {
+    const request = { id, consistency: this.consistency(options), whole_batch: options.wholeBatch ?? false };
     const response = await this.read(options, LEDGER_SERVICE.GetProof, request);
     const { batch, record, outcomes, path } = response;
     return { id: response.id, batch, record, outcomes, path, head: toSignedHead(response.head) };

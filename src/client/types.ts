@@ -499,6 +499,14 @@ export interface GetTransferOptions extends GetTransactionOptions {
   readonly pageToken?: string;
 }
 
+export interface ProofOptions extends ReadOptions {
+  /**
+   * Asks for a proof with the transfer's whole batch, which an auditor can check without trusting the node. It discloses
+   * all records of that batch, and needs the permission `consume` on `*`.
+   */
+  readonly wholeBatch?: boolean;
+}
+
 /** The log position that a response reflects. */
 export interface ReadPosition {
   readonly token: string;

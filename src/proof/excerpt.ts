@@ -1,6 +1,6 @@
 /**
  * An excerpt is a node's signed statement that the log covered by a head contains a given record with a given outcome.
- * If a caller has no permission to read the log, its proof contains an excerpt instead of the batch. An excerpt does
+ * Unless the caller asks for the whole batch, a proof contains an excerpt instead of the batch. An excerpt does
  * not contain the batch's hash either, because the hash would let the caller test guesses about the other records of
  * the batch and about the next batch.
  *

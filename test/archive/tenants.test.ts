@@ -60,7 +60,10 @@ async function expectPermissionsOnOldRecords(node: NodeProcess, records: unknown
   await expect(firstRecords(a)).rejects.toMatchObject(NOT_PERMITTED);
   const { nodeId, publicKey } = (await root.status())[0]!.status!;
   const trusted = { clusterId: root.clusterId, keys: new Map([[nodeId, Buffer.from(publicKey, 'base64')]]) };
-  expect(verifyProof(await root.proof('of-a'), trusted)).toMatchObject({ kind: 'batch', id: 'of-a' });
+  expect(verifyProof(await root.proof('of-a', { wholeBatch: true }), trusted)).toMatchObject({
+    kind: 'batch',
+    id: 'of-a',
+  });
   expect(verifyProof(await a.proof('of-a'), trusted)).toMatchObject({ kind: 'excerpt', id: 'of-a' });
   await expect(a.proof('of-b')).rejects.toMatchObject({ reason: 'TRANSFER_NOT_FOUND' });
 }

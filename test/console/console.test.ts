@@ -317,7 +317,11 @@ function lists(): void {
     await link('View proof').click();
     const proof = parseProof(await download('Download the proof'));
     const { stdout } = await ledger(['--addr', cluster.addresses.join(','), '--timeout', '60s', 'keys']);
-    expect(verifyProof(proof, parseKeys(stdout))).toMatchObject({ id: 'bonus-1', result: 'ok' });
+    expect(verifyProof(proof, parseKeys(stdout))).toMatchObject({ kind: 'excerpt', id: 'bonus-1', result: 'ok' });
+    await page.getByLabel('Include the whole batch').check();
+    await page.getByText('all other records of its batch').waitFor();
+    const batch = parseProof(await download('Download the proof'));
+    expect(verifyProof(batch, parseKeys(stdout))).toMatchObject({ kind: 'batch', id: 'bonus-1' });
   });
 }
 

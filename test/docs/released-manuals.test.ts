@@ -38,11 +38,18 @@ const PROGRAMS_PAGE = 'examples/README.md';
 /** Later pages use the accounts of these. */
 const FIRST_PAGES = ['README.md', 'docs/getting-started.md', 'docs/modelling.md', 'docs/controls.md'];
 
+/** The changelog's required actions, as what a reader replaces in the examples of a released manual. */
+const UPGRADE_STEPS: readonly (readonly [string, string])[] = [
+  ['/transfers/invoice-1/proof', '/transfers/invoice-1/proof?whole_batch=true'],
+  ["client.proof('invoice-1')", "client.proof('invoice-1', { wholeBatch: true })"],
+];
+
+const upgraded = (text: string): string => UPGRADE_STEPS.reduce((page, [from, to]) => page.replaceAll(from, to), text);
 const git = (...args: string[]): Buffer => execFileSync('git', args, { cwd: ROOT, maxBuffer: 1 << 28 });
 
 function manualOf(commit: string): Manual {
   const names = git('grep', '-lE', '^```[a-z]+ (run|http)$', commit, '--', '*.md').toString().trim().split('\n');
-  return new Map(names.map((name) => [name.slice(commit.length + 1), git('show', name).toString()]));
+  return new Map(names.map((name) => [name.slice(commit.length + 1), upgraded(git('show', name).toString())]));
 }
 
 async function checkProgram(page: string, info: string, setting: OwnSetting, execute: typeof runGo): Promise<void> {

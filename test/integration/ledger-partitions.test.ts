@@ -292,9 +292,11 @@ describe('a ledger of two partitions on three nodes', () => {
     expect(longer.newer).toMatchObject({ group: 1 });
     verifyConsistency(longer, published);
     const crossTransfer = await client.transfer({ debitAccount: payerB, creditAccount: shopA, amount: '0.20' });
-    const both = await client.proof(crossTransfer.id);
+    const both = await client.proof(crossTransfer.id, { wholeBatch: true });
     const command = { kind: 'transfer', credit: { name: shopA } };
     expect(verifyProof(both, published)).toMatchObject({ kind: 'batch', result: 'ok', amount: '0.20', command });
+    const excerpt = await client.proof(crossTransfer.id);
+    expect(verifyProof(excerpt, published)).toMatchObject({ kind: 'excerpt', result: 'ok', amount: '0.20', command });
     const { start, decision } = splitProof(both)!;
     expect(() => verifyProof(start, published)).toThrow('does not have its decision');
     expect(() => verifyProof(decision, published)).toThrow('is not the transfer');

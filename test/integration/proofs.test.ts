@@ -30,7 +30,7 @@ test(
     for (let i = 0; i < 150; i++) await node.pay();
     const keys = await run('keys');
     writeFileSync(file('keys.json'), keys.stdout);
-    const proof = await run('proof', 'transfer', 'order-1');
+    const proof = await run('proof', 'transfer', 'order-1', '--whole-batch');
     expect(proof).toMatchObject({ exitCode: 0, stderr: '' });
     writeFileSync(file('proof.json'), proof.stdout);
     // The address does not exist, which shows that verification contacts no node.
@@ -114,6 +114,7 @@ test("HTTP returns the same document, signed with the node's published key", asy
   expect(answer.status).toBe(200);
   const cluster = JSON.parse((await node.request('GET', '/api/v1/cluster')).body) as { node: { public_key: string } };
   const proof = JSON.parse(answer.body) as { head: { publicKey: string } };
+  expect(proof).toMatchObject({ format: 'ledger-node/excerpt-proof/1' });
   expect(proof.head.publicKey).toBe(cluster.node.public_key);
   writeFileSync(file('http.json'), answer.body);
   const verified = await ledger(['verify-proof', file('http.json'), '--keys', file('keys.json')]);

@@ -72,7 +72,9 @@ async function startTenants(nodes: number, partitions: number): Promise<void> {
  * Expects the shop's proof to state the same facts as the batch proof, and to contain none of the other tenant's bytes.
  */
 async function expectExcerpt(id: string, facts: object, secret: Buffer = Buffer.from(SECRET)): Promise<void> {
-  const [whole, own] = [await clients.root.proof(id), await clients.shop.proof(id)];
+  const [whole, own] = [await clients.root.proof(id, { wholeBatch: true }), await clients.shop.proof(id)];
+  const fetchedForShop = await clients.root.proof(id);
+  expect([proofKind(fetchedForShop), fetchedForShop.batch.includes(secret)]).toEqual(['excerpt', false]);
   expect([whole.batch.includes(secret), own.batch.includes(secret)]).toEqual([true, false]);
   expect([own.outcomes.length, own.path]).toEqual([64, []]);
   const { kind, command, offset, entry, result, amount, timestamp } = verifyProof(whole, keys);
@@ -123,8 +125,14 @@ describe.each([
     });
   });
 
-  test('gives an excerpt to a caller that may read all accounts but not the values in the log', async () => {
-    expect(proofKind(await clients.auditor.proof('plain'))).toBe('excerpt');
+  test('refuses the batch to a caller that may read all accounts but not the values in the log', async () => {
+    await expect(clients.auditor.proof('plain', { wholeBatch: true })).rejects.toMatchObject({
+      reason: 'NOT_PERMITTED',
+    });
+    const answer = await fetch(`http://${lastNode().http}/api/v1/transfers/plain/proof?whole_batch=true`, {
+      headers: { authorization: `Bearer ${shopKey}` },
+    });
+    expect(answer.status).toBe(403);
   });
 
   test('gives the excerpt over HTTP and to the command, which verifies it', async () => {
@@ -150,9 +158,9 @@ describe.each([
 
   test('proves a transfer of a transaction whose payers may be in several partitions', async () => {
     await clients.root.transaction({ id: 'wide', transfers: [pay(SHOP, 'wide-1'), pay(FAR, 'wide-2')] });
-    for (const client of [clients.root, clients.shop]) {
-      const kind = client === clients.root ? 'batch' : 'excerpt';
-      expect(verifyProof(await client.proof('wide-2'), keys)).toMatchObject({ kind, id: 'wide-2', result: 'ok' });
+    for (const kind of ['batch', 'excerpt']) {
+      const proof = await clients.root.proof('wide-2', { wholeBatch: kind === 'batch' });
+      expect(verifyProof(proof, keys)).toMatchObject({ kind, id: 'wide-2', result: 'ok' });
     }
   });
 });

@@ -1,7 +1,8 @@
 import { createPublicKey, generateKeyPairSync, verify } from 'node:crypto';
 import { encodeCommand } from '../../src/ledger/codecs/command-codec';
+import type { TransferCommand } from '../../src/ledger/commands/commands';
 import { readHeader } from '../../src/log/batch';
-import { signExcerpt } from '../../src/proof/excerpt';
+import { openExcerpt, signExcerpt } from '../../src/proof/excerpt';
 import { headText, signHead } from '../../src/proof/signed-head';
 import { parseProof, ProofError, proofJson, type TransferProof } from '../../src/proof/transfer-proof';
 import { recordOfBatch, verifyProof } from '../../src/proof/verify-proof';
@@ -56,6 +57,13 @@ test('it omits the conditions of the transfer, and is still valid', async () => 
   expect(command).toMatchObject({ conditions });
   const proven = verifyProof(await world.proofs.prove('checked', at, 'excerpt'), world.keys);
   expect(proven.command).toEqual({ ...command, conditions: undefined });
+});
+
+test('it omits what the start of a cross-partition transfer says about the rest of its transaction', async () => {
+  const start = { kind: 'start_crossing', transfer: payment('far', '1') as TransferCommand, from: 0, to: 1 } as const;
+  const others = { transactionDigest: Buffer.alloc(32, 7), isOrdered: true, allowance: 4_200n };
+  const proof = await world.proofs.prove('far', world.add([{ ...start, ...others }]), 'excerpt');
+  expect(openExcerpt(proof.batch, proof.outcomes, proof.head)?.command).toEqual(encodeCommand(start));
 });
 
 test('it survives a file, also one that an older client wrote with the format of a batch', () => {

@@ -3037,9 +3037,11 @@ func (x *GetBalancesResponse) GetPosition() *ReadPosition {
 }
 
 type GetProofRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Consistency   *Consistency           `protobuf:"bytes,2,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	Id          string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Consistency *Consistency           `protobuf:"bytes,2,opt,name=consistency,proto3" json:"consistency,omitempty"`
+	// Asks for a proof with the whole batch, which discloses all of its records. It needs the permission `consume` on `*`.
+	WholeBatch    bool `protobuf:"varint,3,opt,name=whole_batch,json=wholeBatch,proto3" json:"whole_batch,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3088,14 +3090,20 @@ func (x *GetProofRequest) GetConsistency() *Consistency {
 	return nil
 }
 
+func (x *GetProofRequest) GetWholeBatch() bool {
+	if x != nil {
+		return x.WholeBatch
+	}
+	return false
+}
+
 // An inclusion proof. docs/proofs.md explains how to verify it.
 type GetProofResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Id of the transfer, in canonical form.
 	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	// The complete batch that contains the transfer, exactly as stored in the log. A caller without permission to read
-	// the log receives a signed excerpt instead. The excerpt begins with "LNX1" and contains only this transfer, so
-	// `record` is 0, there is one outcome, and `path` is empty.
+	// A signed excerpt, which begins with "LNX1" and contains only this transfer, so `record` is 0, there is one outcome,
+	// and `path` is empty. With `whole_batch`, it is the batch that contains the transfer, exactly as stored in the log.
 	Batch []byte `protobuf:"bytes,2,opt,name=batch,proto3" json:"batch,omitempty"`
 	// Zero-based index of the transfer's record in the batch.
 	Record uint32 `protobuf:"varint,3,opt,name=record,proto3" json:"record,omitempty"`
@@ -7255,10 +7263,12 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"z\n" +
 	"\x13GetBalancesResponse\x12.\n" +
 	"\bbalances\x18\x01 \x03(\v2\x12.ledger.v1.BalanceR\bbalances\x123\n" +
-	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"[\n" +
+	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"|\n" +
 	"\x0fGetProofRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x128\n" +
-	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"\xab\x01\n" +
+	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12\x1f\n" +
+	"\vwhole_batch\x18\x03 \x01(\bR\n" +
+	"wholeBatch\"\xab\x01\n" +
 	"\x10GetProofResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05batch\x18\x02 \x01(\fR\x05batch\x12\x16\n" +

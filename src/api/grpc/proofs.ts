@@ -9,7 +9,8 @@ export function proofCalls({ node }: GrpcApi): UnaryHandlers {
   const { ledger } = node;
   return {
     async GetProof(request, context) {
-      const proof = await proofOf(ledger, request.id, decodeConsistency(request.consistency), context);
+      const wanted = { id: request.id, wholeBatch: request.whole_batch };
+      const proof = await proofOf(ledger, wanted, decodeConsistency(request.consistency), context);
       const { id, batch, record, outcomes, path, head } = proof;
       return { id, batch, record, outcomes, path: [...path], head: headToWire(head) };
     },

@@ -1,3 +1,4 @@
+import { useState } from 'preact/hooks';
 import { apiPath, saveAsDownload } from '../api/http';
 import { type TransferProof } from '../api/types';
 import { useLoaded } from '../api/use-loaded';
@@ -30,7 +31,10 @@ function factsOf({ format, head }: TransferProof): Fact[] {
  * that node.
  */
 export function ProofPage({ id }: { id: string }) {
-  const proof = useLoaded<TransferProof>(apiPath(['transfers', id, 'proof']));
+  // The id is kept, so that the choice does not carry over to the proof of another transfer.
+  const [batchId, setBatchId] = useState<string>();
+  const isBatch = batchId === id;
+  const proof = useLoaded<TransferProof>(apiPath(['transfers', id, 'proof'], isBatch ? { whole_batch: true } : {}));
   const downloadButton = proof.value && (
     <button class="primary" onClick={() => saveAsDownload(new Blob([JSON.stringify(proof.value)]), PROOF_FILE_NAME)}>
       Download the proof
@@ -53,6 +57,10 @@ export function ProofPage({ id }: { id: string }) {
           </Card>
         )}
       </Loading>
+      <label>
+        <input type="checkbox" checked={isBatch} onChange={() => setBatchId(isBatch ? undefined : id)} /> Include the
+        whole batch for an auditor, with other customers' records
+      </label>
     </Page>
   );
 }

@@ -137,7 +137,7 @@ export class TransferProofs {
     const { id, head } = proof;
     const loggedRecord = recordOfBatch(proof);
     const batch = signExcerpt(
-      { ...loggedRecord, command: withoutConditions(loggedRecord.command) },
+      { ...loggedRecord, command: transferAlone(loggedRecord.command) },
       head,
       this.options.key,
     );
@@ -194,11 +194,16 @@ export class TransferProofs {
   }
 }
 
-/** A condition can name any account and bound its balance, so an excerpt omits conditions, as a lookup does. */
-function withoutConditions(record: Buffer): Buffer {
+/**
+ * Removes what a record says about others. A condition can name any account and bound its balance, and the start of a
+ * cross-partition transfer can have sums and a hash of the other transfers of its transaction.
+ */
+function transferAlone(record: Buffer): Buffer {
   const command = decodeLogRecord(record)?.command;
-  if (command?.kind === 'start_crossing' && command.transfer.conditions)
-    return encodeCommand({ ...command, transfer: { ...command.transfer, conditions: undefined } });
+  if (command?.kind === 'start_crossing') {
+    const { kind, transfer, from, to, isLocal } = command;
+    return encodeCommand({ kind, transfer: { ...transfer, conditions: undefined }, from, to, isLocal });
+  }
   if ((command?.kind === 'transfer' || command?.kind === 'refer') && command.conditions)
     return encodeCommand({ ...command, conditions: undefined });
   return record;

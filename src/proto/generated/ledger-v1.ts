@@ -1351,11 +1351,13 @@ export interface GetHeadRequestOut {
 export interface GetProofRequest<N = string> {
   id: string;
   consistency: Consistency<N> | null;
+  whole_batch: boolean;
 }
 
 export interface GetProofRequestOut {
   id?: string;
   consistency?: ConsistencyOut | null;
+  whole_batch?: boolean;
 }
 
 export interface GetProofResponse<N = string> {

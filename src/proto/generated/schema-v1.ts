@@ -909,6 +909,7 @@ export const SCHEMA: object = {
               fields: {
                 id: {"type":"string","id":1},
                 consistency: {"type":"Consistency","id":2},
+                whole_batch: {"type":"bool","id":3},
               },
             },
             GetProofResponse: {

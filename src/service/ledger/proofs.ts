@@ -16,25 +16,31 @@ import { SlotQueue } from '../../platform/slot-queue';
 const PROOF_LIMITS = { maxRunning: 12, maxRunningPerCaller: 4, maxWaiting: 256 };
 const proofSlots = new WeakMap<Ledger, SlotQueue>();
 
+export interface ProofRequest {
+  readonly id: string;
+  /** Whether the proof has the transfer's whole batch. Otherwise it has an excerpt, which is safe to hand to a customer. */
+  readonly wholeBatch: boolean;
+}
+
 /**
  * Returns the inclusion proof of a transfer. Rejects if there is no such transfer or if the part of the log that the
  * proof needs was dropped.
  */
 export async function proofOf(
   ledger: Ledger,
-  text: string,
+  { id: text, wholeBatch }: ProofRequest,
   consistency: Consistency,
   context: CallContext,
 ): Promise<TransferProof> {
   const { access, budget } = context;
   const id = checkedId(text, 'id');
+  // The batch also holds other callers' transfers and produced values, so it needs the permission to read the log.
+  if (wholeBatch) access.authorize('consume', EVERYTHING);
   const { value } = await readTransfer(ledger, id, consistency, context);
   const log = ledger.partition(ledger.partitionOf(value.debitAccount));
   const prove = log.prove?.bind(log);
   if (prove === undefined) throw proofsUnimplementedError();
-  // A proof that contains a whole batch requires permission to read the log, because the batch also holds other
-  // callers' transfers and produced values.
-  const kind = access.grants.allows('consume', EVERYTHING) ? 'batch' : 'excerpt';
+  const kind = wholeBatch ? 'batch' : 'excerpt';
   if (budget.memory) await withTimeout(budget.memory.reserveLogRead(), remainingWorkMs(budget), 'read');
   return inTurn(ledger, context, () => prove(formatId(id), value.offset, kind));
 }

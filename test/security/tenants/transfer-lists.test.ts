@@ -135,7 +135,8 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     const payment = { id: `if-${to}`, from: 'b:1', to, amount: '1', if: [{ account: 'b:2', posted_lte: '8765.43' }] };
     await cluster.root.http('POST', '/api/v1/transfers', payment);
     for (const who of ['root', 'a']) {
-      const { batch } = parseProof((await cluster.as(who).http('GET', `/api/v1/transfers/${payment.id}/proof`)).text);
+      const path = `/api/v1/transfers/${payment.id}/proof?whole_batch=${who === 'root'}`;
+      const { batch } = parseProof((await cluster.as(who).http('GET', path)).text);
       expect([batch.includes(payment.id), batch.includes('8765.43')]).toEqual([true, who === 'root']);
     }
   });

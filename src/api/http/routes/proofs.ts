@@ -4,7 +4,7 @@ import { continuationJson } from '../../../proof/consistency-proof';
 import { headJson, proofJson } from '../../../proof/transfer-proof';
 import { NEEDS_CREDENTIALS, READ_EITHER_ACCOUNT } from '../../../security/permissions/call-permissions';
 import { checkpointOf, consistencyProofOf, headOf, proofOf } from '../../../service/ledger/proofs';
-import { CONSISTENCY_PARAMETERS, consistencyOf, PARTITION_PARAMETER, wholeNumber } from '../query';
+import { CONSISTENCY_PARAMETERS, consistencyOf, enumParameter, PARTITION_PARAMETER, wholeNumber } from '../query';
 import { ok, text } from '../reply';
 import { route } from '../route';
 import { Integer, type Json, namedSchema, Text } from '../schemas';
@@ -29,7 +29,7 @@ export const ProofSchema = namedSchema(
     format: Text,
     id: Text,
     record: Integer.describe('Index of the record in the batch.'),
-    batch: Text.describe('Base64: the batch as it is in the log, or a signed excerpt of it.'),
+    batch: Text.describe('Base64: a signed excerpt of the batch, or the batch as it is in the log.'),
     outcomes: Text.describe('Base64: 64 bytes for each record of the batch.'),
     path: z.array(Text).describe('Hashes from the leaf of the batch to the root.'),
     head: z.object(HEAD_FIELDS),
@@ -52,16 +52,21 @@ export const PROOF_ROUTES = [
     id: 'getProof',
     summary: 'Get a proof that a transfer and its outcome are in the log; `ledger verify-proof` checks it',
     permission: READ_EITHER_ACCOUNT,
-    query: CONSISTENCY_PARAMETERS,
+    query: {
+      whole_batch: z
+        .boolean()
+        .optional()
+        .describe('If true, the proof discloses all records of its batch. That needs `consume` on `*`.'),
+      ...CONSISTENCY_PARAMETERS,
+    },
     responses: {
-      200: [
-        'The proof: with the whole batch if the caller may `consume` `*`, otherwise with a signed excerpt.',
-        ProofSchema,
-      ],
+      200: ['The proof. By default, it has a signed excerpt with only this transfer.', ProofSchema],
       404: 'There is no such transfer.',
     },
     async handle(request, { node }) {
-      const proof = await proofOf(node.ledger, request.params.request_id, consistencyOf(request.query), request);
+      const { params, query } = request;
+      const wholeBatch = enumParameter(query, 'whole_batch', ['true', 'false']) === 'true';
+      const proof = await proofOf(node.ledger, { id: params.request_id, wholeBatch }, consistencyOf(query), request);
       return ok(proofJson(proof) as Json<typeof ProofSchema>);
     },
   }),

@@ -41,6 +41,10 @@ const PARTITION_OPTION = [
   0,
 ] as const;
 
+interface TransferFlags extends ConsistencyOptions {
+  readonly wholeBatch?: boolean;
+}
+
 interface HeadFlags {
   readonly node?: string;
   readonly partition: number;
@@ -52,8 +56,9 @@ export function addProofCommands(program: Command, session: () => Session): void
     proof
       .command('transfer')
       .description('print a proof, signed by a node, that a transfer and its result are in the log')
-      .argument('<id>', 'id of the transfer'),
-  ).action((id: string, options: ConsistencyOptions) => prove(session(), id, options));
+      .argument('<id>', 'id of the transfer')
+      .option('--whole-batch', "for an auditor: include the whole batch, which discloses other customers' records"),
+  ).action((id: string, options: TransferFlags) => prove(session(), id, options));
   proof
     .command('balance')
     .description("print a proof of an account's closing balance, which reveals no other balance")
@@ -115,9 +120,9 @@ export function addProofCommands(program: Command, session: () => Session): void
     .action((file: string, options: { keys: string[] }) => verify(session(), file, options.keys));
 }
 
-async function prove(session: Session, id: string, options: ConsistencyOptions): Promise<void> {
-  const consistency = consistencyOf(options);
-  session.output.document(proofJson(await session.withClient((client) => client.proof(id, { consistency }))));
+async function prove(session: Session, id: string, flags: TransferFlags): Promise<void> {
+  const options = { consistency: consistencyOf(flags), wholeBatch: flags.wholeBatch ?? false };
+  session.output.document(proofJson(await session.withClient((client) => client.proof(id, options))));
 }
 
 async function proveBalance(session: Session, name: string, before: number | undefined): Promise<void> {

@@ -538,12 +538,14 @@ class GetBalancesResponse(_message.Message):
     def __init__(self, balances: _Optional[_Iterable[_Union[Balance, _Mapping]]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ...) -> None: ...
 
 class GetProofRequest(_message.Message):
-    __slots__ = ("id", "consistency")
+    __slots__ = ("id", "consistency", "whole_batch")
     ID_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    WHOLE_BATCH_FIELD_NUMBER: _ClassVar[int]
     id: str
     consistency: Consistency
-    def __init__(self, id: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ...) -> None: ...
+    whole_batch: bool
+    def __init__(self, id: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., whole_batch: bool = ...) -> None: ...
 
 class GetProofResponse(_message.Message):
     __slots__ = ("id", "batch", "record", "outcomes", "path", "head")
