@@ -8,7 +8,7 @@ imagePullSecrets: []
 
 # Three or five. Any additional nodes are learners. Before you lower it, see "Add and remove nodes" in docs/deployment.md.
 replicas: 3
-# The number of nodes that bootstrap the cluster. Never change it afterwards.
+# The number of nodes that bootstrap the cluster. Never change it afterwards. With 1, confirm the new ledger as `helm install` says.
 bootstrapExpect: 3
 # Separates clusters that share a network. Default: the release's name.
 clusterName: ''
@@ -19,17 +19,15 @@ extraHosts: []
 ipv6: false
 # How long an idle HTTP connection stays open, such as 620s. It must exceed the load balancer's timeout. Default: 75s.
 httpKeepAlive: ''
-# Keeps newer rules of money from taking effect, so that you can go back after an upgrade. It needs release 0.7 or later.
-# 0 means no limit. An upgrade of a release that holds back newer rules must have a value, so that it cannot end the hold by accident.
+# Keeps newer rules of money from taking effect, so that you can go back after an upgrade. It is 8 or more, or 0 for
+# no limit. An upgrade of a release that holds back newer rules must have a value, so that it cannot end the hold by accident.
 maxRulesVersion: null
 # How long a stopping pod keeps serving, so that Services and load balancers can take it out of rotation first.
 drainSeconds: 5
-# How long a new pod must be ready before a rollout stops the next one. Nodes of release 0.6 or earlier reach the new pod only
-# after their name server has forgotten its old address, so this must exceed the time for which names are cached.
-minReadySeconds: 45
-# How long a new container waits for its first readiness probe. Kubernetes 1.33 and earlier ignore minReadySeconds in this
-# chart's rollouts. There, the default is minReadySeconds for an upgrade from a chart that lacks that value. Otherwise it is 0.
-readinessDelaySeconds: null
+# How long a new pod must be ready before a rollout stops the next one. Kubernetes 1.33 and earlier ignore it for this chart.
+minReadySeconds: 0
+# How long a new container waits for its first readiness probe.
+readinessDelaySeconds: 0
 
 # Set `secret` or `certManager`; see docs/deployment.md.
 tls:

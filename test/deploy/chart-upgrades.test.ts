@@ -6,8 +6,8 @@ import { missingCommit } from '../support/released-build';
 import { eventually } from '../support/until';
 import { ControlPlane, missingControlPlane } from './control-plane';
 
-/** Release 0.6.0. */
-const RELEASE = '3779823';
+/** Release 0.7.0. */
+const RELEASE = '7700932';
 const KUBECTL = 'kubectl --namespace money';
 const UPGRADE = 'helm upgrade pay deploy/helm --namespace money --reuse-values';
 /** Without `--reuse-values`, as with a values file, it forgets what earlier upgrades have set. */
@@ -38,6 +38,14 @@ async function markReady(pod: number, secondsAgo: number): Promise<void> {
   await plane.shell(
     `${KUBECTL} patch pod pay-ledger-node-${pod} --subresource status -p '${JSON.stringify({ status })}'`,
   );
+}
+
+/** Lets the controller replace the pods, from the last to the first. */
+async function rollOut(isNew: (pod) => boolean): Promise<void> {
+  for (const pod of [2, 1, 0]) {
+    await eventually(`pod ${pod}`, async () => isNew(await get(`pod pay-ledger-node-${pod}`)));
+    await markReady(pod, 3_600);
+  }
 }
 
 /** Creates a namespace with the strictest security standard, and a default storage class with ten volumes. */
@@ -74,52 +82,32 @@ describeUnless(missingControlPlane() ?? missingCommit(RELEASE), 'the Helm chart 
   });
   afterAll(() => plane.stop());
 
-  test('a release of the last chart is upgraded in place, and each new pod holds up the rollout', async () => {
+  test('a release of the last chart is upgraded in place, once it is not held at older rules', async () => {
     await plane.shell(`git archive ${RELEASE} deploy/helm | tar -x -C ~
-      helm install pay ~/deploy/helm --namespace money --set tls.secret=certificates`);
+      helm install pay ~/deploy/helm --namespace money --set tls.secret=certificates,maxRulesVersion=7`);
     await untilThereAre(3, 'pods');
     firstClaims = uids(await untilThereAre(3, 'pvc', ({ status }) => status.phase === 'Bound'));
     for (const pod of [0, 1, 2]) await markReady(pod, 3_600);
+    await expect(plane.shell(manual('Upgrade the chart'))).rejects.toThrow(/cannot be held at rules version 7/);
 
+    await plane.shell('helm upgrade pay ~/deploy/helm --namespace money --reuse-values --set maxRulesVersion=8');
+    await rollOut((pod) => pod.spec.containers[0].args.includes('--max-rules-version=8'));
     await plane.shell(manual('Upgrade the chart'));
-    const { spec } = await get('statefulset pay-ledger-node');
-    expect(spec.minReadySeconds).toBe(45);
-    const isNew = (pod): boolean => imageOf(pod) === 'ledger-node:VERSION';
-    const untilReplaced = (pod: number) =>
-      eventually(`pod ${pod}`, async () => isNew(await get(`pod pay-ledger-node-${pod}`)));
-    await untilReplaced(2);
-
-    const { serverVersion } = JSON.parse(await plane.shell('kubectl version --output json'));
-    const delay = spec.template.spec.containers[0].readinessProbe.initialDelaySeconds;
-    if (parseInt(serverVersion.minor) < 34) expect(delay).toBe(45);
-    else {
-      expect(delay).toBeUndefined();
-      // The time lies in the future, so that the pod stays unavailable however slow this machine is.
-      await markReady(2, -3_600);
-      // The controller deletes the next pod before it writes this status.
-      await eventually('the status', async () => {
-        const { status } = await get('statefulset pay-ledger-node');
-        return status.updatedReplicas === 1 && status.readyReplicas === 3;
-      });
-      expect((await list('pods')).map(isNew)).toEqual([false, false, true]);
-    }
-    for (const pod of [2, 1, 0]) {
-      await untilReplaced(pod);
-      await markReady(pod, 3_600);
-    }
+    await rollOut((pod) => imageOf(pod) === 'ledger-node:VERSION');
     expect(uids(await list('pvc'))).toEqual(firstClaims);
   });
 
-  test('an upgrade that forgets the hold is refused, and one that names a value is not', async () => {
-    await expect(plane.shell(DRY_RUN)).rejects.toThrow(/held at rules version 7, but this upgrade has no max/);
+  test('with newer rules, an upgrade that forgets the hold is refused, and one that names a value is not', async () => {
+    const next = NEWEST_RULES_VERSION + 1;
+    await plane.shell(`cp -r deploy/helm ~/next && sed -i -E "s/(rules-version:).*/\\1 '${next}'/" ~/next/Chart.yaml`);
+    const dryRun = DRY_RUN.replace('deploy/helm', '~/next');
+    await expect(plane.shell(dryRun)).rejects.toThrow(/held at rules version 8, but this upgrade has no max/);
 
-    const held = await plane.shell(`${DRY_RUN},maxRulesVersion=7`);
-    expect(held).toMatch(/Kubernetes replaces changed pods.*no rules above version 7/s);
-    expect(await plane.shell(`${DRY_RUN},settings.max-rules-version=7`)).toContain('--max-rules-version=7');
-    const released = await plane.shell(`${DRY_RUN},maxRulesVersion=${NEWEST_RULES_VERSION}`);
-    expect(released).not.toContain('no rules above');
-    const back = await plane.shell(`${UPGRADE} --dry-run=server --set image.tag=0.6.0,maxRulesVersion=0`);
-    expect(back).not.toContain('--max-rules-version');
+    const held = await plane.shell(`${dryRun},maxRulesVersion=8`);
+    expect(held).toMatch(/Kubernetes replaces changed pods.*no rules above version 8/s);
+    expect(await plane.shell(`${dryRun},settings.max-rules-version=8`)).toContain('--max-rules-version=8');
+    expect(await plane.shell(`${dryRun},maxRulesVersion=${next}`)).not.toContain('no rules above');
+    expect(await plane.shell(`${dryRun},maxRulesVersion=0`)).not.toContain('--max-rules-version');
   });
 
   test('another size is refused before anything changes, but not another notation of the same size', async () => {
@@ -127,7 +115,7 @@ describeUnless(missingControlPlane() ?? missingCommit(RELEASE), 'the Helm chart 
     expect(JSON.parse(await plane.shell('helm status pay --namespace money --output json')).info.status).toBe(
       'deployed',
     );
-    await plane.shell(`${UPGRADE} --set storage.size=20480Mi,readinessDelaySeconds=0 --dry-run=server`);
+    await plane.shell(`${UPGRADE} --set storage.size=20480Mi --dry-run=server`);
   });
 
   test("the manual's steps grow the volumes, and keep the pods and the claims", async () => {
@@ -137,10 +125,7 @@ describeUnless(missingControlPlane() ?? missingCommit(RELEASE), 'the Helm chart 
     const { metadata, spec } = await get('statefulset pay-ledger-node');
     const isAdopted = (pod): boolean => pod.metadata.ownerReferences?.[0].uid === metadata.uid;
     const adopted = await untilThereAre(3, 'pods', isAdopted);
-    // On an older Kubernetes, this upgrade also ends the delay of readiness, which replaces the pods.
-    if (!template.spec.containers[0].readinessProbe.initialDelaySeconds) {
-      expect([uids(adopted), spec.template]).toEqual([pods, template]);
-    }
+    expect([uids(adopted), spec.template]).toEqual([pods, template]);
     const claims = await list('pvc');
     expect([uids(claims), sizes(claims)]).toEqual([firstClaims, ['50Gi', '50Gi', '50Gi']]);
   });
@@ -160,8 +145,8 @@ describeUnless(missingControlPlane() ?? missingCommit(RELEASE), 'the Helm chart 
   test('an upgrade can be rolled back', async () => {
     const args = async () => (await get('statefulset pay-ledger-node')).spec.template.spec.containers[0].args;
     const before = await args();
-    await plane.shell(`${UPGRADE} --set httpKeepAlive=620s,ipv6=true,maxRulesVersion=7`);
-    expect(await args()).toEqual(expect.arrayContaining(['--http-keep-alive=620s', '--max-rules-version=7']));
+    await plane.shell(`${UPGRADE} --set httpKeepAlive=620s,ipv6=true`);
+    expect(await args()).toContain('--http-keep-alive=620s');
     await plane.shell('helm rollback pay --namespace money');
     expect(await args()).toEqual(before);
   });

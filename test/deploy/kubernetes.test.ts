@@ -74,10 +74,10 @@ describeWith('helm', 'the Helm chart', () => {
   });
 
   test('passes on the settings for rollouts, load balancers and IPv6', () => {
-    const values = ['minReadySeconds=0', 'readinessDelaySeconds=7', 'httpKeepAlive=620s', 'ipv6=true'];
+    const values = ['minReadySeconds=9', 'readinessDelaySeconds=7', 'httpKeepAlive=620s', 'ipv6=true'];
     const { spec } = render('insecure=true', ...values).find(({ kind }) => kind === 'StatefulSet');
     const [{ args, readinessProbe }] = spec.template.spec.containers;
-    expect([spec.minReadySeconds, readinessProbe.initialDelaySeconds]).toEqual([0, 7]);
+    expect([spec.minReadySeconds, readinessProbe.initialDelaySeconds]).toEqual([9, 7]);
     const flags = args.map((arg) => arg.replace('$(NODE_NAME)', 'pay-0').slice(2).split('='));
     const given = Object.fromEntries(flags.map(([name, value = true]) => [name, value]));
     const everyAddress = { host: '::' };
@@ -92,7 +92,8 @@ describeWith('helm', 'the Helm chart', () => {
   test.each([
     [[], /Set tls.secret .* or insecure=true/],
     [['tls.secret=x', 'insecure=true'], /exclude each other/],
-    [['insecure=true', 'image.tag=0.6.0', 'maxRulesVersion=7'], /To go back to 0.6.0, set maxRulesVersion=0/],
+    [['insecure=true', 'maxRulesVersion=7'], /cannot be held at rules version 7/],
+    [['insecure=true', 'settings.max-rules-version=7'], /cannot be held at rules version 7/],
     [['insecure=true', 'replicas=1'], /replicas is 1, but the cluster begins only once 3 nodes are up/],
     [['insecure=true', 'database.url=a', 'database.secret=b'], /not both/],
     [['tls.certManager.enabled=true'], /needs serverIssuer.name/],

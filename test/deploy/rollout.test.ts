@@ -9,7 +9,7 @@ const seed = testSeed('ROLLOUT_SEED');
 describeUnless(missingForHarness('helm'), 'a rollout of the chart under load', () => {
   test(`keeps every acknowledged payment once (ROLLOUT_SEED=${seed} ./scripts/test test/deploy/rollout)`, async () => {
     const { value, secrets, client } = await chartCertificates();
-    const values = [value, 'database.url=off', 'minReadySeconds=0'];
+    const values = [value, 'database.url=off'];
     const release = await HelmRelease.install({ values, secrets, seed });
     try {
       const payments = await release.startPayments(client);

@@ -4,7 +4,7 @@ import { eventually } from '../support/until';
 import { HelmRelease } from './harness/helm-release';
 import { missingForHarness } from './harness/platform';
 
-const VALUES = ['insecure=true', 'database.url=off', 'minReadySeconds=0', 'drainSeconds=0'];
+const VALUES = ['insecure=true', 'database.url=off', 'drainSeconds=0'];
 const withReplicas = (count: number) => ({ values: [...VALUES, `replicas=${count}`] });
 
 describeUnless(missingForHarness('helm'), "a release of the chart that follows the manual's steps", () => {

@@ -1,24 +1,6 @@
-{{/* The default is repeated here, because `helm upgrade --reuse-values` takes the defaults of the installed chart. */}}
-{{- define "ledger.minReadySeconds" -}}
-{{ hasKey .Values "minReadySeconds" | ternary .Values.minReadySeconds 45 | int }}
-{{- end }}
-
 {{/* The spec of the StatefulSet that is being upgraded, as JSON. It is empty at an installation, and in `helm template`. */}}
 {{- define "ledger.installedSpec" -}}
 {{ (lookup "apps/v1" "StatefulSet" .Release.Namespace (include "ledger.name" .)).spec | default dict | toJson }}
-{{- end }}
-
-{{/*
-With podManagementPolicy Parallel, Kubernetes 1.33 and earlier stop the next pod as soon as the last one is ready, whatever
-minReadySeconds says. Delaying readiness has the same effect. It also keeps a restarted pod out of the Service, so by default only
-the upgrade that first sets minReadySeconds does that.
-*/}}
-{{- define "ledger.readinessDelaySeconds" -}}
-{{- if not (kindIs "invalid" .Values.readinessDelaySeconds) }}{{ int .Values.readinessDelaySeconds }}
-{{- else if semverCompare "<1.34.0-0" .Capabilities.KubeVersion.Version }}
-{{- $installed := include "ledger.installedSpec" . | fromJson }}
-{{- if and (gt (int $installed.replicas) 1) (not $installed.minReadySeconds) }}{{ include "ledger.minReadySeconds" . }}{{ end }}
-{{- end }}
 {{- end }}
 
 {{/* The bytes of a quantity such as 1.5Gi, which the API server returns as 1536Mi. It is empty for other notations. */}}
@@ -45,21 +27,22 @@ the upgrade that first sets minReadySeconds does that.
 {{- end }}
 
 {{/*
-An older image would exit at every start because of the unknown flag. An upgrade with a values file forgets an earlier `--set`, and
-would thereby activate newer rules, which cannot be undone.
+Nodes serve only under rules version 8 or later. An upgrade with a values file forgets an earlier `--set`, and would thereby activate
+newer rules, which cannot be undone.
 */}}
 {{- define "ledger.checkHold" -}}
 {{- $newest := include "ledger.newestRules" . | int }}
-{{- $tag := .Values.image.tag | default "" }}
-{{- if and .Values.maxRulesVersion (regexMatch "^v?0[.][1-6]([.-]|$)" $tag) }}
-{{- fail (printf "image.tag is %s, but maxRulesVersion needs release 0.7 or later. To upgrade, set image.tag too. To go back to %s, set maxRulesVersion=0." $tag $tag) }}
-{{- end }}
-{{- if and (kindIs "invalid" .Values.maxRulesVersion) (not (get (.Values.settings | default dict) "max-rules-version")) }}
+{{- $setting := get (.Values.settings | default dict) "max-rules-version" }}
+{{- $held := 0 }}
 {{- range dig "template" "spec" "containers" list (include "ledger.installedSpec" . | fromJson) }}
-{{- $held := join " " .args | regexFind "--max-rules-version=[0-9]+" | trimPrefix "--max-rules-version=" | int }}
-{{- if and $held (lt $held $newest) }}
-{{- fail (printf "The release is held at rules version %d, but this upgrade has no maxRulesVersion. Add maxRulesVersion: %d to your values to keep the hold. Set it to %d to activate the new rules, which cannot be undone, or to 0 if you are going back to an image of 0.6 or earlier." $held $held $newest) }}
+{{- $held = join " " .args | regexFind "--max-rules-version=[0-9]+" | trimPrefix "--max-rules-version=" | int | max $held | int }}
+{{- end }}
+{{- range list (int .Values.maxRulesVersion) (int $setting) $held }}
+{{- if and . (lt . 8) }}
+{{- fail (printf "This release cannot be held at rules version %d. Before you upgrade, set maxRulesVersion=8 with the chart and the image of 0.7.0, and wait for the rollout." .) }}
 {{- end }}
 {{- end }}
+{{- if and $held (lt $held $newest) (kindIs "invalid" .Values.maxRulesVersion) (not $setting) }}
+{{- fail (printf "The release is held at rules version %d, but this upgrade has no maxRulesVersion. Add maxRulesVersion: %d to your values to keep the hold, or set it to %d to activate the new rules, which cannot be undone." $held $held $newest) }}
 {{- end }}
 {{- end }}

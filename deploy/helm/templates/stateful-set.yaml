@@ -16,7 +16,7 @@ spec:
   serviceName: {{ $name }}-peers
   # The bootstrap members wait for each other, so they have to start together.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ include "ledger.minReadySeconds" . }}
+  minReadySeconds: {{ int .Values.minReadySeconds }}
   selector:
     matchLabels: {{- include "ledger.selector" . | nindent 6 }}
   template:
@@ -145,7 +145,7 @@ spec:
             httpGet: { path: /readyz, port: http, scheme: {{ $scheme }} }
             periodSeconds: 2
             timeoutSeconds: 2
-            {{- with include "ledger.readinessDelaySeconds" . | int }}
+            {{- with int .Values.readinessDelaySeconds }}
             initialDelaySeconds: {{ . }}
             {{- end }}
           resources: {{- toYaml .Values.resources | nindent 12 }}
