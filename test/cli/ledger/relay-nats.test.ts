@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connect, DiscardPolicy, headers, type JetStreamManager, type NatsConnection, type StreamConfig } from 'nats';
+import { connect, DiscardPolicy, type JetStreamManager, type NatsConnection, type StreamConfig } from 'nats';
 import { parseBrokerAddress, RefusedMessage } from '../../../src/cli/ledger/relay/broker';
 import { openNats } from '../../../src/cli/ledger/relay/nats';
 import { type RelayedMessage } from '../../../src/cli/ledger/relay/relayed-message';
@@ -75,18 +75,6 @@ function messageIdTests(): void {
     }
     expect(await countsOf('all')).toEqual({ 'all.a': 3, 'all.b': 6 });
   });
-
-  test('records that a killed relay of an earlier release stored are resent only to other subjects', async () => {
-    await addStream('old');
-    for (const { id, value } of relayedMessages(70)) {
-      const given = headers();
-      given.set('ledger-id', id);
-      await connection.jetstream().publish('old.a', value, { msgID: id, headers: given });
-    }
-    await send('old.b', relayedMessages(100));
-    await send('old.a', relayedMessages(100));
-    expect(await countsOf('old')).toEqual({ 'old.a': 100, 'old.b': 100 });
-  });
 }
 
 function refusalTests(): void {
@@ -110,6 +98,17 @@ function refusalTests(): void {
     await expect(send('sealed.a', relayedMessages(1))).rejects.toThrow(RefusedMessage);
     await addStream('full', { max_msgs: 1, discard: DiscardPolicy.New });
     await expect(send('full.a', relayedMessages(2))).rejects.toMatchObject({ name: 'JetStreamApiError' });
+  });
+
+  test("an ordinary subscriber's reply is no acknowledgement", async () => {
+    const subscription = connection.subscribe('open.echo', { callback: (_, message) => void message.respond('{}') });
+    await manager.streams.update('open', { no_ack: true });
+    try {
+      await expect(send('open.echo', relayedMessages(1))).rejects.toThrow('does not say that JetStream stored it');
+    } finally {
+      subscription.unsubscribe();
+      await manager.streams.update('open', { no_ack: false });
+    }
   });
 
   test('a subject without a stream is named', async () => {

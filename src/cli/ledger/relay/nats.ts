@@ -10,7 +10,6 @@ import { errorText } from '../../../platform/error-text';
 import { groupBy } from '../../../platform/values';
 import { type Broker, type BrokerSettings, RefusedMessage } from './broker';
 import { causeOf, connectToNats, deniedOperation } from './nats-connection';
-import { storedLegacyIds } from './nats-legacy-ids';
 import { type RelayedMessage } from './relayed-message';
 
 const REQUEST_TIMEOUT_MS = 5_000;
@@ -41,26 +40,21 @@ export async function openNats(settings: BrokerSettings, destination: NatsDestin
   const connection = await connectToNats(settings);
   try {
     const { streams } = await jetstreamManager(connection, { checkAPI: false, timeout: REQUEST_TIMEOUT_MS });
-    const stream = await findStream(streams, destination.subject);
-    const legacyIds = async (): Promise<Set<string>> =>
-      stream === undefined ? new Set() : storedLegacyIds(streams, stream, destination.subject);
-    return new NatsBroker(connection, destination, legacyIds);
+    await checkStream(streams, destination.subject);
+    return new NatsBroker(connection, destination);
   } catch (error) {
     await connection.close();
     throw error;
   }
 }
 
-/**
- * Returns the name of the stream bound to the subject, or undefined if the user may publish but may not call the
- * JetStream API.
- */
-async function findStream(streams: StreamAPI, subject: string): Promise<string | undefined> {
+/** Rejects if no stream is bound to the subject. A user who may not call the JetStream API passes the check. */
+async function checkStream(streams: StreamAPI, subject: string): Promise<void> {
   try {
-    return await streams.find(subject);
+    await streams.find(subject);
   } catch (error) {
     const deniedAction = deniedOperation(error);
-    if (deniedAction === 'publish') return undefined;
+    if (deniedAction === 'publish') return;
     throw new Error(
       deniedAction === 'subscription' ? INBOX_PERMISSION_ADVICE : noStreamMessage(subject, errorText(error)),
       {
@@ -80,11 +74,6 @@ function noStreamMessage(subject: string, detail: string): string {
 class NatsBroker implements Broker {
   private readonly jetStream: JetStreamClient;
   /**
-   * The ids of the last records that an earlier release sent. The ids are loaded just before the first batch, because
-   * by then the relay that previously owned the partitions has stopped.
-   */
-  private legacyIds: Set<string> | undefined;
-  /**
    * Messages that the broker has acknowledged. A retry skips these messages, because the retry may happen after the
    * stream's duplicate window has passed.
    */
@@ -93,7 +82,6 @@ class NatsBroker implements Broker {
   constructor(
     private readonly connection: NatsConnection,
     private readonly destination: NatsDestination,
-    private readonly readLegacyIds: () => Promise<Set<string>>,
   ) {
     this.jetStream = jetstream(connection, { timeout: REQUEST_TIMEOUT_MS });
   }
@@ -109,8 +97,6 @@ class NatsBroker implements Broker {
         `NATS closed the connection (${reason}). Check the credentials and start the relay again.`,
       );
     }
-    const legacyIds = (this.legacyIds ??= await this.readLegacyIds());
-    for (const message of messages) if (legacyIds.delete(message.id)) this.storedMessages.add(message);
     const unsentMessages = messages.filter((message) => !this.storedMessages.has(message));
     const results = await Promise.allSettled(
       Array.from(groupByKey(unsentMessages), (queue) => this.sendInOrder(queue)),
@@ -132,9 +118,14 @@ class NatsBroker implements Broker {
       // JetStream deduplicates ids across a whole stream, and several relays may share a stream. The id therefore
       // includes the subject and the consumer.
       const msgID = `${subject} ${group} ${message.id}`;
-      await this.jetStream.publish(subject, message.value, { msgID, headers }).catch((error: unknown) => {
-        throw this.explain(error, message);
-      });
+      const { seq } = await this.jetStream
+        .publish(subject, message.value, { msgID, headers })
+        .catch((error: unknown) => {
+          throw this.explain(error, message);
+        });
+      // The client takes any JSON reply for an acknowledgement, even that of an ordinary subscriber. Only a stored
+      // message has a sequence number.
+      if (!(seq > 0)) throw new Error(`The reply to the record ${message.id} does not say that JetStream stored it.`);
       this.storedMessages.add(message);
     }
   }
