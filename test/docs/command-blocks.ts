@@ -79,7 +79,7 @@ export const REPEATED_BY_TESTS: Record<string, string[]> = {
     'clients/go/README.md#The Go client of ledger-node',
     'clients/python/README.md#The Python client of ledger-node',
   ],
-  'integration/relay': ['docs/relay.md#Relay to Kafka and NATS'],
+  'integration/relay': ['docs/relay.md#Relay to Kafka and NATS', 'docs/relay.md#Sending records again'],
   'examples/card-wallet': ['examples/card-wallet/README.md#Card wallet'],
   'examples/digital-wallet': ['examples/digital-wallet/README.md#Digital wallet'],
   'examples/distributed-signup': ['examples/distributed-signup/README.md#Distributed signup'],
