@@ -46,3 +46,38 @@ test('a server that ignores StartAfter is refused', async () => {
     await expect(store.list('log/', '2')).rejects.toThrow('ignores StartAfter');
   });
 }, 60_000);
+
+test('many concurrent requests of every kind outlast SlowDown', async () => {
+  const attempts = new Map<string, number>();
+  const server = createServer((request, response) => {
+    const name = `${request.method} ${request.url}`;
+    attempts.set(name, (attempts.get(name) ?? 0) + 1);
+    request.resume();
+    if (attempts.get(name)! <= 4) response.writeHead(503).end('<Error><Code>SlowDown</Code></Error>');
+    else response.end('<ListBucketResult><Name>books</Name></ListBucketResult>');
+  });
+  await withStore(server, (store) =>
+    Promise.all(
+      Array.from({ length: 10 }, (_, i) => `${i}`).flatMap((key) => [
+        store.get(key),
+        store.put(key, [OBJECT]),
+        store.list(`${key}/`, ''),
+        store.delete(key),
+      ]),
+    ),
+  );
+  expect([...attempts.values()]).toEqual(Array(40).fill(5));
+}, 60_000);
+
+test.each([
+  [500, 3],
+  [403, 1],
+])('the status %i is reported after %i attempts', async (status, expected) => {
+  let attempts = 0;
+  const server = createServer((_request, response) => {
+    attempts++;
+    response.writeHead(status).end();
+  });
+  await expect(withStore(server, (store) => store.get('object'))).rejects.toThrow(ArchiveUnavailableError);
+  expect(attempts).toBe(expected);
+});

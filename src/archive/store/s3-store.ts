@@ -17,6 +17,7 @@ import { sleep, yieldToEventLoop } from '../../platform/waiting';
 import { ArchiveUnavailableError } from '../archive-error';
 import { type BucketLocation, describeLocation } from './archive-url';
 import { LIST_PAGE_SIZE, type ObjectStore } from './object-store';
+import { S3_RETRY_STRATEGY } from './s3-retries';
 
 export interface AccessKey {
   readonly accessKeyId: string;
@@ -68,6 +69,7 @@ export class S3Store implements ObjectStore {
       ...('accessKeyId' in access && { credentials: credentialsOf(access), ignoreConfiguredEndpointUrls: true }),
       region: access.region,
       defaultsMode: 'standard',
+      retryStrategy: S3_RETRY_STRATEGY,
       ...(endpoint !== undefined && { endpoint, forcePathStyle: true }),
       // Uploads have a Content-MD5 header, because not every compatible server knows the SDK's newer checksum headers.
       requestChecksumCalculation: 'WHEN_REQUIRED',
