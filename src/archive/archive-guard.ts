@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { describeNameFlag, isCopy } from '../platform/cluster-identity';
 import { type Archive } from './archive';
 import { ArchiveError } from './archive-error';
@@ -12,8 +13,18 @@ export interface PeerAnswers {
   readonly ids: readonly string[];
   /** Whether a majority of the voters has answered, including this node. */
   readonly isMajority: boolean;
+  /** Whether this node is the cluster's only member. */
+  readonly isAlone: boolean;
   /** Whether one of them may write to the archive with this id. */
   readonly hasWriterOf: (id: string) => boolean;
+}
+
+/** Where a node runs. */
+export interface NodeLocation {
+  /** Differs on another machine, and in a new container. */
+  readonly machine: string;
+  /** Differs in a copy of the data directory's files, but not in an image of its disk. */
+  readonly directory: string;
 }
 
 export interface ArchiveGuardOptions {
@@ -22,10 +33,9 @@ export interface ArchiveGuardOptions {
   readonly clusterName: string;
   /** The value of `--archive-renamed-to`. */
   readonly renamedTo: string | undefined;
-  /** Whether a cluster on other machines may continue an archive to which nobody writes. */
-  readonly mayTakeOver: boolean;
-  /** Returns a value that differs on a cloned machine, and in a copy of the data directory. */
-  readonly machine: () => Promise<string>;
+  /** The value of `--archive-takeover`: `auto`, `off`, or the code with which an operator confirms a takeover. */
+  readonly takeover: string;
+  readonly location: () => Promise<NodeLocation>;
   readonly knownArchives: KnownArchives;
   readonly askPeers: () => Promise<PeerAnswers>;
   readonly leadsFirstGroup: () => boolean;
@@ -44,6 +54,7 @@ export class ArchiveGuard {
   isReadOnly = false;
   private readonly identity: ArchiveIdentity;
   private admittedId: string | undefined;
+  private ownedId: string | undefined;
   private watch: WriterWatch | undefined;
 
   constructor(private readonly options: ArchiveGuardOptions) {
@@ -55,9 +66,12 @@ export class ArchiveGuard {
     return this.admittedId !== undefined;
   }
 
-  /** Undefined until this node is admitted. */
+  /**
+   * The id of the archive for which this node vouches to members that have moved. It does so even while the archive is
+   * unreachable, so that a rolling restart during an outage needs no confirmation.
+   */
   get archiveId(): string | undefined {
-    return this.admittedId;
+    return this.admittedId ?? this.ownedId;
   }
 
   /** Whether this node is on another machine than before, and waits to see whether the original still writes. */
@@ -89,45 +103,71 @@ export class ArchiveGuard {
 
   /** Returns the archive's id, or undefined while this node only reads or watches, or waits for the leader. */
   private async admit(): Promise<string | undefined> {
-    const { archive, clusterId, clusterName, knownArchives, askPeers, leadsFirstGroup } = this.options;
+    const { archive, clusterId, clusterName, knownArchives, askPeers, leadsFirstGroup, intervalMs } = this.options;
     let known = await knownArchives.at(archive.address);
     this.isReadOnly = isCopy(clusterId) && (await this.belongsToOriginal(known));
     if (this.isReadOnly) return this.assertPresent().then(() => undefined);
-    const peers = known.id === undefined ? await askPeers() : undefined;
-    if (peers?.ids[0] !== undefined) await knownArchives.save((known = { ...known, id: peers.ids[0] }));
+    const location = await this.options.location();
+    const peers = isAt(known, location) ? undefined : await askPeers();
+    if (peers) known = await this.learnFromPeers(known, peers, location);
+    this.ownedId = isAt(known, location) ? known.id : undefined;
     await this.assertPresent();
     const head = await new ArchivedLog(archive, clusterId, 0).heads.newest();
-    const writer = { clusterName, machine: await this.options.machine(), intervalMs: this.options.intervalMs };
-    this.assertNotClone(known, head?.clusterName, writer.machine);
-    const isOtherMachine = known.id !== undefined && known.writer?.machine !== writer.machine;
-    if (isOtherMachine && !(await this.isSuccessor(known, head))) return undefined;
     let id = known.id ?? (await this.identity.ids())[0];
+    // A clone may have the original's archive under another path.
+    if (id !== undefined && !known.writer) known = { ...(await knownArchives.withId(id)), ...known };
+    this.assertNotClone(known, head?.clusterName, location.machine);
+    const isStranger = id !== undefined && (known.id !== undefined || head !== undefined) && !isAt(known, location);
+    if (isStranger && peers && !peers.hasWriterOf(id!)) {
+      const isSameNode = peers.isAlone && known.writer?.directory === location.directory;
+      if (!(await this.mayTakeOver(known, head, { isSameNode, isAlone: peers.isAlone }))) return undefined;
+    }
     // An archive with a head but no id was written by an older release. A new archive is begun by only one node, so
     // that the others notice if they don't share its folder.
     if (head || (leadsFirstGroup() && peers?.isMajority === true)) id ??= await this.identity.create();
-    if (id !== undefined) await knownArchives.save({ ...known, id, writer, isClone: false });
+    const { address, restoredFrom } = known;
+    const writer = { clusterName, ...location, intervalMs };
+    if (id !== undefined) await knownArchives.save({ address, restoredFrom, id, writer });
     return id;
   }
 
-  /** A node that has moved looks like a clone with the same name, except that no other cluster writes to its archive. */
-  private async isSuccessor(known: KnownArchive, head: Head | undefined): Promise<boolean> {
-    const { archive, knownArchives, askPeers, intervalMs, mayTakeOver, now } = this.options;
-    const readAt = now();
-    if ((await askPeers()).hasWriterOf(known.id!)) return true;
-    if (!known.isClone) {
-      if (!mayTakeOver) {
-        throw new ArchiveError(
-          `This node has moved to another machine, and reaches no member that writes to ${archive.url}. If this is a ` +
-            'clone, give it another --archive-url. If it replaces the original, restart one voter with --archive-takeover auto.',
-        );
-      }
-      const use = (this.watch ??= new WriterWatch()).observe(head, known.writer?.intervalMs ?? intervalMs, readAt);
-      if (use !== 'in use') return use === 'unused';
-      await knownArchives.save({ ...known, isClone: true });
-    }
+  private async learnFromPeers(known: KnownArchive, peers: PeerAnswers, location: NodeLocation): Promise<KnownArchive> {
+    const id = known.id ?? peers.ids[0];
+    if (id === undefined) return known;
+    const isVouchedFor = peers.hasWriterOf(id);
+    const learned = { ...known, id, ...(isVouchedFor && { vouchedAt: location }) };
+    if (isVouchedFor || known.id === undefined) await this.options.knownArchives.save(learned);
+    return learned;
+  }
+
+  /**
+   * A cluster that has moved looks exactly like a clone whose original is down, so an operator must decide. The exception
+   * is a single node on its own data directory, because every new container would otherwise stop its archive. Returns
+   * false while this node waits, and rejects if it needs a confirmation.
+   */
+  private async mayTakeOver(
+    known: KnownArchive,
+    head: Head | undefined,
+    { isSameNode, isAlone }: { readonly isSameNode: boolean; readonly isAlone: boolean },
+  ): Promise<boolean> {
+    const { archive, knownArchives, intervalMs, takeover, now } = this.options;
+    const use = (this.watch ??= new WriterWatch()).observe(head, known.writer?.intervalMs ?? intervalMs, now());
+    const isConfirmed = takeover === known.takeoverCode;
+    const isAllowed = isConfirmed || (isSameNode && takeover !== 'off' && !known.isClone);
+    if (isAllowed && use !== 'in use') return use === 'unused';
+    // The members that can vouch for this node may still be starting.
+    if (use === 'unknown' && !isAlone && known.takeoverCode === undefined) return false;
+    const isClone = known.isClone === true || use === 'in use';
+    // A confirmation that was given while the original ran must not take effect at the original's next stop.
+    const takeoverCode = isConfirmed ? newTakeoverCode() : (known.takeoverCode ?? newTakeoverCode());
+    if (takeoverCode !== known.takeoverCode || isClone !== known.isClone)
+      await knownArchives.save({ ...known, isClone, takeoverCode });
+    const problem = isClone
+      ? `${archive.url} is used by nodes that this node cannot reach.`
+      : `This node runs on another machine or a copied data directory, and reaches no member that writes to ${archive.url}.`;
     throw new ArchiveError(
-      `${archive.url} is used by nodes that this node cannot reach. If this is a clone, give it another --archive-url. ` +
-        `If it replaces the original, stop both, delete ${knownArchives.path} on all of its nodes, and start it again.`,
+      `${problem} If this is a clone, give it another --archive-url. If it replaces the original for good, confirm ` +
+        `the takeover: restart this node with --archive-takeover ${takeoverCode}.`,
     );
   }
 
@@ -163,4 +203,14 @@ export class ArchiveGuard {
         'node. If it is lost, begin a new one with another --archive-url.',
     );
   }
+}
+
+/** Whether this node was allowed to write, or was vouched for, where it is now. Older releases stored no directory. */
+function isAt({ writer, vouchedAt }: KnownArchive, { machine, directory }: NodeLocation): boolean {
+  return [writer, vouchedAt].some((at) => at?.machine === machine && (at.directory ?? directory) === directory);
+}
+
+/** The code has only letters, so that a YAML file cannot read it as a number. */
+function newTakeoverCode(): string {
+  return Array.from(randomBytes(10), (byte) => String.fromCharCode(97 + (byte % 26))).join('');
 }

@@ -11,7 +11,7 @@ import { type HistoryCheck } from './history-check';
 
 export interface GroupArchiverOptions {
   readonly uploader: Uploader;
-  readonly history: Pick<HistoryCheck, 'limitFor' | 'isPaused' | 'addConfirmed'>;
+  readonly history: Pick<HistoryCheck, 'limitFor' | 'claimStream' | 'isPaused' | 'addConfirmed'>;
   /** Ends the wait for a majority, which would keep a stopping node from uploading what it has applied. */
   readonly barrierSignal: AbortSignal;
   readonly intervalMs: number;
@@ -304,6 +304,7 @@ export class GroupArchiver {
   }
 
   private async uploadEntries(head: Head | undefined, lastIndex: number, completeUntil: number): Promise<void> {
+    await this.options.history.claimStream(this.log, this.group, head, lastIndex);
     for await (const index of this.uploader.uploadLog(head, lastIndex, completeUntil)) {
       this.archivedIndex = index;
       this.options.history.addConfirmed(this.group.id, index);

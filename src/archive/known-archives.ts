@@ -10,10 +10,21 @@ const KNOWN_ARCHIVE_SCHEMA = z.object({
   id: z.string().regex(ARCHIVE_ID_PATTERN).optional(),
   /** The cluster in this archive from which the data directory was restored. */
   restoredFrom: z.string().optional(),
-  /** The cluster name, the machine and the interval with which this node was last allowed to write. */
-  writer: z.object({ clusterName: z.string(), machine: z.string(), intervalMs: z.number().optional() }).optional(),
+  /** The cluster name, the location and the interval with which this node was last allowed to write. */
+  writer: z
+    .object({
+      clusterName: z.string(),
+      machine: z.string(),
+      directory: z.string().optional(),
+      intervalMs: z.number().optional(),
+    })
+    .optional(),
+  /** A later location, at which this node has reached a member that may write. */
+  vouchedAt: z.object({ machine: z.string(), directory: z.string() }).optional(),
   /** Whether this node has seen another cluster write. It must not take over when that cluster pauses. */
   isClone: z.boolean().optional(),
+  /** The value of `--archive-takeover` that this node asks for. It is random, so no copied configuration has it. */
+  takeoverCode: z.string().optional(),
 });
 
 export type KnownArchive = z.output<typeof KNOWN_ARCHIVE_SCHEMA>;
@@ -36,6 +47,11 @@ export class KnownArchives {
   /** Rejects with ArchiveError if the file is damaged. */
   async at(address: string): Promise<KnownArchive> {
     return (await this.all()).find((known) => known.address === address) ?? { address };
+  }
+
+  /** Returns the newest record of an archive that this node has used at any address. */
+  async withId(id: string): Promise<KnownArchive | undefined> {
+    return (await this.all()).find((known) => known.id === id);
   }
 
   /** Resolves when the record is durable. Calls must not overlap. */

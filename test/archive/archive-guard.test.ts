@@ -2,7 +2,7 @@ import { cpSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeF
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Archive } from '../../src/archive/archive';
-import { ArchiveGuard, type ArchiveGuardOptions } from '../../src/archive/archive-guard';
+import { ArchiveGuard, type ArchiveGuardOptions, type PeerAnswers } from '../../src/archive/archive-guard';
 import { ArchivedHistory } from '../../src/archive/archived-history';
 import { ArchivedLog } from '../../src/archive/archived-log';
 import { KNOWN_ARCHIVES_FILE, KnownArchives } from '../../src/archive/known-archives';
@@ -28,25 +28,35 @@ const archiveAt = (name: string) => new Archive(new FolderStore(subfolder(name))
 const memoryOf = (node: string) => new KnownArchives(new NodeFiles(), subfolder(node));
 const unmount = () => renameSync(subfolder('mount'), subfolder('share'));
 const mount = () => renameSync(subfolder('share'), subfolder('mount'));
+const at =
+  (machine: string, directory = 'data') =>
+  async () => ({ machine, directory });
+const peers =
+  (answers: Partial<PeerAnswers> = {}) =>
+  async () => ({ ids: [], isMajority: true, isAlone: false, hasWriterOf: () => false, ...answers });
 
 /** Starts or restarts a node's guard. */
 async function start(node: string, options: Partial<ArchiveGuardOptions> = {}): Promise<ArchiveGuard> {
-  const guard = new ArchiveGuard({
+  const guard = guardOf(node, options);
+  await guard.check();
+  return guard;
+}
+
+function guardOf(node: string, options: Partial<ArchiveGuardOptions>): ArchiveGuard {
+  return new ArchiveGuard({
     archive: archiveAt('mount'),
     clusterId: CLUSTER,
     clusterName: '',
     renamedTo: undefined,
-    mayTakeOver: true,
-    machine: async () => 'original',
+    takeover: 'auto',
+    location: at('original'),
     knownArchives: memoryOf(node),
-    askPeers: async () => ({ ids: [], isMajority: true, hasWriterOf: () => true }),
+    askPeers: peers({ hasWriterOf: () => true }),
     leadsFirstGroup: () => true,
     intervalMs: 30_000,
     now: () => 0,
     ...options,
   });
-  await guard.check();
-  return guard;
 }
 
 test('a node refuses an empty mount point, even after it has used another URL', async () => {
@@ -80,7 +90,7 @@ test("a copy writes nothing to the original's archive, but can have its own", as
 
 test('only a leader that has heard from a majority begins an archive', async () => {
   await start('a', { leadsFirstGroup: () => false });
-  await start('a', { askPeers: async () => ({ ids: [], isMajority: false, hasWriterOf: () => false }) });
+  await start('a', { askPeers: peers({ isMajority: false }) });
   expect(readdirSync(subfolder('mount'))).toEqual([]);
 });
 
@@ -105,56 +115,117 @@ test.each([
   '"%s" may write as "%s" on the %s machine with --archive-renamed-to %s: %s',
   async (oldName, clusterName, machine, renamedTo, isAllowed) => {
     await start('a', { clusterName: oldName });
-    const restart = start('a', { clusterName, renamedTo, machine: async () => machine });
+    const restart = start('a', { clusterName, renamedTo, location: at(machine) });
     if (isAllowed) expect((await restart).isAdmitted).toBe(true);
     else await expect(restart).rejects.toThrow('If this is a clone');
   },
 );
 
-describe('a node with the same cluster name on another machine', () => {
-  let now: number;
-  let moved: Partial<ArchiveGuardOptions>;
-  const heads = () => new ArchivedLog(archiveAt('mount'), CLUSTER, 0).heads;
-  async function writeHead(): Promise<void> {
-    const head = (await heads().newest())!;
-    await heads().write({ ...head, completeUntil: head.completeUntil + 1 });
-  }
-  async function isAdmittedAfter(guard: ArchiveGuard, ms: number): Promise<boolean> {
-    now += ms;
-    await guard.check();
-    return guard.isAdmitted;
-  }
-  beforeEach(async () => {
-    cpSync(OLD_ARCHIVE, subfolder('mount'), { recursive: true });
-    const { clusterName } = (await heads().newest())!;
-    await start('a', { clusterName });
-    const askPeers = async () => ({ ids: [], isMajority: true, hasWriterOf: () => false });
-    [now, moved] = [0, { clusterName, askPeers, machine: async () => 'other', intervalMs: 1_000, now: () => now }];
+let now: number;
+let moved: Partial<ArchiveGuardOptions>;
+const heads = () => new ArchivedLog(archiveAt('mount'), CLUSTER, 0).heads;
+
+async function writeHead(): Promise<void> {
+  const head = (await heads().newest())!;
+  await heads().write({ ...head, completeUntil: head.completeUntil + 1 });
+}
+
+async function startOriginal(): Promise<void> {
+  cpSync(OLD_ARCHIVE, subfolder('mount'), { recursive: true });
+  const { clusterName } = (await heads().newest())!;
+  await start('a', { clusterName });
+  [now, moved] = [0, { clusterName, askPeers: peers(), location: at('other'), intervalMs: 1_000, now: () => now }];
+}
+
+/** Resolves to whether the node may write, or to the code that it asks for. */
+function resultAfter(guard: ArchiveGuard, ms: number): Promise<boolean | string> {
+  now += ms;
+  return guard.check().then(
+    () => guard.isAdmitted,
+    ({ message }: Error) => /--archive-takeover (\w+)/.exec(message)?.[1] ?? message,
+  );
+}
+
+/** Starts the moved node, and lets two of the original's intervals pass without a write. */
+async function resultOfMove(options: Partial<ArchiveGuardOptions> = {}, node = 'a'): Promise<boolean | string> {
+  const guard = guardOf(node, { ...moved, ...options });
+  await resultAfter(guard, 0);
+  return resultAfter(guard, 60_000);
+}
+
+const A_CODE = expect.stringMatching(/^[a-z]{10}$/);
+const alone = { askPeers: peers({ isAlone: true }) };
+
+describe('a cluster with the same name on other machines', () => {
+  beforeEach(startOriginal);
+
+  test('writes only after a confirmation, which no later clone can use', async () => {
+    const files = readdirSync(subfolder('mount'), { recursive: true });
+    const takeover = String(await resultOfMove());
+    expect([takeover, await resultOfMove({ takeover: 'abcdefghij' })]).toEqual([A_CODE, takeover]);
+    expect(readdirSync(subfolder('mount'), { recursive: true })).toEqual(files);
+    expect(await resultOfMove({ takeover, location: at('container after the restart') })).toBe(true);
+    expect(await resultOfMove({ takeover, location: at('clone') })).toEqual(A_CODE);
   });
 
-  test("takes over after two of the original's intervals without a write, despite one late head", async () => {
-    const guard = await start('a', moved);
-    await writeHead();
-    for (const ms of [1_000, 59_000]) expect(await isAdmittedAfter(guard, ms)).toBe(false);
-    expect(await isAdmittedAfter(guard, 1_000)).toBe(true);
+  test('gives its members time to start before it asks', async () => {
+    expect(await resultAfter(guardOf('a', moved), 0)).toBe(false);
+  });
+
+  test('needs a new confirmation if the original still writes', async () => {
+    const takeover = String(await resultOfMove());
+    const guard = guardOf('a', { ...moved, takeover });
+    for (let i = 0; i < 2; i++) await resultAfter(guard, 30_000).then(writeHead);
+    const next = await resultAfter(guard, 30_000);
+    expect([next, next === takeover, await resultOfMove({ takeover })]).toEqual([A_CODE, false, next]);
+    expect(await resultOfMove({ takeover: String(next) })).toBe(true);
+  });
+
+  test('is recognized under another URL, and without its record of the archive', async () => {
+    const archive = new Archive(new FolderStore(subfolder('mount')), 'other/', undefined);
+    expect([await resultOfMove({ archive }), await resultOfMove({}, 'empty')]).toEqual([A_CODE, A_CODE]);
+    expect(await resultOfMove({ archive, location: at('original') })).toBe(true);
+  });
+
+  test('needs nothing if its nodes move one at a time, even while the archive is away', async () => {
+    const { id } = await memoryOf('a').at('mount/');
+    unmount();
+    const guard = guardOf('a', { ...moved, askPeers: peers({ hasWriterOf: () => true }) });
+    expect([await resultAfter(guard, 0), guard.archiveId]).toEqual([expect.stringContaining(NOT_THE_ARCHIVE), id]);
+    mount();
     expect((await start('a', moved)).isAdmitted).toBe(true);
   });
 
-  test('with --archive-takeover off, is refused until it reaches a member that writes', async () => {
-    const pinned = { clusterName: moved.clusterName, mayTakeOver: false };
-    expect((await start('a', { ...pinned, askPeers: moved.askPeers })).isAdmitted).toBe(true);
-    await expect(start('a', { ...moved, ...pinned })).rejects.toThrow('--archive-takeover auto');
-    expect((await start('a', { ...pinned, machine: moved.machine })).isAdmitted).toBe(true);
+  test('does not vouch for itself', async () => {
+    const guard = guardOf('a', moved);
+    expect([await resultAfter(guard, 0), guard.archiveId]).toEqual([false, undefined]);
+  });
+});
+
+describe('a single node', () => {
+  beforeEach(startOriginal);
+
+  test("continues in a new container after two of the original's intervals, despite one late head", async () => {
+    const guard = await start('a', { ...moved, ...alone });
+    await writeHead();
+    for (const ms of [1_000, 59_000]) expect(await resultAfter(guard, ms)).toBe(false);
+    expect(await resultAfter(guard, 1_000)).toBe(true);
+    expect((await start('a', moved)).isAdmitted).toBe(true);
   });
 
-  test('is refused once it has seen the original write, until it reaches a member that writes', async () => {
-    const guard = await start('a', moved);
-    await writeHead();
-    expect(await isAdmittedAfter(guard, 30_000)).toBe(false);
-    await writeHead();
-    for (const ms of [30_000, 900_000]) await expect(isAdmittedAfter(guard, ms)).rejects.toThrow('If this is a clone');
-    await expect(start('a', moved)).rejects.toThrow('If this is a clone');
-    expect((await start('a', { clusterName: moved.clusterName, machine: moved.machine })).isAdmitted).toBe(true);
+  test.each([{ location: at('other', 'copy') }, { location: at('original', 'copy') }, { takeover: 'off' }])(
+    'asks at once in a copied directory, or if it is told to: %#',
+    async (options) => {
+      expect(await resultAfter(guardOf('a', { ...moved, ...alone, ...options }), 0)).toEqual(A_CODE);
+      expect(await resultOfMove({ ...alone, ...options })).toEqual(A_CODE);
+    },
+  );
+
+  test('asks once it has seen the original write', async () => {
+    const guard = guardOf('a', { ...moved, ...alone });
+    for (let i = 0; i < 2; i++) await resultAfter(guard, 30_000).then(writeHead);
+    await expect(guard.check()).rejects.toThrow('is used by nodes that this node cannot reach');
+    expect(await resultOfMove(alone)).toEqual(A_CODE);
   });
 });
 

@@ -109,10 +109,10 @@ export class ArchivingNode {
       ...shared,
       clusterName: '',
       renamedTo: undefined,
-      mayTakeOver: true,
-      machine: () => files.makeDirectory('/data').then(() => 'machine'),
+      takeover: 'auto',
+      location: () => files.makeDirectory('/data').then(() => ({ machine: 'machine', directory: 'data' })),
       knownArchives: new KnownArchives(files, '/data'),
-      askPeers: async () => ({ ids: [], isMajority: true, hasWriterOf: () => true }),
+      askPeers: async () => ({ ids: [], isMajority: true, isAlone: false, hasWriterOf: () => true }),
       leadsFirstGroup: () => this.group.replica.isLeader,
     });
     const every = (_: number, tick: () => void): (() => void) => {

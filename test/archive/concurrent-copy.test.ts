@@ -1,15 +1,20 @@
 /** A copy of a node's memory runs beside the original, and both use one archive. */
 import { ArchivedLog } from '../../src/archive/archived-log';
 import { expire, planExpiry } from '../../src/archive/snapshot-expiry';
+import { FIRST_STREAM_GROUP } from '../../src/ledger/metadata/catalog-table';
 import { yieldToEventLoop } from '../../src/platform/waiting';
 import { ArchivingNode, INTERVAL_MS, ScriptedGroup } from './archiving-node';
 import { MemoryFolder, MemoryStore } from './memory-store';
 
 /** Each node has its own connection to the store, so that a test can delay one of them. */
-async function twoCopies(partitions = 2, Store = MemoryStore): Promise<[ArchivingNode, ArchivingNode]> {
+async function twoCopies(
+  partitions = 2,
+  Store = MemoryStore,
+  streams: number[] = [],
+): Promise<[ArchivingNode, ArchivingNode]> {
   const objects = new Map<string, Buffer>();
   const start = async (): Promise<ArchivingNode> => {
-    const groups = Array.from({ length: partitions }, (_, id) => new ScriptedGroup(id));
+    const groups = [...Array(partitions).keys(), ...streams].map((id) => new ScriptedGroup(id));
     const node = new ArchivingNode(groups, Object.assign(new Store(), { objects }), undefined, false, partitions);
     await node.pass(INTERVAL_MS, 2);
     return node;
@@ -164,4 +169,36 @@ test('expiry keeps only the last intent, which still stops a delayed copy', asyn
   expect(original.keys(/\/0\/intents/)).toHaveLength(1);
   await release();
   expect([await archivedEnds(copy), stateOf(copy)]).toEqual([[4, 1], expect.stringContaining('/0/intents/')]);
+});
+
+test('at most one history of a stream is archived wherever the nodes pause', async () => {
+  const winners = new Set<string>();
+  for (let pauses = 0; pauses < 7 * 7; pauses++) {
+    const nodes = await twoCopies(1, MemoryStore, [FIRST_STREAM_GROUP]);
+    const oldKeys = nodes[0].keys(/\/log\//);
+    nodes[0].groups[1]!.append(1);
+    nodes[1].groups[1]!.append(2, { count: 3 });
+    const releases = [pauses % 7, Math.floor(pauses / 7)].map((count, i) =>
+      hold(nodes[i]!, (_, key) => key.includes(`/${FIRST_STREAM_GROUP}/`) && count-- === 0),
+    );
+    for (const node of nodes) await node.pass(INTERVAL_MS);
+    for (const release of releases) await release();
+    for (const node of nodes) await node.pass(INTERVAL_MS);
+    const newKeys = nodes[0].keys(/\/log\//).filter((key) => !oldKeys.includes(key));
+    winners.add(newKeys.map((key) => (key.includes('02-2-') ? 'original' : 'copy')).join(' and ') || 'neither');
+    expect(nodes.map(stateOf).join()).toContain("does not match this node's log");
+  }
+  winners.delete('neither');
+  expect([...winners].sort()).toEqual(['copy', 'original']);
+});
+
+test("a copy whose ledger differs from the archive's uploads no stream, and does not stop the original", async () => {
+  const [original, copy] = await twoCopies(1, MemoryStore, [FIRST_STREAM_GROUP]);
+  original.group.append(1);
+  for (const node of [original, copy]) await node.pass(INTERVAL_MS);
+  copy.groups[1]!.append(2, { count: 3 });
+  await copy.pass(INTERVAL_MS, 2);
+  original.groups[1]!.append(1);
+  await original.pass(INTERVAL_MS);
+  expect([await archivedEnds(original), stateOf(original)]).toEqual([[2, 2], 'running']);
 });

@@ -1,4 +1,4 @@
-import { cpSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Archive } from '../../src/archive/archive';
@@ -127,17 +127,32 @@ test(
 );
 
 test(
-  'a copy of the old disk does not write into the archive of a cluster that has moved on',
+  'a copy of the old disk writes only after a confirmation, and not into the archive of a cluster that has moved on',
   async () => {
     const url = join(folder, 'contested');
     cpSync(original, url, { recursive: true });
     for (const copy of ['a', 'b']) cpSync(join(folder, 'first'), join(folder, copy, 'first'), { recursive: true });
     const state = async (client: LedgerClient) => (await client.status())[0]?.status?.archive;
-    await withNode(join(folder, 'a'), 'first', [...flagsFor(url), ...NO_ROWS], async (client, node) => {
+    const flags = [...flagsFor(url), ...NO_ROWS];
+    /** Resolves to the flags with which an operator confirms the takeover. */
+    const confirmation = async (copy: string): Promise<string[]> => {
+      const asked = /--archive-takeover \w+/;
+      let text = '';
+      await withNode(join(folder, copy), 'first', flags, async (client) => {
+        await pay(client, `unconfirmed ${copy}`, '1');
+        await eventually('the question', async () => asked.test((text = (await state(client)) ?? '')));
+      });
+      return asked.exec(text)![0].split(' ');
+    };
+    const objects = () => readdirSync(url, { recursive: true }).sort();
+    const before = objects();
+    const [a, b] = [await confirmation('a'), await confirmation('b')];
+    expect(objects()).toEqual(before);
+    await withNode(join(folder, 'a'), 'first', [...flags, ...a], async (client, node) => {
       await pay(client, 'a', '1');
       await eventually('an upload', async () => /^ledger_archive_bytes_total [1-9]/m.test(await node.metrics()));
     });
-    await withNode(join(folder, 'b'), 'first', [...flagsFor(url), ...NO_ROWS], async (client) => {
+    await withNode(join(folder, 'b'), 'first', [...flags, ...b], async (client) => {
       await eventually('the refusal', async () => (await state(client))?.includes("does not match this node's log"));
     });
     expect(await runCommand(['verify', '--from', url])).toMatchObject({ code: 0 });

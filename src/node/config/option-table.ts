@@ -86,7 +86,7 @@ export const OPTIONS: readonly OptionSpec[] = [
     'encrypts the archive: base64 keys of 32 bytes, one per line; the first encrypts',
   ),
   valueOption('archive-renamed-to', 'NAME', 'lets the cluster keep its archive while it gets this --cluster-name'),
-  valueOption('archive-takeover', 'auto|off', 'whether a cluster on other machines continues an unused archive', {
+  valueOption('archive-takeover', 'CODE', 'lets a moved cluster continue its archive; "ledger health" shows the code', {
     default: 'auto',
   }),
   valueOption('catch-up-bytes', 'SIZE', 'bytes per second sent to a member that is catching up', { default: '32MiB' }),
