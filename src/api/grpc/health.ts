@@ -1,4 +1,4 @@
-/** `grpc.health.v1.Health`: whether this node serves the log and the ledger. */
+/** `grpc.health.v1.Health`: whether this node serves. All its services have the same status. */
 import { type sendUnaryData, type ServerUnaryCall, type ServerWritableStream } from '@grpc/grpc-js';
 import { ApiError } from '../../service/errors';
 import { type AdmittedServices } from './calls/admitted-services';
@@ -18,15 +18,14 @@ interface HealthResponse {
 
 type WatchCall = ServerWritableStream<HealthRequest, HealthResponse>;
 
-export const HEALTH_SERVICES: readonly string[] = ['', 'log.v1.Log', 'ledger.v1.Ledger'];
-
 export class Health {
   private isServing = false;
   private readonly watchers = new Set<WatchCall>();
 
-  constructor(private readonly api: GrpcApi) {}
-
-  addTo(services: AdmittedServices): void {
+  constructor(
+    private readonly api: GrpcApi,
+    private readonly services: AdmittedServices,
+  ) {
     services.add(healthDefinition(), {
       Check: (call: ServerUnaryCall<HealthRequest, HealthResponse>, callback: sendUnaryData<HealthResponse>) =>
         this.check(call.request.service, callback),
@@ -38,17 +37,22 @@ export class Health {
     if (isServing === this.isServing) return;
     this.isServing = isServing;
     for (const call of this.watchers) {
-      if (HEALTH_SERVICES.includes(call.request.service)) call.write(this.response(call.request.service));
+      if (this.knows(call.request.service)) call.write(this.response(call.request.service));
     }
   }
 
+  /** The empty name means the whole server. */
+  private knows(name: string): boolean {
+    return name === '' || this.services.names.has(name);
+  }
+
   private response(name: string): HealthResponse {
-    if (!HEALTH_SERVICES.includes(name)) return { status: ServingStatus.SERVICE_UNKNOWN };
+    if (!this.knows(name)) return { status: ServingStatus.SERVICE_UNKNOWN };
     return { status: this.isServing ? ServingStatus.SERVING : ServingStatus.NOT_SERVING };
   }
 
   private check(name: string, callback: sendUnaryData<HealthResponse>): void {
-    if (HEALTH_SERVICES.includes(name)) callback(null, this.response(name));
+    if (this.knows(name)) callback(null, this.response(name));
     else {
       const apiError = new ApiError('SERVICE_UNKNOWN', `This server has no service ${JSON.stringify(name)}.`);
       callback(this.api.failure(apiError, 'Health'));

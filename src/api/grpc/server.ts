@@ -74,13 +74,12 @@ export function createGrpcServer(node: Backend, options: GrpcServerOptions): Grp
   const environment = { api, limiter, connections };
   const services = new AdmittedServices(serverOptions(options.keepaliveMs ?? KEEPALIVE_MS), environment);
   const { server } = services;
-  const health = new Health(api);
   services.add(serverDefinition('log.v1.Log'), logService(api));
   services.add(withTranscodedBatches(withDryRunsAsBytes(serverDefinition('ledger.v1.Ledger'))), ledgerService(api));
   services.add(serverDefinition('ledger.v1.Accounting'), accountingService(api));
   services.add(serverDefinition('ledger.v1.Events'), eventsService(api));
   services.add(serverDefinition('cluster.v1.Cluster'), clusterService(api));
-  health.addTo(services);
+  const health = new Health(api, services);
   addReflection(services, api);
   const injector = server.createConnectionInjector(ServerCredentials.createInsecure());
   const sockets = new Set<Socket>();

@@ -51,14 +51,20 @@ function watch(service: string): StreamUnderTest<{ service: string }, HealthResp
 }
 
 describe('health', () => {
-  test.each(['', 'log.v1.Log', 'ledger.v1.Ledger'])(
-    'of %j is SERVING until it is set to NOT_SERVING',
-    async (service) => {
-      expect((await call(client, Check, { service })).response).toEqual({ status: SERVING });
-      api.grpc.setServing(false);
-      expect((await call(client, Check, { service })).response).toEqual({ status: NOT_SERVING });
-    },
-  );
+  test.each([
+    '',
+    'log.v1.Log',
+    'ledger.v1.Ledger',
+    'ledger.v1.Accounting',
+    'ledger.v1.Events',
+    'cluster.v1.Cluster',
+    'grpc.health.v1.Health',
+    'grpc.reflection.v1.ServerReflection',
+  ])('of %j is SERVING until it is set to NOT_SERVING', async (service) => {
+    expect((await call(client, Check, { service })).response).toEqual({ status: SERVING });
+    api.grpc.setServing(false);
+    expect((await call(client, Check, { service })).response).toEqual({ status: NOT_SERVING });
+  });
 
   test('of an unknown service is NOT_FOUND', async () => {
     expect(await failureOf(call(client, Check, { service: 'x.y' }))).toMatchObject({ code: status.NOT_FOUND });

@@ -20,6 +20,8 @@ type AnyHandler = (call: AnyCall, callback?: sendUnaryData<unknown>) => void;
 
 export class AdmittedServices {
   readonly server: Server;
+  /** The full names of the services, such as `log.v1.Log`. */
+  readonly names = new Set<string>();
   private readonly methods = new Map<string, ServedMethod>();
 
   constructor(
@@ -42,6 +44,7 @@ export class AdmittedServices {
       if (!handler) throw new Error(`The service has no handler for ${path}.`);
       const method = servedMethod(methodDefinition, this.environment.api.limits);
       this.methods.set(path, method);
+      this.names.add(path.slice(1, path.lastIndexOf('/')));
       // AdmittedCall encodes the responses, since it counts their bytes.
       rawDefinitions[name] = { ...methodDefinition, responseSerialize: (bytes: Buffer) => bytes };
       admittedHandlers[name] = method.requestStream ? handler : this.withAccessRecheck(method, handler);
