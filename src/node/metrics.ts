@@ -151,6 +151,9 @@ export class NodeMetrics {
 
   constructor(private readonly source: MetricsSource) {
     collectDefaultMetrics({ register: this.registry, eventLoopMonitoringPrecision: NEVER_MS });
+    // Prometheus reserves the suffix for counters. Each of these gauges is the sum of the one without it.
+    for (const kind of ['handles', 'requests', 'resources'])
+      this.registry.removeSingleMetric(`nodejs_active_${kind}_total`);
     this.close = addEventLoopLag(this.registry);
     this.addStorageMetrics(source);
     this.addClusterMetrics(source);

@@ -131,6 +131,10 @@ describe('NodeMetrics', () => {
     expect(samplesOf(text).get('ledger_transfers_total{result="ok"}')).toBe(4);
   });
 
+  test('only counters have the suffix _total', async () => {
+    expect((await metrics.text()).match(/^# TYPE \w+_total (?!counter).*/gm)).toBeNull();
+  });
+
   test('the process itself is measured, too', async () => {
     expect([...samplesOf(await metrics.text()).keys()]).toEqual(
       expect.arrayContaining(['process_resident_memory_bytes', 'nodejs_eventloop_lag_seconds']),
