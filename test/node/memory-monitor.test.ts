@@ -62,6 +62,18 @@ test.each([
     FOUND,
   ],
   [
+    'a service whose slice has a lower limit',
+    '0::/a/b',
+    { 'a/b/memory.max': '2000\n', 'a/b/memory.stat': 'anon 1\n', 'a/memory.max': '1000\n', 'a/memory.stat': V2_STAT },
+    FOUND,
+  ],
+  [
+    'a service whose slice has a higher limit',
+    '0::/a/b',
+    { 'a/b/memory.max': '1000\n', 'a/b/memory.stat': V2_STAT, 'a/memory.max': '2000\n' },
+    FOUND,
+  ],
+  [
     'a container with cgroup v1',
     '4:memory:/docker/x\n0::/',
     { 'memory/memory.limit_in_bytes': '1000\n', 'memory/memory.stat': V1_STAT },
@@ -79,6 +91,7 @@ test.each([
     write('proc/self/cgroup', `${membership}\n`);
     for (const [path, text] of Object.entries(files)) write(`sys/fs/cgroup/${path}`, text);
     expect(controlGroupMemory(root)).toEqual(expected);
+    if (expected) expect(enforcedLimit(root, 2_000)).toBe(expected.limit);
     // Under cgroup v1, the 64 bytes that Node.js reports would be a reservation.
     expect(enforcedLimit(root, 64)).toBe(membership.includes('memory') ? (expected?.limit ?? Infinity) : 64);
   } finally {

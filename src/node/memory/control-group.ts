@@ -28,21 +28,24 @@ const VERSIONS = [
 const UNAVAILABLE_CODES: ReadonlySet<unknown> = new Set(['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM', 'ERR_ACCESS_DENIED']);
 
 /**
- * Measures the nearest control group with a limit, if there is one. That includes its other processes, such as the
- * projection and the embedded Postgres.
+ * Measures the control group with the lowest limit, which may be a parent of this process's group. That includes its
+ * other processes, such as the projection and the embedded Postgres. Returns undefined if no group has a limit.
  */
 export function controlGroupMemory(root = '/'): Gauge | undefined {
   const memberships = readIfAvailable(join(root, 'proc/self/cgroup'));
   for (const version of VERSIONS) {
     const path = version.membership.exec(memberships)?.[1]?.split('/') ?? [];
+    let tightest: { readonly folder: string; readonly limit: number } | undefined;
     // The search ends at the mount point, where a container without a cgroup namespace has its own group.
     for (; path.length > 0; path.pop()) {
       const folder = join(root, version.mount, ...path);
       const limit = Number(readIfAvailable(join(folder, version.limit)));
-      if (!(limit > 0 && limit < totalmem())) continue;
-      const lines = [...readIfAvailable(join(folder, 'memory.stat')).matchAll(version.counted)];
-      return { used: lines.reduce((sum, [, bytes]) => sum + Number(bytes), 0), limit };
+      // Of two groups with the same limit, the parent reaches it first.
+      if (limit > 0 && limit < totalmem() && limit <= (tightest?.limit ?? Infinity)) tightest = { folder, limit };
     }
+    if (!tightest) continue;
+    const lines = [...readIfAvailable(join(tightest.folder, 'memory.stat')).matchAll(version.counted)];
+    return { used: lines.reduce((sum, [, bytes]) => sum + Number(bytes), 0), limit: tightest.limit };
   }
   return undefined;
 }
@@ -54,7 +57,8 @@ export function controlGroupMemory(root = '/'): Gauge | undefined {
 export function enforcedLimit(root = '/', reported: number | undefined = process.constrainedMemory()): number {
   // Under cgroup v1, Node.js also reports the soft limit, which is a reservation that a process may exceed.
   const isV1 = V1_MEMBERSHIP.test(readIfAvailable(join(root, 'proc/self/cgroup')));
-  return (isV1 ? controlGroupMemory(root)?.limit : reported) || Infinity;
+  // Node.js reads only the limits of this process's own group.
+  return Math.min(controlGroupMemory(root)?.limit ?? Infinity, (isV1 ? undefined : reported) || Infinity);
 }
 
 function readIfAvailable(path: string): string {
