@@ -10,7 +10,7 @@ import { type Lease } from '../../service/limits/lease';
 /** Milliseconds without an event before a keep-alive comment is sent. */
 const HEARTBEAT_MS = 15_000;
 /** Reconnection delay that is sent to readers, in milliseconds. */
-const RETRY_MS = 1_000;
+export const RETRY_MS = 1_000;
 
 /** The reply of a route that streams events; `follow` runs until it throws. */
 export interface EventReply {
@@ -77,8 +77,7 @@ export class EventStream {
     clearInterval(this.heartbeat);
     this.stopSignal.removeEventListener('abort', this.abort);
     if (this.response.destroyed) return;
-    const { message, reason } = this.stopSignal.aborted ? shuttingDownError() : apiError;
-    this.response.end(`event: fault\ndata: ${JSON.stringify({ message, code: reason.toLowerCase() })}\n\n`);
+    this.response.end(encodeFault(this.stopSignal.aborted ? shuttingDownError() : apiError));
   }
 
   /** Aborts `signal`. */
@@ -96,6 +95,10 @@ export const EVENT_HEADERS = {
   // Ask proxies not to buffer: this response never ends.
   'X-Accel-Buffering': 'no',
 };
+
+export function encodeFault({ message, reason }: ApiError): string {
+  return `event: fault\ndata: ${JSON.stringify({ message, code: reason.toLowerCase() })}\n\n`;
+}
 
 function encode({ id, event, data }: ServerSentEvent): string {
   const lines = [`id: ${id}`];

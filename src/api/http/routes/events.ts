@@ -14,6 +14,7 @@ import { type Consistency, type GroupPort } from '../../../group/node-port';
 import { type Partitions } from '../../../service/streams/partitions';
 import { readableAccount } from '../../../service/ledger/readable';
 import { atLeast, portOfAccount, readAt } from '../../../service/ledger/reads';
+import { resumePointOf } from '../event-source';
 import { type EventReply, type EventStream } from '../event-stream';
 import { parseTime } from '../history-query';
 import { recordJson } from '../json/record-json';
@@ -72,7 +73,8 @@ async function balanceEvents(
   request: HttpRequest<unknown, { name: string }>,
 ): Promise<EventReply> {
   request.lease.becomeStream();
-  const { access, query, params, lastEventId, budget } = request;
+  const { access, query, params, budget } = request;
+  const { lastEventId } = resumePointOf(request.lastEventId);
   const consistency: Consistency = lastEventId === undefined ? consistencyOf(query) : atLeast(lastEventId);
   const names = watchedNames([params.name], limits);
   // Refuse before the stream begins, while an HTTP status can still be sent.
@@ -107,7 +109,8 @@ async function recordEvents(
   request: HttpRequest,
 ): Promise<EventReply> {
   request.lease.becomeStream();
-  const { access, query, lastEventId, budget } = request;
+  const { access, query, budget } = request;
+  const { lastEventId, firstAttemptAt } = resumePointOf(request.lastEventId);
   const name = query.get('stream') ?? '';
   access.authorize('consume', streamObject(name));
   const filter = new RecordFilter(
@@ -123,7 +126,8 @@ async function recordEvents(
   );
   const { port, explain } = await partitions.findToRead(name, wholeNumber(query, 'partition'), budget);
   const tags = new CursorTags(node.ledger, port);
-  const from = lastEventId === undefined ? await startOffset(port, request) : offsetAfterEvent(lastEventId, tags);
+  const from =
+    lastEventId === undefined ? await startOffset(port, request, firstAttemptAt) : offsetAfterEvent(lastEventId, tags);
   const page = await port.readRecords(from, 1, remainingWorkMs(budget));
   if (from < page.firstOffset) throw offsetOutOfRange(from, page);
   const startsAtEnd = lastEventId === undefined && !query.has('from') && !query.get('from_time');
@@ -151,14 +155,20 @@ async function recordEvents(
   };
 }
 
-/** Returns the offset that `from` or `from_time` selects, or by default the end of the log. */
-async function startOffset(port: GroupPort, { query, budget }: HttpRequest): Promise<number> {
+/** Returns the offset that `from` or `from_time` selects, or by default the end of the log at the first attempt. */
+async function startOffset(
+  port: GroupPort,
+  { query, budget }: HttpRequest,
+  firstAttemptAt: number | undefined,
+): Promise<number> {
   const time = parseTime(query.get('from_time'), 'from_time');
   if (time !== undefined) {
     if (query.has('from')) throw invalid('from_time', 'START_INVALID', 'Give either "from" or "from_time".');
     return offsetAtTime(port, time, budget);
   }
-  return query.has('from') ? wholeNumber(query, 'from') : port.leaderOffset(remainingWorkMs(budget));
+  if (query.has('from')) return wholeNumber(query, 'from');
+  if (firstAttemptAt !== undefined) return offsetAtTime(port, firstAttemptAt, budget);
+  return port.leaderOffset(remainingWorkMs(budget));
 }
 
 function offsetAfterEvent(lastEventId: string, tags: CursorTags): number {

@@ -8,6 +8,7 @@ import { type EventQuery, listEvents } from '../../../service/events/list-events
 import { watchEvents } from '../../../service/events/watch-events';
 import { checkedPageSize } from '../../../service/page-token';
 import { EventSchema } from '../event-schema';
+import { resumePointOf } from '../event-source';
 import type { EventStream } from '../event-stream';
 import { parseTime } from '../history-query';
 import { PAGE_PARAMETERS, enumParameter, optionalList, optionalText, wholeNumber } from '../query';
@@ -64,10 +65,13 @@ export const TYPED_EVENT_ROUTES = [
       400: INVALID_REQUEST,
     },
     async handle(request, { node, limits }) {
-      const { lease, lastEventId } = request;
+      const { lease } = request;
       lease.becomeStream();
+      const { lastEventId, firstAttemptAt } = resumePointOf(request.lastEventId);
+      const given = eventQueryOf(request.query, limits);
       const query = {
-        ...eventQueryOf(request.query, limits),
+        ...given,
+        ...(firstAttemptAt !== undefined && given.after === 'latest' && { after: '', fromTime: firstAttemptAt }),
         ...(lastEventId && { after: lastEventId, fromTime: undefined }),
       };
       const pages = await watchEvents(node.ledger, query, request, lease);
