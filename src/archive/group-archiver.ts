@@ -304,10 +304,11 @@ export class GroupArchiver {
   }
 
   private async uploadEntries(head: Head | undefined, lastIndex: number, completeUntil: number): Promise<void> {
-    await this.options.history.claimStream(this.log, this.group, head, lastIndex);
+    const { history, intervalMs, now } = this.options;
+    await history.claimStream(this.log, this.group, head, lastIndex, now() - intervalMs);
     for await (const index of this.uploader.uploadLog(head, lastIndex, completeUntil)) {
       this.archivedIndex = index;
-      this.options.history.addConfirmed(this.group.id, index);
+      history.addConfirmed(this.group.id, index);
     }
   }
 }
