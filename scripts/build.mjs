@@ -15,7 +15,6 @@ import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { BuildStamp } from './build/build-stamp.mjs';
-import { isFormerPath, writeFormerPaths } from './build/former-paths.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = join(root, 'dist');
@@ -31,7 +30,7 @@ function removeOrphans() {
     const path = join(entry.parentPath, entry.name);
     const base = relative(dist, path).replace(COMPILED, '');
     const source = join(root, 'src', base);
-    if (base.startsWith(`console${sep}`) || isFormerPath(dist, path)) continue;
+    if (base.startsWith(`console${sep}`)) continue;
     if (entry.isFile() && COMPILED.test(entry.name) && !existsSync(`${source}.ts`)) rmSync(path);
   }
 }
@@ -52,7 +51,6 @@ async function run(program, ...args) {
 
 async function buildPrograms() {
   if (!(await run(TSC, '-p', 'tsconfig.json', ...WITHOUT_TYPES))) return false;
-  writeFormerPaths(dist);
   const { bundleNode } = await import('./build/bundle-node.mjs');
   await bundleNode(root);
   markExecutable();

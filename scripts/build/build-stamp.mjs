@@ -11,7 +11,6 @@ const BUILD_INPUTS = [
   'scripts/build.mjs',
   'scripts/build/bundle-node.mjs',
   'scripts/build/empty-postgres.mjs',
-  'scripts/build/former-paths.mjs',
 ];
 
 export class BuildStamp {

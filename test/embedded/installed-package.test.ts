@@ -44,8 +44,7 @@ test('the example runs with the package as it is published', () => {
 
   const asModule = "import { startLedger } from 'ledger-node/embedded'; const l = await startLedger(); await l.stop();";
   run(process.execPath, ['--input-type=module', '--eval', asModule], example);
-  const deep = "require('ledger-node/dist/client'); require('ledger-node/dist/client/index.js')";
-  run(process.execPath, ['--eval', `${deep}; require('ledger-node/package.json')`], example);
+  run(process.execPath, ['--eval', "require('ledger-node'); require('ledger-node/package.json')"], example);
 });
 
 async function nodeFlags() {
