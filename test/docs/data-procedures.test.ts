@@ -10,7 +10,7 @@ import { eventually } from '../support/until';
 import { FAULTY_PROGRAM, Operator, payment, THREE, WAIT_MS } from './operator';
 
 jest.setTimeout(4 * WAIT_MS);
-const RELEASE = '46b58049';
+const RELEASE = '7700932';
 let operator: Operator;
 let postgres: TestPostgres | undefined;
 

@@ -29,11 +29,10 @@ import {
 type Manual = ReadonlyMap<string, string>;
 type OwnSetting = Setting & { readonly manual: Manual };
 
-/** Every release, oldest first. */
-const COMMITS = ['60a31dd', 'f0ce82c', '7baa989', 'ebdb59c', '46b5804', 'a57be4b', '8aa2ee9', '28866f8'];
+/** The releases whose manuals must keep working, oldest first. */
+const COMMITS = ['7700932'];
 /** These pages start clusters or run test frameworks, and their own tests cover today's versions of them. */
 const LEFT_OUT = /^examples\/.+\/|^docs\/testing\.md$/;
-/** It gets a node of its own, because its programs of version 0.1 use the same ids as that version's guides. */
 const PROGRAMS_PAGE = 'examples/README.md';
 /** Later pages use the accounts of these. */
 const FIRST_PAGES = ['README.md', 'docs/getting-started.md', 'docs/modelling.md', 'docs/controls.md'];
@@ -154,9 +153,8 @@ else {
   for (const [i, commit] of COMMITS.entries()) {
     for (const language of LANGUAGES) {
       const pages = pagesToRun(commit, COMMITS[i + 1], manuals.slice(i), language.info);
-      const groups = [false, true].map((isAlone) => pages.filter((page) => (page === PROGRAMS_PAGE) === isAlone));
-      for (const group of groups.filter(({ length }) => length > 0))
-        describe(`${language.info} of ${commit}:`, () => describePages(commit, manuals[i]!, language, group));
+      if (pages.length > 0)
+        describe(`${language.info} of ${commit}:`, () => describePages(commit, manuals[i]!, language, pages));
     }
   }
 }

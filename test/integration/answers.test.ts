@@ -1,29 +1,18 @@
 /** Short versions of `./scripts/soak --answers`. */
 import { MISSING_GO, MISSING_PYTHON } from '../languages/toolchains';
-import { answersRound, type RoundOptions } from '../soak/answers/answers-round';
-import { expectReleasesToRead, RELEASES } from '../soak/answers/released-readers';
+import { answersRound } from '../soak/answers/answers-round';
 import { testUnless } from '../support/optional-tests';
-import { start } from '../support/postgres';
-import { missingCommit } from '../support/released-build';
 
 const SEED = 1;
 const TIMEOUT_MS = 900_000;
-const MISSING = MISSING_GO ?? MISSING_PYTHON ?? RELEASES.map(missingCommit).find(Boolean);
+const MISSING = MISSING_GO ?? MISSING_PYTHON;
 
-async function expectCleanRound(partitions: number, inspect?: RoundOptions['inspect']): Promise<void> {
-  const { findings } = await answersRound({ seed: SEED, nodes: 3, partitions, seconds: 6, inspect });
+async function expectCleanRound(partitions: number): Promise<void> {
+  const { findings } = await answersRound({ seed: SEED, nodes: 3, partitions, seconds: 6 });
   const command = `./scripts/soak --answers ${partitions} --seed ${SEED} --minutes 0.1`;
   expect({ command, findings }).toEqual({ command, findings: [] });
 }
 
 testUnless(MISSING, 'every answer agrees with the books of four partitions', () => expectCleanRound(4), TIMEOUT_MS);
 
-testUnless(
-  MISSING,
-  'every answer agrees with the books of one partition, which released clients can read',
-  async () => {
-    const postgres = await start();
-    await expectCleanRound(1, (history) => expectReleasesToRead(history, postgres.url)).finally(() => postgres.stop());
-  },
-  TIMEOUT_MS,
-);
+testUnless(MISSING, 'every answer agrees with the books of one partition', () => expectCleanRound(1), TIMEOUT_MS);

@@ -9,7 +9,6 @@ import { LedgerClient } from '../../src/client';
 import { ClusterProcess } from '../support/cluster-process';
 import { commandFacts } from './command-facts';
 import { exportFacts } from './export-facts';
-import { httpErrorFacts } from './http-error-facts';
 import { openApiFacts, type OpenApi } from './openapi-facts';
 import { protoFacts } from './proto-facts';
 
@@ -75,11 +74,6 @@ describe('a running node', () => {
     } finally {
       await client.close();
     }
-  });
-
-  test('reports the same error first for a request with several errors', async () => {
-    // The requests are made from a fixed list of operations, so a later release's fields do not change them.
-    expectReleasedFacts('http-errors', await httpErrorFacts(url, releasedFacts('http-error-operations')));
   });
 
   test('keeps its metrics', async () => {

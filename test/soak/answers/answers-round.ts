@@ -36,10 +36,9 @@ const CLIENTS = {
   root: ['root', WRITE_TIMEOUT_MS, 1_000],
 } as const;
 
-export interface History {
+interface History {
   readonly cluster: SoakCluster;
   readonly operator: LedgerClient;
-  readonly tenantKey: string;
 }
 
 export interface RoundOptions {
@@ -50,8 +49,6 @@ export interface RoundOptions {
   readonly seconds: number;
   readonly signal?: AbortSignal;
   readonly onFault?: (text: string) => void;
-  /** Called after a clean comparison, while the cluster still runs. */
-  readonly inspect?: (history: History) => Promise<void>;
 }
 
 type RoundReport = Pick<OrderBook, 'endings' | 'failures'> & { readonly findings: readonly Finding[] };
@@ -86,7 +83,6 @@ export async function answersRound(options: RoundOptions): Promise<RoundReport> 
     await book.prepare(history.operator, MANY_ORDERS);
     await closeWhileWriting(drivers[0]!, book);
     await book.compare(history.operator);
-    if (findings.all.length === 0) await options.inspect?.(history);
     return { findings: findings.all, endings: book.endings, failures: book.failures };
   } finally {
     for (const driver of drivers) await driver.stop();
@@ -106,7 +102,7 @@ async function setUp(cluster: SoakCluster): Promise<History> {
     for (const [subject, key] of Object.entries(keys)) writeFileSync(join(cluster.folder, subject), key);
     await client.setAccessPolicy(WRITING_POLICY.join('\n'));
     const operator = await LedgerClient.connect({ ...settings, accessToken: keys.root });
-    return { cluster, operator, tenantKey: keys.tenant };
+    return { cluster, operator };
   } finally {
     await client.close();
   }
