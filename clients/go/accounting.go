@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"context"
-	"errors"
 	"io"
 	"iter"
 
@@ -45,19 +44,10 @@ func (c *Client) DailyBalances(ctx context.Context, request *ledgerv1.GetDailyBa
 // Report returns a trial balance, a balance sheet or an income statement. For a report in a base currency, set Conversion
 // instead of Ledger. It needs a projection.
 func (c *Client) Report(ctx context.Context, request *ledgerv1.GetReportRequest) (*ledgerv1.GetReportResponse, error) {
-	// An older server would ignore the conversion, but it refuses a request without a ledger.
-	converts := request.GetConversion() != nil
-	if converts && request.Ledger != "" {
+	if request.GetConversion() != nil && request.Ledger != "" {
 		return nil, invalidArgument("Set Ledger or Conversion, but not both.")
 	}
-	report, err := call[ledgerv1.GetReportResponse](ctx, c, plan{method: ledgerv1.Accounting_GetReport_FullMethodName}, request)
-	if converts && errors.Is(err, ResultLedgerCodeInvalid) {
-		return nil, tooOld("the base currency")
-	}
-	if err == nil && request.Kind != ledgerv1.ReportKind_INCOME_STATEMENT && request.FiscalYearStart != "" && report.Earnings == nil {
-		return nil, tooOld("the start of the fiscal year")
-	}
-	return report, err
+	return call[ledgerv1.GetReportResponse](ctx, c, plan{method: ledgerv1.Accounting_GetReport_FullMethodName}, request)
 }
 
 // Journal writes the transfers of a ledger for hledger or Beancount. The text is complete only if the error is nil.
@@ -67,12 +57,6 @@ func (c *Client) Journal(ctx context.Context, request *ledgerv1.ExportJournalReq
 		return ledgerv1.NewAccountingClient(l).ExportJournal(ctx, request)
 	}
 	return receiveAll(ctx, c, read, open, func(chunk *ledgerv1.JournalChunk) error {
-		if request.TimeZone != "" && chunk.TimeZone == "" {
-			return tooOld("the time zone")
-		}
-		if request.FiscalYearStart != "" && chunk.FiscalYearStart == "" {
-			return tooOld("the start of the fiscal year")
-		}
 		_, err := out.Write(chunk.Data)
 		return err
 	})
@@ -95,9 +79,6 @@ func (c *Client) Reconcile(ctx context.Context, request *ledgerv1.ReconcileReque
 	})
 	if err != nil {
 		return nil, err
-	}
-	if decides && whole.Summary.GetApplied() == nil {
-		return nil, tooOld("the decisions")
 	}
 	c.seen.observe(whole.Position.GetToken())
 	return whole, nil

@@ -20,7 +20,7 @@ const (
 	leaveTimeout = 3 * time.Second
 	// reportPause lets the positions of many records share one message.
 	reportPause = 10 * time.Millisecond
-	// Reading pauses at this many records. Only an older server, which does not limit what it sends ahead, reaches it.
+	// Reading pauses at this many records.
 	maxWaitingRecords = 4000
 )
 
@@ -52,7 +52,7 @@ func (c *Client) Join(ctx context.Context, request *logv1.JoinConsumerRequest, h
 		}
 		m := &member{stream: stream, arrived: newSignal(), taken: newSignal(), progressed: newSignal(), done: map[uint32]uint64{}}
 		var calls sync.WaitGroup
-		calls.Go(func() { m.receive(streamCtx, first.Start == "latest" || first.StartTime != nil) })
+		calls.Go(func() { m.receive(streamCtx) })
 		calls.Go(func() { m.report(first) })
 		handlerErr, err = m.process(ctx, handle)
 		defer time.AfterFunc(leaveTimeout, cancel).Stop()
@@ -131,12 +131,9 @@ func (m *member) take() (record Record, err error) {
 	return record, m.err
 }
 
-func (m *member) receive(ctx context.Context, needsStart bool) {
+func (m *member) receive(ctx context.Context) {
 	for {
 		response, err := m.stream.Recv()
-		if err == nil && needsStart && response.Record == nil && !response.SupportsStart {
-			err = tooOld("the consumer's start")
-		}
 		m.store(response, err)
 		if err != nil {
 			return

@@ -137,10 +137,6 @@ func malformedAnswer(format string, args ...any) *Error {
 	return newError(codes.Internal, ReasonMalformedAnswer, format, args...)
 }
 
-func tooOld(feature string) *Error {
-	return newError(codes.Unimplemented, ReasonUnimplemented, "The server ignored %s. Upgrade all nodes.", feature)
-}
-
 func overloadedError() *Error {
 	err := newError(codes.ResourceExhausted, ReasonOverloaded,
 		"The call waited too long behind other writes to be answered in time. Nothing was done; try again.")

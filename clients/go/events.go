@@ -17,11 +17,7 @@ const eventRecordType = 2
 
 // ListEvents returns the next events, oldest first unless NewestFirst is set. Pass NextCursor as After to continue.
 func (c *Client) ListEvents(ctx context.Context, request *ledgerv1.EventsRequest) (*ledgerv1.EventsResponse, error) {
-	page, err := call[ledgerv1.EventsResponse](ctx, c, plan{method: ledgerv1.Events_ListEvents_FullMethodName}, request)
-	if err == nil && request.GetNewestFirst() && !page.NewestFirst {
-		return nil, tooOld("NewestFirst")
-	}
-	return page, err
+	return call[ledgerv1.EventsResponse](ctx, c, plan{method: ledgerv1.Events_ListEvents_FullMethodName}, request)
 }
 
 // WatchEvents yields the events, and waits for more at the end. If a node fails, it continues on another without gaps or
@@ -54,9 +50,6 @@ func (c *Client) JoinEvents(ctx context.Context, request *logv1.JoinConsumerRequ
 	first := &logv1.JoinConsumerRequest{Filter: &logv1.RecordFilter{Types: []uint32{eventRecordType}}}
 	proto.Merge(first, request)
 	return c.Join(ctx, first, func(record Record) error {
-		if record.Type != eventRecordType {
-			return tooOld("the request for events")
-		}
 		list := new(ledgerv1.EventList)
 		if err := proto.Unmarshal(record.Value, list); err != nil {
 			return malformedAnswer("The events at offset %d cannot be decoded: %w.", record.Offset, err)

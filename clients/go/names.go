@@ -180,7 +180,6 @@ const (
 	ReasonJSONInvalid                Reason = "JSON_INVALID"
 	ReasonLastAdminKey               Reason = "LAST_ADMIN_KEY"
 	ReasonLastVoter                  Reason = "LAST_VOTER"
-	ReasonLedgerPartitioned          Reason = "LEDGER_PARTITIONED"
 	ReasonMalformedAnswer            Reason = "MALFORMED_ANSWER"
 	ReasonMalformedRequest           Reason = "MALFORMED_REQUEST"
 	ReasonMatchInvalid               Reason = "MATCH_INVALID"

@@ -33,11 +33,7 @@ func (r Record) LedgerRecord() (*ledgerv1.LogRecord, error) {
 func (c *Client) CreateStream(ctx context.Context, request *logv1.CreateStreamRequest) (*logv1.Stream, error) {
 	p := plan{method: logv1.Log_CreateStream_FullMethodName, kind: idempotent}
 	response, err := call[logv1.CreateStreamResponse](ctx, c, p, request)
-	stream := response.GetStream()
-	if err == nil && request.RetentionBytes|request.RetentionMs != 0 && stream.GetRetentionBytes()|stream.GetRetentionMs() == 0 {
-		return nil, tooOld("the retention, and created the stream without it")
-	}
-	return stream, err
+	return response.GetStream(), err
 }
 
 // SetRetention replaces both limits of a stream. Without a limit, the stream follows the retention flags of the nodes.
@@ -81,9 +77,6 @@ func (c *Client) Consume(ctx context.Context, request *logv1.ConsumeRequest) ite
 		}
 		err := follow(ctx, c, open, func(response *logv1.ConsumeResponse) bool {
 			createdAt = cmp.Or(createdAt, response.StreamCreatedAt)
-			if response.Record != nil {
-				response.Records = []*logv1.Record{response.Record}
-			}
 			for _, record := range response.Records {
 				if record.Offset < offset || (request.Filter == nil && record.Offset != offset) {
 					yield(Record{}, malformedAnswer("The stream has offset %d where %d was expected.", record.Offset, offset))

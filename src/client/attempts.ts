@@ -137,7 +137,7 @@ export class Attempts {
   }
 }
 
-/** Keeps the reason why a closed period has no seal. The detail sets `outcomeUnknown`, and older nodes do not send it. */
+/** Keeps the reason why a closed period has no seal. The detail sets `outcomeUnknown`. */
 function unsealed({ code, reason, message, address, retryAfterMs }: LedgerError, cause: LedgerError): LedgerError {
   return new LedgerError(code, reason, message, { address, retryAfterMs, cause, details: PERIOD_CLOSED_DETAILS });
 }

@@ -97,12 +97,7 @@ async function auditNode(directory: Directory, node: string, limits: Limits): Pr
   } catch (error) {
     const concernsCaller = (code: string): boolean => code === 'PERMISSION_DENIED' || code === 'UNAUTHENTICATED';
     if (!(error instanceof LedgerError) || limits.signal?.aborted || concernsCaller(error.code)) throw error;
-    const why =
-      error.code === 'UNIMPLEMENTED'
-        ? 'The node runs an older version, which has no audit.'
-        : error.code === 'NOT_FOUND'
-          ? 'The node is down.'
-          : error.message;
+    const why = error.code === 'NOT_FOUND' ? 'The node is down.' : error.message;
     return { differences: [], unchecked: [{ node, message: `anything: ${why}` }] };
   }
 }

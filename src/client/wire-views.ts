@@ -210,10 +210,7 @@ export function balanceView(balance: wire.Balance | null): BalanceView {
   return b.spendable === undefined ? view : { ...view, spendable: b.spendable };
 }
 
-/**
- * Returns a list with the account's handle, or an empty list if the account doesn't exist or the server is too old to
- * include handles in balances.
- */
+/** Returns a list with the account's handle, or an empty list if the account doesn't exist. */
 export function accountHandle(balance: wire.Balance, name: string): AccountHandle[] {
   const handle = BigInt(balance.handle ?? 0);
   if (handle === 0n) return [];
@@ -222,7 +219,6 @@ export function accountHandle(balance: wire.Balance, name: string): AccountHandl
   return [printable({ name, handle, ledger: balance.ledger, scale })];
 }
 
-/** Omits the fields that are not used, because a server of an older release refuses them. */
 export function pageToWire({ pageSize = 0, pageToken = '' }: GetTransferOptions): {
   page_size?: number;
   page_token?: string;
@@ -279,7 +275,7 @@ function requireField<T>(value: T | null, fieldName: string): T {
   throw new LedgerError('INTERNAL', 'MALFORMED_ANSWER', `The server's answer holds no ${fieldName}.`);
 }
 
-/** Returns null for the present. `before` is sent as the point just before it, which older servers understand too. */
+/** Returns null for the present. `before` is sent as the point just before it. */
 export function pointToWire({
   at,
   before,
@@ -328,7 +324,6 @@ export function listRequest(
   };
 }
 
-/** With subaccounts, `account` stays empty, so that an older server refuses the request instead of answering for one account. */
 export function accountsToWire(
   account: string,
   { subaccounts, ledger }: Pick<ListTransfersOptions, 'subaccounts' | 'ledger'>,

@@ -2,17 +2,14 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PROGRAM_PATH } from '../../src/bench/node-process';
 import { LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
-import { describeUnless, reportSkipped } from '../support/optional-tests';
-import { buildRelease, missingCommit } from '../support/released-build';
+import { reportSkipped } from '../support/optional-tests';
 import { type Answer, type Driver, goDriver, pythonDriver } from './driver';
 import { MISSING_GO, MISSING_PYTHON } from './toolchains';
 import { typescriptDriver } from './typescript-driver';
 
-const RELEASE_WITH_RULES_7 = '3779823';
 const [PAST, FUTURE] = [Date.UTC(2020, 5) * 1000, Date.UTC(2090, 5) * 1000];
 const TIMEOUTS = { timeoutMs: 120_000, attemptTimeoutMs: 60_000 };
 
@@ -327,81 +324,5 @@ describe.each([1, 4])('with %i partitions, every client', (partitions) => {
         { ...step, to: 'nobody', amount: '150' },
         { refused: 'credit_account_not_found', index: 1 },
       );
-    }));
-});
-
-describeUnless(missingCommit(RELEASE_WITH_RULES_7), 'with a follower of version 0.6.0', () => {
-  beforeAll(async () => {
-    const program = buildRelease(RELEASE_WITH_RULES_7, join(folder, 'release'));
-    cluster = await ClusterProcess.start({ nodes: 2, program, flags: STEADY });
-    const upgraded = cluster.node(0);
-    await cluster.stop(0);
-    upgraded.program = PROGRAM_PATH;
-    await cluster.restart(0);
-    await connect();
-    await client.transferLeadership(upgraded.name);
-  });
-
-  afterAll(disconnect);
-
-  test('every client refuses the new fields, although reads go to that follower', async () => {
-    const { step, available } = await newReservation('hold');
-    const send = { call: 'send', from: 'issued', to: 'used', fee: 'fees', amount: '1' };
-    await expectAnswer(drivers[0]!, { ...send, id: 'order' }, {});
-    for (const request of [
-      { call: 'openGrant', ledger: 'EUR', of: 'used', account: 'used:may' },
-      { call: 'grants', account: 'used' },
-      { call: 'accounts', unswept: true },
-      { ...send, grants: true },
-      { ...send, upTo: '0' },
-      ...['post', 'void', 'reverse'].map((verb) => ({
-        call: `${verb}Transaction`,
-        of: 'order',
-        amount: '1',
-        ledger: 'EUR',
-      })),
-      { ...step, amount: '150', from: 'issued', to: 'used', grants: true },
-    ])
-      await forAll((driver) => expectAnswer(driver, request, { error: 'RULES_TOO_OLD' }));
-    expect(await available()).toEqual([400, 0]);
-  });
-
-  test('the command refuses them too', async () => {
-    for (const words of [
-      'account open used:may --ledger EUR --grant-of used',
-      'balance used --grants',
-      'send 1 --from issued --grants issued --to used',
-      'send all --from issued --to used --up-to used=5',
-      'reverse-transaction order 1 --ledger EUR',
-      'reverse-transaction order 1 --divide per_payee',
-      'sweep --to used',
-    ]) {
-      const result = await ledger(['--addr', cluster.addresses[1]!, '--timeout=120s', ...words.split(' ')]);
-      expect([words, result.exitCode, result.stderr]).toEqual([words, 1, expect.stringContaining('rules_too_old')]);
-    }
-  });
-
-  test('that follower never answers a report in a base currency unconverted', async () => {
-    await expect(client.accounting.trialBalance('EUR', { rates: { JPY: '0.0061' } })).rejects.toThrow(
-      'too old for the option rates',
-    );
-    const response = await fetch(`http://${cluster.node(1).addresses.http}/api/v1/reports/income?base=EUR`);
-    expect(await response.json()).toMatchObject({ code: 'query_invalid' });
-  });
-
-  test('every client keeps the shares of a settlement where an older division does, and otherwise refuses it', () =>
-    forAll(async (driver) => {
-      for (const cost of [100, 150]) await expectShares(driver, cost);
-      await expectShares(driver, 50, '90');
-      const { step, received } = await newSharedReservation();
-      const refusal = { error: 'RULES_TOO_OLD', message: expect.stringContaining('not sent') };
-      await expectAnswer(driver, { ...step, amount: '50' }, refusal);
-      expect(await received()).toEqual([0, 0]);
-    }));
-
-  test('every client settles a reservation without grants', () =>
-    forAll(async (driver) => {
-      const { step } = await newReservation('hold');
-      await expectAnswer(driver, { ...step, amount: '150' }, { posted: '100.00', sent: '50.00' });
     }));
 });

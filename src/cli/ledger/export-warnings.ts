@@ -4,10 +4,7 @@ import { lookUp } from './import/known-ids';
 import { printable } from './printable';
 import { type Session } from './session';
 
-/**
- * Rules before version 7 did not record how a hold was ended, an expired hold may keep older rules for forced posts, and
- * nodes before version 0.6 tell neither.
- */
+/** Rules before version 7 did not record how a hold was ended, and an expired hold may keep them for forced posts. */
 export async function warnOfUnknownEndings(
   { output }: Session,
   client: LedgerClient,

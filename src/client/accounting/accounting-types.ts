@@ -356,7 +356,7 @@ export interface Reconciliation {
     /** The part of the difference that arose before the statement's first day. */
     readonly unexplained: string | null;
   };
-  /** The figures of the usual printed form. Older servers do not return them. */
+  /** The figures of the usual printed form. */
   readonly report?: {
     readonly firstDay: string | null;
     readonly lastDay: string | null;

@@ -90,7 +90,7 @@ export interface RotateSecretOptions {
   readonly overlapMs?: number;
 }
 
-/** The format is sent as a record type, which an older server refuses. It would ignore a new field. */
+/** The format is sent as a record type. */
 export function webhookFilterToWire(
   filter: WebhookFilter | undefined,
   format: DeliveryFormat | undefined,

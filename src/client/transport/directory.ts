@@ -184,7 +184,7 @@ export class Directory {
     if (entry.reach === 'assumed' && !entry.seed) await this.probe([entry]);
     const via = entry.reach === 'doubted' ? (this.forwarder() ?? this.forRead()) : undefined;
     if (!via || !entry.listed) return entry.connection;
-    return forwardedRoute(entry.listed.id, entry.connection, via, () => this.options.environment.now());
+    return forwardedRoute(entry.listed.id, entry.connection.address, via);
   }
 
   /**

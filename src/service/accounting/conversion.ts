@@ -48,7 +48,6 @@ export function conversionError(field: string, message: string): ApiError {
   return invalid(field, 'CONVERSION_INVALID', message);
 }
 
-/** Never throws LEDGER_CODE_INVALID, because clients recognise an older node by that error. */
 function checkCode(code: string, field: string): void {
   if (isLedgerCode(code)) return;
   const example = { rates: 'JPY:0.0061,USD:0.92', ledgers: 'EUR,JPY' }[field] ?? 'EUR';

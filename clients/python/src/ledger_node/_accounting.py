@@ -11,7 +11,6 @@ from typing import Literal
 from ._arguments import names_wrong_arguments
 from ._books import account_type_of
 from ._caller import ACCOUNTING, Caller
-from ._errors import CallFailed, too_old
 from ._inputs import point_in_time
 from ._values import Amount, Time, amount_text, label_dict, label_list, microseconds, names, optional_decimal, time_of
 from .proto import accounting_pb2 as pb
@@ -283,7 +282,6 @@ class AccountingCalls:
         """
         conversion = _conversion(ledger, rates, ledgers)
         request = pb.GetReportRequest(
-            # An older server would ignore the conversion, but it refuses a request without a ledger.
             ledger=ledger if conversion is None else None,
             conversion=conversion,
             kind=kind.upper(),
@@ -297,14 +295,7 @@ class AccountingCalls:
         )
         if since is not None:
             setattr(request, "from", microseconds(since, time_zone))
-        try:
-            m = await self._caller.call(ACCOUNTING + "GetReport", request, pb.GetReportResponse, "read", timeout)
-        except CallFailed as error:
-            if conversion is not None and error.reason == "LEDGER_CODE_INVALID":
-                raise too_old("the base currency") from error
-            raise
-        if kind != "income_statement" and fiscal_year_start and not m.HasField("earnings"):
-            raise too_old("the start of the fiscal year")
+        m = await self._caller.call(ACCOUNTING + "GetReport", request, pb.GetReportResponse, "read", timeout)
         rows, types = list(map(_row_of, m.rows)), list(map(_row_of, m.types))
         return Report(rows, types, _row_of(m.total), Decimal(m.net_income), m.closed, m)
 
@@ -335,10 +326,6 @@ class AccountingCalls:
         chunks = self._caller.stream(ACCOUNTING + "ExportJournal", request, pb.JournalChunk, "read", timeout)
         async with aclosing(chunks):
             async for chunk in chunks:
-                if time_zone and not chunk.time_zone:
-                    raise too_old("the time zone")
-                if fiscal_year_start and not chunk.fiscal_year_start:
-                    raise too_old("the start of the fiscal year")
                 yield decoder.decode(chunk.data)
 
     async def reconcile(self, request: pb.ReconcileRequest, *, timeout: float | None = None) -> pb.ReconcileResponse:
@@ -351,6 +338,4 @@ class AccountingCalls:
                 ACCOUNTING + "Reconcile", request, pb.ReconcileResponse, "idempotent" if writes else "read", timeout
             ):
                 whole.MergeFrom(part)
-        if decides and not whole.summary.HasField("applied"):
-            raise too_old("the decisions")
         return whole

@@ -122,10 +122,6 @@ def unavailable(reason: Reason, message: str) -> CallFailed:
     return CallFailed(StatusCode.UNAVAILABLE, reason, message)
 
 
-def too_old(feature: str) -> CallFailed:
-    return CallFailed(StatusCode.UNIMPLEMENTED, "UNIMPLEMENTED", f"The server ignored {feature}. Upgrade all nodes.")
-
-
 def timed_out() -> CallFailed:
     return CallFailed(StatusCode.DEADLINE_EXCEEDED, "DEADLINE", "There was no answer in time.")
 

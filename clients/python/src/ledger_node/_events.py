@@ -8,7 +8,6 @@ from decimal import Decimal
 from typing import Literal, cast
 
 from ._arguments import names_wrong_arguments
-from ._errors import too_old
 from ._names import Result
 from ._streams import StreamCalls
 from ._values import Time, label_dict, microseconds, names, optional_decimal, time_of
@@ -139,8 +138,6 @@ class EventCalls(StreamCalls):
             pb.EventsRequest(page_size=page_size, newest_first=newest_first, from_time=microseconds(since))
         )
         page = await self._caller.call(_EVENTS + "ListEvents", request, pb.EventsResponse, "read", timeout)
-        if newest_first and not page.newest_first:
-            raise too_old("newest_first")
         return EventPage([_event_of(event) for event in page.events], page.next_cursor, page.has_more)
 
     async def watch_events(
@@ -176,7 +173,5 @@ class EventCalls(StreamCalls):
         )
         async with aclosing(self._join(consumer, "", start, processing_timeout, wanted)) as records:
             async for record in records:
-                if record.type != _EVENT_RECORD_TYPE:
-                    raise too_old("the request for events")
                 for event in pb.EventList.FromString(record.value).events:
                     yield _event_of(event)

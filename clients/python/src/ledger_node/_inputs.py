@@ -40,7 +40,7 @@ def point_in_time(at: Time | None, before: Time | None, zone: str, by_effective_
         raise TypeError("Give at or before, but not both.")
     if at is None and before is None and not by_effective_time:
         return None
-    # The microsecond before the end means the same, and older servers understand it too.
+    # The microsecond before the end means the same.
     end = microseconds(before, zone)
     time = microseconds(at, zone) if end is None else max(0, end - 1)
     return pb.PointInTime(time=time, by=pb.BY_EFFECT if by_effective_time else pb.BY_POSTING)

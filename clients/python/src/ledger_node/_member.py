@@ -5,7 +5,7 @@ from collections import deque
 from collections.abc import AsyncIterator
 
 from ._caller import LOG
-from ._errors import CallFailed, too_old
+from ._errors import CallFailed
 from ._link import Link
 from ._views import Record, record_of
 from .proto.log_pb2 import JoinConsumerRequest, JoinConsumerResponse, PartitionPosition
@@ -14,7 +14,7 @@ from .proto.log_pb2 import JoinConsumerRequest, JoinConsumerResponse, PartitionP
 _LEAVE_TIMEOUT = 3
 # This pause lets the positions of many records share one message.
 _REPORT_PAUSE = 0.01
-# Reading pauses at this many records. Only an older server, which does not limit what it sends ahead, reaches it.
+# Reading pauses at this many records.
 _MAX_WAITING_RECORDS = 4000
 
 
@@ -95,8 +95,6 @@ class Member:
         self.was_accepted = True
         if response.HasField("record"):
             self._records.append(record_of(response.record, response.partition))
-        elif (self._first.start == "latest" or self._first.HasField("start_time")) and not response.supports_start:
-            raise too_old("the consumer's start")
         else:
             kept = {position.partition for position in response.assigned}
             self._records = deque(record for record in self._records if record.partition in kept)

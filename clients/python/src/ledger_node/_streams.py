@@ -11,7 +11,7 @@ from grpc import StatusCode
 from ._arguments import names_wrong_arguments
 from ._attempts import Attempts
 from ._caller import LOG, Caller, Kind
-from ._errors import CallFailed, too_old
+from ._errors import CallFailed
 from ._link import Link
 from ._member import Member
 from ._values import Time, microseconds, milliseconds, to_bytes
@@ -40,12 +40,8 @@ class StreamCalls:
         request = pb.CreateStreamRequest(
             name=name, partitions=partitions, retention_bytes=retention_bytes, retention_ms=milliseconds(retention_age)
         )
-        stream = (
-            await self._caller.call(LOG + "CreateStream", request, pb.CreateStreamResponse, "idempotent", timeout)
-        ).stream
-        if (retention_bytes or retention_age) and not (stream.retention_bytes or stream.retention_ms):
-            raise too_old("the retention, and created the stream without it")
-        return stream
+        response = await self._caller.call(LOG + "CreateStream", request, pb.CreateStreamResponse, "idempotent", timeout)
+        return response.stream
 
     async def set_retention(
         self,
@@ -103,7 +99,7 @@ class StreamCalls:
         async with aclosing(self._caller.follow(LOG + "ConsumeStream", request, pb.ConsumeResponse)) as responses:
             async for response in responses:
                 request.stream_created_at = request.stream_created_at or response.stream_created_at
-                for record in [response.record] if response.HasField("record") else response.records:
+                for record in response.records:
                     if record.offset < offset or (filter is None and record.offset != offset):
                         message = f"The stream has offset {record.offset} where {offset} was expected."
                         raise CallFailed(StatusCode.INTERNAL, "MALFORMED_ANSWER", message)

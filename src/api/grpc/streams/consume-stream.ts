@@ -51,7 +51,7 @@ function* responsesOf(
   isFiltered: boolean,
 ): Generator<ConsumeResponseOut> {
   // Only a filtered stream gets progress messages without records. In an unfiltered stream the records show the
-  // progress, and older clients don't expect a message without a record.
+  // progress.
   if (records.length === 0 && isFiltered) yield { next_offset: nextOffset };
   for (let start = 0; start < records.length;) {
     const end = endOfResponse(records, start, Math.max(1, maxRecords));

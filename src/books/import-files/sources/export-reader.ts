@@ -57,7 +57,6 @@ export interface ExportOmissions {
   lacksUsage: boolean;
   /** Whether a transaction posts or voids holds, and the file comes from a version that does not export how. */
   lacksEndings: boolean;
-  hasWholeTransactions: boolean;
 }
 
 /** @returns the export's columns if the text starts with the header of an export, otherwise undefined */
@@ -95,7 +94,6 @@ class ExportConverter {
     deadlines: new Map(),
     lacksUsage: false,
     lacksEndings: false,
-    hasWholeTransactions: false,
   };
   readonly spending = new ExportSpending();
   private line = 1;
@@ -185,7 +183,6 @@ class ExportConverter {
       return { id: expiryId(hold), kind: 'void', pending_id: hold, ...pickNonEmpty(row, ['from', 'to']), ...date };
     this.omissions.lacksEndings ||=
       (kind === 'post' || kind === 'void') && !!row['transaction'] && !('whole_transaction' in row);
-    this.omissions.hasWholeTransactions ||= !!row['whole_transaction'];
     // If an adjustment only set a timeout and that timeout no longer applies, the exported row has neither an amount
     // nor a timeout.
     if (kind === 'adjust' && !row['amount'] && !row['timeout_ms']) return undefined;

@@ -29,9 +29,10 @@ async function find(client: LedgerClient, id: string, options: GetTransferOption
     // Only a transfer has further pages.
     if (!hasReason(transferError, ['TRANSFER_NOT_FOUND']) || options.pageToken !== undefined) throw transferError;
     return client.getTransaction(id, options).catch((error: unknown) => {
-      // Scripts recognise an unknown id by `transfer_not_found`, also on a cluster that cannot look up transactions.
-      if (hasReason(error, ['TRANSACTION_NOT_FOUND'])) transferError.message += ' No transaction has this id either.';
-      throw hasReason(error, ['TRANSACTION_NOT_FOUND', 'UNIMPLEMENTED']) ? transferError : error;
+      if (!hasReason(error, ['TRANSACTION_NOT_FOUND'])) throw error;
+      // Scripts recognise an unknown id by `transfer_not_found`.
+      transferError.message += ' No transaction has this id either.';
+      throw transferError;
     });
   }
 }

@@ -17,7 +17,7 @@ import { isDryRunUnavailable } from './known-ids';
 
 export function checkedExport(
   { passes, skipped, check, errors }: ScannedFile,
-  { controls, deadlines, spending, lacksUsage, lacksEndings, hasWholeTransactions }: ExportOmissions,
+  { controls, deadlines, spending, lacksUsage, lacksEndings }: ExportOmissions,
   { session, options }: { readonly session: Session; readonly options: ImportOptions },
 ): CheckedFile {
   if (controls > 0)
@@ -38,7 +38,6 @@ export function checkedExport(
     skipped,
     throwIfInvalid: () => errors.throwIfAny(),
     prepare: async (client, isResumed) => {
-      if (hasWholeTransactions) notes.push(...(await checkHoldEndings(client)));
       if (isResumed || options.rowByRow) return;
       await checkAccounts(client, check, errors);
       notes.push(...(await checkSpending(client, spending)));
@@ -54,20 +53,6 @@ export function checkedExport(
     },
     report: () => Promise.resolve({ notes }),
   };
-}
-
-/** Returns a note if the cluster ignores `wholeTransaction`. One that knows the field refuses it on a reversal. */
-async function checkHoldEndings(client: LedgerClient): Promise<string[]> {
-  try {
-    const { transfers } = await client.dryRun({ transfers: [{ reverses: 'none', wholeTransaction: true }] });
-    if (transfers[0]?.result === 'flags_invalid') return [];
-  } catch (error) {
-    if (!isDryRunUnavailable(error)) throw error;
-    return [`a dry run could not confirm that this cluster copies how holds ended: ${error.message}`];
-  }
-  return [
-    'this cluster is too old to copy how holds ended, so a forced post may charge other amounts for the holds of the rows with whole_transaction; upgrade a cluster before you copy into it',
-  ];
 }
 
 /** Throws Refused if an account's present limits would refuse its history. Returns a note if that cannot be checked. */
