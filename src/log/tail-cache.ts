@@ -27,10 +27,6 @@ export class TailCache {
     return this.firstIndex;
   }
 
-  get cachedBytes(): number {
-    return this.bytes;
-  }
-
   /**
    * Adds the next batch, and evicts old ones if the cache is over its limit.
    * @param writtenTo batches up to this index are on the disk and can be removed from memory

@@ -53,16 +53,12 @@ async function main(): Promise<void> {
   // this process exits.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
   process.once('disconnect', () => stopController.abort());
-  // The argument is missing if this process was started by an older node that kept running after this version was
-  // installed.
   const [, , controlPipe] = process.argv;
-  if (controlPipe !== undefined) {
-    exitWithNode({
-      controlPipe: Number(controlPipe),
-      graceMs: ORPHAN_GRACE_MS,
-      cancellations: link.cancellations.sender,
-    });
-  }
+  exitWithNode({
+    controlPipe: Number(controlPipe),
+    graceMs: ORPHAN_GRACE_MS,
+    cancellations: link.cancellations.sender,
+  });
 
   const config = await link.configuration;
   if (config.target.kind === 'embedded') {

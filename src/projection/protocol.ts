@@ -15,7 +15,7 @@ export interface ProjectionConfig extends ProjectorIdentity {
   readonly target: ProjectionTarget;
   /** Number of ledger partitions. */
   readonly partitions: number;
-  /** Maximum number of connections to a Postgres server for reads. An older node does not send this field. */
+  /** Maximum number of connections to a Postgres server for reads. */
   readonly readConnections?: number;
 }
 
@@ -50,12 +50,11 @@ export type ToChild =
   | {
       readonly type: 'ask';
       readonly request: number;
-      /** The partition to query. This field is missing if an older version of the node started this process. */
-      readonly group?: number;
+      /** The partition to query. */
+      readonly group: number;
       readonly query: HistoryQuery;
       readonly needs: AsOf;
       /** The timeout, in milliseconds from now. */
-      /** A duration. The name stays, because an older node may start this process. */
       readonly deadlineMs: number;
     }
   /** The status of a partition that another process projects, and whose queries this process answers. */

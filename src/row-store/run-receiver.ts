@@ -47,7 +47,7 @@ export class RunReceiver implements AttachmentStore {
     return this.enqueue(() => this.writeBytes(offset, bytes));
   }
 
-  finishReceive(name: string | undefined): Promise<void> {
+  finishReceive(name: string): Promise<void> {
     return this.enqueue(() => this.finish(name));
   }
 
@@ -128,7 +128,7 @@ export class RunReceiver implements AttachmentStore {
     return incoming.received;
   }
 
-  private async finish(name = this.currentName): Promise<void> {
+  private async finish(name: string): Promise<void> {
     const { incoming, currentName } = this;
     if (name !== currentName)
       throw new SnapshotError('GAP', `Cannot finish the attachment ${name}: ${currentName} was begun since.`);

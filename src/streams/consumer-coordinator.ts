@@ -60,7 +60,7 @@ const HEARTBEAT_RESPONSE_SCHEMA = z.object({
   createdAt: z.int(),
   partitions: POSITIONS_SCHEMA,
   againMillis: z.int(),
-  isAlone: z.boolean().default(false),
+  isAlone: z.boolean(),
 });
 const MEMBERS_SCHEMA = z.object({ beats: z.array(HEARTBEAT_SCHEMA) });
 

@@ -88,7 +88,7 @@ export class ArchivingNode {
   readonly log: ArchivedLog;
   readonly archiver: NodeArchiver;
   readonly group: ScriptedGroup;
-  peerAnswers: { matchingPartitions?: number[]; hasUncheckedPeer?: boolean } = {};
+  peerAnswers: { matchingPartitions?: number[] } = {};
   readonly tellPeers = jest.fn(async (_confirmedIndexes: readonly number[]) => undefined);
   private time = 1_000_000;
   private tick: (() => void) | undefined;
@@ -125,8 +125,7 @@ export class ArchivingNode {
       hasRetention,
       events: this.events,
       owner: { clusterName: '', nodeName: 'a', nodeId: 'a', partitions },
-      askPeers: async () => ({ matchingPartitions: [], hasUncheckedPeer: false, ...this.peerAnswers }),
-      allStoreIntents: () => true,
+      askPeers: async () => ({ matchingPartitions: [], ...this.peerAnswers }),
       tellPeers: this.tellPeers,
       groups: () => groups as unknown as GroupRuntime[],
       scheduler: { every },

@@ -16,14 +16,13 @@ const hashOf = ({ end }: ScriptedGroup): string => end.hash.toString('hex');
 function nodeWith(groups: ScriptedGroup[], store = new MemoryStore()) {
   const archive = new Archive(store, 'memory/', undefined);
   const logs = [0, 1].map((id) => new ArchivedLog(archive, 'a'.repeat(32), id));
-  const peers = { matchingPartitions: [] as number[], hasUncheckedPeer: false };
+  const peers = { matchingPartitions: [] as number[] };
   const clock = { ms: 100 };
   const options = {
     logs,
     groups: () => groups as unknown as GroupRuntime[],
     askPeers: jest.fn(async (_ends: readonly ArchivedEnd[]) => peers),
     tellPeers: jest.fn(),
-    allStoreIntents: jest.fn(() => true),
     onStored: jest.fn(),
     now: () => clock.ms,
   };
@@ -66,9 +65,8 @@ describe.each(['head', 'object', 'intent'] as const)('if entry 3 of partition 1 
     [2, 1],
     [3, 2],
     [4, 2],
-  ])('%i entries of term %i are refused, also beside an older release', async (count, term) => {
-    const { check, peers, intents } = await compared(groupWith(1, count, term));
-    peers.hasUncheckedPeer = true;
+  ])('%i entries of term %i are refused', async (count, term) => {
+    const { check, intents } = await compared(groupWith(1, count, term));
     await expect(check.run()).rejects.toThrow(form === 'intent' ? 'has begun to upload' : 'was set back');
     const stored = intents();
     await expect(check.run()).rejects.toThrow(MISMATCH);
@@ -101,14 +99,6 @@ describe.each(['head', 'object', 'intent'] as const)('if entry 3 of partition 1 
     for (peers.matchingPartitions of [[], [0]]) await expect(check.run()).rejects.toThrow('until partition 1');
     for (peers.matchingPartitions of [[1], [], []]) await check.run();
     expect(askPeers).toHaveBeenCalledTimes(3);
-  });
-
-  test('a peer with an older release is trusted only until it is upgraded', async () => {
-    const { check, peers } = await compared();
-    peers.hasUncheckedPeer = true;
-    await check.run();
-    peers.hasUncheckedPeer = false;
-    await expect(check.run()).rejects.toThrow(UnknownHistoryError);
   });
 
   test.each([2, 3])('a peer that stops during the question leaves its confirmation of entry %i', async (index) => {
@@ -156,13 +146,11 @@ test('of the objects beyond the head, the last intact one counts, and an outage 
 });
 
 test.each([
-  [MemoryStore, true, true, true],
-  [MemoryFolder, false, true, true],
-  [MemoryFolder, true, false, true],
-  [MemoryFolder, true, true, false],
-])('in a %p (compared before: %s, all store intents: %s), the log is listed: %s', async (Store, ran, all, lists) => {
-  const { check, put, allStoreIntents, intents } = nodeWith([groupWith(0, 2)], new Store());
-  allStoreIntents.mockReturnValue(all);
+  [MemoryStore, true, true],
+  [MemoryFolder, false, true],
+  [MemoryFolder, true, false],
+])('in a %p (compared before: %s), the log is listed: %s', async (Store, ran, lists) => {
+  const { check, put, intents } = nodeWith([groupWith(0, 2)], new Store());
   check.addConfirmed(0, 1);
   if (ran) await check.run();
   await put.object(groupWith(0, 2, 2));

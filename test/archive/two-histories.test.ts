@@ -59,17 +59,14 @@ test.each([1, 3, 5])('no partition uploads if one that another node leads has %i
   expect(put).not.toHaveBeenCalled();
 });
 
-test.each([{ matchingPartitions: [1] }, { hasUncheckedPeer: true }])(
-  'a node that lacks a partition waits until its peers answer %j',
-  async (answers) => {
-    const node = new ArchivingNode(undefined, (await original()).store, undefined, false, 2);
-    await node.pass(INTERVAL_MS, 8);
-    expect([node.archiver.status().state, node.archivedIndex()]).toEqual([expect.stringContaining('partition 1'), 0]);
-    node.peerAnswers = answers;
-    await node.pass(INTERVAL_MS);
-    expect([node.archiver.status().state, node.archivedIndex()]).toEqual(['running', 1]);
-  },
-);
+test('a node that lacks a partition waits until its peers answer', async () => {
+  const node = new ArchivingNode(undefined, (await original()).store, undefined, false, 2);
+  await node.pass(INTERVAL_MS, 8);
+  expect([node.archiver.status().state, node.archivedIndex()]).toEqual([expect.stringContaining('partition 1'), 0]);
+  node.peerAnswers = { matchingPartitions: [1] };
+  await node.pass(INTERVAL_MS);
+  expect([node.archiver.status().state, node.archivedIndex()]).toEqual(['running', 1]);
+});
 
 test.each([true, false])('a running node finds later heads; its partition 1 differs: %s', async (differs) => {
   const resumed = await original();

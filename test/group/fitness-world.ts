@@ -3,7 +3,6 @@ import { LeaderHandover } from '../../src/group/handover/leader-handover';
 import { OwnFitness } from '../../src/group/handover/own-fitness';
 import { PeerMonitor } from '../../src/group/handover/peer-monitor';
 import { Leadership } from '../../src/group/leadership';
-import { decodeJson, encodeJson } from '../../src/group/peers/peer-calls';
 import { WriteTimes } from '../../src/group/write-times';
 import { LedGroups } from '../../src/node/groups/led-groups';
 import { checkFitness } from '../../src/node/health/fitness-checks';
@@ -55,8 +54,6 @@ export class FitnessNode {
   readonly damaged = new Set<number>();
   /** Whether the replicas cannot apply a committed entry. */
   isBlocked = false;
-  /** The fields of the fitness report that this node's release knows. */
-  knownFields: string[] | undefined;
   readonly events = recordedEvents();
   readonly groups;
   private readonly syncTimes = new WriteTimes();
@@ -115,9 +112,7 @@ export class FitnessNode {
     monitor.ledgerReplicas.add(replica);
     const call = async (to: string) => {
       if (!world.isLinked(this.id, to)) throw new CallError('UNAVAILABLE', 'CONNECTION_LOST', 'cut', { sent: false });
-      const { groups, knownFields } = world.nodes[to];
-      const fields = Object.entries(decodeJson(groups[group].handover.serve()));
-      return encodeJson(Object.fromEntries(fields.filter(([name]) => knownFields?.includes(name) ?? true)));
+      return world.nodes[to].groups[group].handover.serve();
     };
     const fitness = new OwnFitness({
       space: this,

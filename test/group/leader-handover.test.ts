@@ -135,27 +135,6 @@ test.each(NAMES.slice(1))('a leader that stops passes over a voter with %s', asy
   expect(world.leaders).toEqual(['c']);
 });
 
-describe('among other releases', () => {
-  const OLDER_FIELDS = ['full', 'stalled', 'diverged', 'memory', 'connectivity'];
-
-  test.each(NAMES.slice(2))('the older fields keep partitions away from a node with %s', async (b) => {
-    const world = await worldWith(4, { b });
-    world.nodes['b'].knownFields = OLDER_FIELDS;
-    await world.pass(SETTLING_SECONDS);
-    const { handover } = world.nodes['a'].groups[1];
-    expect(handover.wouldKeepLeading(await handover.fitnessOf('b'))).toBe(false);
-  });
-
-  test.each([
-    ['memory', 'a'],
-    ['a full disk', 'b'],
-  ])('with %s on the leader and followers that report only their disks, %s leads', async (a, leader) => {
-    const world = await worldWith(1, { a });
-    world.nodes['b'].knownFields = world.nodes['c'].knownFields = ['full'];
-    expect(await settledLeaders(world)).toBe(leader);
-  });
-
-  test('an unknown reason counts as one that stops writes', () => {
-    expect(severityOfPeer({ full: false, reasons: ['constructor'] })).toBe(Severity.STOPS_WRITES);
-  });
+test('a reason that only a later release knows counts as one that stops writes', () => {
+  expect(severityOfPeer({ stalled: false, memory: 'enough', reasons: ['constructor'] })).toBe(Severity.STOPS_WRITES);
 });

@@ -21,7 +21,7 @@ class Cluster {
         isLinked: (peer) => !this.cut.includes(pairWith(peer)),
         ask: async (peer) => {
           await new Promise<void>((answer) => state.answers.push([this.roundTripMs(pairWith(peer)), answer]));
-          return { full: false, connectivity: this.monitor(peer).ownConnectivity() };
+          return { stalled: false, memory: 'enough', reasons: [], connectivity: this.monitor(peer).ownConnectivity() };
         },
         syncTimes: state.syncTimes,
         now: () => state.now,

@@ -160,7 +160,6 @@ test.each<[string, (row: number) => string[], string]>([
   ['has the same run', (row) => (row === 127 ? [RUN] : []), 'restore again'],
   ['has those rows in its snapshot', () => [], 'start over'],
   ['falls silent', () => raise(NO_ANSWER), 'restore again'],
-  ['has an older release', () => raise(new CallError('INTERNAL', 'METHOD_UNKNOWN', '', { sent: true })), 'start over'],
   ['causes an unexpected error', () => raise(new Error('unexpected')), 'unexpected'],
 ])('a node with a damaged run copies no snapshot, and asks a peer that %s', async (_, runsWith, decision) => {
   const serve = await serving(metaAt(3, 3));

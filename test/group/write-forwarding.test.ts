@@ -246,14 +246,13 @@ describe('WriteForwarding', () => {
     const wrote: [group: number, index: number][] = [];
     const trace: WriteTrace = { parents: ['p', 'q'], onApplied: (group, index) => void wrote.push([group, index]) };
 
-    test('a leader that runs an older program gets the write without it', async () => {
+    test('another leader gets it with the write', async () => {
       world.leaderId = idOf(2);
-      world.remote.push(failed('METHOD_UNKNOWN', { sent: true, remote: true }), ANSWER);
+      world.remote.push(ANSWER);
       expect(await world.path.submit({ ...REQUEST, trace }, within(1_000))).toEqual(ANSWER);
       const body = encodeSubmit(SIGNED);
       expect(world.calls.map(({ method, body: sent }) => [method, sent])).toEqual([
         [PEER_CALLS.submitTraced, encodeTracedSubmit(['p', 'q'], body)],
-        [PEER_CALLS.submit, body],
       ]);
       expect(wrote).toEqual([]);
     });

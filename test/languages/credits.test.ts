@@ -3,8 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
-import { ledger } from '../cli/ledger/run-command';
-import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { ClusterProcess } from '../support/cluster-process';
 import { reportSkipped } from '../support/optional-tests';
 import { type Answer, type Driver, goDriver, pythonDriver } from './driver';
 import { MISSING_GO, MISSING_PYTHON } from './toolchains';
@@ -95,15 +94,15 @@ async function newReservation(kind: string, hasExpired = false) {
   return { step, available, owner };
 }
 
-/** Reserves 100 for the shares of 90% and 10%. A second account pays the first `firstPart` of it. */
-async function newSharedReservation(firstPart = '50') {
+/** Reserves 100 for the shares of 90% and 10%. A second account pays the first half. */
+async function newSharedReservation() {
   const owner = await newCustomer();
   const [of, to, fee] = [`job-${owner}`, `${owner}:seller`, `${owner}:platform`];
   await client.openAccounts([to, fee].map((name) => ({ name, ledger: 'EUR' })));
   await client.send({
     id: of,
     amount: '100',
-    from: [{ account: 'issued', max: firstPart }, { account: owner }],
+    from: [{ account: 'issued', max: '50' }, { account: owner }],
     to: [
       { account: to, share: '90%' },
       { account: fee, share: 'remaining' },
@@ -114,8 +113,8 @@ async function newSharedReservation(firstPart = '50') {
   return { step: { call: 'settle', of, from: owner, to, fee }, received };
 }
 
-async function expectShares(driver: Driver, cost: number, firstPart?: string): Promise<void> {
-  const { step, received } = await newSharedReservation(firstPart);
+async function expectShares(driver: Driver, cost: number): Promise<void> {
+  const { step, received } = await newSharedReservation();
   await expectAnswer(driver, { ...step, amount: `${cost}` }, { replayed: false });
   await forAll((other) => expectAnswer(other, { ...step, amount: `${cost}` }, { replayed: true }));
   expect(await received()).toEqual([(cost * 9) / 10, cost / 10]);

@@ -69,7 +69,6 @@ describe(`against a model (${repeat})`, () => {
       const bytes = [...held]
         .filter(([index]) => index >= cache.oldestIndex)
         .reduce((sum, [, batch]) => sum + batch.length, 0);
-      expect(cache.cachedBytes).toBe(bytes);
       expect(bytes <= limit || cache.oldestIndex > written).toBe(true);
       const index = cache.oldestIndex - 1 + random.below(last - cache.oldestIndex + 3);
       expect(cache.get(index)).toBe(index < cache.oldestIndex ? undefined : held.get(index));

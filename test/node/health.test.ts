@@ -68,7 +68,7 @@ test.each([
   ['all follow a leader', 'a a a', ''],
   ['the followers name a dead leader', 'down a a', 'no_leader node_down'],
   ['the leader has lost its majority', 'a down down', 'no_leader node_down node_down'],
-  ['an older version leads', 'unchecked a a', 'node_unchecked'],
+  ['a starting node leads', 'unchecked a a', 'node_unchecked'],
   ['no replica answers', 'down down down', 'no_leader node_down node_down node_down'],
 ])('the quorum is judged correctly when %s', (_name, leaders, expected) => {
   const answers = leaders.split(' ').map((leader, i): MemberAnswer => {

@@ -11,7 +11,7 @@ import { openConsumerCoordinator } from '../../src/node/consumers';
 import { NodeBackend } from '../../src/node/backend/node-backend';
 import { openRpcPort, type RpcPort } from '../../src/node/rpc-port';
 import { auditAndClose } from '../support/final-audit';
-import { CLUSTER, gossiped, nameOf } from './membership/members';
+import { CLUSTER, gossiped, nameOf, planOfOne } from './membership/members';
 import { recordedEvents, type RecordedEvents } from './recorded-events';
 
 /**
@@ -65,7 +65,7 @@ export class OneNode {
     const events = recordedEvents();
     const failures: unknown[] = [];
     const data = await DataDirectory.open(config, events);
-    if (data.clusterId === '') await data.bootstrapCluster({ clusterId: CLUSTER, partitions: 1 }, '127.0.0.1:8301');
+    if (data.clusterId === '') await data.beginCluster(planOfOne(data));
     const identity = { clusterId: CLUSTER, nodeId: data.nodeId, nodeName: nameOf(1) };
     const rpc = openRpcPort({
       identity: () => identity,

@@ -34,23 +34,19 @@ function threeNodes() {
   return { world, b: nodes[1]!, c: nodes[2]! };
 }
 
-test.each([{}, { a: 'METHOD_UNKNOWN' }])(
-  'one account is locked on all nodes, with the failures %j',
-  async (failures) => {
-    const { world, b, c } = threeNodes();
-    Object.assign(world.failures, failures);
-    const run = b.withLock('bank', signal, async (confirm) => {
-      await Promise.all(
-        [b, c].map((node) => expect(node.withLock('bank', signal, async () => 0)).rejects.toMatchObject(BUSY)),
-      );
-      await c.withLock('other', signal, (confirmOther) => confirmOther());
-      await confirm();
-      throw new Error('refused');
-    });
-    await expect(run).rejects.toThrow('refused');
-    await c.withLock('bank', signal, (confirm) => confirm());
-  },
-);
+test('one account is locked on all nodes', async () => {
+  const { b, c } = threeNodes();
+  const run = b.withLock('bank', signal, async (confirm) => {
+    await Promise.all(
+      [b, c].map((node) => expect(node.withLock('bank', signal, async () => 0)).rejects.toMatchObject(BUSY)),
+    );
+    await c.withLock('other', signal, (confirmOther) => confirmOther());
+    await confirm();
+    throw new Error('refused');
+  });
+  await expect(run).rejects.toThrow('refused');
+  await c.withLock('bank', signal, (confirm) => confirm());
+});
 
 test('a node that does not answer loses its lock once its last write has had time, and cannot write again', async () => {
   const { world, b, c } = threeNodes();

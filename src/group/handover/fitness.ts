@@ -34,22 +34,22 @@ const REASONS = {
 } as const;
 export type Unfitness = keyof typeof REASONS;
 
-/** The response to PEER_CALLS.fitness. Earlier releases send only some of the first five fields. */
+/** The response to PEER_CALLS.fitness. */
 export const FITNESS_SCHEMA = z.object({
-  full: z.boolean(),
-  stalled: z.boolean().optional(),
-  diverged: z.boolean().optional(),
-  memory: z.enum(['enough', 'full', 'exhausted']).optional(),
+  stalled: z.boolean(),
+  memory: z.enum(['enough', 'full', 'exhausted']),
   connectivity: CONNECTIVITY_SCHEMA.optional(),
   /** The result of `whyUnfit`. A later release may know more reasons. */
-  reasons: z.array(z.string()).optional(),
+  reasons: z.array(z.string()),
   /** The node's wall clock in microseconds. */
   clock: z.number().optional(),
 });
 export type Fitness = z.infer<typeof FITNESS_SCHEMA>;
 
 /** What is known about one replica of a group, and about its node. */
-export interface Condition extends Pick<Fitness, 'full' | 'stalled' | 'diverged' | 'memory'> {
+export interface Condition extends Partial<Pick<Fitness, 'stalled' | 'memory'>> {
+  readonly full: boolean;
+  readonly diverged?: boolean;
   readonly divergedElsewhere?: boolean;
   readonly clockAhead?: boolean;
   readonly damage?: 'none' | 'unrepaired' | 'blocking';
@@ -84,7 +84,7 @@ export function severityOf(reasons: readonly string[]): number {
 
 /** @param report undefined if the peer did not answer */
 export function severityOfPeer(report: Fitness | undefined): number {
-  return report ? severityOf(report.reasons ?? whyUnfit(report)) : Severity.STOPS_WRITES;
+  return report ? severityOf(report.reasons) : Severity.STOPS_WRITES;
 }
 
 /** Returns a clause about a node, such as `its disk is full and another voter is much faster`. */
@@ -92,17 +92,8 @@ export function unfitnessText(reasons: readonly Unfitness[]): string {
   return reasons.map((reason) => REASONS[reason][1]).join(' and ');
 }
 
-/**
- * Returns the report for peers. Earlier releases would keep handing groups to a node whose reasons they don't know, so
- * those reasons are also expressed in the fields that they read.
- */
-export function reportOf(condition: Condition): Fitness {
-  const { full, stalled = false, diverged, divergedElsewhere, clockAhead, damage, memory = 'enough' } = condition;
-  return {
-    full: full || clockAhead === true || damage === 'blocking',
-    stalled,
-    diverged: diverged === true || divergedElsewhere === true,
-    memory: memory === 'enough' && damage === 'unrepaired' ? 'full' : memory,
-    reasons: whyUnfit(condition),
-  };
+/** Returns the report for peers. Nodes of 0.7.0 refuse one without `full`. */
+export function reportOf(condition: Condition): Fitness & Pick<Condition, 'full'> {
+  const { full, stalled = false, memory = 'enough' } = condition;
+  return { full, stalled, memory, reasons: whyUnfit(condition) };
 }

@@ -83,7 +83,7 @@ export class OwnFitness {
 
   /**
    * A leader goes by its replica's verdict, which decides whether it accepts writes. A follower's replica hears only the
-   * leader's clock, which may be the wrong one, so a follower goes by the probes unless its peers are too old for that.
+   * leader's clock, which may be the wrong one, so a follower goes by the probes if it has any.
    */
   private isClockAheadByProbes(): boolean | undefined {
     const { replica, monitor } = this.options;

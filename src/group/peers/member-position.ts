@@ -34,14 +34,14 @@ export const MEMBER_POSITION_SCHEMA = z.object({
   firstOffset: z.int(),
   /** The offset after the last applied record. */
   nextOffset: z.int(),
-  /** See Tables.accountsChangedAt. Earlier releases do not send this field. */
-  accountsChangedAt: z.int().optional(),
+  /** See Tables.accountsChangedAt. */
+  accountsChangedAt: z.int(),
   /** Ids of the members in the last committed configuration. */
   members: z.array(z.string()).readonly(),
   /** Names of the members in the last committed configuration. */
   names: z.array(z.string()).readonly(),
-  /** Ids of the members that do not vote in that configuration. Earlier releases do not send this field. */
-  learners: z.array(z.string()).readonly().optional(),
+  /** Ids of the members that do not vote in that configuration. */
+  learners: z.array(z.string()).readonly(),
 });
 
 export type MemberPosition = Readonly<z.infer<typeof MEMBER_POSITION_SCHEMA>>;

@@ -67,7 +67,7 @@ export const PEER_CALLS = {
   backup: 27,
   /** Asks a node which members of named consumers the node is serving. */
   consumerMembers: 30,
-  /** Like `submit`, but also carries the traces that the write belongs to. Older versions don't support this call. */
+  /** Like `submit`, but also carries the traces that the write belongs to. */
   submitTraced: 31,
   /** Asks the leader of group 0 to reset or delete a named consumer. Supported by nodes that know rules version 4. */
   consumerChange: 40,

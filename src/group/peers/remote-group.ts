@@ -65,7 +65,9 @@ const UNKNOWN_POSITION: MemberPosition = {
   appliedIndex: 0,
   firstOffset: 0,
   nextOffset: 0,
+  accountsChangedAt: Infinity,
   members: [],
+  learners: [],
   names: [],
 };
 

@@ -115,7 +115,7 @@ export class RemotePartition extends RemoteGroup {
     this.isRefreshing = true;
     try {
       const askedAt = this.now();
-      const { accountsChangedAt: changedAt = Infinity } = await this.queryMembers({}, REFRESH_TIMEOUT_MS);
+      const { accountsChangedAt: changedAt } = await this.queryMembers({}, REFRESH_TIMEOUT_MS);
       this.accountsReport = { changedAt, askedAt };
       await this.learnSetup(REFRESH_TIMEOUT_MS);
     } catch (error) {

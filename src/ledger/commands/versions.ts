@@ -68,8 +68,6 @@ export const RESERVED_NAMES_VERSION = 7;
 export const WEBHOOK_UPDATES_VERSION = 7;
 /** Every node understands the cursors that name their cluster; see CursorTags. */
 export const TAGGED_CURSORS_VERSION = 7;
-/** Every node tells its peers whether it has applied an archived entry; see HistoryCheck. */
-export const HISTORY_CHECK_VERSION = 7;
 /** A partition applies a delivery whole, or undoes it and stops taking part in cross-partition requests. */
 export const WHOLE_DELIVERIES_VERSION = 7;
 /** A forced post without an amount takes only what has not been captured. */

@@ -222,7 +222,7 @@ export class NodeCluster implements Cluster {
     const remote = this.state.remotePartition(partition);
     if (remote) return remote.membership;
     const replica = this.state.runtime(partition)?.replica;
-    const { servers = [], learners } = replica?.configurationAt(replica.appliedIndex) ?? {};
+    const { servers = [], learners = [] } = replica?.configurationAt(replica.appliedIndex) ?? {};
     return { members: servers.map(({ id }) => id), learners };
   }
 

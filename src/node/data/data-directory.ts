@@ -15,7 +15,7 @@ import {
   type StableStore,
 } from '../../raft/stable';
 import type { NodeConfig } from '../config/node-config';
-import { firstConfiguration, type BootstrapPlan } from '../membership/bootstrap-plan';
+import { type BootstrapPlan } from '../membership/bootstrap-plan';
 import type { VoteRecord } from '../membership/bootstrap-vote';
 import type { Adoption } from '../membership/join-service';
 import { loadVote, saveVote } from './bootstrap-vote-file';
@@ -127,13 +127,7 @@ export class DataDirectory {
     return this.stable.saveKnownPeers(addresses.slice(0, MAX_KNOWN_PEERS));
   }
 
-  /** Bootstraps a cluster with this node as its only member. */
-  async bootstrapCluster(adoption: Adoption, rpcAddr: string): Promise<void> {
-    const { nodeId, nodeName } = this;
-    await this.beginCluster({ ...adoption, configuration: firstConfiguration([{ id: nodeId, name: nodeName, rpcAddr }]) });
-  }
-
-  /** Bootstraps a cluster that may have several initial members. */
+  /** Bootstraps a cluster with the initial members of the plan. */
   async beginCluster({ clusterId, partitions, configuration }: BootstrapPlan): Promise<void> {
     if (!this.stable.groups().includes(FIRST_GROUP)) await this.stable.createGroup(FIRST_GROUP);
     await this.stable.saveSnapshot(FIRST_GROUP, { index: 0, term: 0, file: '', configuration });

@@ -7,7 +7,7 @@ import { groupsText } from './finding';
 const TEXT = z.string();
 export const REPORT_SCHEMA = z.object({
   problems: z.array(z.object({ check: TEXT, cause: TEXT, node: TEXT, message: TEXT, advice: TEXT })),
-  /** The groups on the node. Leaders and voters are node ids. Older versions do not send `mayHaveLost`. */
+  /** The groups on the node. Leaders and voters are node ids. */
   groups: z.array(
     z.object({ group: z.number(), leader: TEXT, voters: z.array(TEXT), mayHaveLost: z.boolean().optional() }),
   ),
@@ -20,7 +20,7 @@ export interface MemberAnswer {
   readonly nodeId: string;
   readonly name: string;
   /**
-   * A node is `unchecked` if it runs but has no health checks, because it is starting or has an older version. It is
+   * A node is `unchecked` if it runs but has no health checks, because it is starting. It is
    * `unreachable` if only other members are connected to it.
    */
   readonly report: NodeReport | 'down' | 'unchecked' | 'unreachable';
@@ -119,7 +119,7 @@ function unreachableNode(node: string): HealthProblem {
 }
 
 function uncheckedNode(node: string): HealthProblem {
-  const message = 'The node cannot be checked, because it is starting or runs an older version.';
+  const message = 'The node cannot be checked, because it is starting.';
   const advice = 'Wait until it has started, or finish the upgrade. "ledger status" shows its state.';
   return { check: 'replicas', cause: 'node_unchecked', node, message, advice };
 }

@@ -12,7 +12,7 @@ export interface Requester {
 /** How a node bootstraps a cluster: `alone` for `--bootstrap`, or the number of nodes for `--bootstrap-expect`. */
 export type BootstrapMode = 'alone' | number;
 
-/** The response to `PEER_CALLS.identify`. Version 0.1.0 omits the optional fields. */
+/** The response to `PEER_CALLS.identify`. */
 export const INTRODUCTION_SCHEMA = PEER_IDENTITY_SCHEMA.extend({
   name: z.string(),
   /** Empty if the node has no cluster. */
@@ -27,9 +27,7 @@ export const INTRODUCTION_SCHEMA = PEER_IDENTITY_SCHEMA.extend({
 
 export type Introduction = Readonly<z.infer<typeof INTRODUCTION_SCHEMA>>;
 
-/**
- * Decodes the caller's identity. Returns undefined for callers running version 0.1.0, which do not identify themselves.
- */
+/** Decodes the caller's identity. Only a node that looks for its cluster sends one. */
 export function decodeRequester(body: Buffer): Requester | undefined {
   if (decodeJson(body)['name'] === undefined) return undefined;
   return decodeBody(z.object({ name: z.string(), nodeId: z.string() }), body);

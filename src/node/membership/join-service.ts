@@ -33,7 +33,7 @@ export type JoinCheck = (clusterId: string) => Promise<string | undefined>;
 
 const ADDRESSEE_SCHEMA = z.object({ nodeId: z.string() });
 const ADOPTION_SCHEMA = ADDRESSEE_SCHEMA.extend({ clusterId: z.string(), partitions: z.int() });
-/** The body of a call that refuses this node. Leaders running version 0.1.0 send only the reason. */
+/** The body of a call that refuses this node. */
 const REFUSAL_SCHEMA = ADDRESSEE_SCHEMA.extend({ reason: z.string(), requiredRules: z.int().optional() });
 
 interface PendingJoin {

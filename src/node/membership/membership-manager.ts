@@ -207,8 +207,7 @@ export class MembershipManager {
 
   /**
    * Logs each refused node once, but notifies the node every time, because the node may have missed an earlier call.
-   * @param requiredRules the required rules version, if the node does not support that version. Version 0.1.0 reads
-   *   only the reason.
+   * @param requiredRules the required rules version, if the node does not support that version.
    */
   private async refuse(candidate: Candidate, reason: string, requiredRules?: number): Promise<void> {
     if (!this.refusedNodeIds.has(candidate.nodeId)) {

@@ -1,14 +1,21 @@
 import { formatAddress } from '../../discovery/address';
 import { isLive, type GossipMember } from '../../discovery/member';
 import { decodeJson, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
+import { GRANTS_VERSION } from '../../ledger/commands/versions';
 import type { NodeId } from '../../raft/core';
 import type { NodeConfig } from '../config/node-config';
 import { isWildcard } from '../config/units';
 import { type NeighboursOptions } from '../membership/neighbours';
 import { currentMembers } from '../membership/current-members';
+import type { EventLog } from '../../platform/environment';
 import { isLoopback } from '../../platform/loopback';
 
-interface PeerDetailsOptions extends Omit<NeighboursOptions, 'self'> {
+const OLD_PEER_WARNING =
+  'a member runs a release before 0.7.0, and this node serves nothing beside it; stop all nodes and start them with ' +
+  'this release, or upgrade them all to 0.7.0 first';
+
+interface PeerDetailsOptions extends Omit<NeighboursOptions, 'self' | 'events'> {
+  readonly events: Pick<EventLog, 'debug' | 'warn'>;
   readonly self: NodeId;
   /** The URL of this node's console, or undefined if other machines cannot reach the console. */
   readonly ownUrl: string | undefined;
@@ -24,8 +31,8 @@ interface Details {
 }
 
 /**
- * Tracks each node's zone and the URL of its console. They are requested over RPC rather than gossiped, because older
- * versions drop gossip with unknown fields. A node that runs an older version may report neither.
+ * Tracks each node's zone and the URL of its console, and warns of a node whose release is too old. The details are
+ * requested over RPC rather than gossiped, because nodes drop gossip with unknown fields.
  */
 export class PeerDetails {
   private readonly detailsByNode = new Map<NodeId, Details>();
@@ -68,8 +75,11 @@ export class PeerDetails {
     try {
       const response = decodeJson(await this.options.callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeJson({})));
       const zone = typeof response['zone'] === 'string' ? response['zone'] : undefined;
-      if (response['nodeId'] === tags.nodeId)
-        this.detailsByNode.set(tags.nodeId, { incarnation, url: parseOrigin(response['pageUrl']), zone });
+      if (response['nodeId'] !== tags.nodeId) return;
+      this.detailsByNode.set(tags.nodeId, { incarnation, url: parseOrigin(response['pageUrl']), zone });
+      // The newest rules that a node supports tell its release, and 0.7.0 was the first with grants.
+      if (Number(response['rulesVersion']) < GRANTS_VERSION)
+        this.options.events.warn({ node: tags.name }, OLD_PEER_WARNING);
     } catch (error) {
       // The node is paused, busy or gone. The next step retries.
       this.options.events.debug(

@@ -57,7 +57,7 @@ export class ProjectionWriter {
       while (this.reachedIndex < this.wantedIndex && (await this.call(writer, this.wantedIndex)));
     } catch (error) {
       this.retryAt = performance.now() + RETRY_AFTER_MS;
-      // The writer is unreachable or an older release. Readers also poll the database, so they still get their rows.
+      // The writer is unreachable. Readers also poll the database, so they still get their rows.
       if (!(error instanceof CallError)) throw error;
     } finally {
       this.isCalling = false;

@@ -19,7 +19,7 @@ interface WithClock {
 }
 
 interface WithDemand {
-  /** If true, a caller on the follower waits for commits, so the leader delays nothing. Older versions ignore it. */
+  /** If true, a caller on the follower waits for commits, so the leader delays nothing. */
   readonly awaitsCommits?: boolean;
 }
 
@@ -92,10 +92,7 @@ export interface Heartbeat extends Envelope, WithClock {
   readonly commit: number;
   /** The newest read round that awaits confirmation, or 0 if there is none. */
   readonly context: number;
-  /**
-   * If true, the leader asks the follower to become quiescent; see quiescence.ts. Older versions see a normal
-   * heartbeat.
-   */
+  /** If true, the leader asks the follower to become quiescent; see quiescence.ts. */
   readonly rest?: boolean;
 }
 

@@ -170,14 +170,10 @@ export class SnapshotTransfer {
     return encodeU64s(received);
   }
 
-  /**
-   * Handles the `attachmentFinish` call by verifying the attachment. Senders that run an older version omit the
-   * attachment's name.
-   */
+  /** Handles the `attachmentFinish` call by verifying the attachment. */
   async attachmentFinish(call: IncomingCall): Promise<Buffer> {
     this.incomingFrom(call.from);
-    const name = call.body.length > 0 ? decodeAttachment(call.body).name : undefined;
-    await withCallErrors(this.options.attachments.finishReceive(name));
+    await withCallErrors(this.options.attachments.finishReceive(decodeAttachment(call.body).name));
     return Buffer.alloc(0);
   }
 

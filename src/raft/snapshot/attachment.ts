@@ -28,9 +28,8 @@ export interface AttachmentStore {
   /**
    * Verifies the received attachment and makes it durable under its name. Rejects with DAMAGED if verification fails,
    * or with GAP if the transfer of another attachment has begun in the meantime.
-   * @param name the attachment's name, or undefined for the attachment whose transfer began most recently
    */
-  finishReceive(name: string | undefined): Promise<void>;
+  finishReceive(name: string): Promise<void>;
   /** Whether this node has the complete attachment. */
   has(name: string): Promise<boolean>;
   /** Verifies the whole file. If it is damaged or missing, this starts its repair and rejects with DAMAGED. */

@@ -59,10 +59,10 @@ export const Bit = {
   /** Used by appendResp. */
   lost: 4,
   /**
-   * The quiescence flag of heartbeat and heartbeatResp. Older versions ignore all flag bits in these two message types.
+   * The quiescence flag of heartbeat and heartbeatResp.
    */
   rest: 8,
-  /** Used by appendResp and heartbeatResp. Older versions ignore it. */
+  /** Used by appendResp and heartbeatResp. */
   awaitsCommits: 16,
 } as const;
 

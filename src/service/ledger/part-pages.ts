@@ -54,7 +54,7 @@ export function refuseTooManyParts(transfers: readonly TransferView[]): void {
   throw invalid('page_size', 'PAGE_TOO_LARGE', message);
 }
 
-/** Reduces a transfer's parts to one page. They may be complete, because a replica of an older release lists them all. */
+/** Reduces a transfer's parts to one page. */
 export function withPage(transfer: TransferView, page: PartsPage | undefined): PagedTransfer {
   if (page === undefined) return transfer;
   const listed = partsOf(transfer);

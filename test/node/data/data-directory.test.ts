@@ -8,7 +8,7 @@ import { StartupError } from '../../../src/platform/startup-error';
 import { EMPTY_CONFIGURATION } from '../../../src/raft/core';
 import { MAX_KNOWN_PEERS } from '../../../src/raft/stable';
 import { firstConfiguration } from '../../../src/node/membership/bootstrap-plan';
-import { CLUSTER, idOf } from '../membership/members';
+import { CLUSTER, idOf, planOfOne } from '../membership/members';
 import { recordedEvents } from '../recorded-events';
 
 describe('DataDirectory', () => {
@@ -35,7 +35,7 @@ describe('DataDirectory', () => {
 
   test('a bootstrap makes this node alone the first configuration', async () => {
     const data = await open();
-    await data.bootstrapCluster({ clusterId: CLUSTER, partitions: 1 }, '127.0.0.1:1');
+    await data.beginCluster(planOfOne(data, '127.0.0.1:1'));
     await data.close();
     const again = await open({});
     expect(again.clusterId).toBe(CLUSTER);
@@ -60,7 +60,7 @@ describe('DataDirectory', () => {
     const data = await open();
     const joinCluster = jest.spyOn(data.stable, 'joinCluster').mockRejectedValueOnce(new Error('the power is gone'));
     const adoption = { clusterId: CLUSTER, partitions: 1 };
-    await expect(data.bootstrapCluster(adoption, '127.0.0.1:1')).rejects.toThrow('the power is gone');
+    await expect(data.beginCluster(planOfOne(data))).rejects.toThrow('the power is gone');
     joinCluster.mockRestore();
     await data.close();
     const again = await open({ 'start-join-addrs': '127.0.0.1:1' });

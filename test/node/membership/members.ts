@@ -1,3 +1,4 @@
+import { firstConfiguration } from '../../../src/node/membership/bootstrap-plan';
 import type { GossipMember, MemberState, Tags } from '../../../src/discovery/member';
 import type { Configuration, CoreStatus, NodeId } from '../../../src/raft/core';
 
@@ -75,4 +76,12 @@ export function leaderStatus(configuration: Configuration, peers: readonly numbe
       learner: configuration.learners.includes(idOf(number)),
     })),
   };
+}
+
+/** The plan of a cluster with one partition, whose only member is this node. */
+export function planOfOne(
+  { nodeId: id, nodeName: name }: { nodeId: string; nodeName: string },
+  rpcAddr = '127.0.0.1:8301',
+) {
+  return { clusterId: CLUSTER, partitions: 1, configuration: firstConfiguration([{ id, name, rpcAddr }]) };
 }

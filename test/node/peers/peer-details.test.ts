@@ -8,12 +8,14 @@ describe('PeerDetails', () => {
   let answers: Record<string, object>;
   let asked: string[];
   let pages: PeerDetails;
+  const warn = jest.fn();
   const step = async (): Promise<void> => {
     pages.step();
     await new Promise(setImmediate);
   };
 
   beforeEach(() => {
+    warn.mockClear();
     asked = [];
     answers = {};
     members = [gossiped(1), gossiped(2), gossiped(3)];
@@ -28,7 +30,7 @@ describe('PeerDetails', () => {
         if (!answer) throw new Error('It is gone.');
         return encodeJson(answer);
       },
-      events: { debug: () => undefined },
+      events: { debug: () => undefined, warn },
     });
   });
 
@@ -51,8 +53,16 @@ describe('PeerDetails', () => {
     expect(pages.pageUrlOf(idOf(2))).toBe('http://127.0.0.1:9000');
   });
 
+  test('a node of a release before 0.7.0 is reported once, with what to do', async () => {
+    answers[rpcOf(2)] = { nodeId: idOf(2), rulesVersion: 7 };
+    answers[rpcOf(3)] = { nodeId: idOf(3), rulesVersion: 8, maxRulesVersion: 7 };
+    await step();
+    await step();
+    expect(warn.mock.calls).toEqual([[{ node: gossiped(2).tags.name }, expect.stringContaining('stop all nodes')]]);
+  });
+
   test.each([undefined, 7, 'ftp://a:1', 'http://a:1/path', "http://a:1; script-src 'none'", 'http://'])(
-    'the address %j is ignored, as if from an older program',
+    'the address %j is ignored',
     async (pageUrl) => {
       answers[rpcOf(2)] = { nodeId: idOf(2), pageUrl };
       await step();

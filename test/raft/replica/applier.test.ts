@@ -76,7 +76,7 @@ describe('Applier', () => {
     world.applier.committed(2);
     world.applier.committed(3);
     expect(world.applied).toEqual([1, 2, 3]);
-    expect([world.applier.appliedIndex, world.applier.committedIndex]).toEqual([3, 3]);
+    expect(world.applier.appliedIndex).toBe(3);
     world.applier.committed(5);
     expect(world.applied).toEqual([1, 2, 3, 4, 5]);
   });
@@ -140,7 +140,7 @@ describe('Applier', () => {
       const after = new BatchChain({ index: 10, term: 1, nextOffset: 10, hash: Buffer.alloc(32), time: 99 });
       await world.log.reset(after.end);
       world.applier.stateReplaced(10);
-      expect([world.applier.appliedIndex, world.applier.committedIndex]).toEqual([10, 10]);
+      expect(world.applier.appliedIndex).toBe(10);
       world.log.append(after.next());
       world.applier.committed(11);
       expect(world.applied).toEqual([1, 11]);

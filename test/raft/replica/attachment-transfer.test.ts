@@ -74,17 +74,4 @@ describe('a snapshot with attached files', () => {
     expect(leader.sent.some(({ method }) => method === CALLS.finish)).toBe(false);
     await again();
   });
-
-  test('is not offered without all files, even if the sender does not name the file that it completes', async () => {
-    leader.onTheWay = async (method, body) => {
-      if (method !== CALLS.attachmentFinish) return body;
-      await beginsLate();
-      return Buffer.alloc(0);
-    };
-    expect(await leader.transfer.send(follower.id, 5)).toBeUndefined();
-    expect(leader.events.errors()).toEqual([expect.stringContaining('has not arrived')]);
-    expect(follower.steps).toEqual([]);
-    expect(follower.store.list()).toEqual([]);
-    await again();
-  });
 });

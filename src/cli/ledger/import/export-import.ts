@@ -13,7 +13,6 @@ import { CopiedRows } from './copied-rows';
 import { checkSpending, CopiedSpending } from './copied-spending';
 import { checkWithDryRun, LIMIT_RESULT } from './dry-run-check';
 import { type ImportOptions } from './import-options';
-import { isDryRunUnavailable } from './known-ids';
 
 export function checkedExport(
   { passes, skipped, check, errors }: ScannedFile,

@@ -14,7 +14,6 @@ import {
   type SplitRequest,
   targetLegSelector,
 } from '../../../ledger/splits/split';
-import { reversedAmountOf } from '../transaction-state';
 import { NO_PARTS } from '../../../ledger/transfer-parts';
 import { type Remainder } from '../../../ledger/splits/follow-up-parts';
 
@@ -57,7 +56,7 @@ function legsOfFollowUp(
   const targets = order.targets.map(({ id }) => reader.transferById(id, NO_PARTS));
   if (!targets.every((target) => target !== undefined))
     return order.action === 'reverse' ? ResultCode.REVERSED_TRANSFER_NOT_FOUND : ResultCode.PENDING_TRANSFER_NOT_FOUND;
-  const remainders = targets.map((target) => remainderOf(order, target, reader));
+  const remainders = targets.map((target) => remainderOf(order, target));
   return legsUnderRules5({ ...order, amount, isForcedPost: false }, remainders);
 }
 
@@ -95,10 +94,10 @@ function legsOfSend(request: SplitRequest, send: Send, reader: LedgerReader): re
   });
 }
 
-function remainderOf({ action }: FollowUp, target: TransferView, reader: LedgerReader): Remainder {
+function remainderOf({ action }: FollowUp, target: TransferView): Remainder {
   const ledger = precisionOf(target.ledger);
   if (action === 'reverse') {
-    const left = target.moved - reversedAmountOf(reader, target);
+    const left = target.moved - (target.reversed ?? 0n);
     return { ledger, left, refusal: ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED };
   }
   const { hold } = target;
