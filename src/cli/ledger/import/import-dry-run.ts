@@ -96,8 +96,8 @@ class RefusedLines {
 
   constructor(private readonly file: RefusedRows | undefined) {}
 
-  get bytes(): number {
-    return this.file?.bytes ?? 0;
+  get progress(): RefusedRows['progress'] {
+    return this.file?.progress ?? { refusedBytes: 0 };
   }
 
   add(refused: readonly RowResult[], header: Buffer | undefined): void {

@@ -25,7 +25,7 @@ export interface ImportRunOptions {
   readonly reader: ReaderOptions;
   /** Number of rows in the whole file that produce no transfer. */
   readonly skipped: number;
-  readonly refused: Pick<RefusedRows, 'add' | 'bytes'>;
+  readonly refused: Pick<RefusedRows, 'add' | 'progress'>;
   /** Where progress is saved. If undefined, an interrupted run cannot be resumed. */
   readonly state: ImportState | undefined;
   readonly progress: Omit<ImportProgress, 'place' | 'results' | 'repeats' | 'refusedBytes'>;
