@@ -40,7 +40,9 @@ class StreamCalls:
         request = pb.CreateStreamRequest(
             name=name, partitions=partitions, retention_bytes=retention_bytes, retention_ms=milliseconds(retention_age)
         )
-        response = await self._caller.call(LOG + "CreateStream", request, pb.CreateStreamResponse, "idempotent", timeout)
+        response = await self._caller.call(
+            LOG + "CreateStream", request, pb.CreateStreamResponse, "idempotent", timeout
+        )
         return response.stream
 
     async def set_retention(
