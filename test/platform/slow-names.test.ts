@@ -1,6 +1,6 @@
 /** Every part that connects to a host name shares one lookup among its attempts, and outlasts a silent name server. */
 import { once } from 'node:events';
-import { type AddressInfo, createServer } from 'node:net';
+import { type AddressInfo, createServer, Socket } from 'node:net';
 import { S3Store } from '../../src/archive/store/s3-store';
 import { Connection } from '../../src/client/transport/connection';
 import { checkPort } from '../../src/client/transport/port-check';
@@ -52,7 +52,7 @@ function askForCluster(address: string): Promise<unknown> {
 
 const addressOf = (name: string): string => `${name}.test:${(server.address() as AddressInfo).port}`;
 
-test.each<[string, (address: string) => Promise<unknown>]>([
+const PARTS: [string, (address: string) => Promise<unknown>][] = [
   ['peer', (address) => dialTcp(address, new AbortController().signal).then((socket) => socket.destroy())],
   ['webhook', (address) => post(address, '127.0.0.1')],
   [
@@ -62,7 +62,18 @@ test.each<[string, (address: string) => Promise<unknown>]>([
   ['archive', upload],
   ['client', askForCluster],
   ['port-check', (address) => checkPort(address, TIMEOUT_MS, new AbortController().signal)],
-])('%s', async (name, connect) => {
+];
+
+// gRPC is given addresses, and races them itself.
+test.each(PARTS.filter(([name]) => name !== 'client'))('%s waits for a slow first address', async (name, connect) => {
+  const spy = jest.spyOn(Socket.prototype, 'connect');
+  await Promise.allSettled([connect(addressOf(`distant-${name}`))]);
+  const [options] = spy.mock.calls.flat(2);
+  spy.mockRestore();
+  expect(options).toMatchObject({ autoSelectFamilyAttemptTimeout: 1_500 });
+});
+
+test.each(PARTS)('%s', async (name, connect) => {
   for (let attempt = 1; attempt <= 3; attempt++) {
     const connectionsBefore = connections;
     // The server closes every connection, so most calls fail once they have reached it.
