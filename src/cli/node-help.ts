@@ -49,6 +49,8 @@ export const NODE_HELP: HelpLayout = {
       '--oidc-roles-claim',
       '--oidc-subject-prefix',
       '--oidc-check-certificate-binding',
+      '--oidc-proxy-checks-binding',
+      '--accept-access-changes',
     ],
     'Back up and restore': [
       'backup',

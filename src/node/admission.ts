@@ -15,7 +15,7 @@ import { PolicyFiles } from '../security/permissions/policy-files';
 import type { NodeCertificates } from './certificates';
 import type { NodeConfig } from './config/node-config';
 import { FIRST_GROUP } from './data/data-directory';
-import { StoredAccess } from './stored-access';
+import { type AccessSettings, StoredAccess } from './stored-access';
 
 /** Interval at which the policy files are reread. */
 const RELOAD_INTERVAL_MS = 2_000;
@@ -39,22 +39,24 @@ export async function openNodeAdmission(
   const files = config.policyFiles && (await PolicyFiles.open(config.policyFiles, events));
   const policy = files ?? new ClusterPolicy(() => node.reader(FIRST_GROUP).accessPolicy(), events);
   const tokens = config.issuer && (await openTokens(config.issuer, events));
-  const authenticatesCallers = server?.material.ca !== undefined || tokens !== undefined;
-  const areCredentialsRequired = (): boolean =>
-    authenticatesCallers || files !== undefined || node.reader(FIRST_GROUP).accessPolicy() !== '';
-  const freshness = new PolicyFreshness(accessState(node, areCredentialsRequired), () => systemClock.monotonicMs());
-  const methods = { tls: server !== undefined, tokens, keys: await openKeys(config, node, events) };
+  const isRequired = (): boolean => requiresCredentials(config, node.reader(FIRST_GROUP));
+  const freshness = new PolicyFreshness(accessState(node, isRequired), () => systemClock.monotonicMs());
+  const keys = await openKeys(config, node, events);
+  const methods = { tls: server !== undefined, acceptsCertificates: server?.material.ca !== undefined, tokens };
   const stored = new StoredAccess(() => node.runtime(FIRST_GROUP), events);
   const admission = new Admission({
-    authentication: new Authentication({ ...methods, isRequired: areCredentialsRequired }),
+    authentication: new Authentication({ ...methods, keys, isRequired }),
     storedAuthentication: async () => {
       const settings = await stored.read();
       if (!settings) return undefined;
       const issued = new IssuedKeys(() => settings);
       return new Authentication({
         ...methods,
-        keys: { find: (key) => (methods.keys.find(key) === RESCUE_CALLER ? RESCUE_CALLER : issued.find(key)) },
-        isRequired: () => settings.hasPolicy || areCredentialsRequired(),
+        keys: {
+          find: (key) => (keys.find(key) === RESCUE_CALLER ? RESCUE_CALLER : issued.find(key)),
+          hasName: (name) => issued.hasName(name),
+        },
+        isRequired: () => requiresCredentials(config, settings) || isRequired(),
       });
     },
     policy: {
@@ -67,11 +69,21 @@ export async function openNodeAdmission(
       },
     },
     policyFile: config.policyFiles?.policy,
-    hasExternalAuth: authenticatesCallers,
     clock: systemClock,
     log: events,
   });
   return { admission, stop: files ? repeatWithoutOverlap(RELOAD_INTERVAL_MS, () => files.refresh()) : () => undefined };
+}
+
+/**
+ * Whether a node denies callers without credentials. It admits them only if it has no credentials of any kind. An operator
+ * who turns on TLS expects protection, and without TLS, a node listens beyond loopback only with `--insecure`.
+ */
+export function requiresCredentials(config: NodeConfig, stored: AccessSettings): boolean {
+  const { serverTls, issuer, policyFiles, rescueKeyFile, insecure } = config;
+  if (issuer || policyFiles || rescueKeyFile !== undefined) return true;
+  if (serverTls && (serverTls.ca !== undefined || !insecure)) return true;
+  return stored.accessPolicy() !== '' || stored.accessKeys().length > 0;
 }
 
 /**
@@ -82,7 +94,7 @@ function accessState(node: ServingState, needsCredentials: () => boolean): Acces
   return {
     identity: () => node.reader(FIRST_GROUP),
     hasCaughtUp: () => node.hasCaughtUp(),
-    isSecured: () => needsCredentials() || node.reader(FIRST_GROUP).accessKeys().length > 0,
+    isSecured: needsCredentials,
     leaderTerm: () => node.leaderTerm(),
     catchUp: (timeoutMs) => node.port(FIRST_GROUP).barrier({ level: 'LINEARIZABLE' }, timeoutMs),
   };

@@ -21,6 +21,7 @@ import { keepLogForConsumers } from './consumer-retention';
 import { openConsumerCoordinator } from './consumers';
 import { createArchiver } from './archiving';
 import { NodeAudit } from './auditing';
+import { checkAccessUpgrade, noteEarlierMembers } from './access-upgrade';
 import { ApiServers } from './api-servers';
 import { gossipTags, loadKeyring } from './membership/gossip-setup';
 import type { DryRunOptions } from '../group/dry-run/dry-run-manager';
@@ -209,7 +210,7 @@ export class LedgerNode {
       maxRulesVersion: config.maxRulesVersion,
       signingKey: () => this.key?.privateKey,
       sealOutlines: () => this.data && new OutlineFiles(this.data, this.events),
-      metricsText: () => this.metrics.text(),
+      metricsText: (options) => this.metrics.text(options),
       projection: () => this.projection,
       health: () => this.health,
       auditor: () => this.audit?.auditor,
@@ -281,6 +282,7 @@ export class LedgerNode {
     const group = await this.unlessStopping(this.openGroup(data, rpc, gossip, addresses));
     this.openHealth(data, group, rpc, certificates);
     this.watchMemory(rpc);
+    await this.unlessStopping(this.checkAccess(data, group, gossip, addresses));
     await this.unlessStopping(this.makeFirstLedger(data, group, gossip, addresses));
     this.backend.state.startServing();
     this.backend.state.catchUpPartitions().catch(this.fatal);
@@ -461,6 +463,7 @@ export class LedgerNode {
         maxRulesVersion: this.config.maxRulesVersion,
         pageUrl: this.pageUrl,
         zone: this.config.zone,
+        deniesByDefault: true,
       }),
       save: (adoption) => data.joinCluster(adoption),
       onRemoved: () => this.notifyRemoved(),
@@ -529,6 +532,7 @@ export class LedgerNode {
       now: () => systemClock.monotonicMs(),
     });
     await Promise.race([this.clusterEntry.enter(), this.untilStopped()]);
+    await noteEarlierMembers(data, gossip, rpc.transport, this.events);
   }
 
   private async openGroup(
@@ -678,6 +682,20 @@ export class LedgerNode {
     });
   }
 
+  private async checkAccess(
+    data: DataDirectory,
+    group: GroupRuntime,
+    gossip: Gossip,
+    addresses: PeerAddresses,
+  ): Promise<void> {
+    if (data.stable.isAccessChecked) return;
+    const { config, events } = this;
+    const stopAddressRefresh = followAddresses(data, group, gossip, addresses);
+    await checkAccessUpgrade({ config, data, group, events, signal: this.stopRequest.signal }).finally(
+      stopAddressRefresh,
+    );
+  }
+
   /** Creates the `USD` ledger if this node is a bootstrap member. Only the node's first start waits for the result. */
   private async makeFirstLedger(
     data: DataDirectory,
@@ -687,10 +705,7 @@ export class LedgerNode {
   ): Promise<void> {
     const pointer = data.stable.snapshot(FIRST_GROUP);
     if (!needsFirstLedger(group, pointer?.index === 0 ? pointer.configuration : undefined)) return;
-    const refreshAddresses = (): void =>
-      addresses.refresh(group.replica.status().configuration.servers, gossip.members(), data.clusterId);
-    // Creating the ledger needs the other bootstrap members, whose addresses may have changed.
-    const stopAddressRefresh = systemScheduler.every(ADDRESS_REFRESH_INTERVAL_MS, refreshAddresses);
+    const stopAddressRefresh = followAddresses(data, group, gossip, addresses);
     const options = { ...this.config, clusterId: data.clusterId };
     const ledgerCreation = createFirstLedger(group, options, this.events).finally(stopAddressRefresh);
     const { configuration, lastIndex } = group.replica.status();
@@ -842,6 +857,21 @@ export class LedgerNode {
     if (this.stopping) throw new StartupError('stopped while it was starting', 1);
     return result;
   }
+}
+
+/**
+ * Keeps the members' addresses current for a step of the start that needs them before the membership loop runs.
+ * @returns a function that stops this
+ */
+function followAddresses(
+  data: DataDirectory,
+  group: GroupRuntime,
+  gossip: Gossip,
+  addresses: PeerAddresses,
+): () => void {
+  return systemScheduler.every(ADDRESS_REFRESH_INTERVAL_MS, () =>
+    addresses.refresh(group.replica.status().configuration.servers, gossip.members(), data.clusterId),
+  );
 }
 
 /**

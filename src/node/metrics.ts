@@ -146,6 +146,9 @@ type Sample = readonly [labels: Labels, value: number];
 export class NodeMetrics {
   readonly close: () => void;
   private readonly registry = new Registry();
+  /** The metrics whose labels name what belongs to tenants, with and without these names. */
+  private readonly named = new Registry();
+  private readonly nameless = new Registry();
   /** The metrics of the groups. They are read once per scrape, because there may be thousands of groups. */
   private groups: readonly GroupMetrics[] = [];
 
@@ -157,6 +160,8 @@ export class NodeMetrics {
     this.close = addEventLoopLag(this.registry);
     this.addStorageMetrics(source);
     this.addClusterMetrics(source);
+    this.addTenantMetrics(this.named, source);
+    this.addTenantMetrics(this.nameless, withoutNames(source));
     for (const [field, name, help] of GROUP_METRICS) {
       this.add(name, help, ['group'], () =>
         this.groups.map((group) => [{ group: `${group.group}` }, Number(group[field])]),
@@ -191,12 +196,12 @@ export class NodeMetrics {
     );
   }
 
-  async text(): Promise<string> {
+  async text({ showsNames = false } = {}): Promise<string> {
     this.groups = this.source.groups();
     const syncTimes = this.source.syncs?.()?.times;
     const calls = this.source.calls?.();
     return (
-      (await this.registry.metrics()) +
+      `${await this.registry.metrics()}\n${await (showsNames ? this.named : this.nameless).metrics()}` +
       histogramText(WRITE_DURATION, this.source.writeTimes()) +
       (calls ? histogramText(READ_DURATION, calls.readTimes) + histogramText(ROUND_DURATION, calls.roundTimes) : '') +
       (syncTimes ? histogramText(SYNC_DURATION, syncTimes) : '')
@@ -264,11 +269,15 @@ export class NodeMetrics {
     this.addCounts('ledger_gossip_dropped_total', 'Gossip that was dropped, by reason.', 'reason', () =>
       source.gossipDropped(),
     );
+  }
+
+  private addTenantMetrics(registry: Registry, source: TenantSource): void {
     this.add(
       'ledger_consumer_lag_records',
       'Records that a named consumer has not processed, in the partitions that this node leads.',
       ['stream', 'consumer'],
       () => source.consumerLags().map(({ stream, consumer, records }) => [{ stream, consumer }, records]),
+      registry,
     );
     this.add(
       'ledger_webhook_posts_total',
@@ -279,6 +288,7 @@ export class NodeMetrics {
           [{ webhook, result: 'ok' }, done],
           [{ webhook, result: 'failed' }, failed],
         ]),
+      registry,
     );
   }
 
@@ -301,7 +311,13 @@ export class NodeMetrics {
   /**
    * Adds a metric whose samples are read at each scrape. By Prometheus convention, a counter's name ends in `_total`.
    */
-  private add(name: string, help: string, labelNames: readonly string[], read: () => readonly Sample[]): void {
+  private add(
+    name: string,
+    help: string,
+    labelNames: readonly string[],
+    read: () => readonly Sample[],
+    registry = this.registry,
+  ): void {
     const collect = (): void => {
       // Drop the samples of the previous scrape. For a metric without labels, `reset` leaves a sample with the value
       // zero, so drop that sample too.
@@ -310,8 +326,26 @@ export class NodeMetrics {
       for (const [labels, value] of read()) metric.inc(labels, value);
     };
     const Metric = name.endsWith('_total') ? Counter : Gauge;
-    const metric: Counter | Gauge = new Metric({ name, help, labelNames, registers: [this.registry], collect });
+    const metric: Counter | Gauge = new Metric({ name, help, labelNames, registers: [registry], collect });
   }
+}
+
+type TenantSource = Pick<MetricsSource, 'consumerLags' | 'webhookPosts'>;
+
+/** Keeps only the largest lag and the total of the requests, so that alerts on them fire without naming anybody. */
+function withoutNames(source: TenantSource): TenantSource {
+  return {
+    consumerLags() {
+      const lags = source.consumerLags();
+      const records = lags.reduce((largest, lag) => Math.max(largest, lag.records), 0);
+      return lags.length === 0 ? [] : [{ stream: '', consumer: '', records }];
+    },
+    webhookPosts() {
+      const counts = [...source.webhookPosts().values()];
+      const total = (result: 'done' | 'failed'): number => counts.reduce((sum, count) => sum + count[result], 0);
+      return new Map(counts.length === 0 ? [] : [['', { done: total('done'), failed: total('failed') }]]);
+    },
+  };
 }
 
 type Histogram = readonly [name: string, help: string];

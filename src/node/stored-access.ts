@@ -6,16 +6,14 @@ import { BatchKind, payloadOf, readHeader } from '../log/batch';
 import { chunksIfValid } from '../log/chunk';
 import { type EventLog, systemClock } from '../platform/environment';
 
-export interface AccessSettings extends Pick<LedgerReader, 'accessKey'> {
-  readonly hasPolicy: boolean;
-}
+export type AccessSettings = Pick<LedgerReader, 'accessKey' | 'accessKeys' | 'accessPolicy'>;
 
 /** Callers without credentials can cause a scan of the log, so its result is reused for this long. */
 const REUSE_MS = 10_000;
 const READ_BYTES = 1 << 20;
 
 /**
- * Finds the access keys on this node's disk, and whether there is a policy. A node that restarts without a majority
+ * Finds the access keys and the policy on this node's disk. A node that restarts without a majority
  * cannot apply its log, but must still tell its operators from strangers when they ask what is wrong.
  */
 export class StoredAccess {
@@ -31,31 +29,41 @@ export class StoredAccess {
   /** Resolves to undefined if the log is unreadable, or if it ends before this node has joined the cluster. */
   async read(): Promise<AccessSettings | undefined> {
     const group = this.first();
-    if (!group?.replica.status().configuration.servers.some(({ id }) => id === group.replica.id)) return undefined;
+    if (!group || !hasJoined(group)) return undefined;
     if (systemClock.monotonicMs() < this.expiresAt) return this.lastScan;
     this.expiresAt = Infinity;
-    this.lastScan = scan(group)
+    this.lastScan = scanAccess(group)
       .catch((error: unknown) => void this.events.warn({ err: error }, 'the access keys in the log were not read'))
       .finally(() => (this.expiresAt = systemClock.monotonicMs() + REUSE_MS));
     return this.lastScan;
   }
 }
 
-async function scan({ log, machine: { reader }, replica }: GroupRuntime): Promise<AccessSettings> {
+/** Whether the log reaches the entry that made this node a member. */
+export function hasJoined({ replica }: GroupRuntime): boolean {
+  return replica.status().configuration.servers.some(({ id }) => id === replica.id);
+}
+
+/** Reads the settings as of the end of the log, whether that is applied or not. */
+export async function scanAccess({ log, machine: { reader }, replica }: GroupRuntime): Promise<AccessSettings> {
   const keys = new Map(reader.accessKeys().map((key) => [key.name, key]));
-  let hasPolicy = reader.accessPolicy() !== '';
+  let policy = reader.accessPolicy();
   for (let [next, last] = [replica.appliedIndex + 1, log.lastIndex]; next <= last;) {
     const batches = await log.read(next, READ_BYTES);
     if (batches.length === 0) break;
     next += batches.length;
     for (const command of batches.flatMap(systemCommandsOf)) {
-      if (command.kind === 'set_access_policy') hasPolicy = command.policy !== '';
+      if (command.kind === 'set_access_policy') policy = command.policy;
       if (command.kind === 'revoke_access_key') keys.delete(command.name);
       if (command.kind === 'create_access_key' && !keys.has(command.name))
         keys.set(command.name, { ...command, createdAt: 0 });
     }
   }
-  return { hasPolicy, accessKey: (hash) => [...keys.values()].find((key) => key.hash.equals(hash)) };
+  return {
+    accessPolicy: () => policy,
+    accessKeys: () => [...keys.values()],
+    accessKey: (hash) => [...keys.values()].find((key) => key.hash.equals(hash)),
+  };
 }
 
 function systemCommandsOf(batch: Buffer): Command[] {

@@ -4,4 +4,5 @@ import { type Caller } from './caller';
 export interface AccessKeys {
   /** Returns the key's owner, or undefined if the key is unknown or has been revoked. */
   find(key: string): Caller | undefined;
+  hasName(name: string): boolean;
 }

@@ -6,7 +6,7 @@ import { maintenanceTimers } from '../platform/maintenance-timers';
 import { type Caller, ANONYMOUS } from './caller';
 import { RefusedError } from './refused';
 import { type Action, EVERYTHING } from './permissions/objects';
-import { ALL_GRANTS, type Grants, type AccountToAuthorize } from './permissions/permissions';
+import { ALL_GRANTS, type Grants, type AccountToAuthorize, NO_GRANTS } from './permissions/permissions';
 
 /** Interval at which the permissions of an idle stream are checked again. */
 const IDLE_CHECK_MS = 500;
@@ -92,11 +92,20 @@ export class Access {
    * the call.
    */
   isAdmin(): boolean {
+    return this.currentGrants().allows('admin', EVERYTHING);
+  }
+
+  /** Whether the caller may see the names of all consumers and webhooks in the metrics. */
+  mayMonitorTenants(): boolean {
+    return this.isAdmin() || this.currentGrants().isMonitor === true;
+  }
+
+  private currentGrants(): Grants {
     try {
-      return this.options.grants().allows('admin', EVERYTHING);
+      return this.options.grants();
     } catch (error) {
-      // If the policy is unusable, no caller is an admin. The call's own check reports the error.
-      if (error instanceof RefusedError) return false;
+      // If the policy is unusable, no caller has a permission. The call's own check reports the error.
+      if (error instanceof RefusedError) return NO_GRANTS;
       throw error;
     }
   }

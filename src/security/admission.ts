@@ -3,17 +3,17 @@ import { NodeError } from '../errors/node-error';
 import { type Clock, type EventLog } from '../platform/environment';
 import { LogRateLimiter } from '../platform/log-rate-limiter';
 import { waitAtMost } from '../platform/waiting';
-import { Access, fixedAccess, fullAccess, notPermitted } from './access';
+import { Access, fixedAccess, fullAccess } from './access';
+import { type AccessRules, checkCall, grantsOf } from './access-decision';
 import { type AuthenticatedCaller, type Authentication, type Credentials } from './authentication';
 import { type Caller } from './caller';
 import { hasAccessKey } from './issued-keys';
+import { LockOutGuard } from './lock-out';
 import { RefusedError } from './refused';
-import { RESCUE_CALLER, RESCUE_GRANTS } from './rescue-key';
+import { RESCUE_CALLER } from './rescue-key';
 import { type CallPermission, permissionOfMethod } from './permissions/call-permissions';
-import { EVERYTHING } from './permissions/objects';
-import { Policy, PolicyError } from './permissions/policy';
 import { type PolicySource } from './permissions/policy-source';
-import { ALL_GRANTS, type Grants, NO_GRANTS } from './permissions/permissions';
+import { ALL_GRANTS, NO_GRANTS } from './permissions/permissions';
 import { TokenSessions } from './token-sessions';
 
 /** How long a diagnostic call waits for the node to catch up. Clients allow a second for their first calls. */
@@ -33,54 +33,21 @@ export interface AdmissionOptions {
   readonly policy: PolicySource;
   /** The file that the policy comes from, if this node does not use the cluster's policy. */
   readonly policyFile?: string | undefined;
-  /** Whether callers can authenticate with a client certificate or an issuer's token instead of an access key. */
-  readonly hasExternalAuth: boolean;
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly log: Pick<EventLog, 'warn'>;
 }
 
 export class Admission {
   readonly sessions = new TokenSessions();
+  readonly lockOut: LockOutGuard;
+  private readonly rules: AccessRules;
   private readonly warnings: LogRateLimiter;
   private readonly refusalCounts = new Map<string, number>();
 
   constructor(private readonly options: AdmissionOptions) {
+    this.lockOut = new LockOutGuard(options);
+    this.rules = { permissions: () => options.policy.permissions(), isOpen: () => !options.authentication.isRequired };
     this.warnings = new LogRateLimiter(options.clock, options.log);
-  }
-
-  /**
-   * Validates a new cluster policy. Throws a PolicyError if the policy is invalid, or if no admin would be able to
-   * change the policy again.
-   *
-   * @param hasKey whether the cluster has an access key with this name
-   */
-  checkPolicy(text: string, hasKey: (name: string) => boolean): void {
-    const { hasExternalAuth, policyFile } = this.options;
-    if (policyFile !== undefined) {
-      throw new PolicyError(`This node uses the policy in ${policyFile} (--acl-policy-file); edit that file instead.`);
-    }
-    if (text === '') return;
-    const admins = Policy.parse(text).admins();
-    if (admins.length === 0) {
-      throw new PolicyError(
-        'This policy would lock out all admins: it gives no one "admin" on *, as "p, NAME, *, admin" does.',
-      );
-    }
-    if (hasExternalAuth || admins.some(hasKey)) return;
-    throw new PolicyError(
-      `This policy would lock out all admins: it gives "admin" to ${admins.join(', ')}, and none of them has an access key. ` +
-        `Make one first: ledger token create ${admins[0]}.`,
-    );
-  }
-
-  /**
-   * Whether an admin could still authenticate under the current policy if the only access keys were those in
-   * `keyNames`.
-   */
-  hasAdmin(keyNames: readonly string[]): boolean {
-    const permissions = this.options.policy.permissions();
-    if (!permissions || this.options.hasExternalAuth) return true;
-    return keyNames.some((name) => permissions.of(name).allows('admin', EVERYTHING));
   }
 
   /** Counts of refused calls, keyed by reason. */
@@ -127,7 +94,7 @@ export class Admission {
     };
     // Calls that don't depend on the cluster's policy skip the wait. An operator with a certificate can then still find
     // out why a node does not catch up.
-    const needsNoPolicy = permission.needs === 'credentials' || policyFile !== undefined;
+    const needsNoPolicy = (permission.needs === 'credentials' && permission.isMonitoring) || policyFile !== undefined;
     const isCertified = credentials.authorization === undefined && credentials.connection.by === 'certificate';
     const catchUp = needsNoPolicy && isCertified ? undefined : policy.ensureCaughtUp();
     if (!catchUp) return this.refreshBeforeRefusal(authenticate, credentials);
@@ -192,14 +159,11 @@ export class Admission {
   private createAccess(call: string, permission: CallPermission, authenticated: AuthenticatedCaller): Access {
     const { caller, revalidate: renew } = authenticated;
     const { policy } = this.options;
-    // The rescue key works even while the policy is unusable.
     const isRescue = caller === RESCUE_CALLER;
-    const grants = (): Grants => (isRescue ? RESCUE_GRANTS : (policy.permissions()?.ofCaller(caller) ?? ALL_GRANTS));
-    const check = (): void =>
-      permission.needs === 'credentials' ? undefined : checkCall(permission, caller, grants());
+    const check = (): void => checkCall(permission, caller, this.rules);
     check();
     return new Access(caller, {
-      grants,
+      grants: () => grantsOf(caller, this.rules),
       policy: () => (isRescue ? undefined : policy.permissions()?.policy),
       hasObjects: permission.needs === 'objects',
       isRead: isRead(permission),
@@ -246,16 +210,4 @@ function noPermissionDefinedError(call: string): RefusedError {
 /** Whether the call is read-only. */
 function isRead(permission: CallPermission): boolean {
   return !('actions' in permission) || permission.actions.every((action) => action === 'read' || action === 'consume');
-}
-
-function checkCall(permission: CallPermission, caller: Caller, grants: Grants): void {
-  if (permission.needs === 'everything') {
-    for (const action of permission.actions) {
-      if (!grants.allows(action, EVERYTHING)) throw notPermitted(caller, action, EVERYTHING);
-    }
-  }
-  // The call's handler checks the specific objects. Here the caller only needs one of the actions on some object.
-  const [first, ...others] = permission.needs === 'objects' ? permission.actions : [];
-  if (first === undefined || grants.allowsAny(first) || others.some((action) => grants.allowsAny(action))) return;
-  throw notPermitted(caller, first, EVERYTHING);
 }

@@ -14,6 +14,8 @@ export interface ConnectionCaller extends Caller {
    * certificate.
    */
   readonly certificateError?: string;
+  /** Set if the certificate failed verification, rather than only lacking a usable name. */
+  readonly isUntrusted?: true;
   /** The SHA-256 hash of the client's certificate in base64url, even if the certificate was not accepted. */
   readonly thumbprint?: string;
 }
@@ -31,7 +33,7 @@ export function callerOfCertificate(socket: Duplex): ConnectionCaller {
 function holderOf(certificate: PeerCertificate, socket: TLSSocket): ConnectionCaller {
   if (!socket.authorized) {
     const certificateError = describeTlsError(socket.authorizationError);
-    return { ...ANONYMOUS, encrypted: true, certificateError };
+    return { ...ANONYMOUS, encrypted: true, certificateError, isUntrusted: true };
   }
   const subject = commonNameOf(certificate) ?? uriOf(certificate);
   if (subject === undefined) {

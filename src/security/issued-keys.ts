@@ -27,10 +27,16 @@ export function accessKeyHash(key: string): Buffer {
 /** The access keys in this node's applied state. */
 export class IssuedKeys implements AccessKeys {
   /** @param reader called for every lookup, since a snapshot may replace the state */
-  constructor(private readonly reader: () => Pick<LedgerReader, 'accessKey'>) {}
+  constructor(private readonly reader: () => Pick<LedgerReader, 'accessKey' | 'accessKeys'>) {}
 
   find(key: string): Caller | undefined {
     const storedKey = KEY_PATTERN.test(key) ? this.reader().accessKey(accessKeyHash(key)) : undefined;
     return storedKey && { subject: storedKey.name, by: 'key' };
+  }
+
+  hasName(name: string): boolean {
+    return this.reader()
+      .accessKeys()
+      .some((key) => key.name === name);
   }
 }

@@ -9,15 +9,13 @@ export interface IssuerOptions {
   readonly keys?: string | undefined;
   /** The claim that has the caller's roles. */
   readonly rolesClaim?: string | undefined;
-  /**
-   * Prepended to the `sub` claim, so that the subject cannot collide with the name of an access key or a certificate.
-   */
+  /** Prepended to the `sub` claim instead of TOKEN_PREFIX. */
   readonly subjectPrefix?: string | undefined;
   /**
-   * Whether a certificate-bound token needs its certificate on the connection to this node. It is off by default, because
-   * a proxy that ends TLS presents no certificate or its own, and the node cannot tell such a proxy from a client.
+   * Who checks that a certificate-bound token comes with its certificate. The node does unless this is `proxy`. A proxy that
+   * ends TLS presents no certificate or its own, and the node cannot tell such a proxy from a client.
    */
-  readonly checksCertificateBinding?: boolean;
+  readonly bindingCheckedBy?: 'node' | 'proxy' | undefined;
 }
 
 export function isUrl(text: string): boolean {

@@ -1,11 +1,13 @@
 /** Verifies access tokens of an OpenID Connect issuer: JWTs that are checked against its published keys. */
 import { createHash } from 'node:crypto';
 import { errors, type JWTHeaderParameters, type JWTPayload, jwtVerify, type JWTVerifyOptions } from 'jose';
+import { SUBJECT_MAX_BYTES } from '../log/chunk';
 import { type EventLog } from '../platform/environment';
 import { type Caller } from './caller';
 import { FileKeys, type IssuerKeys, type KeySet, RemoteKeys } from './issuer-keys';
 import { type IssuerOptions, isUrl } from './issuer-options';
 import { RefusedError } from './refused';
+import { policyPrefixOf, TOKEN_PREFIX } from './subjects';
 
 export interface TokenHolder {
   readonly caller: Caller;
@@ -31,7 +33,19 @@ interface CachedToken {
  * The accepted signature algorithms. All are asymmetric, so that the key that verifies tokens cannot be used to forge a
  * token.
  */
-const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA'];
+const ALGORITHMS = [
+  'RS256',
+  'RS384',
+  'RS512',
+  'PS256',
+  'PS384',
+  'PS512',
+  'ES256',
+  'ES384',
+  'ES512',
+  'EdDSA',
+  'Ed25519',
+];
 /** Allowed difference between the clocks of the issuer and this node. */
 const CLOCK_TOLERANCE_SECONDS = 10;
 /**
@@ -49,6 +63,7 @@ const CERTIFICATE_BINDING = 'x5t#S256';
 const KEY_BINDINGS = ['jkt', 'jwk', 'jwe', 'jku', 'kid'];
 
 export class IssuerTokens {
+  readonly subjectPrefix: string;
   private readonly known = new Map<string, CachedToken>();
   private readonly keys: IssuerKeys;
   private readonly requirements: JWTVerifyOptions;
@@ -59,13 +74,13 @@ export class IssuerTokens {
     log?: Pick<EventLog, 'info' | 'warn'>,
     now = (): number => performance.now(),
   ) {
-    const { issuer, audience, keys } = options;
+    const { issuer, keys } = options;
+    this.subjectPrefix = options.subjectPrefix ?? TOKEN_PREFIX;
     const isFile = keys !== undefined && !isUrl(keys);
     this.keys = isFile ? new FileKeys(keys) : new RemoteKeys({ issuer, url: keys, log, now });
     const requiredClaims = ['exp', 'sub'];
     this.requirements = {
       issuer,
-      audience,
       algorithms: ALGORITHMS,
       clockTolerance: CLOCK_TOLERANCE_SECONDS,
       requiredClaims,
@@ -93,6 +108,8 @@ export class IssuerTokens {
     const { protectedHeader, payload, keys } = await this.verifyWithNewestKeys(token).catch((error: unknown) => {
       throw refusalOf(error);
     });
+    if (!audiencesOf(payload).includes(this.options.audience))
+      throw invalidTokenError('its claim "aud" is not what this node expects');
     // The issuer signs these with the same keys and for the same audience. A logout token need not have a type.
     if (
       OTHER_TOKEN_TYPES.test(String(protectedHeader.typ)) ||
@@ -113,8 +130,14 @@ export class IssuerTokens {
   private callerOf(payload: JWTPayload): Caller {
     const { sub } = payload;
     if (typeof sub !== 'string' || sub === '') throw invalidTokenError('it names no subject');
-    const { subjectPrefix = '', rolesClaim } = this.options;
-    const caller = { subject: `${subjectPrefix}${sub}`, by: 'jwt' } as const;
+    const subject = this.subjectPrefix + sub;
+    if (Buffer.byteLength(subject) > SUBJECT_MAX_BYTES)
+      throw invalidTokenError(`with its prefix, its subject is longer than ${SUBJECT_MAX_BYTES} bytes`);
+    // A configured prefix such as "oidc-" can be the beginning of another.
+    const reserved = policyPrefixOf(subject);
+    if (reserved !== undefined) throw invalidTokenError(`its subject begins with the reserved "${reserved}"`);
+    const { rolesClaim } = this.options;
+    const caller = { subject, by: 'jwt' } as const;
     return rolesClaim === undefined ? caller : { ...caller, roles: rolesFromClaim(payload, rolesClaim) };
   }
 
@@ -152,6 +175,12 @@ export class IssuerTokens {
   }
 }
 
+/** An access token of Amazon Cognito usually has no `aud`, and names the app client in `client_id` instead. */
+function audiencesOf(payload: JWTPayload): readonly unknown[] {
+  if (payload.aud !== undefined) return [payload.aud].flat();
+  return payload['token_use'] === 'access' ? [payload['client_id']] : [];
+}
+
 /**
  * A token with the claim `cnf` is valid only with proof that the caller has a key (RFC 7800). The only proof that a node
  * can check is the TLS handshake with a client certificate (RFC 8705).
@@ -161,7 +190,7 @@ function bindingOf({ cnf }: JWTPayload, options: IssuerOptions): Pick<TokenHolde
   if (KEY_BINDINGS.some((name) => member(name) !== undefined))
     throw invalidTokenError('it is bound to a key, as with DPoP, and this node needs a bearer token');
   const thumbprint = member(CERTIFICATE_BINDING);
-  if (!options.checksCertificateBinding || thumbprint === undefined) return {};
+  if (options.bindingCheckedBy === 'proxy' || thumbprint === undefined) return {};
   if (typeof thumbprint !== 'string') throw invalidTokenError('its claim "cnf" is not what this node expects');
   return { thumbprint };
 }

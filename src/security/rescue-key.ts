@@ -51,5 +51,6 @@ export async function withRescueKey(keys: AccessKeys, file: string): Promise<Acc
   return {
     find: (presentedKey) =>
       timingSafeEqual(accessKeyHash(presentedKey), hash) ? RESCUE_CALLER : keys.find(presentedKey),
+    hasName: (name) => keys.hasName(name),
   };
 }

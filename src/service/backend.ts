@@ -69,7 +69,8 @@ export interface Cluster {
   /** This node's audit of the books. Undefined until the node has a cluster. */
   readonly auditor?: Omit<Auditor, 'start' | 'stop'> | undefined;
   /** Returns the metrics in the Prometheus text exposition format 0.0.4. */
-  metricsText(): Promise<string>;
+  /** @param options whether to name streams, consumers and webhooks, which is not the default */
+  metricsText(options?: { readonly showsNames: boolean }): Promise<string>;
   /** Signs the seal of a closed period with this node's key. */
   signSeal(seal: Omit<SealStatement, 'clusterId' | 'nodeId'>): SignedSeal;
   /** Undefined until the node has opened its data directory. */

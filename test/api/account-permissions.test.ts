@@ -51,7 +51,6 @@ beforeEach(async () => {
   const admission = new Admission({
     authentication,
     policy: { permissions: () => granted, ensureCaughtUp: () => undefined, confirm: () => void onConfirm?.() },
-    hasExternalAuth: false,
     clock: systemClock,
     log: { warn: () => undefined },
   });

@@ -39,7 +39,7 @@ const tokens = new Map<string, string>();
 
 beforeAll(async () => {
   issuer = await TokenIssuer.create();
-  const lines = ['root', 'leaver'].flatMap((name) => ACTIONS.map((action) => `p, ${name}, *, ${action}`));
+  const lines = ['oidc:root', 'leaver'].flatMap((name) => ACTIONS.map((action) => `p, ${name}, *, ${action}`));
   const granted = new Permissions(await Policy.read(lines.join('\n')));
   const port = new SingleNodePort();
   port.createUsd();
@@ -51,7 +51,6 @@ beforeAll(async () => {
       keys: new IssuedKeys(() => port.ledger),
     }),
     policy: { permissions: () => granted, ensureCaughtUp: () => undefined },
-    hasExternalAuth: true,
     clock: systemClock,
     log: { warn: (fields) => warnings.push(fields) },
   });
@@ -70,6 +69,7 @@ async function makeAndRevokeKey(port: SingleNodePort): Promise<void> {
   const { CreateAccessKey, RevokeAccessKey } = clientDefinition('cluster.v1.Cluster');
   const open = await new GrpcTestServer(port).listen();
   const cluster = open.client('cluster.v1.Cluster');
+  await call(cluster, CreateAccessKey, { name: 'root' });
   tokens.set('revoked', (await call(cluster, CreateAccessKey, { name: 'leaver' })).response.key);
   expect(await httpStatus('GET /api/v1/accounts', 'revoked')).toBe(200);
   await call(cluster, RevokeAccessKey, { name: 'leaver' });
@@ -135,7 +135,10 @@ function expected(call: string, who: string, [unknown, denied]: readonly [number
 const WHO = ['nobody without credentials', 'unknown', 'expired', 'revoked', 'nobody', 'root'];
 
 test('every call requires a permission, and every permission is used by a call', async () => {
-  const described = (await (await fetch(`${http.url}/openapi.json`)).json()) as { paths: Record<string, object> };
+  const headers = { authorization: `Bearer ${tokens.get('nobody')}` };
+  const described = (await (await fetch(`${http.url}/openapi.json`, { headers })).json()) as {
+    paths: Record<string, object>;
+  };
   const routes = Object.entries(described.paths).flatMap(([path, methods]) =>
     Object.keys(methods).map((method) => `${method.toUpperCase()} ${path}`),
   );
@@ -175,7 +178,10 @@ test('names the denied action, as the Go ledger does', async () => {
       resolve,
     ),
   );
-  expect(refused).toMatchObject({ code: status.PERMISSION_DENIED, details: 'nobody not permitted to produce to *' });
+  expect(refused).toMatchObject({
+    code: status.PERMISSION_DENIED,
+    details: 'oidc:nobody not permitted to produce to *',
+  });
 });
 
 test('counts refusals, and logs the caller and the denied action', () => {

@@ -110,6 +110,9 @@ async function start(partitionCount: number): Promise<void> {
   grpc = await new GrpcTestServer(node).listen();
   http = await new HttpTestServer(node as unknown as SingleNodePort).listen();
   client = new Client(grpc.address, credentials.createInsecure());
+  node.expectCall();
+  // Other keys can only be created and revoked while this one exists.
+  await exchange(clientDefinition('cluster.v1.Cluster').CreateAccessKey, { name: 'root' });
 }
 
 afterEach(async () => {

@@ -55,7 +55,6 @@ beforeAll(async () => {
   const admission = new Admission({
     authentication: new Authentication({ tls: true, isRequired: () => true }),
     policy: { permissions: () => granted, ensureCaughtUp: () => undefined },
-    hasExternalAuth: true,
     clock: systemClock,
     log: events,
   });

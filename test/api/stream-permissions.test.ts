@@ -37,7 +37,6 @@ beforeEach(async () => {
   const admission = new Admission({
     authentication: new Authentication({ tls: false, isRequired: () => true, keys: { find: (key) => keys.get(key) } }),
     policy: { permissions: () => granted, ensureCaughtUp: () => undefined },
-    hasExternalAuth: false,
     clock: systemClock,
     log: { warn: () => undefined },
   });

@@ -72,8 +72,9 @@ test(
   'retention by age waits for the archive, and permissions apply to what is read from there',
   async () => {
     await withNode(folder, 'first', ['--bootstrap', ...FLAGS], async (anonymous, node) => {
-      for (const name of ['root', 'a', 'b']) keys[name] = await anonymous.createAccessKey(name);
+      keys['root'] = await anonymous.createAccessKey('root');
       const root = await connect(node, 'root');
+      for (const name of ['a', 'b']) keys[name] = await root.createAccessKey(name);
       await root.setAccessPolicy(TENANT_POLICY.join('\n'));
       await root.openAccounts(['a:1', 'a:2', 'b:1', 'b:2'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
       const payment = (of: string) => ({

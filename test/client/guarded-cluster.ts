@@ -26,7 +26,6 @@ export async function guardedCluster(moreLines: readonly string[] = []): Promise
     return new Admission({
       authentication: new Authentication({ tls: false, isRequired: () => policy.rights !== undefined, keys }),
       policy: { permissions: () => policy.rights, ensureCaughtUp: () => undefined },
-      hasExternalAuth: false,
       clock: systemClock,
       log: { warn: () => undefined },
     });

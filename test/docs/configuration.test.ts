@@ -56,7 +56,9 @@ describe('docs/operations.md', () => {
       writeTimes: () => new WriteTimes(),
       calls: () => ({ readTimes: new WriteTimes(), roundTimes: new WriteTimes(), slowCalls: 0 }),
     });
-    const exist = [...(await metrics.text()).matchAll(/^# HELP (ledger_\w+)/gm)].map(([, name]) => name ?? '');
+    const exist = [...(await metrics.text({ showsNames: true })).matchAll(/^# HELP (ledger_\w+)/gm)].map(
+      ([, name]) => name ?? '',
+    );
     const named = [...read('docs/operations.md').matchAll(/`(ledger_[a-z_]+)/g)].map(([, name]) => name ?? '');
     expect([...new Set(named)].sort()).toEqual(exist.sort());
   });

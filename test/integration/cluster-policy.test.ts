@@ -21,10 +21,10 @@ afterAll(async () => {
 
 const run = (...args: string[]) => ledger(['--addr', node.rpc, '--timeout', '60s', ...args]);
 
-async function set(policy: string): Promise<Awaited<ReturnType<typeof run>>> {
+async function set(policy: string, ...flags: string[]): Promise<Awaited<ReturnType<typeof run>>> {
   const file = join(folder, 'policy.csv');
   writeFileSync(file, policy);
-  return run('policy', 'set', file);
+  return run(...flags, 'policy', 'set', file);
 }
 
 async function get(path: string, key?: string): Promise<number> {
@@ -48,11 +48,18 @@ test('a policy that would lock out every caller is refused, and a valid one appl
   expect(await get('/api/v1/accounts')).toBe(200);
 
   const root = (await run('token', 'create', 'root')).stdout.trim();
-  const clerk = (await run('token', 'create', 'clerk')).stdout.trim();
-  expect((await set('p, root, *, admin\np, clerk, *, read\n')).exitCode).toBe(0);
+  const clerk = (await run('--access-token', root, 'token', 'create', 'clerk')).stdout.trim();
+  expect((await set('p, root, *, admin\np, clerk, *, read\n', '--access-token', root)).exitCode).toBe(0);
   expect(await get('/api/v1/accounts')).toBe(401);
   expect(await get('/api/v1/accounts', 'lnkey_unknown')).toBe(401);
   expect(await get('/api/v1/accounts', clerk)).toBe(200);
   expect(await get('/api/v1/accounts', root)).toBe(403);
   expect((await run('policy', 'get')).stderr).toContain('This server needs a token from its clients');
+
+  expect((await run('--access-token', root, 'policy', 'remove')).exitCode).toBe(0);
+  expect([
+    await get('/api/v1/accounts'),
+    await get('/api/v1/accounts', clerk),
+    await get('/api/v1/accounts', root),
+  ]).toEqual([401, 403, 200]);
 });

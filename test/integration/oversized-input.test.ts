@@ -49,7 +49,7 @@ beforeAll(async () => {
   const accounts = ['bank', 'shop', 'Alice', 'Bob'].map((name) => ({ name, ledger: 'USD', no_min_balance: true }));
   await ask('root', 'OpenAccounts', { accounts });
   for (const name of ['root', 'bystander'] as const) {
-    const { key } = (await ask('anonymous', 'CreateAccessKey', { name })) as { key: string };
+    const { key } = (await ask('root', 'CreateAccessKey', { name })) as { key: string };
     credentials[name] = { authorization: `Bearer ${key}` };
   }
   const policy = [...ACTIONS.map((action) => `p, root, *, ${action}`), 'p, bystander, *, transfer'].join('\n');
@@ -209,7 +209,7 @@ describe('gRPC', () => {
 
   test.each(PUBLIC_CALLS)('%s accepts only small requests, compressed or not', async (path) => {
     const message = delimited({ number: 1 }, Buffer.alloc(1_000_000, 'x'));
-    const headers = { 'grpc-encoding': 'gzip' };
+    const headers = { 'grpc-encoding': 'gzip', ...(path.includes('reflection') && credentials.root) };
     const endings = await whileAnotherPays(
       Promise.all(
         [framed(message), framed(gzipSync(message), true)].map((bytes) =>

@@ -54,14 +54,11 @@ async function startTenants(nodes: number, partitions: number): Promise<void> {
   const published = (await ledger(['--addr', lastNode().rpc, '--timeout', '60s', 'keys'])).stdout;
   writeFileSync(file('keys.json'), published);
   keys = parseKeys(published);
-  const admin = await LedgerClient.connect(options);
-  const tokens = await Promise.all(['root', 'shop', 'auditor'].map((name) => admin.createAccessKey(name)));
-  await admin.close();
-  const [root, shop, auditor] = await Promise.all(
-    tokens.map((accessToken) => LedgerClient.connect({ ...options, accessToken })),
-  );
-  clients = { root: root!, shop: shop!, auditor: auditor! };
-  shopKey = tokens[1]!;
+  const anonymous = await LedgerClient.connect(options);
+  const connect = (accessToken: string) => LedgerClient.connect({ ...options, accessToken });
+  const root = await connect(await anonymous.createAccessKey('root').finally(() => anonymous.close()));
+  shopKey = await root.createAccessKey('shop');
+  clients = { root, shop: await connect(shopKey), auditor: await connect(await root.createAccessKey('auditor')) };
   await clients.root.setAccessPolicy(POLICY);
   await clients.root.openAccounts(
     [...SHOP, ...RIVAL, ...FAR].map((name) => ({ name, ledger: 'USD', minBalance: '-1000' })),

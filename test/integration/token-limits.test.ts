@@ -4,21 +4,19 @@ import { get } from 'node:https';
 import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
 import { Operator } from '../docs/operator';
-import { AUDIENCE, ISSUER, TokenIssuer } from '../security/support/token-issuer';
+import { TokenIssuer } from '../security/support/token-issuer';
 import { ClusterProcess } from '../support/cluster-process';
 
 let issuer: TokenIssuer;
 let cluster: ClusterProcess;
 
-const issuerFlags = () => ['--oidc-issuer', ISSUER, '--oidc-audience', AUDIENCE, '--oidc-keys', issuer.keys];
-
 function startNode(...flags: string[]): Promise<ClusterProcess> {
-  return ClusterProcess.start({ nodes: 1, tls: true, flags: [...issuerFlags(), ...flags] });
+  return ClusterProcess.start({ nodes: 1, tls: true, flags: [...issuer.nodeFlags('alice'), ...flags] });
 }
 
 beforeAll(async () => {
   issuer = await TokenIssuer.create();
-  cluster = await startNode('--oidc-roles-claim', 'groups');
+  cluster = await startNode('--oidc-roles-claim', 'groups', '--oidc-proxy-checks-binding');
 }, 180_000);
 
 afterAll(async () => {
@@ -64,12 +62,12 @@ test.each([
 const boundTo = (certificate: Buffer) =>
   issuer.token('alice', 600, { cnf: { 'x5t#S256': createHash('sha256').update(certificate).digest('base64url') } });
 
-test('a certificate-bound token works on the connections that a proxy makes after it has ended TLS', async () => {
+test('with --oidc-proxy-checks-binding, a certificate-bound token works on the connections of a proxy', async () => {
   const token = await boundTo(Buffer.from('a certificate that only the proxy sees'));
   for (const hasOwnCertificate of [false, true]) expect(await answersTo(token, hasOwnCertificate)).toEqual([200, 'ok']);
   const plain = await Operator.create();
   try {
-    await plain.start('node-1', '--bootstrap', ...issuerFlags());
+    await plain.start('node-1', '--bootstrap', '--oidc-proxy-checks-binding', ...issuer.nodeFlags('alice'));
     const url = `http://${plain.address(0, 'http')}/api/v1/ledgers`;
     expect((await fetch(url)).status).toBe(401);
     expect((await fetch(url, { headers: { authorization: `Bearer ${token}` } })).status).toBe(200);
@@ -78,9 +76,9 @@ test('a certificate-bound token works on the connections that a proxy makes afte
   }
 });
 
-test('with --oidc-check-certificate-binding, a certificate-bound token needs its certificate', async () => {
+test('by default, a certificate-bound token needs its certificate', async () => {
   await cluster.close();
-  cluster = await startNode('--oidc-check-certificate-binding');
+  cluster = await startNode();
   const { raw } = new X509Certificate(readFileSync(cluster.credentials.certFile));
   const token = await boundTo(raw);
   expect(await answersTo(token, true)).toEqual([200, 'ok']);

@@ -4,7 +4,7 @@ import { PassThrough } from 'node:stream';
 import { setTimeout as pause } from 'node:timers/promises';
 import { LedgerClient } from '../../src/client';
 import { ClientCredentials } from '../../src/client/transport/credentials';
-import { AUDIENCE, ISSUER, TokenIssuer } from '../security/support/token-issuer';
+import { TokenIssuer } from '../security/support/token-issuer';
 import { WallClock } from '../support/wall-clock';
 import { startLoneNode } from './lone-node';
 
@@ -36,7 +36,7 @@ describe.each([1, 4])('when an access token expires, with %i partitions', (parti
   beforeAll(async () => {
     clock = new WallClock();
     issuer = await TokenIssuer.create();
-    const oidc = ['--oidc-issuer', ISSUER, '--oidc-audience', AUDIENCE, '--oidc-keys', issuer.keys];
+    const oidc = issuer.nodeFlags('shop', 'other-shop');
     node = await startLoneNode([...oidc, '--partitions', String(partitions)], { environment: clock.environment });
     // The spy only observes when the idle client has presented a token, so that the clock moves after that.
     const watchToken = Reflect.get(ClientCredentials.prototype, 'watchToken');

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { Connection } from '../../src/client/transport/connection';
 import { ClientCredentials } from '../../src/client/transport/credentials';
 import { clientDefinition } from '../../src/proto/load';
-import { AUDIENCE, ISSUER, TokenIssuer } from '../security/support/token-issuer';
+import { TokenIssuer } from '../security/support/token-issuer';
 import { ClientProxy } from '../support/client-proxy';
 import { ClusterProcess, STEADY } from '../support/cluster-process';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
@@ -46,7 +46,7 @@ export class ScenarioCluster {
     this.issuer = await TokenIssuer.create();
     this.postgres = await startPostgres();
     for (const proxy of this.proxies) await proxy.listen();
-    const oidc = ['--oidc-issuer', ISSUER, '--oidc-audience', AUDIENCE, '--oidc-keys', this.issuer.keys];
+    const oidc = this.issuer.nodeFlags(...this.subjects);
     const environment = jest.replaceProperty(process, 'env', { ...process.env, ...this.clock.environment });
     this.processes = await ClusterProcess.start({
       nodes: 3,

@@ -59,8 +59,17 @@ describe('NodeMetrics', () => {
   const source = new Source();
   const metrics = new NodeMetrics(source);
 
+  test('can leave out the names of consumers and webhooks', async () => {
+    const text = await metrics.text({ showsNames: false });
+    expect(text).not.toMatch(/"(orders|billing|shop)"/);
+    expect(Object.fromEntries(samplesOf(text))).toMatchObject({
+      'ledger_consumer_lag_records{stream="",consumer=""}': 21,
+      'ledger_webhook_posts_total{webhook="",result="failed"}': 1,
+    });
+  });
+
   test('has the names of the contract, each with its value', async () => {
-    const samples = samplesOf(await metrics.text());
+    const samples = samplesOf(await metrics.text({ showsNames: true }));
     const expected: Record<string, number> = {
       'ledger_log_fsyncs_total{group="0"}': 5,
       'ledger_consumer_lag_records{stream="orders",consumer="billing"}': 21,
@@ -100,7 +109,7 @@ describe('NodeMetrics', () => {
   });
 
   test('gives each metric a description and a type', async () => {
-    const text = await metrics.text();
+    const text = await metrics.text({ showsNames: true });
     expect(text).toContain('# TYPE ledger_write_duration_seconds histogram\n');
     for (const name of new Set(text.match(/^ledger_(?!write_duration)[a-z_]+/gm))) {
       expect(text).toMatch(new RegExp(`^# HELP ${name} \\S.*\\.$`, 'm'));
@@ -115,7 +124,7 @@ describe('NodeMetrics', () => {
       ['insufficient_funds', 1],
     ]);
     for (let scrape = 0; scrape < 2; scrape += 1) {
-      const samples = samplesOf(await metrics.text());
+      const samples = samplesOf(await metrics.text({ showsNames: true }));
       expect(samples.get('ledger_log_fsyncs_total{group="0"}')).toBe(6);
       expect(samples.get('ledger_raft_is_leader{group="0"}')).toBe(0);
       expect(samples.get('ledger_transfers_total{result="ok"}')).toBe(5);
@@ -126,7 +135,7 @@ describe('NodeMetrics', () => {
   test('two nodes in one process count separately, and a node without a group has no group metrics', async () => {
     const empty = new Source();
     empty.now = [];
-    const text = await new NodeMetrics(empty).text();
+    const text = await new NodeMetrics(empty).text({ showsNames: true });
     expect(text).not.toMatch(/^ledger_raft_term\{/m);
     expect(samplesOf(text).get('ledger_transfers_total{result="ok"}')).toBe(4);
   });
@@ -136,7 +145,7 @@ describe('NodeMetrics', () => {
   });
 
   test('the process itself is measured, too', async () => {
-    expect([...samplesOf(await metrics.text()).keys()]).toEqual(
+    expect([...samplesOf(await metrics.text({ showsNames: true })).keys()]).toEqual(
       expect.arrayContaining(['process_resident_memory_bytes', 'nodejs_eventloop_lag_seconds']),
     );
   });

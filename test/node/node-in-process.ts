@@ -25,6 +25,7 @@ export class NodesInProcess {
   constructor(private readonly flags: Readonly<Record<string, string | boolean>> = {}) {}
   private readonly running = new Map<string, LedgerNode>();
   private readonly addresses = new Map<string, readonly [string, string]>();
+  private readonly events = new Map<string, RecordedEvents>();
   readonly failures: unknown[] = [];
   /** A test that breaks the books on purpose sets this, so that it does not end with the audit. */
   hasBrokenBooks = false;
@@ -49,6 +50,7 @@ export class NodesInProcess {
       ...this.flags,
     };
     const events = recordedEvents();
+    this.events.set(name, events);
     const fatal = (error: unknown): void => void this.failures.push(error);
     const node = new LedgerNode(nodeConfig(mergeSources(raw, {}, undefined), false), events, fatal, {
       rules,
@@ -72,6 +74,11 @@ export class NodesInProcess {
   /** Returns the node itself, for tests that need more than its API offers. */
   node(name: string): LedgerNode {
     return this.running.get(name) as LedgerNode;
+  }
+
+  /** Returns what the node has logged since its last start, even if that has not ended yet. */
+  eventsOf(name: string): RecordedEvents | undefined {
+    return this.events.get(name);
   }
 
   address(name: string): string {

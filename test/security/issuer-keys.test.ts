@@ -54,7 +54,7 @@ async function newKey(kid?: string): Promise<{ readonly jwk: JWK; readonly token
 }
 
 async function expectAccepted(token: string): Promise<void> {
-  expect((await tokens.verify(token)).caller.subject).toBe('alice');
+  expect((await tokens.verify(token)).caller.subject).toBe('oidc:alice');
 }
 
 test.each([

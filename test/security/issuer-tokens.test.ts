@@ -1,6 +1,7 @@
+import { generateKeyPairSync, sign } from 'node:crypto';
 import { createServer } from 'node:http';
 import { type AddressInfo } from 'node:net';
-import { readFileSync, utimesSync } from 'node:fs';
+import { readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { SignJWT } from 'jose';
 import { type Caller } from '../../src/security/caller';
 import { IssuerTokens } from '../../src/security/issuer-tokens';
@@ -22,29 +23,29 @@ test('a token names its subject, and is remembered', async () => {
   const token = await issuer.token('alice');
   expect(tokens.findCached(token)).toBeUndefined();
   const holder = await tokens.verify(token);
-  expect(holder.caller).toEqual({ subject: 'alice', by: 'jwt' });
+  expect(holder.caller).toEqual({ subject: 'oidc:alice', by: 'jwt' });
   expect(tokens.findCached(token)).toBe(holder);
 });
 
 test.each(['JWT', 'at+jwt'])('accepts a token of the type %s, even with a claim named events', async (type) => {
   const token = await issuer.token('alice', 60, { events: ['launch'] }, type);
-  expect((await tokens.verify(token)).caller.subject).toBe('alice');
+  expect((await tokens.verify(token)).caller.subject).toBe('oidc:alice');
 });
 
 test.each([{ 'x5t#S256': 'a' }, { 'x5t#S256': 'a', jkt: null, other: 1 }, {}])(
-  'the binding %j is checked only on request',
+  'the binding %j is checked unless a proxy does that',
   async (cnf) => {
-    const checking = new IssuerTokens({
+    const behindProxy = new IssuerTokens({
       issuer: ISSUER,
       audience: AUDIENCE,
       keys: issuer.keys,
-      checksCertificateBinding: true,
+      bindingCheckedBy: 'proxy',
     });
     const token = await issuer.token('alice', 60, { cnf });
-    expect((await tokens.verify(token)).thumbprint).toBeUndefined();
-    expect((await checking.verify(token)).thumbprint).toBe(Object.values(cnf)[0]);
+    expect((await behindProxy.verify(token)).thumbprint).toBeUndefined();
+    expect((await tokens.verify(token)).thumbprint).toBe(Object.values(cnf)[0]);
     const malformed = await issuer.token('alice', 60, { cnf: { ...cnf, 'x5t#S256': 7 } });
-    await expect(checking.verify(malformed)).rejects.toThrow('its claim "cnf"');
+    await expect(tokens.verify(malformed)).rejects.toThrow('its claim "cnf"');
   },
 );
 
@@ -52,6 +53,11 @@ test.each([
   ['that has expired', () => issuer.token('alice', -60), 'it has expired'],
   ['of another issuer', () => issuer.token('alice', 60, { iss: 'https://elsewhere.example.com' }), 'its claim "iss"'],
   ['for another audience', () => issuer.token('alice', 60, { aud: 'shop' }), 'its claim "aud"'],
+  ['without an audience', () => issuer.token('alice', 60, { aud: undefined }), 'its claim "aud"'],
+  ['of Cognito for another client', () => cognitoToken({ client_id: 'shop' }), 'its claim "aud"'],
+  ['of Cognito for another resource', () => cognitoToken({ aud: 'https://shop.example.com' }), 'its claim "aud"'],
+  ['that only names the client', () => cognitoToken({ token_use: undefined }), 'its claim "aud"'],
+  ['whose subject the log cannot store', () => issuer.token('a'.repeat(251)), 'with its prefix, its subject is longer'],
   ['without a subject', () => issuer.token(''), 'it names no subject'],
   ['for a logout', () => issuer.token('alice', 60, { events: { [LOGOUT_EVENT]: {} } }), 'it is a logout token'],
   ['of the type for logouts', () => issuer.token('alice', 60, {}, 'application/Logout+JWT'), 'it is a logout token'],
@@ -67,6 +73,28 @@ test.each([
   const refused = tokens.verify(await make());
   await expect(refused).rejects.toMatchObject({ code: 'UNAUTHENTICATED', reason: 'CREDENTIALS_INVALID' });
   await expect(refused).rejects.toThrow(`The token is not accepted: ${why}`);
+});
+
+function cognitoToken(claims = {}): Promise<string> {
+  return issuer.token('alice', 60, { aud: undefined, token_use: 'access', client_id: AUDIENCE, ...claims });
+}
+
+test('accepts an access token of Cognito, and a list of audiences', async () => {
+  for (const token of [await cognitoToken(), await issuer.token('alice', 60, { aud: ['shop', AUDIENCE] })])
+    expect((await tokens.verify(token)).caller.subject).toBe('oidc:alice');
+});
+
+test.each([
+  ['EdDSA', 'EdDSA'],
+  ['Ed25519', 'Ed25519'],
+  ['Ed25519', undefined],
+])('accepts the algorithm %s with a key for %s', async (alg, keyAlgorithm) => {
+  const { privateKey, publicKey } = generateKeyPairSync('ed25519');
+  writeFileSync(issuer.keys, JSON.stringify({ keys: [{ ...publicKey.export({ format: 'jwk' }), alg: keyAlgorithm }] }));
+  const claims = { iss: ISSUER, aud: AUDIENCE, sub: 'alice', exp: Date.now() / 1000 + 600 };
+  const text = [{ alg }, claims].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+  const token = `${text}.${sign(null, Buffer.from(text), privateKey).toString('base64url')}`;
+  expect((await tokens.verify(token)).caller.subject).toBe('oidc:alice');
 });
 
 /**
@@ -85,7 +113,7 @@ test('new keys in the file apply at once, and the old ones stop working', async 
   await issuer.changeKey();
   // Set the modification time explicitly, because file systems may have coarse timestamps.
   utimesSync(issuer.keys, new Date(), new Date(Date.now() + 5_000));
-  await expect(tokens.verify(await issuer.token('bob'))).resolves.toMatchObject({ caller: { subject: 'bob' } });
+  await expect(tokens.verify(await issuer.token('bob'))).resolves.toMatchObject({ caller: { subject: 'oidc:bob' } });
   expect(tokens.findCached(old)).toBeUndefined();
   await expect(tokens.verify(old)).rejects.toMatchObject({ code: 'UNAUTHENTICATED' });
 });
@@ -95,7 +123,9 @@ test('fetches the keys from a URL, and reports when it is unreachable', async ()
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const keys = `http://127.0.0.1:${(server.address() as AddressInfo).port}/keys.json`;
   const remote = new IssuerTokens({ issuer: ISSUER, audience: AUDIENCE, keys });
-  await expect(remote.verify(await issuer.token('alice'))).resolves.toMatchObject({ caller: { subject: 'alice' } });
+  await expect(remote.verify(await issuer.token('alice'))).resolves.toMatchObject({
+    caller: { subject: 'oidc:alice' },
+  });
   server.closeAllConnections();
   await new Promise((resolve) => server.close(resolve));
   const later = new IssuerTokens({ issuer: ISSUER, audience: AUDIENCE, keys });
@@ -128,7 +158,8 @@ describe('roles and subjects', () => {
     await expect(callerOf({ roles }, { rolesClaim: 'roles' })).rejects.toThrow('its claim "roles"');
   });
 
-  test('a prefix keeps subjects apart from keys and certificates', async () => {
-    expect((await callerOf({}, { subjectPrefix: 'oidc:' })).subject).toBe('oidc:alice');
+  test('another prefix replaces the default, but cannot make a subject a role', async () => {
+    expect((await callerOf({}, { subjectPrefix: 'oidc-' })).subject).toBe('oidc-alice');
+    await expect(callerOf({ sub: 'role:admins' }, { subjectPrefix: 'oidc-' })).rejects.toThrow('reserved "oidc-role:"');
   });
 });

@@ -163,8 +163,8 @@ describe('long work gets new time for each step:', () => {
 
   test('the repair of a policy that has lost its last admin', async () => {
     const budget = callBudget(performance, budgetOf(Infinity, HOUR), undefined);
-    const admission = { checkPolicy: () => undefined, hasAdmin: () => false };
-    const change = setAccessPolicy(port.backend, admission, 'p, root, *, admin', { caller: ANONYMOUS, budget } as any);
+    const lockOut: any = { checkPolicy: () => undefined, hasAdmin: () => false };
+    const change = setAccessPolicy(port.backend, lockOut, 'p, root, *, admin', { caller: ANONYMOUS, budget } as any);
     await expect(change).rejects.toMatchObject({ reason: 'POLICY_INVALID' });
     expect(timeoutsOf('submit')).toEqual([HOUR - waitMs, HOUR]);
   });

@@ -123,8 +123,9 @@ describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- 
     process.env['LEDGER_TEST_SERVER'] = resolve(__dirname, '../../dist/cli/ledger-node.js');
     node = await startTemporaryNode({ flags: ['--partitions', String(partitions), '--database-url', postgres.url] });
     await writeHistory();
-    for (const name of ['root', 'a', 'b']) keys[name] = await node.client.createAccessKey(name);
-    root = await LedgerClient.connect({ addresses: [node.address], accessToken: keys['root']!, timeoutMs: MINUTES });
+    keys['root'] = await node.client.createAccessKey('root');
+    root = await LedgerClient.connect({ addresses: [node.address], accessToken: keys['root'], timeoutMs: MINUTES });
+    for (const name of ['a', 'b']) keys[name] = await root.createAccessKey(name);
     await root.setAccessPolicy(POLICY.join('\n'));
     await root.accounting.totals('EUR', 'a:*');
   }, MINUTES);

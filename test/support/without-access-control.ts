@@ -7,5 +7,5 @@ import { NO_POLICY } from '../../src/security/permissions/policy-source';
 export function withoutAccessControl(): Admission {
   const authentication = new Authentication({ tls: false, isRequired: () => false });
   const log = { warn: () => undefined };
-  return new Admission({ clock: systemClock, log, policy: NO_POLICY, hasExternalAuth: false, authentication });
+  return new Admission({ clock: systemClock, log, policy: NO_POLICY, authentication });
 }

@@ -2279,8 +2279,8 @@ func (*GetPolicyRequest) Descriptor() ([]byte, []int) {
 
 type GetPolicyResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The policy text, in the format described in docs/security.md. Empty if there is no policy, in which case every
-	// authenticated caller has all permissions.
+	// The policy text, in the format described in docs/security.md. Empty if there is no policy, in which case only
+	// the certificate or access key `root` has permissions.
 	Policy        string `protobuf:"bytes,1,opt,name=policy,proto3" json:"policy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -53,16 +53,18 @@ function clusterCalls(api: GrpcApi): UnaryHandlers {
     ListPartitions: () => listPartitions(api),
     SetPartitionReplicas: ({ replicas }, context) => setPartitionReplicas(node, replicas, context).then(() => ({})),
     TakeSnapshot: (request, { budget }) => onNamedNode(node, 'TakeSnapshot', request, budget),
-    CreateAccessKey: async ({ name }, context) => ({ key: await createAccessKey(node, name, context) }),
+    CreateAccessKey: async ({ name }, context) => ({
+      key: await createAccessKey(node, admission.lockOut, name, context),
+    }),
     async ListAccessKeys(_request, { budget }) {
       const keys = await accessKeys(node, budget);
       return {
         keys: keys.map(({ name, createdAt, createdBy }) => ({ name, created_at: createdAt, created_by: createdBy })),
       };
     },
-    RevokeAccessKey: ({ name }, context) => revokeAccessKey(node, admission, name, context).then(() => ({})),
+    RevokeAccessKey: ({ name }, context) => revokeAccessKey(node, admission.lockOut, name, context).then(() => ({})),
     GetPolicy: async (_request, { budget }) => ({ policy: await accessPolicy(node, budget) }),
-    SetPolicy: ({ policy }, context) => setAccessPolicy(node, admission, policy, context).then(() => ({})),
+    SetPolicy: ({ policy }, context) => setAccessPolicy(node, admission.lockOut, policy, context).then(() => ({})),
   };
 }
 

@@ -1,8 +1,9 @@
 import { useEffect, useRef } from 'preact/hooks';
-import { changeToken, hasToken } from '../api/http';
+import { changeToken, download, hasToken } from '../api/http';
 import { type Access } from '../api/types';
 import { useAccess } from '../api/use-access';
 import { Icon, type IconName } from '../ui/icon';
+import { TaskButton } from '../ui/states';
 import { ZoneChoice } from './zone-choice';
 
 /** An entry of the sidebar. `isOffered` hides a page that the caller has no permission to use. */
@@ -67,7 +68,12 @@ export function Sidebar({ page }: { page: string }) {
             Sign out
           </button>
         )}
-        <a href="/openapi.json">OpenAPI document</a>
+        {hasToken() ? (
+          // A browser sends no token when it follows a link.
+          <TaskButton run={() => download('/openapi.json', 'openapi.json')}>OpenAPI document</TaskButton>
+        ) : (
+          <a href="/openapi.json">OpenAPI document</a>
+        )}
       </div>
     </nav>
   );

@@ -17,7 +17,7 @@ import type { MemberParts, ServingState } from './serving-state';
 
 export interface NodeClusterOptions {
   readonly maxRulesVersion?: number | undefined;
-  readonly metricsText: () => Promise<string>;
+  readonly metricsText: Cluster['metricsText'];
   /** Returns the node's signing key, or undefined until the key is loaded. */
   readonly signingKey: () => KeyObject | undefined;
   readonly projectionStatus: () => { readonly state: string; readonly lagRecords: number };
@@ -89,8 +89,8 @@ export class NodeCluster implements Cluster {
     return signSeal({ ...seal, clusterId: this.info.clusterId, nodeId: this.info.nodeId }, key);
   }
 
-  metricsText(): Promise<string> {
-    return this.options.metricsText();
+  metricsText(options?: { readonly showsNames: boolean }): Promise<string> {
+    return this.options.metricsText(options);
   }
 
   status(options: StatusOptions = {}): NodeStatus {

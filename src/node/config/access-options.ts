@@ -8,6 +8,11 @@ type AccessFlags = Readonly<
   Partial<Record<'acl-model-file' | 'acl-policy-file' | (typeof OIDC_FLAGS)[number], string | undefined>>
 >;
 
+interface BindingSwitches {
+  readonly oidcCheckCertificateBinding: boolean;
+  readonly oidcProxyChecksBinding: boolean;
+}
+
 /** Returns the policy files, or undefined if no policy file is configured. */
 export function policyFilesOf(flags: AccessFlags): PolicyFileNames | undefined {
   const [model, policy] = [flags['acl-model-file'], flags['acl-policy-file']];
@@ -20,9 +25,10 @@ export function policyFilesOf(flags: AccessFlags): PolicyFileNames | undefined {
  * Returns the settings of the identity provider whose access tokens are accepted, or undefined if no provider is
  * configured.
  */
-export function issuerOf(flags: AccessFlags, checksCertificateBinding: boolean): IssuerOptions | undefined {
+export function issuerOf(flags: AccessFlags, switches: BindingSwitches): IssuerOptions | undefined {
+  const bindingCheckedBy = bindingCheckerOf(switches);
   const [issuer, audience, keys] = [flags['oidc-issuer'], flags['oidc-audience'], flags['oidc-keys']];
-  if (!checksCertificateBinding && OIDC_FLAGS.every((name) => flags[name] === undefined)) return undefined;
+  if (bindingCheckedBy === undefined && OIDC_FLAGS.every((name) => flags[name] === undefined)) return undefined;
   if (issuer === undefined || audience === undefined) {
     const missingOption = issuer === undefined ? 'issuer' : 'audience';
     throw new OptionError(`--oidc-${missingOption} is missing: tokens need an issuer and an audience`);
@@ -39,6 +45,14 @@ export function issuerOf(flags: AccessFlags, checksCertificateBinding: boolean):
     keys,
     rolesClaim: flags['oidc-roles-claim'],
     subjectPrefix: flags['oidc-subject-prefix'],
-    checksCertificateBinding,
+    bindingCheckedBy,
   };
+}
+
+function bindingCheckerOf(switches: BindingSwitches): IssuerOptions['bindingCheckedBy'] {
+  if (!switches.oidcProxyChecksBinding) return switches.oidcCheckCertificateBinding ? 'node' : undefined;
+  if (!switches.oidcCheckCertificateBinding) return 'proxy';
+  throw new OptionError(
+    '--oidc-proxy-checks-binding contradicts --oidc-check-certificate-binding: use only one of them',
+  );
 }

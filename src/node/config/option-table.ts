@@ -107,7 +107,7 @@ export const OPTIONS: readonly OptionSpec[] = [
   valueOption('encrypt-key-file', 'FILE', 'gossip keyring: base64 keys of 32 bytes, one per line; the first encrypts'),
   valueOption('server-tls-cert-file', 'FILE', 'certificate of this node for clients; PEM'),
   valueOption('server-tls-key-file', 'FILE', 'its private key'),
-  valueOption('server-tls-ca-file', 'FILE', 'authority of the clients; with it, they need a certificate'),
+  valueOption('server-tls-ca-file', 'FILE', 'authority that signs the certificates of clients'),
   valueOption('peer-tls-cert-file', 'FILE', 'certificate of this node for the other nodes'),
   valueOption('peer-tls-key-file', 'FILE', 'its private key'),
   valueOption('peer-tls-ca-file', 'FILE', 'authority of the nodes'),
@@ -122,12 +122,13 @@ export const OPTIONS: readonly OptionSpec[] = [
   valueOption('oidc-audience', 'NAME', 'the claim "aud" of these tokens'),
   valueOption('oidc-keys', 'FILE|URL', "the provider's keys: a JSON Web Key Set (default: discovered from the issuer)"),
   valueOption('oidc-roles-claim', 'CLAIM', 'the claim with roles, such as groups; a policy names them oidc-role:NAME'),
-  valueOption(
-    'oidc-subject-prefix',
-    'TEXT',
-    'prefix for the claim "sub", to distinguish it from key and certificate names',
+  valueOption('oidc-subject-prefix', 'TEXT', 'prefix of the claim "sub" in the policy and the log (default: oidc:)'),
+  switchOption(
+    'oidc-check-certificate-binding',
+    'accept a certificate-bound token only with its certificate (default)',
   ),
-  switchOption('oidc-check-certificate-binding', 'accept a certificate-bound token only with its client certificate'),
+  switchOption('oidc-proxy-checks-binding', 'leave that check to a proxy that ends TLS'),
+  switchOption('accept-access-changes', 'start although callers whom the previous release accepted may be denied'),
   valueOption('webhook-allow', 'HOST|NETWORK|public,...', 'destinations that webhooks may use (default: none)'),
   valueOption(
     'otlp-endpoint',
@@ -138,7 +139,7 @@ export const OPTIONS: readonly OptionSpec[] = [
   valueOption('slow-request', 'DURATION|off', 'log requests that take at least this long', { default: '1s' }),
   valueOption('log-level', 'LEVEL', 'fatal, error, warn, info, debug, trace', { default: 'info' }),
   valueOption('log-format', 'json|pretty', 'format of the log lines (default: pretty on a terminal, else json)'),
-  switchOption('insecure', 'listen beyond loopback without TLS'),
+  switchOption('insecure', 'listen beyond loopback without TLS, and admit anyone while there are no credentials'),
   switchOption('dev', 'one throw-away node with a temporary data directory and an open USD ledger'),
   switchOption('demo', 'with --dev: start with three months of data of a marketplace'),
 ];

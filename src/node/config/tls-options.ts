@@ -5,7 +5,7 @@ import { isLoopback } from '../../platform/loopback';
 
 type TlsFlags = Readonly<Partial<Record<`${'server' | 'peer'}-tls-${'cert' | 'key' | 'ca'}-file`, string | undefined>>>;
 
-/** Returns the TLS files for client connections. The CA file is optional; without it, clients need no certificate. */
+/** Returns the TLS files for client connections. The CA file is optional; without it, clients need a token. */
 export function serverTlsOf(flags: TlsFlags): TlsFiles | undefined {
   const [cert, key, ca] = [flags['server-tls-cert-file'], flags['server-tls-key-file'], flags['server-tls-ca-file']];
   if (cert === undefined && key === undefined && ca === undefined) return undefined;

@@ -23,6 +23,8 @@ export interface NodeIdentity {
   /** The URL of this node's console. See PeerDetails. */
   readonly pageUrl?: string | undefined;
   readonly zone?: string | undefined;
+  /** Tells a joining node that this one is newer than release 0.7.0. See access-upgrade.ts. */
+  readonly deniesByDefault?: true;
 }
 
 /**

@@ -93,7 +93,19 @@ export class LevelStableStore {
       const message = `This data directory already belongs to node "${this.contents.identity.nodeName}".`;
       throw new StableStoreError('ALREADY_INITIALISED', message);
     }
-    await this.saveIdentity({ ...identity, formatVersion: STABLE_FORMAT_VERSION, incarnation: 1 }, []);
+    await this.saveIdentity(
+      { ...identity, formatVersion: STABLE_FORMAT_VERSION, incarnation: 1, isAccessChecked: true },
+      [],
+    );
+  }
+
+  /** False while the node has yet to check whom an earlier release accepted. See node/access-upgrade.ts. */
+  get isAccessChecked(): boolean {
+    return this.contents.identity?.isAccessChecked === true;
+  }
+
+  async saveAccessChecked(isAccessChecked: boolean): Promise<void> {
+    await this.saveIdentity({ ...this.requireIdentity(), isAccessChecked }, []);
   }
 
   /** Records that the node belongs to this cluster. Rejects if the node already belongs to another cluster. */

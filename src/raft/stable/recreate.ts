@@ -24,7 +24,7 @@ export async function recreateStable(
       throw new StableStoreError('ALREADY_INITIALISED', `Cannot replace the database in ${dataDir}: it is not empty.`);
     }
     const incarnation = before.incarnation + 1;
-    const record = { ...identity, formatVersion: STABLE_FORMAT_VERSION, incarnation };
+    const record = { ...identity, formatVersion: STABLE_FORMAT_VERSION, incarnation, isAccessChecked: true };
     const votes = (await groupFolders(files, dataDir)).map((group): Change => {
       const key = groupKey(group, 'vote');
       return [key, encodeRecord(key, { sequence: 1, hardState: { term: before.term, vote: '' } })];

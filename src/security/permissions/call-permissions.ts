@@ -5,10 +5,13 @@
 import { type Action } from './objects';
 
 export type CallPermission =
-  /** The call reveals no ledger data, so callers without credentials may make it too. */
+  /** A probe, or the console's files, without which nobody could sign in. No credentials are needed or checked. */
   | { readonly needs: 'nothing' }
-  /** Any authenticated caller may make the call. A diagnostic call also works on a node that cannot catch up. */
-  | { readonly needs: 'credentials'; readonly isDiagnostic?: true }
+  /**
+   * Any authenticated caller may make the call if it serves monitoring, or else if there is a policy. A diagnostic call
+   * also works on a node that cannot catch up.
+   */
+  | { readonly needs: 'credentials'; readonly isMonitoring?: true; readonly isDiagnostic?: true }
   /** The caller needs all of these actions on `*`. */
   | { readonly needs: 'everything'; readonly actions: readonly Action[] }
   /**
@@ -19,7 +22,8 @@ export type CallPermission =
 
 export const NEEDS_NOTHING: CallPermission = { needs: 'nothing' };
 export const NEEDS_CREDENTIALS: CallPermission = { needs: 'credentials' };
-export const DIAGNOSTIC: CallPermission = { needs: 'credentials', isDiagnostic: true };
+export const MONITORING: CallPermission = { needs: 'credentials', isMonitoring: true };
+export const DIAGNOSTIC: CallPermission = { needs: 'credentials', isMonitoring: true, isDiagnostic: true };
 export const needsOnAllObjects = (...actions: Action[]): CallPermission => ({ needs: 'everything', actions });
 export const needsOnListedObjects = (objects: string, ...actions: Action[]): CallPermission => ({
   needs: 'objects',
@@ -149,8 +153,8 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
 
   'grpc.health.v1.Health/Check': NEEDS_NOTHING,
   'grpc.health.v1.Health/Watch': NEEDS_NOTHING,
-  'grpc.reflection.v1.ServerReflection/ServerReflectionInfo': NEEDS_NOTHING,
-  'grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': NEEDS_NOTHING,
+  'grpc.reflection.v1.ServerReflection/ServerReflectionInfo': DIAGNOSTIC,
+  'grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': DIAGNOSTIC,
 };
 
 export function permissionOfMethod(method: string): CallPermission | undefined {

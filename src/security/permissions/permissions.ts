@@ -1,9 +1,10 @@
 /** The permissions of each subject under the current policy. */
 import { type ReadScope } from '../../partitions/history';
 import { type Caller } from '../caller';
+import { CERTIFICATE_PREFIX, ROLE_PREFIX } from '../subjects';
 import { AccountDecisionCache, MAX_PAGES } from './account-decision-cache';
 import { accountObject, type Action, actionOf, type AccountOperation, ACCOUNT_OPERATIONS } from './objects';
-import { type Policy, ROLE_PREFIX, SubjectPolicy } from './policy';
+import { type Policy, SubjectPolicy } from './policy';
 
 /**
  * Maximum number of subjects whose decisions are cached. At this limit, or at MAX_PAGES, the whole cache is cleared.
@@ -19,6 +20,8 @@ export interface AccountToAuthorize {
 
 /** The permissions of one subject. */
 export interface Grants {
+  /** Whether the policy gives the subject MONITOR_ROLE. */
+  readonly isMonitor?: boolean;
   allows(action: Action, object: string): boolean;
   /** Whether the subject may perform this action on every object. */
   allowsAll(action: Action): boolean;
@@ -69,6 +72,7 @@ export const NO_GRANTS: Grants = {
 
 export class Permissions {
   private readonly grantsBySubject = new Map<string, Grants>();
+  private readonly grantsByCertificate = new Map<string, Grants>();
   private grantsByCallerWithRoles = new WeakMap<Caller, Grants>();
   private cachedPageCount = 0;
 
@@ -85,28 +89,38 @@ export class Permissions {
   }
 
   of(subject: string): Grants {
-    let grants = this.grantsBySubject.get(subject);
-    if (!grants) {
-      if (this.grantsBySubject.size >= MAX_SUBJECTS) this.clearCache();
-      grants = this.grantsOf(subject, []);
-      this.grantsBySubject.set(subject, grants);
-    }
-    return grants;
+    return this.grantsBySubject.get(subject) ?? this.remember(this.grantsBySubject, subject, [subject]);
   }
 
-  /** The permissions of the caller's subject and of the roles in the caller's token. */
+  /** The permissions of the caller's subject, of its certificate, and of the roles in its token. */
   ofCaller(caller: Caller): Grants {
-    const { subject, roles } = caller;
-    if (roles === undefined || this.currentPolicy.tokenRoles.size === 0) return this.of(subject);
-    const grants = this.grantsByCallerWithRoles.get(caller) ?? this.grantsOf(subject, roles);
+    const { subject, by, roles } = caller;
+    if (by === 'certificate' && !subject.startsWith(CERTIFICATE_PREFIX)) {
+      const cache = this.grantsByCertificate;
+      return cache.get(subject) ?? this.remember(cache, subject, this.namesOfCertificate(subject));
+    }
+    const { tokenRoles } = this.currentPolicy;
+    if (roles === undefined || tokenRoles.size === 0) return this.of(subject);
+    const grants =
+      this.grantsByCallerWithRoles.get(caller) ??
+      this.grantsOf([...roles.map((role) => ROLE_PREFIX + role).filter((name) => tokenRoles.has(name)), subject]);
     this.grantsByCallerWithRoles.set(caller, grants);
     return grants;
   }
 
-  private grantsOf(subject: string, roles: readonly string[]): Grants {
-    const names = roles.map((role) => ROLE_PREFIX + role).filter((name) => this.currentPolicy.tokenRoles.has(name));
-    // A token, key or certificate must not gain a role's permissions by having the role's name as its subject.
-    if (!subject.startsWith(ROLE_PREFIX)) names.push(subject);
+  /** Names are combined as a union, which would override the deny rules of a custom model. */
+  private namesOfCertificate(name: string): string[] {
+    return this.currentPolicy.isSimpleAllowList ? [name, CERTIFICATE_PREFIX + name] : [name];
+  }
+
+  private remember(cache: Map<string, Grants>, subject: string, names: readonly string[]): Grants {
+    if (cache.size >= MAX_SUBJECTS) this.clearCache();
+    const grants = this.grantsOf(names);
+    cache.set(subject, grants);
+    return grants;
+  }
+
+  private grantsOf(names: readonly string[]): Grants {
     return new SubjectGrants(names, this.currentPolicy, () => this.addPage());
   }
 
@@ -119,6 +133,7 @@ export class Permissions {
 
   private clearCache(): void {
     this.grantsBySubject.clear();
+    this.grantsByCertificate.clear();
     this.grantsByCallerWithRoles = new WeakMap();
     this.cachedPageCount = 0;
   }

@@ -2,10 +2,7 @@ import { type Permissions } from './permissions';
 
 /** Supplies the policy that this node enforces. */
 export interface PolicySource {
-  /**
-   * Returns the current permissions, or undefined if there is no policy. Without a policy, every authenticated caller
-   * may do everything. Throws if the policy is unusable.
-   */
+  /** Returns the current permissions, or undefined if there is no policy. Throws if the policy is unusable. */
   permissions(): Permissions | undefined;
   /**
    * Resolves once this node has caught up with the cluster's policy and access keys. The node must catch up after

@@ -4,6 +4,7 @@ import { accountObject, type Action, ACTIONS, EVERYTHING } from './objects';
 import { ReservedNames } from './reserved-names';
 import { type ReadScope } from '../../partitions/history';
 import { messageOf } from '../../platform/error-text';
+import { MONITOR_ROLE, ROLE_PREFIX } from '../subjects';
 
 /** The model that is used if the operator supplies none. It supports roles, and `*` at the end of an object. */
 export const BUILT_IN_MODEL = `
@@ -21,9 +22,6 @@ m = g(r.sub, p.sub) && keyMatch(r.obj, p.obj) && r.act == p.act
 
 /** Maximum number of lines in a policy. Each line costs about a microsecond for a decision that is not cached yet. */
 export const MAX_LINES = 10_000;
-
-/** A policy refers to the token role `admins` as `oidc-role:admins`, so that a role is never mistaken for a subject. */
-export const ROLE_PREFIX = 'oidc-role:';
 
 const ACCOUNTS = 'account/';
 const ALLOW_LIST_EFFECT = 'some(where (p_eft == allow))';
@@ -129,8 +127,20 @@ export class Policy {
 
   /** Returns all subjects and roles that the policy names. */
   subjects(): Set<string> {
-    const roles = this.enforcer.getModel().model.get('g')?.get('g')?.policy ?? [];
-    return new Set([...this.lines, ...roles].map((line) => line[0] ?? ''));
+    return new Set([...this.lines, ...this.roleLines].map((line) => line[0] ?? ''));
+  }
+
+  /** Returns the names whose permissions the policy gives to others. */
+  roles(): Set<string> {
+    return new Set(this.roleLines.map((line) => line[1] ?? ''));
+  }
+
+  hasRole(subject: string, role: string): boolean {
+    return this.roleLines.length > 0 && this.enforcer.getRoleManager().syncedHasLink?.(subject, role) === true;
+  }
+
+  private get roleLines(): readonly string[][] {
+    return this.enforcer.getModel().model.get('g')?.get('g')?.policy ?? [];
   }
 
   /**
@@ -220,6 +230,10 @@ export class SubjectPolicy {
     if (all) return true;
     if (lines.length === 0 && this.policy.isSimpleAllowList) return false;
     return this.names.some((name) => this.policy.allows(name, object, action, lines));
+  }
+
+  get isMonitor(): boolean {
+    return this.names.some((name) => this.policy.hasRole(name, MONITOR_ROLE));
   }
 
   /** Whether the subject may perform this action on every object. */

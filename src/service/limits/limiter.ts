@@ -23,6 +23,8 @@ export type CallClass = 'health' | 'public' | 'operations' | 'ordinary';
 
 const HEALTH_CHECKS = new Set(['grpc.health.v1.Health/Check', 'GET /healthz', 'GET /readyz']);
 const OPERATIONS_CALL_PATTERN = /^(cluster\.v1\.Cluster\/|GET \/metrics$|\w+ \/api\/v1\/cluster(\/|$))/;
+/** These calls need credentials, but only send what every node has, like the console's files. */
+const API_DESCRIPTION_PATTERN = /^(grpc\.reflection\.|GET \/openapi\.json$)/;
 /**
  * Maximum number of health checks in flight. At the limit, the oldest check is aborted. A check normally finishes at
  * once, so an old check must belong to a stalled caller.
@@ -40,7 +42,7 @@ const MIN_CALLERS_TO_PRUNE = 1024;
  */
 export function classOfCall(call: string, permission = permissionOfMethod(call)): CallClass {
   if (HEALTH_CHECKS.has(call)) return 'health';
-  if (permission?.needs === 'nothing') return 'public';
+  if (permission?.needs === 'nothing' || API_DESCRIPTION_PATTERN.test(call)) return 'public';
   return OPERATIONS_CALL_PATTERN.test(call) ? 'operations' : 'ordinary';
 }
 

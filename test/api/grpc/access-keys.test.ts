@@ -1,6 +1,6 @@
 import { type Client } from '@grpc/grpc-js';
 import { clientDefinition } from '../../../src/proto/load';
-import { accessPolicy, createAccessKey, setAccessPolicy } from '../../../src/service/cluster/access-changes';
+import { accessPolicy, setAccessPolicy } from '../../../src/service/cluster/access-changes';
 import { ANONYMOUS } from '../../../src/security/caller';
 import { IssuedKeys } from '../../../src/security/issued-keys';
 import { call, failureOf, GrpcTestServer, withoutAccessControl } from '../../support/api-servers';
@@ -16,6 +16,7 @@ beforeEach(async () => {
   port = new SingleNodePort();
   api = await new GrpcTestServer(port).listen();
   cluster = api.client('cluster.v1.Cluster');
+  await call(cluster, CreateAccessKey, { name: 'root' });
 });
 
 afterEach(async () => {
@@ -33,6 +34,7 @@ test('a new key authenticates as its name until it is revoked', async () => {
   }
   const { response } = await call(cluster, ListAccessKeys, {});
   expect(response.keys).toEqual([
+    expect.objectContaining({ name: 'root' }),
     { name: 'shop', created_at: expect.stringMatching(/^17\d+$/) as string, created_by: '' },
   ]);
   // The key itself must never be written to the log.
@@ -47,6 +49,8 @@ test('refusals give a reason', async () => {
     (await failureOf(call(cluster, method as typeof CreateAccessKey, { name }))).reason;
   expect(await reasonOf(CreateAccessKey, 'shop')).toBe('ACCESS_KEY_EXISTS');
   expect(await reasonOf(CreateAccessKey, '')).toBe('ACCESS_KEY_NAME_INVALID');
+  expect(await reasonOf(CreateAccessKey, 'oidc:u17')).toBe('ACCESS_KEY_NAME_INVALID');
+  expect(await reasonOf(RevokeAccessKey, 'root')).toBe('LAST_ADMIN_KEY');
   expect(await reasonOf(RevokeAccessKey, 'till')).toBe('ACCESS_KEY_NOT_FOUND');
   const status = port.status();
   port.status = () => ({ ...status, groups: [{ ...status.groups[0]!, rulesVersion: 2 }] });
@@ -56,12 +60,11 @@ test('refusals give a reason', async () => {
 test('the policy is stored unchanged', async () => {
   const budget = { stepMs: 1000, graceMs: 0 };
   const context = { caller: ANONYMOUS, quotaOwner: '', budget };
-  const admission = withoutAccessControl();
-  await createAccessKey(port.backend, 'root', context);
+  const { lockOut } = withoutAccessControl();
   expect(await accessPolicy(port.backend, budget)).toBe('');
-  await setAccessPolicy(port.backend, admission, 'p, root, *, admin\n', context);
+  await setAccessPolicy(port.backend, lockOut, 'p, root, *, admin\n', context);
   expect(await accessPolicy(port.backend, budget)).toBe('p, root, *, admin\n');
-  await expect(setAccessPolicy(port.backend, admission, 'x'.repeat(262_145), context)).rejects.toMatchObject({
+  await expect(setAccessPolicy(port.backend, lockOut, 'x'.repeat(262_145), context)).rejects.toMatchObject({
     reason: 'POLICY_TOO_LARGE',
   });
 });

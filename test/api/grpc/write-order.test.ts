@@ -66,7 +66,6 @@ beforeEach(async () => {
       ensureCaughtUp: () => undefined,
       confirm: () => (++begun === 1 && isConfirmationSlow ? stick() : undefined),
     },
-    hasExternalAuth: false,
     clock: systemClock,
     log: { warn: () => undefined },
   });

@@ -75,11 +75,16 @@ export function violations(document: Document, value: unknown, schema: Schema, w
 /** Every server of one version has the same document. */
 let cachedDocument: Promise<Document> | undefined;
 
+function credentialsOf({ headers }: RequestInit): Record<string, string> {
+  const authorization = new Headers(headers).get('authorization');
+  return authorization === null ? {} : { authorization };
+}
+
 /** Like the global `fetch`, but rejects if a documented operation answers with JSON that its document does not allow. */
 export async function fetch(url: string, init: RequestInit = {}): Promise<Response> {
   const { origin, pathname } = new URL(url);
   const document = await (cachedDocument ??= globalThis
-    .fetch(`${origin}/openapi.json`)
+    .fetch(`${origin}/openapi.json`, { headers: credentialsOf(init) })
     .then((answer) => answer.json() as Promise<Document>));
   const response = await globalThis.fetch(url, init);
   const method = (init.method ?? 'GET').toLowerCase();

@@ -18,7 +18,7 @@ test('every operation describes 400, 401, 413 and 429 if it answers them', async
   let now = 0;
   node = await new LimitedNode({ quotas: { caller: { requestRate: 1 } }, now: () => now }).listen();
   const document = await node
-    .socket(head('-', 'GET /openapi.json', { connection: 'close' }))
+    .socket(head('root', 'GET /openapi.json', { connection: 'close' }))
     .received(/"responses":\{"Error".*\}$/);
   const { paths } = JSON.parse(document.slice(document.indexOf('\r\n\r\n'))) as { paths: Paths };
   const missing: string[] = [];

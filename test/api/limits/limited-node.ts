@@ -53,9 +53,12 @@ export class LimitedNode {
     const granted = new Permissions(Policy.parse(lines.join('\n')));
     const find = (subject: string) => (this.callers.has(subject) ? ({ subject, by: 'key' } as const) : undefined);
     return new Admission({
-      authentication: new Authentication({ tls: false, isRequired: () => true, keys: { find } }),
+      authentication: new Authentication({
+        tls: false,
+        isRequired: () => true,
+        keys: { find, hasName: (name) => this.callers.has(name) },
+      }),
       policy: { ...NO_POLICY, permissions: () => granted },
-      hasExternalAuth: true,
       clock: systemClock,
       log: { warn: () => undefined },
     });

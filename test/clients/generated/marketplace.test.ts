@@ -48,15 +48,18 @@ async function startShop(partitions: number): Promise<Record<string, string>> {
   const anonymous = await LedgerClient.connect(options);
   // This waits until the projection has started.
   await anonymous.listTransfers();
-  const accessToken = await anonymous.createAccessKey('shop').finally(() => anonymous.close());
+  const accessToken = await anonymous.createAccessKey('root').finally(() => anonymous.close());
   const owner = await LedgerClient.connect({ ...options, accessToken });
-  await owner.setAccessPolicy(ACTIONS.map((action) => `p, shop, *, ${action}`).join('\n')).finally(() => owner.close());
+  await owner.setAccessPolicy(ACTIONS.map((action) => `p, root, *, ${action}`).join('\n')).finally(() => owner.close());
   const url = `http://${cluster.node(0).addresses.http}`;
   expect((await fetch(`${url}/api/v1/ledgers`)).status).toBe(401);
 
   const { strict, accounts } = parse(read('examples/marketplace/chart.yaml'));
   writeFileSync(join(cluster.folder, 'chart.json'), JSON.stringify({ strict, accounts }));
-  writeFileSync(join(cluster.folder, 'openapi.json'), await (await fetch(`${url}/openapi.json`)).text());
+  writeFileSync(
+    join(cluster.folder, 'openapi.json'),
+    await (await fetch(`${url}/openapi.json`, { headers: { authorization: `Bearer ${accessToken}` } })).text(),
+  );
   cpSync(join(ROOT, 'examples/marketplace/statement.csv'), join(cluster.folder, 'statement.csv'));
   return { SHOP_URL: url, SHOP_KEY: accessToken };
 }

@@ -9,11 +9,12 @@ from google.protobuf import descriptor_pb2, descriptor_pool, json_format, messag
 from grpc_reflection.v1alpha.proto_reflection_descriptor_database import ProtoReflectionDescriptorDatabase
 
 address, compiled, calls, authority, token = sys.argv[1:]
-channel = (
-    grpc.secure_channel(address, grpc.ssl_channel_credentials(Path(authority).read_bytes()))
-    if authority
-    else grpc.insecure_channel(address)
-)
+if authority:
+    tls = grpc.ssl_channel_credentials(Path(authority).read_bytes())
+    credentials = grpc.composite_channel_credentials(tls, grpc.access_token_call_credentials(token))
+    channel = grpc.secure_channel(address, credentials)
+else:
+    channel = grpc.insecure_channel(address)
 database = ProtoReflectionDescriptorDatabase(channel)
 pool = descriptor_pool.DescriptorPool(database)
 methods = [method.full_name for name in database.get_services() for method in pool.FindServiceByName(name).methods]
@@ -23,8 +24,7 @@ files = descriptor_pb2.FileDescriptorSet.FromString(Path(compiled).read_bytes())
 def call(path, fields):
     method = pool.FindMethodByName(path.replace("/", "."))
     request = json_format.ParseDict(fields, message_factory.GetMessageClass(method.input_type)())
-    metadata = [("authorization", f"Bearer {token}")] if token else []
-    response = channel.unary_unary(f"/{path}")(request.SerializeToString(), metadata=metadata, timeout=120)
+    response = channel.unary_unary(f"/{path}")(request.SerializeToString(), timeout=120)
     return json_format.MessageToDict(message_factory.GetMessageClass(method.output_type).FromString(response))
 
 

@@ -49,7 +49,7 @@ function describeTools(isSecure: boolean): void {
     await terminal.type(`ledger-node --bootstrap --node-name node-1
       ledger create-ledger EUR --auto-open --min-balance none
       ledger transfer bank shop 12.50 --ledger EUR --id order-1`);
-    if (isSecure) token = (await terminal.type('ledger token create tool')).trim();
+    if (isSecure) token = (await terminal.type('ledger token create root')).trim();
   });
 
   afterAll(() => terminal.close());

@@ -31,8 +31,6 @@ describe.each([
     [token('alice', 'auditors', 'cashiers', 'unknown'), ['produce', 'transfer', 'read']],
     [token('bob', 'cashiers'), ['transfer']],
     [token('bob', 'root', 'till', 'alice', 'oidc-role:auditors'), []],
-    [token('oidc-role:auditors'), []],
-    [{ subject: 'oidc-role:auditors', by: 'certificate' } as const, []],
   ])('%j may %j', async (caller, permissions) => {
     expect(permissionsOf(new Permissions(await Policy.read(LINES, model)), caller)).toEqual(permissions);
   });

@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { exportJWK, generateKeyPair, type JWTPayload, type KeyLike, SignJWT } from 'jose';
+import { fullPolicy } from '../../support/policy-access';
 
 export const ISSUER = 'https://id.example.com';
 export const AUDIENCE = 'ledger';
@@ -23,6 +24,22 @@ export class TokenIssuer {
 
   get keys(): string {
     return join(this.folder, 'keys.json');
+  }
+
+  /** Returns the flags of a node that accepts these tokens, and gives the subjects and the certificate `root` every permission. */
+  nodeFlags(...subjects: readonly string[]): string[] {
+    const policy = join(this.folder, 'policy.csv');
+    writeFileSync(policy, fullPolicy('root', ...subjects.map((subject) => `oidc:${subject}`)));
+    return [
+      '--oidc-issuer',
+      ISSUER,
+      '--oidc-audience',
+      AUDIENCE,
+      '--oidc-keys',
+      this.keys,
+      '--acl-policy-file',
+      policy,
+    ];
   }
 
   async changeKey(): Promise<void> {

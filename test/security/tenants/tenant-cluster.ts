@@ -54,9 +54,8 @@ export class TenantCluster {
   /** Starts the voter, and gives the cluster its keys and its policy. */
   async start(): Promise<void> {
     await (await this.launch()).untilReady(START_TIMEOUT_MS);
-    for (const name of ['root', ...TENANTS]) {
-      this.keys[name] = (await this.as('anonymous').must('CreateAccessKey', { name })).key;
-    }
+    this.keys['root'] = (await this.as('anonymous').must('CreateAccessKey', { name: 'root' })).key;
+    for (const name of TENANTS) this.keys[name] = (await this.root.must('CreateAccessKey', { name })).key;
     await this.setPolicy();
   }
 

@@ -98,10 +98,11 @@ async function setUp(cluster: SoakCluster): Promise<History> {
     await client.createLedgers([{ code: LEDGER, scale: 2 }]);
     await client.openAccounts([...PAYERS, 'fees'].map((name) => ({ name, ledger: LEDGER, minBalance: null })));
     await client.createStream(STREAM);
-    const keys = { root: await client.createAccessKey('root'), tenant: await client.createAccessKey('tenant') };
+    const root = await client.createAccessKey('root');
+    const operator = await LedgerClient.connect({ ...settings, accessToken: root });
+    const keys = { root, tenant: await operator.createAccessKey('tenant') };
     for (const [subject, key] of Object.entries(keys)) writeFileSync(join(cluster.folder, subject), key);
-    await client.setAccessPolicy(WRITING_POLICY.join('\n'));
-    const operator = await LedgerClient.connect({ ...settings, accessToken: keys.root });
+    await operator.setAccessPolicy(WRITING_POLICY.join('\n'));
     return { cluster, operator };
   } finally {
     await client.close();

@@ -40,7 +40,7 @@ export function servedMethod(definition: MethodDefinition<unknown, unknown>, lim
   const { path, requestStream, responseStream } = definition;
   const name = path.slice(1);
   const callClass = classOfCall(name);
-  const needsNoCredentials = callClass === 'health' || callClass === 'public';
+  const isStandardService = callClass === 'health' || callClass === 'public';
   return {
     name,
     callClass,
@@ -51,7 +51,7 @@ export function servedMethod(definition: MethodDefinition<unknown, unknown>, lim
     carriesCalls: name === 'ledger.v1.Ledger/BatchCalls',
     isUnaryRead: !responseStream && isReadMethod(path),
     // Health and reflection requests contain only a name, so a small limit is enough.
-    maxRequestBytes: needsNoCredentials
+    maxRequestBytes: isStandardService
       ? SMALL_MESSAGE_BYTES
       : name === UPLOAD_METHOD
         ? UPLOAD_MESSAGE_BYTES

@@ -149,7 +149,8 @@ function operationOf(route: Route, tag: string): object {
 
 function describePermission({ permission }: Route): string {
   if (permission.needs === 'nothing') return 'Needs no credentials.';
-  if (permission.needs === 'credentials') return 'Any authenticated caller may use it.';
+  if (permission.needs === 'credentials')
+    return `Any authenticated caller may use it${permission.isMonitoring ? '' : ' if there is a policy'}.`;
   const actions = permission.actions.map((action) => `\`${action}\``);
   if (permission.needs === 'everything') return `Needs the permission ${actions.join(' and ')} on \`*\`.`;
   return `Needs the permission ${actions.join(' or ')} (${permission.objects}).`;

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { type MemberView } from '../../../group/member-views';
 import { type GroupStatusView, type PartitionView } from '../../../group/status-views';
 import { REPLICAS } from '../../../ledger/metadata/replication';
-import { DIAGNOSTIC, NEEDS_CREDENTIALS, needsOnAllObjects } from '../../../security/permissions/call-permissions';
+import { DIAGNOSTIC, MONITORING, needsOnAllObjects } from '../../../security/permissions/call-permissions';
 import { accountObject, ACTIONS } from '../../../security/permissions/objects';
 import { followAudit } from '../../../service/cluster/audit';
 import { changeLeader, snapshotNow } from '../../../service/cluster/cluster-changes';
@@ -206,7 +206,7 @@ export const CLUSTER_ROUTES = [
   route('GET /api/v1/access', {
     id: 'getAccess',
     summary: 'Get the identity and the global permissions of the caller',
-    permission: NEEDS_CREDENTIALS,
+    permission: MONITORING,
     query: {
       ledger: optionalText('With `from` and `to`: also check whether the caller may make a payment in this ledger.'),
       from: optionalText('The paying account of the payment to check.'),

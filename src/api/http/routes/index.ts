@@ -4,7 +4,7 @@ import { DEV_CLOCK_ROUTES } from './dev-clock';
 import { PERIOD_ROUTES } from './periods';
 import { RECONCILIATION_ROUTES } from './reconciliation';
 import { REPORT_ROUTES } from './reports';
-import { NEEDS_NOTHING } from '../../../security/permissions/call-permissions';
+import { DIAGNOSTIC } from '../../../security/permissions/call-permissions';
 import { openApiDocument, type RouteGroup } from '../openapi/openapi';
 import { text } from '../reply';
 import { type Route, route } from '../route';
@@ -69,7 +69,7 @@ export const ROUTES: readonly Route[] = [
   ...DEV_CLOCK_ROUTES,
   route('GET /openapi.json', {
     summary: 'Get the OpenAPI document, which is the same on every cluster',
-    permission: NEEDS_NOTHING,
+    permission: DIAGNOSTIC,
     responses: {},
     handle: (_, { node }) =>
       text(

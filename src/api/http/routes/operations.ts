@@ -46,6 +46,9 @@ export const OPERATION_ROUTES = [
     permission: DIAGNOSTIC,
     query: ANY_PARAMETERS,
     responses: { 200: ['The metrics.', 'text/plain'] },
-    handle: async (_, { node }) => text(await node.cluster.metricsText(), 'text/plain; version=0.0.4; charset=utf-8'),
+    async handle({ access }, { node }) {
+      const metrics = await node.cluster.metricsText({ showsNames: access.mayMonitorTenants() });
+      return text(metrics, 'text/plain; version=0.0.4; charset=utf-8');
+    },
   }),
 ];

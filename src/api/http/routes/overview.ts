@@ -1,6 +1,6 @@
 /** Search, and the summaries that the console shows. */
 import { z } from 'zod';
-import { NEEDS_CREDENTIALS, READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
+import { MONITORING, READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { readActivity } from '../../../service/accounting/activity';
 import { MAX_MATCHES, search } from '../../../service/history/search';
 import { ACCOUNT_VIEW } from '../json/account-json';
@@ -84,7 +84,7 @@ export const OVERVIEW_ROUTES = [
   route('GET /api/v1/cluster/history', {
     id: 'getMetricsHistory',
     summary: "Get this node's main metrics for the last hour, or since it started",
-    permission: NEEDS_CREDENTIALS,
+    permission: MONITORING,
     responses: { 200: ['One sample for every five seconds, oldest first.', MetricsHistorySchema] },
     handle: (_, { node, metrics }) => ok({ node: node.cluster.info.nodeName, samples: metrics.samples }),
   }),

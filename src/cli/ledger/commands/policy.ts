@@ -18,7 +18,7 @@ export function addPolicyCommands(program: Command, session: () => Session): voi
     .action((file: string) => setPolicy(session(), file));
   policy
     .command('remove')
-    .description('remove the policy, which gives every authenticated caller all permissions')
+    .description('remove the policy, after which only root may do more than read health and metrics')
     .action(() => removePolicy(session()));
 }
 

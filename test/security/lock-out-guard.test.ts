@@ -1,0 +1,49 @@
+import { Authentication } from '../../src/security/authentication';
+import { ANONYMOUS } from '../../src/security/caller';
+import { IssuerTokens } from '../../src/security/issuer-tokens';
+import { LockOutGuard } from '../../src/security/lock-out';
+import { Permissions } from '../../src/security/permissions/permissions';
+import { Policy } from '../../src/security/permissions/policy';
+
+const METHODS = {
+  keys: {},
+  certificates: { acceptsCertificates: true },
+  tokens: { tokens: new IssuerTokens({ issuer: 'issuer', audience: 'ledger', keys: 'unread.json' }) },
+};
+
+function guardOf(method: keyof typeof METHODS, policy: string): LockOutGuard {
+  const authentication = new Authentication({ tls: false, isRequired: () => true, ...METHODS[method] });
+  const permissions = policy === '' ? undefined : new Permissions(Policy.parse(policy));
+  return new LockOutGuard({ authentication, policy: { permissions: () => permissions } });
+}
+
+test.each([
+  ['keys', '', ['root'], true],
+  ['keys', '', ['ops'], false],
+  ['certificates', '', [], true],
+  ['tokens', '', ['ops'], false],
+  ['keys', 'ops', ['ops'], true],
+  ['keys', 'ops', ['root'], false],
+  ['keys', 'oidc:ops', ['oidc:ops'], false],
+  ['keys', 'cert:ops', ['ops'], false],
+  ['certificates', 'ops', [], true],
+  ['certificates', 'cert:ops', [], true],
+  ['certificates', 'oidc:ops', [], false],
+  ['tokens', 'ops', [], false],
+  ['tokens', 'oidc:ops', [], true],
+  ['tokens', 'oidc-role:ops', [], true],
+] as const)('with %s, the admin "%s" and the keys %j, somebody can administer: %s', (method, admin, keys, hasAdmin) => {
+  const policy = admin && `p, ${admin}, *, admin`;
+  expect(guardOf(method, policy).hasAdmin(keys)).toBe(hasAdmin);
+  const change = () => guardOf(method, 'p, earlier, *, admin').checkPolicy(policy, keys);
+  if (hasAdmin) expect(change).not.toThrow();
+  else expect(change).toThrow('ledger token create');
+});
+
+test.each(['oidc:u17', 'oidc-role:admins', 'cert:shop', 'builtin:monitor'])('no key may be named %s', (name) => {
+  expect(guardOf('keys', '').obstacleToKey(name, ['root'])).toContain('reserved');
+  const keys = { find: () => ({ subject: name, by: 'key' }) as const, hasName: () => true };
+  const authentication = new Authentication({ tls: false, isRequired: () => true, keys });
+  const credentials = { connection: { ...ANONYMOUS, encrypted: false }, authorization: 'Bearer stored' };
+  expect(() => authentication.authenticate(credentials)).toThrow('reserved');
+});
