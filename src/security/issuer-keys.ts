@@ -2,11 +2,15 @@
  * The public keys of an OpenID Connect issuer. The keys are read from a file, from a URL, or from the URL in the
  * issuer's discovery document.
  */
+import { once } from 'node:events';
 import { readFile, stat } from 'node:fs/promises';
+import { get as httpGet, type IncomingMessage } from 'node:http';
+import { get as httpsGet } from 'node:https';
 import { setTimeout as pause } from 'node:timers/promises';
 import { createLocalJWKSet, type JSONWebKeySet } from 'jose';
 import { type EventLog } from '../platform/environment';
 import { errorText } from '../platform/error-text';
+import { OutboundAgent } from '../platform/outbound-agent';
 import { isUrl } from './issuer-options';
 
 export type KeySet = ReturnType<typeof createLocalJWKSet>;
@@ -137,28 +141,30 @@ async function discoverKeysUrl(issuer: string): Promise<string> {
 }
 
 async function fetchText(url: string): Promise<string> {
-  const { origin, pathname } = new URL(url);
+  const { origin, pathname, protocol } = new URL(url);
+  const isSecure = protocol === 'https:';
+  const agent = new OutboundAgent(isSecure ? 'https:' : 'http:');
+  const signal = AbortSignal.timeout(FETCH_TIMEOUT_MS);
   try {
-    const response = await fetch(url, {
-      headers: { accept: 'application/json, application/jwk-set+json' },
-      redirect: 'manual',
-      signal: AbortSignal.timeout(FETCH_TIMEOUT_MS),
-    });
+    const headers = { accept: 'application/json, application/jwk-set+json' };
+    const request = (isSecure ? httpsGet : httpGet)(url, { agent, headers, signal });
+    // `once` reports an error before the response, and a later one also ends the body.
+    request.on('error', () => undefined);
+    const [response] = (await once(request, 'response', { signal })) as [IncomingMessage];
     return await bodyOf(response);
   } catch (error) {
-    // The message of a `fetch` error is only "fetch failed". The actual reason is in its `cause`.
-    throw new Error(`${origin}${pathname}: ${errorText((error as Error).cause ?? error)}`, { cause: error });
+    const reason = signal.aborted ? `no complete answer within ${FETCH_TIMEOUT_MS} ms` : errorText(error);
+    throw new Error(`${origin}${pathname}: ${reason}`, { cause: error });
+  } finally {
+    agent.destroy();
   }
 }
 
-async function bodyOf({ status, body }: Response): Promise<string> {
-  if (status !== 200 || body === null) {
-    await body?.cancel();
-    throw new Error(`the answer has status ${status}`);
-  }
-  const parts: Uint8Array[] = [];
+async function bodyOf(response: IncomingMessage): Promise<string> {
+  if (response.statusCode !== 200) throw new Error(`the answer has status ${response.statusCode}`);
+  const parts: Buffer[] = [];
   let bytes = 0;
-  for await (const part of body as AsyncIterable<Uint8Array>) {
+  for await (const part of response as AsyncIterable<Buffer>) {
     bytes += part.length;
     if (bytes > MAX_DOCUMENT_BYTES) throw new Error('the answer is larger than 1 MiB');
     parts.push(part);
