@@ -3,6 +3,7 @@ import { appendFileSync, cpSync, chownSync, readdirSync, rmSync, statSync } from
 import { join } from 'node:path';
 import { Client } from 'pg';
 import { encodeToken } from '../../src/placement/consistency-token';
+import { PostgresPool } from '../../src/projection/postgres/postgres-pool';
 import { start, type TestPostgres } from '../support/postgres';
 import { until } from '../support/until';
 import { makeTestDatabase, type TestDatabase } from './databases';
@@ -171,3 +172,28 @@ describe('with hot_standby_feedback', () => {
     await untilReplayed();
   });
 });
+
+test(
+  'a busy pool returns from the standby to the primary',
+  async () => {
+    const primary = place.server!;
+    const pool = new PostgresPool(
+      `postgres://reader@${new URL(primary.url).host},${new URL(replica.url).host}${new URL(primary.url).pathname}`,
+    );
+    const kind = { name: 'reads', isSlow: false };
+    const readsStandby = () => pool.use(kind, async ({ isStandby }) => isStandby);
+    const owner = await connect(primary.url);
+    // The replica must not learn that the role is locked out.
+    await admin.query('SELECT pg_wal_replay_pause()');
+    await owner.query('ALTER ROLE reader NOLOGIN');
+    try {
+      expect(await readsStandby()).toBe(true);
+      await owner.query('ALTER ROLE reader LOGIN');
+      await until('the pool uses the primary', async () => !(await readsStandby()));
+    } finally {
+      await admin.query('SELECT pg_wal_replay_resume()');
+      await pool.close();
+    }
+  },
+  TEST_MS,
+);

@@ -84,6 +84,9 @@ export interface PostgresOptions {
 export class PostgresDatabase implements Database {
   readonly persistence = 'LOGGED';
   readonly isPooled: boolean;
+  /** Whether the server accepted no writes when the connection was opened. */
+  readonly isStandby: boolean;
+  readonly openedAt = performance.now();
   private readonly client: PostgresConnection['client'];
   private readonly knownColumns: KnownColumns = new Map();
   private readonly preparedWrites = new Map<string, string>();
@@ -99,6 +102,7 @@ export class PostgresDatabase implements Database {
     this.client = client;
     this.isPooled = isPooled;
     this.isProxied = isProxied;
+    this.isStandby = isStandby;
     const accessMode = isStandby ? 'READ ONLY' : 'READ WRITE';
     this.beginSql = `BEGIN ISOLATION LEVEL READ COMMITTED ${accessMode};${isPooled ? setStatements('LOCAL', settings) : ''}`;
     client.on('error', (error) => (this.connectionError ??= error));

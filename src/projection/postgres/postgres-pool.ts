@@ -6,6 +6,8 @@ import { PostgresDatabase, type PostgresOptions } from './postgres-database';
 
 /** How long an idle connection is kept open. */
 const IDLE_TIMEOUT_MS = 30_000;
+/** A standby may lag, so its connections are replaced this often. A new one goes to the primary if that is back. */
+const STANDBY_LIFETIME_MS = 10_000;
 /** How long a read without a signal of its own waits for a connection. */
 const WAIT_TIMEOUT_MS = 60_000;
 /** The pause between two attempts to connect to a server that has no free connection. */
@@ -129,8 +131,11 @@ export class PostgresPool {
     let refusal: DatabaseFullError | undefined;
     for (;;) {
       const idle = this.takeIdle(this.idleConnections.findLastIndex((connection) => connection.kind === kind));
-      if (idle) return { database: idle, isNew: false };
-      if (this.openCount < this.limit && performance.now() >= this.nextConnectAt) {
+      if (idle) {
+        if (!idle.isStandby || performance.now() - idle.openedAt < STANDBY_LIFETIME_MS)
+          return { database: idle, isNew: false };
+        await this.disconnect(idle);
+      } else if (this.openCount < this.limit && performance.now() >= this.nextConnectAt) {
         const connected = await this.connect(kind);
         if (connected instanceof PostgresDatabase) return { database: connected, isNew: true };
         refusal = connected;
