@@ -1,5 +1,6 @@
 import { Client } from 'pg';
 import { type Database } from '../../src/projection/database';
+import { querySearch } from '../../src/projection/history/search-query';
 import { ServerHistory } from '../../src/projection/history/server-history';
 import { CHECKPOINT_QUERY } from '../../src/projection/history/query-range';
 import { PostgresDatabase } from '../../src/projection/postgres/postgres-database';
@@ -165,6 +166,11 @@ describe('an externally managed Postgres', () => {
       await ascii.stop();
       const reached = await withDatabase((database) => expectRowsToEqualState(database, history), at('ascii'));
       expect(reached).toBe(history.lastIndex);
+      const past = new ServerHistory(at('ascii'));
+      const search = (text: string) => querySearch(past, 0, { kind: 'search', text, limit: 5 });
+      expect((await search('1')).transfers).not.toEqual([]);
+      expect(await search('é€😀')).toEqual({ accounts: [], transfers: [] });
+      await past.close();
     },
     MINUTES,
   );

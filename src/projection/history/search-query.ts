@@ -17,7 +17,10 @@ const SCOPE_PARAMETER = '$4::text::jsonb';
 const LIMIT_SQL = 'LIMIT $3::text::bigint';
 
 const containsSql = (column: string): string => `strpos(lower(${column} COLLATE "C"), lower($2::text COLLATE "C")) > 0`;
-const beginsWithSql = (column: string): string => `${column} >= $2::text AND ${column} < ($2::text || chr(1114111))`;
+/** The last character of Unicode. It is a literal, because `chr` refuses it in a database with the encoding SQL_ASCII. */
+const LAST_CHARACTER_SQL = `'\u{10FFFF}'`;
+const beginsWithSql = (column: string): string =>
+  `${column} >= $2::text AND ${column} < ($2::text || ${LAST_CHARACTER_SQL})`;
 const HAS_LABEL_SQL = `labels IS NOT NULL AND EXISTS (
   SELECT FROM jsonb_each_text(labels) l WHERE ${containsSql('l.value')} OR l.key || '=' || l.value = $2::text)`;
 

@@ -52,11 +52,11 @@ export async function migrate(
 ): Promise<void> {
   await database.transaction(async (transaction) => {
     await transaction.query(SCHEMA_LOCK_SQL);
+    await assertSupportedEncoding(transaction);
     await assertOwnSchema(transaction);
     await transaction.script(BOOTSTRAP_SQL);
     const requiredCount = await lastVersionIn(transaction, 'ledger.migrations');
     const appliedCount = await appliedVersion(transaction, 'ledger');
-    if (appliedCount === 0) await assertSupportedEncoding(transaction);
     if (requiredCount > steps.length) {
       throw new Error(
         `The schema "ledger" of the database is at version ${requiredCount}, this program knows ${steps.length}: ` +
@@ -104,10 +104,7 @@ async function lastVersionIn(queries: Queries, table: string): Promise<number> {
   return Number(rows[0]?.['version']);
 }
 
-/**
- * Rejects an encoding that cannot store every name. SQL_ASCII is fine, because it stores UTF-8 bytes unchanged. Only a
- * new database is checked: an existing database keeps working until it gets a name that its encoding cannot store.
- */
+/** Rejects an encoding that cannot store every name. SQL_ASCII is fine, because it stores UTF-8 bytes unchanged. */
 async function assertSupportedEncoding(transaction: Transaction): Promise<void> {
   const encoding = (await transaction.query('SHOW server_encoding')).rows[0]?.['server_encoding'];
   if (encoding === 'UTF8' || encoding === 'SQL_ASCII') return;
