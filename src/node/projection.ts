@@ -1,11 +1,13 @@
 import { join } from 'node:path';
 import { NodeError } from '../errors/node-error';
-import { type GroupPosition } from '../group/node-port';
+import { type GroupPosition, type RunningBackup } from '../group/node-port';
 import { type RowsResult, type RowsRequest } from '../partitions/sql-query';
 import type { HistoryResultOf, AsOf, HistoryQuery } from '../partitions/history';
 import { HistoryRefusal, type HistoryRefusalReason } from '../projection/history/history-service';
-import type { ProjectionTarget } from '../projection/database';
+import { PROJECTION_FOLDER, type ProjectionTarget } from '../projection/database';
 import { budgetProblem, readConnections } from '../projection/connection-budget';
+import { removeUndoLinks } from '../projection/embedded/checkpoint-copy';
+import { backUpHistory } from '../projection/embedded/history-backup';
 import { ProjectionProcess } from '../projection/process';
 import { type FetchResult, TrimmedLogError } from '../log/fetched-batches';
 import { type ProjectionStatus, STANDBY_REASON } from '../projection/source';
@@ -29,6 +31,8 @@ const HISTORY_ERRORS: Record<HistoryRefusalReason, Reason> = {
   FAILED: 'PROJECTION_FAILED',
   BUSY: 'HISTORY_BUSY',
 };
+/** How long a backup waits for the embedded Postgres to have the rows of all trimmed entries. */
+const BACKUP_WAIT_MS = 30_000;
 const RETRY_AFTER_MS = 250;
 const STALL_SAMPLE_INTERVAL_MS = 2_000;
 /** The forecast is rough, so a read is refused without waiting only if it would need this many times its timeout. */
@@ -44,22 +48,6 @@ function canBeStale(query: HistoryQuery): boolean {
   return query.kind === 'balance' || (query.kind === 'balances' && !query.asOf);
 }
 
-/** Returns a warning if the log may not reach back far enough to rebuild the projection. */
-export function retentionWarning({
-  database,
-  retentionBytes,
-  retentionAge,
-  archive,
-}: Pick<NodeConfig, 'database' | 'retentionBytes' | 'retentionAge'> & Partial<Pick<NodeConfig, 'archive'>>):
-  string | undefined {
-  if (archive) return undefined;
-  if (database.kind !== 'embedded' || (retentionBytes === undefined && retentionAge === undefined)) return undefined;
-  return (
-    'with --retention-bytes or --retention-age, the embedded database becomes the only copy of older history. It survives a crash, ' +
-    'but cannot be rebuilt if it is damaged: use an archive (--archive-url), or a Postgres server with backups (--database-url)'
-  );
-}
-
 /** Retains the whole log until the projection is running and reports its position. */
 export function expectProjection({ database, archive }: NodeConfig, { unread }: Pick<GroupRuntime, 'unread'>): void {
   if (database.kind !== 'off') unread.setReader('projection', () => 1, { needsOnlyCopy: () => !archive });
@@ -67,7 +55,7 @@ export function expectProjection({ database, archive }: NodeConfig, { unread }: 
 
 interface ProjectedGroup extends Pick<GroupRuntime, 'id' | 'unread' | 'projectionFeed'> {
   readonly machine: Pick<GroupRuntime['machine'], 'nextOffset'>;
-  readonly log: Pick<GroupRuntime['log'], 'firstOffset'>;
+  readonly log: Pick<GroupRuntime['log'], 'firstIndex' | 'firstOffset'>;
   readonly replica: Pick<GroupRuntime['replica'], 'awaitingCommits' | 'appliedIndex'>;
 }
 
@@ -87,13 +75,11 @@ interface ProjectionParts {
 
 /** Starts the projection of all ledger partitions. Returns undefined with `--database-url off`. */
 export function startProjection(parts: ProjectionParts): NodeProjection | undefined {
-  const { config, events } = parts;
+  const { config } = parts;
   if (config.database.kind === 'off') return undefined;
   // A node that joins a cluster learns the number of partitions only after its options were checked.
   const problem = budgetProblem(parts.data.partitions, config.databaseConnections);
   if (problem) throw new StartupError(problem, 2);
-  const warning = retentionWarning(config);
-  if (warning) events.warn({}, warning);
   const projection = new NodeProjection(parts);
   projection.start();
   return projection;
@@ -102,7 +88,7 @@ export function startProjection(parts: ProjectionParts): NodeProjection | undefi
 export function projectionTarget({ database, dataDir }: Pick<NodeConfig, 'database' | 'dataDir'>): ProjectionTarget {
   return database.kind === 'postgres'
     ? { kind: 'postgres', url: database.url }
-    : { kind: 'embedded', dir: join(dataDir, 'projection') };
+    : { kind: 'embedded', dir: join(dataDir, PROJECTION_FOLDER) };
 }
 
 /**
@@ -141,7 +127,7 @@ export class NodeProjection {
         new ProjectionProcess({
           config: { clusterId, group, partitions, projector: config.nodeName, target, readConnections: reads },
           reader: this.processes[0],
-          source: { fetch: (fromIndex, maxBytes, partition) => this.fetch(fromIndex, maxBytes, partition) },
+          source: { fetch: (...request) => this.fetch(...request) },
           onCrash: (stderr) =>
             events.error({ ...this.logFields(group), stderr }, 'the process of the projection ended'),
           onStatus: (status, partition) => this.onStatus(status, partition),
@@ -149,7 +135,7 @@ export class NodeProjection {
           onDetach: (projectionPid) =>
             events.warn(
               { projectionPid },
-              'the embedded Postgres is still closing; let its process end, or its rows must be rebuilt from the log',
+              'the embedded Postgres is still closing; let its process end, or its newest rows must be written again',
             ),
         }),
       );
@@ -162,6 +148,11 @@ export class NodeProjection {
       serveProjectionWaits(peers, (partition, index, timeoutMs) => this.projectForPeer(partition, index, timeoutMs));
     for (const partition of this.partitions) if (this.parts.group(partition)) this.retainLog(partition);
     for (const process of this.processes) process.start();
+    const target = projectionTarget(this.parts.config);
+    if (target.kind === 'embedded')
+      removeUndoLinks(target.dir).catch((err: unknown) =>
+        this.parts.events.warn({ err }, 'the files of an interrupted backup remain'),
+      );
     this.stopSampling = maintenanceTimers.every(STALL_SAMPLE_INTERVAL_MS, () => {
       for (const [partition, clock] of this.stallClocks.entries()) {
         const [status, lagRecords, now] = [this.statusOf(partition), this.lagRecords(partition), performance.now()];
@@ -227,15 +218,55 @@ export class NodeProjection {
       const problem = this.whyTooFarBehind(needs.index, timeoutMs, partition);
       if (problem) throw new HistoryRefusal('BEHIND', problem);
       this.askWriter(partition, this.indexCovering(needs, partition));
-      return await this.processOf(partition).queryHistory(query, needs, timeoutMs, partition);
+      const index = Math.max(needs.index, this.unprovenIndex(partition));
+      return await this.processOf(partition).queryHistory(query, { ...needs, index }, timeoutMs, partition);
     } catch (error) {
       throw error instanceof HistoryRefusal ? this.toNodeError(error, query, needs, partition) : error;
     }
   }
 
+  /**
+   * Starts a copy of the embedded Postgres for a backup, if a log was trimmed. Call this while the logs are held, and
+   * before their ends are chosen, so that the rows end within the logs of the backup.
+   */
+  async historyForBackup(): Promise<RunningBackup | undefined> {
+    const { config, group, remotePartition } = this.parts;
+    const target = projectionTarget(config);
+    const hasRetention = (config.retentionBytes ?? config.retentionAge) !== undefined;
+    const indexes = this.partitions.map((partition) => {
+      const remote = remotePartition?.(partition);
+      if (remote) return hasRetention ? remote.position().appliedIndex : 0;
+      return (group(partition)?.log.firstIndex ?? 1) - 1;
+    });
+    if (target.kind !== 'embedded' || indexes.every((index) => index === 0)) return undefined;
+    const waits = indexes.map((index, partition) => this.processOf(0).waitUntilSaved(index, BACKUP_WAIT_MS, partition));
+    const problem = await Promise.all(waits).then(() => undefined, messageOf);
+    return backUpHistory(target.dir, { isLive: true, problem });
+  }
+
   async stop(): Promise<void> {
     this.stopSampling?.();
     await Promise.all(this.processes.map((process) => process.stop()));
+  }
+
+  /** Returns the positions that even a stale statement in SQL has to wait for. See {@link unprovenIndex}. */
+  unprovenPositions(): GroupPosition[] {
+    return this.partitions
+      .map((group) => ({ group, index: this.unprovenIndex(group) }))
+      .filter(({ index }) => index > 0);
+  }
+
+  /**
+   * Rows that end before the start of a trimmed log may never catch up. They are lost and not merely stale, so no read
+   * may use them. Returns the last trimmed index, or 0 if the projection is known to follow the log.
+   */
+  private unprovenIndex(partition: number): number {
+    const { group, remotePartition } = this.parts;
+    // The start of a log on other nodes is not known here. A projection that has begun has at least its first entry.
+    const trimmedIndex = remotePartition?.(partition) ? 1 : (group(partition)?.log.firstIndex ?? 2) - 1;
+    if (trimmedIndex === 0) return 0;
+    const { state, why, checkpointIndex } = this.statusOf(partition);
+    return state === 'running' || (why === STANDBY_REASON && checkpointIndex >= trimmedIndex) ? 0 : trimmedIndex;
   }
 
   /** A stale read of a balance names only an offset, which this node has applied. */
@@ -322,14 +353,15 @@ export class NodeProjection {
     return Math.max(0, lastOffset - this.statusOf(partition).checkpointOffset);
   }
 
-  private async fetch(fromIndex: number, maxBytes: number, partition: number): Promise<FetchResult> {
+  private async fetch(fromIndex: number, maxBytes: number, partition: number, isCheck = false): Promise<FetchResult> {
     const source = this.parts.remotePartition?.(partition) ?? this.retainLog(partition).projectionFeed;
     try {
       const result = await source.fetch(fromIndex, maxBytes);
       this.trimmedPartitions.delete(partition);
       return result;
     } catch (error) {
-      if (error instanceof TrimmedLogError) this.trimmedPartitions.add(partition);
+      // The log is kept for a damaged database, because its rows can continue once it is repaired or replaced.
+      if (error instanceof TrimmedLogError && !isCheck) this.trimmedPartitions.add(partition);
       throw error;
     }
   }
@@ -396,13 +428,15 @@ const READ_ERRORS: Readonly<Record<ReadFailure, Reason>> = {
 export async function readProjection(
   projection: NodeProjection | undefined,
   { sql, parameters = [], maxRows, timeZone, isUserStatement, signal }: RowsRequest,
-  positions: readonly GroupPosition[],
+  requested: readonly GroupPosition[],
   totalMs: number,
 ): Promise<RowsResult> {
   if (!projection) {
     throw new NodeError('PROJECTION_UNAVAILABLE', 'This node keeps no rows, or has just started.');
   }
   const deadline = performance.now() + totalMs;
+  const unproven = projection.unprovenPositions();
+  const positions = [...unproven, ...requested];
   try {
     await projection.waitForPositions(positions, totalMs);
     const timeoutMs = Math.max(1, deadline - performance.now());
@@ -411,6 +445,7 @@ export async function readProjection(
   } catch (error) {
     if (!(error instanceof ReadRefusedError)) throw error;
     const lag = error.reason === 'unavailable' ? projection.describeLag(positions) : '';
-    throw new NodeError(READ_ERRORS[error.reason], error.message + (lag && lag + SQL_STALE_HINT), { cause: error });
+    const hint = lag && !projection.describeLag(unproven) ? SQL_STALE_HINT : '';
+    throw new NodeError(READ_ERRORS[error.reason], error.message + lag + hint, { cause: error });
   }
 }

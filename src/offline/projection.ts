@@ -18,7 +18,6 @@ import { Differences } from '../projection/compare/differences';
 import { EmbeddedDatabase } from '../projection/embedded/embedded-database';
 import { EmbeddedFolder } from '../projection/embedded/embedded-folder';
 import { PostgresDatabase } from '../projection/postgres/postgres-database';
-import { ORPHAN_GRACE_MS } from '../projection/protocol';
 import { NamedSchema } from '../projection/schema/named-schema';
 import { schemaOf } from '../projection/schema/union-schema';
 import type { PartitionLogs } from '../projection/source';
@@ -27,6 +26,7 @@ import { databaseOfNode, type NodeConfig } from '../node/config/node-config';
 import { FIRST_GROUP } from '../node/data/data-directory';
 import { StartupError } from '../platform/startup-error';
 import type { NodeIdentity } from '../raft/stable';
+import { untilProjectionIsClosed } from './closed-projection';
 import type { OnProgress } from './finding';
 import { partitionsElsewhere } from './partition-directories';
 import { ProjectionLog } from './projection-log';
@@ -224,13 +224,11 @@ async function compareWithLog(
   return { index, comparedFrom, accounts, transfers: expectedTransferRowCount(reader), ...summaryOf(differences) };
 }
 
-/** Returns the node's database once it is free. The embedded Postgres may still be closing after its node exits. */
+/** Returns the node's database once it is free. */
 async function releasedTarget({ database, dataDir }: ProjectionOptions, nodeName: string): Promise<ProjectionTarget> {
   const target = projectionTarget({ database: databaseOfNode(database, nodeName), dataDir });
-  if (target.kind === 'postgres') return target;
-  const owner = await EmbeddedFolder.waitForRelease(target.dir, ORPHAN_GRACE_MS);
-  if (owner === undefined) return target;
-  throw new StartupError(`process ${owner} still has ${target.dir} open. Repeat the command when it has ended`, 1);
+  if (target.kind === 'embedded') await untilProjectionIsClosed(target.dir);
+  return target;
 }
 
 async function openProjectionDatabase(target: ProjectionTarget): Promise<Database | undefined> {

@@ -4,11 +4,14 @@ import { interruptedCommand } from '../node/data/replacement-marks';
 import { isCopy } from '../platform/cluster-identity';
 import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
+import { PROJECTION_FOLDER } from '../projection/database';
+import { syncTree } from '../projection/embedded/embedded-folder';
 import type { BackupHeader } from '../raft/backup';
 import { DirectorySource } from './directory-source';
 import { directorySwap } from './directory-swap';
 import type { OnFinding, OnProgress } from './finding';
 import { holdingLock, withDirectoryLocks } from './locked-directory';
+import { untilProjectionIsClosed } from './closed-projection';
 import type { LogChoice } from './partition-directories';
 import { createVerifiedDirectory, type RestoreResult } from './restore';
 
@@ -31,8 +34,6 @@ interface RecoveryResult extends RestoreResult {
   readonly keptAs: string;
   readonly logs: readonly LogChoice[];
 }
-
-const PROJECTION_FOLDER = 'projection';
 
 /**
  * Creates a new cluster from the surviving directories after the old cluster has lost its majority. The old files are
@@ -83,7 +84,9 @@ async function otherDirectories(files: FileSystem, directory: string, given: rea
 async function copyProjection(files: FileSystem, from: string, to: string): Promise<void> {
   if (!(await files.exists(join(from, PROJECTION_FOLDER)))) return;
   try {
-    await cp(join(from, PROJECTION_FOLDER), join(to, PROJECTION_FOLDER), { recursive: true });
+    await untilProjectionIsClosed(join(from, PROJECTION_FOLDER));
+    await cp(join(from, PROJECTION_FOLDER), join(to, PROJECTION_FOLDER), { recursive: true, dereference: true });
+    syncTree(join(to, PROJECTION_FOLDER));
   } catch (error) {
     await rm(to, { recursive: true, force: true });
     throw error;

@@ -1,7 +1,9 @@
 import { rm } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
+import { PROJECTION_FOLDER } from '../projection/database';
+import type { RestoredHistory } from '../projection/embedded/history-backup';
 import type { BackupSource } from '../raft/backup';
 import { directorySwap } from './directory-swap';
 import type { Finding, OnProgress } from './finding';
@@ -28,6 +30,8 @@ export interface RestoreOptions {
    * in a rewritten log, a mismatch may mean that the rewriting has changed a closed period.
    */
   readonly keepsWrongSeals?: boolean;
+  /** Restores the embedded Postgres into this folder, once `source` has been read. */
+  readonly restoreHistory?: (dir: string) => Promise<RestoredHistory | undefined>;
   /** Checks the restored directory. If this function throws, the directory is removed. */
   readonly check?: (verified: VerifyReport) => void;
 }
@@ -38,6 +42,8 @@ export interface RestoreResult extends NewDirectory {
   readonly webhooks: readonly RestoredWebhook[];
   /** Describes each seal that does not match the log. Omitted if there are none. */
   readonly wrongSeals?: readonly string[];
+  /** Omitted if the backup has no section for the embedded Postgres. */
+  readonly history?: RestoredHistory;
 }
 
 /**
@@ -78,6 +84,7 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
         onProgress(bytes, expectedBytes, 'copying');
       },
     });
+    const history = await options.restoreHistory?.(join(directory, PROJECTION_FOLDER));
     const deliveries = new RestoredDeliveries(copy);
     const { verified, wrongSeals } = await verifyOrThrow(directory, options, deliveries);
     options.check?.(verified);
@@ -87,6 +94,7 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
       nodeName,
       verified,
       webhooks: deliveries.webhooks,
+      ...(history && { history }),
       ...(wrongSeals.length > 0 && { wrongSeals }),
     };
   } catch (error) {

@@ -126,18 +126,27 @@ export const PLAN_ONCE_SETTINGS = {
 /** Timeout for a statement that scans a whole table or table part, such as creating an index or altering a table. */
 export const FULL_SCAN_TIMEOUT_MS = 24 * 3600 * 1000;
 
+/** The folder of the embedded Postgres in a data directory. */
+export const PROJECTION_FOLDER = 'projection';
+
 /** The database that the projection is written to. */
 export type ProjectionTarget =
   | { readonly kind: 'postgres'; readonly url: string }
-  /**
-   * The embedded Postgres. `dir` is reserved for the projection, and its contents may be deleted and rebuilt from the
-   * log.
-   */
+  /** The embedded Postgres. `dir` is reserved for the projection. */
   | { readonly kind: 'embedded'; readonly dir: string };
 
 /** Thrown if the embedded database has crashed. Its memory may be corrupt, so the process must be restarted. */
 export class DatabaseBrokenError extends Error {
   override readonly name = 'DatabaseBrokenError';
+}
+
+/** Thrown if the files of the embedded database cannot be opened, and another attempt would fail in the same way. */
+export class DamagedDatabaseError extends Error {
+  override readonly name = 'DamagedDatabaseError';
+
+  constructor(dir: string, problem: string, options?: ErrorOptions) {
+    super(`The embedded Postgres in ${dir} is damaged: ${problem}`, options);
+  }
 }
 
 /** Thrown if the server is unreachable or not responding. Uncommitted work is lost. */

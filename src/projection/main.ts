@@ -13,8 +13,8 @@ import { disablePretenuring } from '../platform/tuning/heap-settings';
 import { hasIndexConnection } from './connection-budget';
 import { refuseOriginalsDatabase } from './copy-guard';
 import { type Database, DATABASE_FULL_HINT } from './database';
-import { EmbeddedDatabase } from './embedded/embedded-database';
 import { EmbeddedFolder } from './embedded/embedded-folder';
+import { EmbeddedOpener } from './embedded/embedded-opener';
 import { NodeLink } from './node-link';
 import { HistoryService } from './history/history-service';
 import { EmbeddedHistory } from './history/embedded-history';
@@ -61,37 +61,28 @@ async function main(): Promise<void> {
   });
 
   const config = await link.configuration;
-  if (config.target.kind === 'embedded') {
-    // The process from the node's last run may still be closing the database. If it takes too long, opening fails.
-    await EmbeddedFolder.waitForRelease(config.target.dir, ORPHAN_GRACE_MS, stopController.signal);
-  }
-  if (stopController.signal.aborted) {
-    link.close();
-  } else if (config.target.kind === 'embedded' && !(await EmbeddedFolder.isClean(config.target.dir))) {
-    await (await EmbeddedDatabase.open(config.target.dir)).close();
-    link.requestRestart();
+  const { target } = config;
+  const { signal } = stopController;
+  if (target.kind === 'postgres') {
+    const connect = async (): Promise<Database> =>
+      refuseOriginalsDatabase(await PostgresDatabase.connect(target.url), config.clusterId);
+    const pool = new PostgresPool(target.url, config.readConnections);
+    service = new ServerReadService(pool);
+    const watch = new SqlReaderWatch(pool);
+    link.findSqlReader = (durationMs) => watch.find(durationMs, signal);
+    await projectAll(config, link, { connect, pool }, signal);
   } else {
-    const { target } = config;
-    let connect: Connect;
-    let pool: PostgresPool | undefined;
-    if (target.kind === 'postgres') {
-      connect = async () => refuseOriginalsDatabase(await PostgresDatabase.connect(target.url), config.clusterId);
-      pool = new PostgresPool(target.url, config.readConnections);
-      service = new ServerReadService(pool);
-      const watch = new SqlReaderWatch(pool);
-      link.findSqlReader = (durationMs) => watch.find(durationMs, stopController.signal);
-    } else {
-      const sharedDatabase = new DatabaseMultiplexer(async () => {
-        const database = await EmbeddedDatabase.open(target.dir, link);
-        link.saveRows = () => database.saveRows();
-        return database;
-      });
-      connect = () => sharedDatabase.connect();
+    // The process from the node's last run may still be closing the database. If it takes too long, opening fails.
+    await EmbeddedFolder.waitForRelease(target.dir, ORPHAN_GRACE_MS, signal);
+    const opener = new EmbeddedOpener(target.dir, config.partitions, link, signal);
+    if (!signal.aborted && (await opener.makeClean())) link.requestRestart();
+    else {
+      const sharedDatabase = new DatabaseMultiplexer(() => opener.open());
       service = new EmbeddedReadService(() => sharedDatabase.current);
+      await projectAll(config, link, { connect: () => sharedDatabase.connect(), pool: undefined }, signal);
     }
-    await projectAll(config, link, { connect, pool }, stopController.signal);
-    await service.close();
   }
+  await service?.close();
   if (process.connected) process.disconnect();
 }
 

@@ -74,11 +74,14 @@ export type FromChild =
       readonly group: number;
       readonly fromIndex: number;
       readonly maxBytes: number;
+      readonly isCheck?: boolean | undefined;
     }
   | ({ readonly type: 'readDone'; readonly number: number } & ReadResult)
   | { readonly type: 'readFailed'; readonly number: number; readonly reason: ReadFailure; readonly message: string }
   | { readonly type: 'rowsSaved'; readonly isSaved: boolean }
   | { readonly type: 'sqlReaderWaits' }
+  /** The heartbeat until there is a status, because opening the embedded Postgres can take long. */
+  | { readonly type: 'alive' }
   /** Sent on every status change, and every few seconds as a heartbeat. */
   | { readonly type: 'status'; readonly group: number; readonly status: ProjectionStatus }
   /** The result of a history query as JSON, which is cheaper for the node to decode than a structured clone. */

@@ -2,11 +2,14 @@
  * Rebuilds the whole projection from the log. The new rows are built next to the existing ones, and replace them at the
  * end. On a server, the tables themselves stay, because other people's objects depend on them.
  */
-import { mkdir, rename, rm } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { rm } from 'node:fs/promises';
+import { join } from 'node:path';
 import { DatabaseError } from 'pg';
 import { type Checkpoint, type ProjectorIdentity, readCheckpoint, tryLock } from './checkpoint';
 import { type Database, FULL_SCAN_TIMEOUT_MS, type ProjectionTarget, type Queries } from './database';
 import { EmbeddedDatabase } from './embedded/embedded-database';
+import { EmbeddedFolder, SET_ASIDE_FOLDER } from './embedded/embedded-folder';
 import { PostgresDatabase } from './postgres/postgres-database';
 import { createMissingObjects } from './replacement/missing-objects';
 import { replaceRows } from './replacement/replace-rows';
@@ -48,6 +51,8 @@ export interface RebuildResult {
   readonly offset: number;
   /** Says that rows were removed because they were newer than the log. */
   readonly warning?: string;
+  /** The folder in which the old rows of an embedded Postgres are kept. */
+  readonly setAside?: string;
 }
 
 /** Thrown if the rebuild stops for a reason that the operator can fix. Unless the message says so, no row was changed. */
@@ -176,8 +181,7 @@ function totalOf(results: readonly RebuildResult[]): RebuildResult {
 }
 
 async function rebuildFolder(options: RebuildOptions, dir: string): Promise<RebuildResult> {
-  const newDir = `${dir}.rebuild`;
-  const oldDir = `${dir}.before`;
+  const newDir = join(dir, 'rebuild');
   await rm(newDir, { recursive: true, force: true });
   const database = await EmbeddedDatabase.open(newDir);
   const schemas = schemasOf(options);
@@ -190,13 +194,13 @@ async function rebuildFolder(options: RebuildOptions, dir: string): Promise<Rebu
   } finally {
     await database.close();
   }
-  // A crash between the two renames leaves no directory. In that case the node rebuilds the projection from the log.
-  await rm(oldDir, { recursive: true, force: true });
-  await mkdir(dir, { recursive: true });
-  await rename(dir, oldDir);
-  await rename(newDir, dir);
-  await rm(oldDir, { recursive: true, force: true });
-  return totalOf(results);
+  if (!(await EmbeddedFolder.isClean(newDir)))
+    throw new RebuildRefusedError('The new embedded Postgres could not be closed. Check that the disk has room.');
+  // The old rows may be newer than this log, or belong to another cluster. A damaged database could not say so.
+  await EmbeddedFolder.setAside(dir, newDir);
+  await rm(newDir, { recursive: true });
+  const setAside = join(dir, SET_ASIDE_FOLDER);
+  return { ...totalOf(results), ...(existsSync(setAside) && { setAside }) };
 }
 
 /** Fills an empty schema. The whole log is available, so each table part is loaded first and indexed afterwards. */

@@ -22,13 +22,21 @@ export class SavedRows {
   release(partition: number, index: number): number {
     // No checkpoint can replace entries that were never projected.
     if (index > (this.statuses.get(partition)?.checkpointIndex ?? 0)) return index;
-    const savedIndex = this.saved.get(partition)?.checkpointIndex ?? 0;
-    if (index <= savedIndex) return index;
+    return this.covers(partition, index) ? index : this.savedIndex(partition);
+  }
+
+  /** Whether the rows up to `index` survive a crash. If they do not, this asks for a checkpoint. */
+  covers(partition: number, index: number): boolean {
+    if (index <= this.savedIndex(partition)) return true;
     if (!this.requested) {
       this.requested = new Map(this.statuses);
       this.request();
     }
-    return savedIndex;
+    return false;
+  }
+
+  private savedIndex(partition: number): number {
+    return this.saved.get(partition)?.checkpointIndex ?? 0;
   }
 
   onAnswer(isSaved: boolean): void {

@@ -3,8 +3,11 @@ import { type FetchResult, type FetchSource } from '../log/fetched-batches';
 
 /** The logs of all ledger partitions. */
 export interface PartitionLogs {
-  /** Like {@link FetchSource.fetch}, for the log of one partition. */
-  fetch(fromIndex: number, maxBytes: number, partition: number): Promise<FetchResult>;
+  /**
+   * Like {@link FetchSource.fetch}, for the log of one partition.
+   * @param isCheck whether `fromIndex` says nothing about where the rows end
+   */
+  fetch(fromIndex: number, maxBytes: number, partition: number, isCheck?: boolean): Promise<FetchResult>;
 }
 
 export function sourceOf(logs: PartitionLogs, partition: number): FetchSource {

@@ -1,13 +1,13 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { LedgerClient } from '../../src/client';
-import { fillLog, SHORT_RETENTION, TIMEOUT_MS } from '../archive/restored-node';
+import { fillLog, SHORT_RETENTION, TIMEOUT_MS, withNode } from '../archive/restored-node';
 import { runCommand } from '../cli/node-command';
 import { ClusterProcess } from '../support/cluster-process';
-import { eventually } from '../support/until';
+import { eventually, until } from '../support/until';
 
 test(
-  'the embedded Postgres keeps the history of a trimmed log when it is killed with its node',
+  'the embedded Postgres keeps the history of a trimmed log when it is killed with its node, and in backups',
   async () => {
     const cluster = await ClusterProcess.start({ nodes: 1, database: 'embedded', flags: SHORT_RETENTION });
     const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
@@ -29,14 +29,54 @@ test(
       await cluster.restart(0);
       expect((await pay('after')).result).toBe('ok');
       await untilListed(2);
-      const backup = `${cluster.node(0).dataDir}.backup`;
-      await runCommand(['backup', '--addr', cluster.addresses.join(), '--to', backup]);
-      const { stdout } = await runCommand(['restore', '--copy', '--from', backup, '--data-dir', `${backup}.copy`]);
-      expect(stdout).toMatch(/the original's --archive-url\n.*--database-url off/);
+      const { dataDir } = cluster.node(0);
+      const online = await runCommand(['backup', '--addr', cluster.addresses.join(), '--to', `${dataDir}.backup`]);
+      expect(online).toMatchObject({ code: 0, stdout: expect.stringContaining('and the embedded Postgres') });
+      await checkBackup(dirname(dataDir), `${dataDir}.backup`);
     } finally {
       await client.close();
       await cluster.close();
     }
   },
-  3 * TIMEOUT_MS,
+  5 * TIMEOUT_MS,
 );
+
+async function checkBackup(folder: string, backup: string): Promise<void> {
+  const restoreAndList = async (from: string, name: string, flags: string[]): Promise<void> => {
+    const { stdout } = await runCommand([
+      'restore',
+      ...flags,
+      '--from',
+      from,
+      '--data-dir',
+      join(folder, name),
+      '--node-name',
+      name,
+    ]);
+    expect(stdout).toContain('the embedded Postgres was restored');
+    await withNode(folder, name, [], async (client) => {
+      expect((await client.listTransfers()).transfers.map(({ id }) => id).sort()).toEqual(['after', 'before']);
+    });
+  };
+  await restoreAndList(backup, 'copy', ['--copy']);
+  const offline = join(folder, 'offline.backup');
+  expect(await runCommand(['backup', '--data-dir', join(folder, 'copy'), '--to', offline])).toMatchObject({ code: 0 });
+  await restoreAndList(offline, 'second', []);
+
+  rmSync(join(folder, 'second', 'projection'), { recursive: true });
+  await withNode(folder, 'second', [], async (client) => {
+    const stale = { consistency: 'stale', timeoutMs: 3_000 } as const;
+    const reads = [
+      () => client.listTransfers({ account: 'b', ...stale }),
+      () => client.sql('SELECT * FROM transfers', stale),
+    ];
+    for (const read of reads) {
+      const failureOf = () => read().then(() => 'an answer', String);
+      await until('the read names the cause', async () => {
+        const failure = await failureOf();
+        expect(failure).not.toMatch(/^an answer$|level stale/);
+        return failure.includes('has the log from index 1');
+      });
+    }
+  });
+}

@@ -31,13 +31,13 @@ function report(seconds: number, index: number, why = ''): void {
 
 const ask = (index = LAST_INDEX, timeoutMs = 5_000) => projection.queryHistory(QUERY, { index, offset: -1 }, timeoutMs);
 
-function create(partitions: number): void {
+function create(partitions: number, firstIndex = 1): void {
   Process.prototype.queryHistory.mockResolvedValue(ANSWER);
   machine = { nextOffset: LAST_INDEX * RECORDS_PER_ENTRY };
   projection = new NodeProjection({
     config: { database: { kind: 'embedded' }, dataDir: 'unused' },
     data: { partitions },
-    group: () => ({ machine, unread: { setReader: jest.fn() } }),
+    group: () => ({ machine, log: { firstIndex }, unread: { setReader: jest.fn() } }),
     events: { info: jest.fn(), warn: jest.fn() },
   } as unknown as ConstructorParameters<typeof NodeProjection>[0]);
 }
@@ -101,6 +101,20 @@ test('a stalled projection refuses reads until it advances, and a pause is no st
   await projection.stop();
 });
 
+test.each([
+  ['the log was trimmed', 0, 50],
+  ['the connection is lost', 60, 50],
+  [STANDBY_REASON, 10, 50],
+  [STANDBY_REASON, 60, 0],
+  ['', 10, 0],
+])('a stale read needs the rows of a trimmed log, unless they are on their way (%p, %i)', async (why, at, index) => {
+  create(1, 51);
+  report(0, at, why);
+  await ask(0);
+  expect(Process.prototype.queryHistory.mock.lastCall![1]).toEqual({ index, offset: -1 });
+  expect(projection.unprovenPositions()).toEqual(index > 0 ? [{ group: 0, index }] : []);
+});
+
 describe('retention keeps the entries that have no rows yet, beyond any limit', () => {
   const trimmed = new TrimmedLogError('trimmed', { index: 50 } as TrimmedStart);
   const fetch = jest.fn();
@@ -142,7 +156,9 @@ describe('retention keeps the entries that have no rows yet, beyond any limit', 
     expect(unread.isOnlyCopy(51)).toBe(false);
     report(1, 10, 'the log was trimmed');
     const { source } = Process.mock.lastCall![0];
-    fetch.mockRejectedValueOnce(trimmed);
+    fetch.mockRejectedValueOnce(trimmed).mockRejectedValueOnce(trimmed);
+    await expect(source.fetch(1, 1, 0, true)).rejects.toBe(trimmed);
+    expect(unread.isOnlyCopy(51)).toBe(true);
     await expect(source.fetch(11, 1, 0)).rejects.toBe(trimmed);
     expect(unread.isOnlyCopy(51)).toBe(false);
     await source.fetch(11, 1, 0);

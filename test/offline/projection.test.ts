@@ -166,7 +166,7 @@ describe('the rows of a stopped node', () => {
       const dataDir = written.copy();
       expect(await checkProjection(options(dataDir))).toBeUndefined();
       const { index } = await rebuildProjection(options(dataDir));
-      expect(existsSync(join(dataDir, 'projection.rebuild'))).toBe(false);
+      expect(existsSync(join(dataDir, 'projection', 'rebuild'))).toBe(false);
 
       // The folder looks like this while the process of a stopped node is still closing it.
       const [clean, lock] = ['clean', 'lock'].map((name) => join(dataDir, 'projection', name)) as [string, string];

@@ -41,10 +41,9 @@ test('under the file rules of Windows a node starts twice, keeps its transfers a
 
 test('under the file rules of Windows the folder of the embedded Postgres is closed cleanly', async () => {
   const script = `
-    const { mkdirSync, writeFileSync } = require('node:fs');
+    const { writeFileSync } = require('node:fs');
     const { EmbeddedFolder } = require('../../dist/projection/embedded/embedded-folder.js');
     EmbeddedFolder.open(process.argv[1]).then(async (folder) => {
-      mkdirSync(folder.dataDir);
       writeFileSync(folder.dataDir + '/table', 'rows');
       folder.closeCleanly();
       console.log(await EmbeddedFolder.isClean(process.argv[1]));

@@ -1,16 +1,17 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { EmbeddedDatabase } from '../../src/projection/embedded/embedded-database';
 import { EmbeddedFolder } from '../../src/projection/embedded/embedded-folder';
+import { writePostgresFiles } from './postgres-files';
 
 describe('the folder of the embedded Postgres', () => {
   let dir: string;
   const kept = () => join(dir, 'data', 'kept');
-  const fill = () => {
-    mkdirSync(join(dir, 'data', 'deeper'), { recursive: true });
+  const fill = (isShutDown = true) => {
+    writePostgresFiles(join(dir, 'data'), isShutDown);
     writeFileSync(kept(), 'something');
   };
 
@@ -30,23 +31,34 @@ describe('the folder of the embedded Postgres', () => {
     expect(readFileSync(kept(), 'utf8')).toBe('something');
   });
 
-  test('starts empty after the database has failed, even during opening', async () => {
+  test('starts empty only if its creation was interrupted', async () => {
     const folder = await EmbeddedFolder.open(dir);
     fill();
-    await folder.leaveDirty();
+    folder.release();
     const again = await EmbeddedFolder.open(dir);
     expect(existsSync(kept())).toBe(false);
     fill();
     again.closeCleanly();
-    await (await EmbeddedFolder.open(dir)).leaveDirty();
-    await (await EmbeddedFolder.open(dir)).leaveDirty();
-    expect(existsSync(kept())).toBe(false);
+    for (let i = 0; i < 2; i++) (await EmbeddedFolder.open(dir)).release();
+    expect(existsSync(kept())).toBe(true);
   });
 
-  test('ignores the marker of another layout', async () => {
+  test.each([true, false])(
+    'keeps data that was not shut down and has no checkpoint (marked clean: %p)',
+    async (isMarked) => {
+      fill(false);
+      if (isMarked) writeFileSync(join(dir, 'clean'), 'closed cleanly, layout 1\n');
+      for (let i = 0; i < 2; i++)
+        await expect(EmbeddedFolder.open(dir)).rejects.toThrow('is damaged: it was not shut down');
+      expect(existsSync(kept())).toBe(true);
+    },
+  );
+
+  test('does not fill a lost file of its checkpoint with zeros', async () => {
     fill();
-    writeFileSync(join(dir, 'clean'), 'closed cleanly, layout 0\n');
-    await (await EmbeddedFolder.open(dir)).leaveDirty();
+    (await EmbeddedFolder.open(dir)).release();
+    rmSync(kept());
+    await expect(EmbeddedFolder.open(dir)).rejects.toThrow('its last checkpoint cannot be restored');
     expect(existsSync(kept())).toBe(false);
   });
 
@@ -60,28 +72,25 @@ describe('the folder of the embedded Postgres', () => {
       holder.kill('SIGKILL');
       await once(holder, 'close');
     }
-    await (await EmbeddedFolder.open(dir)).leaveDirty();
+    (await EmbeddedFolder.open(dir)).release();
   });
 
   test('a lock is stale if it is empty or its pid has been reused', async () => {
     const [stale, never] = [`${process.ppid} 1\n`, ''];
     for (const text of process.platform === 'linux' ? [stale, never] : [never]) {
       writeFileSync(join(dir, 'lock'), text);
-      await (await EmbeddedFolder.open(dir)).leaveDirty();
+      (await EmbeddedFolder.open(dir)).release();
     }
     expect(existsSync(join(dir, 'lock'))).toBe(false);
   });
 
-  test('holds a database that starts empty without a clean close or a checkpoint', async () => {
+  test('keeps the rows of a database that was shut down, also without the marker', async () => {
     const first = await EmbeddedDatabase.open(dir);
     await first.script('CREATE SCHEMA ledger; CREATE UNLOGGED TABLE ledger.kept AS SELECT 42 AS n');
     await first.close();
+    rmSync(join(dir, 'clean'));
     const second = await EmbeddedDatabase.open(dir);
     expect((await second.query('SELECT n FROM ledger.kept')).rows).toEqual([{ n: '42' }]);
     await second.close();
-    rmSync(join(dir, 'clean'));
-    const third = await EmbeddedDatabase.open(dir);
-    expect((await third.query(`SELECT to_regclass('ledger.kept')::text AS kept`)).rows).toEqual([{ kept: null }]);
-    await third.close();
   });
 });

@@ -2,11 +2,13 @@ import { type Command, Option } from 'commander';
 import { formatAddress } from '../../discovery/address';
 import { NodeFiles } from '../../platform/node-files';
 import { OptionError, parseAddress } from '../../node/config/units';
+import { historyOfDirectory } from '../../offline/closed-projection';
 import { DirectorySource } from '../../offline/directory-source';
 import { withDirectoryLocks } from '../../offline/locked-directory';
-import { type BackupHeader, writeBackup } from '../../raft/backup';
+import { StartupError } from '../../platform/startup-error';
+import { writeGroup } from '../../raft/backup';
 import { addCredentialOptions, type ConnectOptions } from '../ledger/connect';
-import { STDIO_PATH, writeBackupToTarget } from './backup-file';
+import { type BackupSummary, STDIO_PATH, writeBackupToTarget } from './backup-file';
 import { onlineBackup } from './online-backup';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 import { bytesText } from './progress-bar';
@@ -46,7 +48,7 @@ async function backup(options: BackupOptions): Promise<void> {
     }
   };
   const header = await save(options, printer, withProgress, (bytes) => (expectedTotalBytes = bytes));
-  const { clusterId, nodeName, lastIndex, nextOffset, snapshot } = header;
+  const { clusterId, nodeName, lastIndex, nextOffset, snapshot, history } = header;
   printer.print(
     {
       type: 'summary',
@@ -57,7 +59,12 @@ async function backup(options: BackupOptions): Promise<void> {
       firstIndex: header.before.index + 1,
     },
     `saved node ${nodeName} of cluster ${clusterId}: entries ${header.before.index + 1} to ${lastIndex}, next offset ${nextOffset}, ` +
-      `${snapshot ? `with a snapshot at entry ${snapshot.index}` : 'no snapshot'}; ${bytesText(doneBytes)}`,
+      `${snapshot ? `with a snapshot at entry ${snapshot.index}` : 'no snapshot'}${history?.hasFiles ? ', and the embedded Postgres' : ''}; ${bytesText(doneBytes)}`,
+  );
+  if (history?.problem === undefined) return;
+  throw new StartupError(
+    `backup: the backup has the ledger, but may lack the history of the trimmed log. ${history.problem} Keep the file, and make another backup on a node whose projection runs`,
+    1,
   );
 }
 
@@ -66,7 +73,7 @@ async function save(
   printer: Printer,
   withProgress: (bytes: AsyncIterable<Buffer>) => AsyncIterable<Buffer>,
   onExpected: (bytes: number) => void,
-): Promise<BackupHeader> {
+): Promise<BackupSummary> {
   if (addr !== undefined) {
     const bytes = onlineBackup(formatAddress(parseAddress(addr)), onExpected, credentials);
     return writeBackupToTarget(to, withProgress(bytes));
@@ -82,6 +89,16 @@ async function save(
       partitionsFrom,
     );
     onExpected(source.expectedBytes);
-    return writeBackupToTarget(to, withProgress(writeBackup(source)));
+    return writeBackupToTarget(to, withProgress(directoryBytes(source, dataDir)));
   });
+}
+
+async function* directoryBytes(first: DirectorySource, dataDir: string): AsyncGenerator<Buffer, void, undefined> {
+  let isTrimmed = false;
+  for (let source: DirectorySource | undefined = first; source; source = await source.next()) {
+    const { group, before } = source.header;
+    isTrimmed ||= before.index > 0 && group < Math.max(1, first.header.partitions);
+    yield* writeGroup(source);
+  }
+  if (isTrimmed) yield* historyOfDirectory(dataDir);
 }

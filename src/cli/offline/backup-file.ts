@@ -8,7 +8,8 @@ import { type RestoreOptions } from '../../offline/restore';
 import { NodeFiles } from '../../platform/node-files';
 import { reasonOf } from '../../platform/error-text';
 import { StartupError } from '../../platform/startup-error';
-import { BackupReader, type BackupHeader } from '../../raft/backup';
+import { type RestoredHistory, restoreHistory } from '../../projection/embedded/history-backup';
+import { BackupReader, type BackupHeader, readHistory } from '../../raft/backup';
 import { BackupError } from '../../raft/backup/backup-format';
 import { type Printer } from './printer';
 
@@ -19,10 +20,15 @@ const READ_CHUNK_BYTES = 1024 * 1024;
 /** The file mode of a backup. Only the owner can read the file, because a backup contains all transfers. */
 const FILE_MODE = 0o600;
 
+export interface BackupSummary extends BackupHeader {
+  /** Omitted if the backup has no section for the embedded Postgres. */
+  readonly history?: RestoredHistory;
+}
+
 /**
  * Writes a backup to stdout or to a file. The file is renamed to its final name only once it is complete and durable.
  */
-export async function writeBackupToTarget(target: string, bytes: AsyncIterable<Buffer>): Promise<BackupHeader> {
+export async function writeBackupToTarget(target: string, bytes: AsyncIterable<Buffer>): Promise<BackupSummary> {
   if (target === STDIO_PATH) return writeToStdout(bytes);
   await requireNewFile(target);
   // Two backups that overlap, such as those of a scheduled job, must not write into one file.
@@ -59,7 +65,7 @@ async function requireNewFile(target: string): Promise<void> {
  * Writes a backup to stdout. If the reading program closes the pipe early, the backup is incomplete, so this command
  * must fail. Other commands exit with status 0 when the pipe is closed.
  */
-async function writeToStdout(bytes: AsyncIterable<Buffer>): Promise<BackupHeader> {
+async function writeToStdout(bytes: AsyncIterable<Buffer>): Promise<BackupSummary> {
   const onError = ({ code }: NodeJS.ErrnoException): void => {
     if (code !== 'EPIPE') return;
     process.stderr.write(
@@ -90,7 +96,7 @@ export function unreadableBackupError(source: string, error: unknown): StartupEr
 }
 
 /** Parses the backup while writing it, to verify that it can be restored. */
-function writeAndVerify(bytes: AsyncIterable<Buffer>, write: (piece: Buffer) => Promise<void>): Promise<BackupHeader> {
+function writeAndVerify(bytes: AsyncIterable<Buffer>, write: (piece: Buffer) => Promise<void>): Promise<BackupSummary> {
   return readToEnd(tee(bytes, write));
 }
 
@@ -98,7 +104,7 @@ function writeAndVerify(bytes: AsyncIterable<Buffer>, write: (piece: Buffer) => 
  * Checks all checksums of a backup file.
  * @throws BackupError if it is damaged or incomplete
  */
-export async function checkBackupFile(path: string, printer: Printer): Promise<BackupHeader> {
+export async function checkBackupFile(path: string, printer: Printer): Promise<BackupSummary> {
   const totalBytes = await sizeOf(path);
   let doneBytes = 0;
   return readToEnd(
@@ -106,13 +112,14 @@ export async function checkBackupFile(path: string, printer: Printer): Promise<B
   );
 }
 
-async function readToEnd(bytes: AsyncIterable<Buffer>): Promise<BackupHeader> {
+async function readToEnd(bytes: AsyncIterable<Buffer>): Promise<BackupSummary> {
   const first = await BackupReader.open(bytes);
   for (let reader: BackupReader | undefined = first; reader; reader = await reader.next()) {
     for await (const piece of reader.snapshot()) void piece;
     for await (const entries of reader.entries()) void entries;
   }
-  return first.header;
+  const history = await readHistory(first.bytes);
+  return { ...first.header, ...(history && { history }) };
 }
 
 async function* tee(
@@ -137,20 +144,23 @@ async function writeOut(stream: Writable, piece: Buffer): Promise<void> {
 export async function withBackup(
   { from, dataDir, nodeName }: { readonly from: string; readonly dataDir: string; readonly nodeName?: string },
   printer: Printer,
-  work: (options: RestoreOptions) => Promise<void>,
+  work: (options: RestoreOptions, restoreHistory: NonNullable<RestoreOptions['restoreHistory']>) => Promise<void>,
 ): Promise<void> {
   const expectedBytes = from === STDIO_PATH ? 0 : await sizeOf(from);
   try {
     const source = await BackupReader.open(backupBytes(from));
     const name = nodeName ?? source.header.nodeName;
-    await work({
-      source,
-      dataDir,
-      expectedBytes,
-      files: new NodeFiles(),
-      nodeName: name,
-      onProgress: printer.progress,
-    });
+    await work(
+      {
+        source,
+        dataDir,
+        expectedBytes,
+        files: new NodeFiles(),
+        nodeName: name,
+        onProgress: printer.progress,
+      },
+      (dir) => restoreHistory(source.bytes, dir),
+    );
   } catch (error) {
     if (error instanceof BackupError) throw new StartupError(`${from}: ${error.message}`, 1);
     throw error;

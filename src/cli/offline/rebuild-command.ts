@@ -49,12 +49,13 @@ async function run({ dataDir, databaseUrl, ...output }: RebuildOptions, archive?
     ),
   );
   const seconds = (performance.now() - startedAt) / 1000;
-  const { index, offset, records, warning } = rebuildResult;
+  const { index, offset, records, warning, setAside } = rebuildResult;
   printer.end();
   if (warning !== undefined) process.stderr.write(`Warning: ${warning}\n`);
   if (advice !== undefined) process.stderr.write(`Warning: The rows are in a new embedded Postgres. ${advice}\n`);
   printer.print(
     { type: 'summary', index, offset, records, seconds: Number(seconds.toFixed(3)) },
-    `${records} records in ${seconds.toFixed(1)} s; the rows reflect entry ${index}, offset ${offset}`,
+    `${records} records in ${seconds.toFixed(1)} s; the rows reflect entry ${index}, offset ${offset}` +
+      (setAside === undefined ? '' : `\nthe old rows are in ${setAside}; delete it when you have checked the new ones`),
   );
 }

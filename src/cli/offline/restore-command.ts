@@ -52,9 +52,9 @@ async function restoreBackup(options: RestoreOptions): Promise<void> {
       'restore: --until, --accept-loss, --cluster and --archive-key-file need an archive; a backup is restored whole',
     );
   }
-  await withBackup(options, printer, async (backup) => {
+  await withBackup(options, printer, async (backup, restoreHistory) => {
     const { clusterId, nodeName } = backup.source.header;
-    const restored = await restore({ ...backup, copy: options.copy, keepsWrongSeals: true });
+    const restored = await restore({ ...backup, restoreHistory, copy: options.copy, keepsWrongSeals: true });
     printer.print(
       { type: 'summary', dataDir, oldClusterId: clusterId, ...restored },
       [
@@ -76,10 +76,13 @@ export function describeWebhooks(webhooks: RestoreResult['webhooks']): string[] 
 }
 
 /** An empty database cannot be filled from a trimmed log, and a copy may not use the original's database. */
-function olderHistoryLines({ clusterId, verified }: RestoreResult): string[] {
+function olderHistoryLines({ clusterId, verified, history }: RestoreResult): string[] {
+  if (history?.hasFiles && history.problem === undefined)
+    return ['the embedded Postgres was restored, with the history of the trimmed log'];
   if (verified.firstIndex <= 1 && !verified.groups?.some(({ firstIndex }) => firstIndex > 1)) return [];
   const flags = isCopy(clusterId) ? '--archive-url' : '--archive-url or --database-url';
   return [
+    ...(history ? [`the backup may lack history: ${history.problem}`] : []),
     `retention has deleted the start of a log: for history and reports, also give every node the original's ${flags}`,
     'if there is none and the projection stays paused, use --database-url off, with which payments and balances still work',
   ];

@@ -14,8 +14,6 @@ import { NodeCluster, type NodeClusterOptions } from './node-cluster';
 import { ServingState, type ServingStateOptions, stoppingError } from './serving-state';
 
 interface NodeBackendOptions extends ServingStateOptions, NodeClusterOptions {
-  /** Returns undefined if there is no projection. */
-  readonly projection?: () => NodeProjection | undefined;
   readonly dryRuns?: Partial<DryRunOptions> | undefined;
   readonly memoryShortage?: Ledger['memoryShortage'];
   readonly webhookTargets?: TargetRules;

@@ -13,9 +13,12 @@ import { waitAtMost } from '../../platform/waiting';
 import { backupOfNode } from '../groups/node-backup';
 import { hasReached, partitionTarget } from '../groups/partition-target';
 import type { ClusterHealth } from '../health/cluster-health';
+import type { NodeProjection } from '../projection';
 import type { MemberParts, ServingState } from './serving-state';
 
 export interface NodeClusterOptions {
+  /** Returns undefined if there is no projection. */
+  readonly projection?: () => NodeProjection | undefined;
   readonly maxRulesVersion?: number | undefined;
   readonly metricsText: Cluster['metricsText'];
   /** Returns the node's signing key, or undefined until the key is loaded. */
@@ -185,6 +188,7 @@ export class NodeCluster implements Cluster {
           ...this.state.otherPartitions().map((number) => ({ backup: this.backupOf(number, timeoutMs) })),
         ],
         get: (group) => others?.get(group),
+        history: async () => this.options.projection?.()?.historyForBackup(),
         remoteBackup: (group, remainingMs) =>
           others?.backupElsewhere(group, remainingMs) ?? Promise.reject(groupNotFound(group)),
       },

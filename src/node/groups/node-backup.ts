@@ -20,6 +20,8 @@ interface NodeToBackUp {
   readonly get: (group: number) => Pick<GroupRuntime, 'backup'> | undefined;
   /** Gets the backup of a group from another node. Rejects with NodeError. */
   readonly remoteBackup: (group: number, timeoutMs: number) => Promise<RunningBackup>;
+  /** Starts the copy of the rows that the logs cannot rebuild, if the node has such rows. */
+  readonly history?: () => Promise<RunningBackup | undefined>;
 }
 
 /**
@@ -28,11 +30,8 @@ interface NodeToBackUp {
  */
 export async function backupOfNode(node: NodeToBackUp, timeoutMs: number): Promise<RunningBackup> {
   const { ledger } = node;
-  const partitions = await ledgerBackups(
-    ledger.map(({ backup }) => backup),
-    timeoutMs,
-  );
-  const runningBackups = new Set(partitions);
+  const { partitions, history } = await ledgerBackups(node, timeoutMs);
+  const runningBackups = new Set([...partitions, ...(history ? [history] : [])]);
   const close = async (item: RunningBackup): Promise<void> => {
     if (runningBackups.delete(item)) await item.close();
   };
@@ -49,9 +48,10 @@ export async function backupOfNode(node: NodeToBackUp, timeoutMs: number): Promi
       yield* stream.bytes;
       await close(stream);
     }
+    if (history) yield* history.bytes;
   }
   const localStreamBytes = streams.flatMap((group) => node.get(group)?.backup.logBytes ?? 0);
-  const expectedBytes = [...partitions.map((item) => item.expectedBytes), ...localStreamBytes].reduce(
+  const expectedBytes = [...Array.from(runningBackups, (item) => item.expectedBytes), ...localStreamBytes].reduce(
     (a, b) => a + b,
     0,
   );
@@ -95,21 +95,23 @@ async function streamBackup(
 
 /** Starts one backup per partition. The end positions of these backups form a consistent cut. */
 async function ledgerBackups(
-  partitions: readonly Pick<GroupBackup, 'prepare'>[],
+  node: NodeToBackUp,
   timeoutMs: number,
-): Promise<readonly RunningBackup[]> {
+): Promise<{ partitions: readonly RunningBackup[]; history: RunningBackup | undefined }> {
+  let history: RunningBackup | undefined;
   const preparedBackups: PreparedBackup[] = [];
   const currentEnds = (): Promise<PartitionEnd[]> => Promise.all(preparedBackups.map((item) => item.end(timeoutMs)));
   try {
-    for (const partition of partitions) preparedBackups.push(await partition.prepare());
+    for (const { backup } of node.ledger) preparedBackups.push(await backup.prepare());
+    history = await node.history?.();
     const acknowledgedEnds = await currentEnds();
     const ends =
-      partitions.length === 1
+      node.ledger.length === 1
         ? acknowledgedEnds
         : await findConsistentEnds(preparedBackups, acknowledgedEnds, await currentEnds());
-    return preparedBackups.map((item, partition) => item.run(ends[partition] as PartitionEnd));
+    return { partitions: preparedBackups.map((item, partition) => item.run(ends[partition] as PartitionEnd)), history };
   } catch (error) {
-    await Promise.all(preparedBackups.map((item) => item.close()));
+    await Promise.all([...preparedBackups.map((item) => item.close()), history?.close()]);
     throw error;
   }
 }

@@ -1,7 +1,11 @@
 /** Everything that depends on the internals of PGlite: the variables, memory and files of its Postgres backend. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { errorCode } from '../../platform/error-text';
 import type { Extension, PGlite } from '@electric-sql/pglite' with { 'resolution-mode': 'import' };
+
+/** The major version of the Postgres in PGlite. Before you change it, write a migration for existing folders. */
+export const POSTGRES_VERSION = '18';
 
 const WASM_PAGE_BYTES = 64 * 1024;
 /**
@@ -13,7 +17,12 @@ const STATE_SHUT_DOWN = 1;
 
 /** Global variables of Postgres (miscadmin.h). The module exports the address of each variable. */
 type PostgresVariable =
-  'InterruptPending' | 'QueryCancelPending' | 'InterruptHoldoffCount' | 'CritSectionCount' | 'MyLatch';
+  | 'InterruptPending'
+  | 'QueryCancelPending'
+  | 'InterruptHoldoffCount'
+  | 'CritSectionCount'
+  | 'MyLatch'
+  | 'IsUnderPostmaster';
 
 interface GrowableMemory {
   readonly buffer: ArrayBuffer;
@@ -45,7 +54,7 @@ export class MemoryLimit {
 interface HostFileSystem {
   realPath(node: object): string;
   /** Turns an error of the host into one that Postgres sees. */
-  tryFSOperation(operation: () => void): void;
+  tryFSOperation: <T>(operation: () => T) => T;
   readonly node_ops: {
     readdir: (node: object) => string[];
     setattr: (node: object, attributes: { readonly size?: number }) => void;
@@ -97,6 +106,43 @@ export const KEEP_UNLOGGED_TABLES: Extension = beforeStart('unlogged tables', ({
   operations.readdir = (node) => readdir(node).filter((name) => !/^\d+_init$/.test(name));
 });
 
+/** These errors describe the files, and not the state of the machine. */
+const ERRORS_OF_FILES = ['ENOENT', 'EEXIST', 'ENOTEMPTY', 'ENOTDIR', 'EISDIR', 'EINVAL'];
+
+/** Finds out why a start has failed, because PGlite throws the same error for every cause. */
+export class StartWatch {
+  /** The first fatal error that Postgres has printed. */
+  fatalMessage: string | undefined;
+  /** The first error of the operating system that can pass, such as a full disk. */
+  hostError: unknown;
+
+  readonly onStderr = (line: string): boolean => {
+    this.fatalMessage ??= /\b(?:FATAL|PANIC): +(.*)/.exec(line)?.[1];
+    return false;
+  };
+
+  readonly extension: Extension = beforeStart('start watch', ({ FS }) => {
+    const host = FS.filesystems.NODEFS;
+    const { tryFSOperation } = host;
+    host.tryFSOperation = (operation) =>
+      tryFSOperation(() => {
+        try {
+          return operation();
+        } catch (error) {
+          const code = errorCode(error);
+          if (code !== undefined && !ERRORS_OF_FILES.includes(code)) this.hostError ??= error;
+          throw error;
+        }
+      });
+  });
+
+  /** Whether Postgres has refused its files although it lacked nothing. */
+  get blamesFiles(): boolean {
+    const { fatalMessage, hostError } = this;
+    return fatalMessage !== undefined && hostError === undefined && !/memory|No space/i.test(fatalMessage);
+  }
+}
+
 function beforeStart(name: string, install: PreRunHook): Extension {
   return {
     name,
@@ -125,7 +171,9 @@ export async function writeAllPages(pglite: PGlite): Promise<void> {
 
 /** Whether Postgres has recorded a clean shutdown. Otherwise its unlogged tables may be incomplete. */
 export function isShutDown(dataDir: string): boolean {
-  return readFileSync(join(dataDir, 'global', 'pg_control')).readInt32LE(CONTROL_FILE_STATE_AT) === STATE_SHUT_DOWN;
+  const path = join(dataDir, 'global', 'pg_control');
+  if ((statSync(path, { throwIfNoEntry: false })?.size ?? 0) < CONTROL_FILE_STATE_AT + 4) return false;
+  return readFileSync(path).readInt32LE(CONTROL_FILE_STATE_AT) === STATE_SHUT_DOWN;
 }
 
 /**
@@ -165,6 +213,21 @@ export class EmbeddedBackend {
     this.pglite.Module._pgl_setPGliteActive(0);
     this.pglite.Module._pgl_run_atexit_funcs();
     return isShutDown(this.dataDir);
+  }
+
+  /**
+   * Lets `work` use the last three million transaction ids, which Postgres reserves for repairs in single-user mode
+   * (GetNewTransactionId in access/transam/varsup.c). PGlite runs in that mode, but pretends to have a postmaster.
+   */
+  async withReservedIds(work: () => Promise<void>): Promise<void> {
+    const address = this.addressOf('IsUnderPostmaster');
+    const before = this.memory().getUint8(address);
+    this.memory().setUint8(address, 0);
+    try {
+      await work();
+    } finally {
+      this.memory().setUint8(address, before);
+    }
   }
 
   private addressOf(variable: PostgresVariable): number {

@@ -4,10 +4,12 @@ import { join } from 'node:path';
 import type { PGlite, Results, Transaction as PGliteTransaction } from '@electric-sql/pglite' with {
   'resolution-mode': 'import',
 };
+import { messageOf } from '../../platform/error-text';
 import {
   type BoundedStatement,
   type BoundedTable,
   copyStatement,
+  DamagedDatabaseError,
   type Database,
   DatabaseBrokenError,
   type Queries,
@@ -23,11 +25,13 @@ import {
   isShutDown,
   KEEP_UNLOGGED_TABLES,
   MemoryLimit,
+  StartWatch,
   writeAllPages,
 } from './embedded-backend';
 import { EmbeddedFolder } from './embedded-folder';
 import { EmbeddedPlans } from './embedded-plans';
 import { EmbeddedStatement, type StatementSupervisor } from './embedded-statement';
+import { FREEZE_AGES, freezeOldRows } from './freezing';
 
 /**
  * Postgres settings. Only this process uses the database, which returns to a checkpoint after a crash. The
@@ -57,6 +61,10 @@ const EMPTY_DATABASE_ARCHIVE = join(__dirname, '..', '..', '..', 'dist', 'projec
 const TEXT_TYPE_OIDS = { bool: 16, bytea: 17, int8: 20, int2: 21, int4: 23, oid: 26, float8: 701, timestamptz: 1184 };
 const textParsers = Object.fromEntries(Object.values(TEXT_TYPE_OIDS).map((oid) => [oid, (value: string) => value]));
 
+const CORRUPTION_ADVICE =
+  '. The embedded Postgres is damaged: stop the node and run "ledger-node rebuild-projection", or, if the log was ' +
+  'trimmed, replace the folder "projection" with that of another stopped node or of a restored backup';
+
 /** When a checkpoint is due, in milliseconds. Work is the time that transactions have taken since the last one. */
 const CHECKPOINT_LIMITS = {
   /** This limits the work that a crash repeats. */
@@ -77,7 +85,6 @@ export class EmbeddedDatabase implements Database {
   private queueTail: Promise<unknown> = Promise.resolve();
   private sinceCheckpoint = { startedAt: performance.now(), workMs: 0 };
   private plans: EmbeddedPlans | undefined;
-  private hasFailedCheckpoint = false;
   private isClosedCleanly = false;
   private idleTimer: NodeJS.Timeout | undefined;
   readonly query: Queries['query'] = (sql, parameters) => this.inTurn((runner) => runner.query(sql, parameters));
@@ -96,7 +103,8 @@ export class EmbeddedDatabase implements Database {
 
   /**
    * Opens the database, at its last checkpoint if it was not closed cleanly. Rejects if another process has the
-   * directory open.
+   * directory open. A failure never changes that checkpoint.
+   * @throws DamagedDatabaseError, OtherFormatError, or DatabaseBrokenError if another attempt may succeed
    */
   static async open(
     dir: string,
@@ -104,12 +112,18 @@ export class EmbeddedDatabase implements Database {
     limits = CHECKPOINT_LIMITS,
   ): Promise<EmbeddedDatabase> {
     const folder = await EmbeddedFolder.open(dir);
-    const memory = new MemoryLimit();
+    const [memory, watch] = [new MemoryLimit(), new StartWatch()];
     try {
-      return new EmbeddedDatabase(await startPglite(folder, memory), folder, memory, supervisor, limits);
-    } catch (error) {
-      await folder.leaveDirty();
-      throw new DatabaseBrokenError(`The embedded Postgres did not start: ${String(error)}`, { cause: error });
+      const pglite = await startPglite(folder, memory, watch);
+      const database = new EmbeddedDatabase(pglite, folder, memory, supervisor, limits);
+      await new EmbeddedBackend(pglite, folder.dataDir).withReservedIds(() => database.freeze(FREEZE_AGES.atStart));
+      return database;
+    } catch (cause) {
+      folder.release();
+      const reason = messageOf(watch.hostError ?? watch.fatalMessage ?? cause);
+      if (!folder.isNew && (watch.blamesFiles || isCorruption(cause)))
+        throw new DamagedDatabaseError(dir, reason, { cause });
+      throw new DatabaseBrokenError(`The embedded Postgres did not start: ${reason}`, { cause });
     }
   }
 
@@ -154,7 +168,6 @@ export class EmbeddedDatabase implements Database {
       await writeAllPages(this.pglite);
       this.folder.saveCheckpoint();
     } catch (cause) {
-      this.hasFailedCheckpoint = true;
       this.breakingError = new DatabaseBrokenError(`A checkpoint of the embedded Postgres failed: ${String(cause)}`, {
         cause,
       });
@@ -185,15 +198,19 @@ export class EmbeddedDatabase implements Database {
   async maintain(schema = 'ledger'): Promise<void> {
     await this.script(`VACUUM ${schema}.balances, ${schema}.group_totals, ${schema}.checkpoint`);
     await this.script('ANALYZE');
+    await this.freeze(FREEZE_AGES.inMaintenance);
     await this.script('CHECKPOINT');
+  }
+
+  private freeze(minAge: number): Promise<void> {
+    return freezeOldRows(this, minAge, () => this.inTurn(() => this.saveCheckpoint()));
   }
 
   async close(): Promise<void> {
     return this.inTurn(async () => {
       clearTimeout(this.idleTimer);
       this.idleTimer = undefined;
-      if (this.hasFailedCheckpoint) return this.folder.release();
-      if (this.breakingError) return this.folder.leaveDirty();
+      if (this.breakingError) return this.folder.release();
       await this.pglite.close();
       if (!isShutDown(this.folder.dataDir)) return this.folder.release();
       this.folder.closeCleanly();
@@ -251,6 +268,7 @@ export class EmbeddedDatabase implements Database {
     try {
       return await statement();
     } catch (error) {
+      if (isCorruption(error)) error.message += CORRUPTION_ADVICE;
       if (hasSqlState(error)) throw error;
       this.breakingError = new DatabaseBrokenError(`The embedded Postgres has failed: ${String(error)}`, {
         cause: error,
@@ -264,23 +282,28 @@ function hasSqlState(error: unknown): boolean {
   return error instanceof Error && 'code' in error && typeof error.code === 'string' && error.code.length === 5;
 }
 
-async function startPglite({ dataDir, preserve, wasRolledBack }: EmbeddedFolder, memory: MemoryLimit): Promise<PGlite> {
+/** Whether the error has the SQLSTATE data_corrupted or index_corrupted. */
+function isCorruption(error: unknown): error is Error {
+  return error instanceof Error && 'code' in error && (error.code === 'XX001' || error.code === 'XX002');
+}
+
+async function startPglite(folder: EmbeddedFolder, memory: MemoryLimit, watch: StartWatch): Promise<PGlite> {
+  const { dataDir, isNew, preserve, wasRolledBack } = folder;
   // Imported lazily, so that a projection into a Postgres server does not load PGlite.
   const { PGlite } = await import('@electric-sql/pglite');
   const { pg_buffercache: bufferCache } = await import('@electric-sql/pglite/contrib/pg_buffercache');
-  const isNew = !existsSync(dataDir);
-  // An older release may have marked such a directory as clean. It must not become a checkpoint.
-  if (!isNew && !wasRolledBack && !isShutDown(dataDir)) throw new Error('It was not shut down, and will be rebuilt.');
   const settings = Object.entries(SETTINGS).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
   return PGlite.create({
     dataDir,
     startParams: [...PGlite.defaultStartParams, ...settings],
     extensions: {
       memory: memory.extension,
+      watch: watch.extension,
       files: beforeFileChanges(preserve),
       bufferCache,
       ...(wasRolledBack && { unlogged: KEEP_UNLOGGED_TABLES }),
     },
+    onStderr: watch.onStderr,
     parsers: textParsers,
     serializers: textParsers,
     ...(isNew &&

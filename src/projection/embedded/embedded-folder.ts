@@ -1,25 +1,44 @@
 import {
   closeSync,
+  existsSync,
   fsyncSync,
   openSync,
   readdirSync,
   readFileSync,
   renameSync,
+  rmSync,
   statSync,
   unlinkSync,
   writeFileSync,
 } from 'node:fs';
-import { mkdir, readFile, realpath, rm, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, realpath, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { undefinedIfMissing } from '../../platform/files';
-import { removeUndoFile, rollBack, UndoFile } from './undo-file';
+import { DamagedDatabaseError } from '../database';
+import { announceUndoFile } from './checkpoint-copy';
+import { isShutDown, POSTGRES_VERSION } from './embedded-backend';
+import { removeUndoFile, rollBack, UNDO_FILE, UndoFile } from './undo-file';
 
-/**
- * Contents of the `clean` marker file. If the directory's layout changes, change this text too, so that old directories
- * are rebuilt.
- */
+/** Contents of the `clean` marker file. Another layout needs another number, and a migration. */
 const CLEAN_MARKER = 'closed cleanly, layout 1\n';
+const ANY_CLEAN_MARKER = /^closed cleanly, layout \d+\n$/;
+/** A file in `data`, which exists until a new database is durable for the first time. */
+const CREATION_MARKER = 'being-created';
+export const SET_ASIDE_FOLDER = 'set-aside';
+
+/** Thrown if another release has written the folder in a format that this one cannot open. Nothing was changed. */
+export class OtherFormatError extends Error {
+  override readonly name = 'OtherFormatError';
+
+  constructor(dir: string, format: string) {
+    super(
+      `The embedded Postgres in ${dir} has ${format}, and is left untouched. Run the release that wrote it, or, if ` +
+        'the log or the archive has all entries, stop the node and run "ledger-node rebuild-projection"',
+    );
+  }
+}
+
 const LOCK_ATTEMPTS = 3;
 const LOCK_POLL_MS = 50;
 
@@ -27,13 +46,17 @@ const LOCK_POLL_MS = 50;
  * The directory of the embedded Postgres. PGlite neither locks it nor syncs any file, so this class does both.
  *
  * ```
- * lock     process id and start time of the process that has the directory open
- * clean    exists only while the directory is closed and every file in `data` is durable
- * data/    the Postgres data directory, with an undo file while it is open
+ * lock        process id and start time of the process that has the directory open
+ * clean       exists only while the directory is closed and every file in `data` is durable
+ * data/       the Postgres data directory, with an undo file while it is open
+ * set-aside/  the last `data` that was replaced by rows from the log
+ * rebuild/    the new directory, while `rebuild-projection` runs
+ * backup/     links to the undo files, while a backup runs
  * ```
  * Opening removes `clean` before anything in `data` is modified, and closing syncs `data` before it recreates `clean`.
- * A directory without `clean` was therefore left by a crash, kill or power loss. It returns to its last checkpoint, or
- * starts empty if it has none. The directory is synced after each of these steps.
+ * A directory without `clean` was therefore left by a crash, kill or power loss, and returns to its last checkpoint.
+ * The directory is synced after each of these steps. Opening deletes only a database whose creation was interrupted,
+ * because any other may have the only copy of the rows of a trimmed log.
  */
 export class EmbeddedFolder {
   /** Directories that are open in this process. The lock file only excludes other processes. */
@@ -44,8 +67,8 @@ export class EmbeddedFolder {
   /** Whether opening has returned the data to a checkpoint. */
   wasRolledBack = false;
   private undo: UndoFile | undefined;
-  /** Postgres may fail because the undo file could not grow, as on a full disk. The checkpoint is then intact. */
-  private hasRefusedWrite = false;
+  /** Whether Postgres has yet to create the data. */
+  isNew = false;
 
   private constructor(private readonly dir: string) {}
 
@@ -73,8 +96,52 @@ export class EmbeddedFolder {
 
   /**
    * Opens the folder, and undoes what a crash has left. Rejects if another process has the folder open.
+   * @throws DamagedDatabaseError, OtherFormatError
    */
   static async open(path: string): Promise<EmbeddedFolder> {
+    const folder = await EmbeddedFolder.lock(path);
+    try {
+      await folder.recover();
+    } catch (error) {
+      folder.release();
+      throw error;
+    }
+    return folder;
+  }
+
+  /**
+   * Moves the data out of the way, and deletes the data that was set aside before. The caller must have read the whole
+   * log, which proves that neither is the only copy.
+   * @param replacement a closed folder on the same disk, whose data is moved in
+   */
+  static async setAside(path: string, replacement?: string): Promise<void> {
+    const folder = await EmbeddedFolder.lock(path);
+    const { dataDir, dir } = folder;
+    try {
+      if (existsSync(dataDir)) {
+        await rm(join(dir, SET_ASIDE_FOLDER), { recursive: true, force: true });
+        await rename(dataDir, join(dir, SET_ASIDE_FOLDER));
+      }
+      await rm(join(dir, 'clean'), { force: true });
+      if (replacement) for (const name of ['data', 'clean']) await rename(join(replacement, name), join(dir, name));
+      syncPath(dir);
+    } finally {
+      folder.release();
+    }
+  }
+
+  /** Makes a copy of a checkpoint, which was written into `data`, durable and the checkpoint of this folder. */
+  static async adoptCopy(path: string): Promise<void> {
+    const folder = await EmbeddedFolder.lock(path);
+    try {
+      folder.saveCheckpoint();
+      syncPath(folder.dir);
+    } finally {
+      folder.release();
+    }
+  }
+
+  private static async lock(path: string): Promise<EmbeddedFolder> {
     await mkdir(path, { recursive: true });
     const dir = await realpath(path);
     if (EmbeddedFolder.openDirectories.has(dir)) throw inUseError(dir, process.pid);
@@ -85,28 +152,53 @@ export class EmbeddedFolder {
       EmbeddedFolder.openDirectories.delete(dir);
       throw error;
     }
-    const folder = new EmbeddedFolder(dir);
-    try {
-      await folder.recover();
-    } catch (error) {
-      folder.release();
-      throw error;
-    }
-    return folder;
+    return new EmbeddedFolder(dir);
   }
 
   private async recover(): Promise<void> {
     const { dataDir, dir } = this;
-    const isClean = await EmbeddedFolder.isClean(dir);
-    if (isClean) this.syncedStates = collectFileStates(dataDir);
-    else this.wasRolledBack = rollBack(dataDir);
-    if (isClean || this.wasRolledBack) this.saveCheckpoint();
-    else {
-      removeUndoFile(dataDir);
+    const isClean = await this.checkFormat();
+    this.isNew =
+      !existsSync(dataDir) || existsSync(join(dataDir, CREATION_MARKER)) || readdirSync(dataDir).length === 0;
+    if (this.isNew) {
       await rm(dataDir, { recursive: true, force: true });
+      await mkdir(dataDir, { mode: 0o700 });
+      await writeFile(join(dataDir, CREATION_MARKER), '');
+    } else {
+      await this.returnToCheckpoint(isClean);
+      this.saveCheckpoint();
     }
     await rm(join(dir, 'clean'), { force: true });
     syncPath(dir);
+  }
+
+  /** @returns whether the folder is clean */
+  private async checkFormat(): Promise<boolean> {
+    const marker = (await readTextIfExists(join(this.dir, 'clean'))) ?? '';
+    if (marker !== CLEAN_MARKER && ANY_CLEAN_MARKER.test(marker))
+      throw new OtherFormatError(this.dir, 'the layout of another release');
+    const version = await this.readVersion();
+    if (version !== POSTGRES_VERSION && /^\d+$/.test(version))
+      throw new OtherFormatError(this.dir, `the format of Postgres ${version} instead of ${POSTGRES_VERSION}`);
+    return marker === CLEAN_MARKER;
+  }
+
+  private async readVersion(): Promise<string> {
+    return (await readTextIfExists(join(this.dataDir, 'PG_VERSION')))?.trim() ?? '';
+  }
+
+  private async returnToCheckpoint(isClean: boolean): Promise<void> {
+    const { dataDir, dir } = this;
+    // Without this file, PGlite would create a new database over the existing one.
+    if ((await this.readVersion()) !== POSTGRES_VERSION)
+      throw new DamagedDatabaseError(dir, 'its file PG_VERSION is missing or invalid');
+    if (!isClean && existsSync(join(dataDir, UNDO_FILE))) {
+      this.wasRolledBack = rollBack(dataDir);
+      if (!this.wasRolledBack) throw new DamagedDatabaseError(dir, 'its last checkpoint cannot be restored');
+    } else if (!isShutDown(dataDir)) {
+      // The recovery of Postgres would empty the unlogged tables.
+      throw new DamagedDatabaseError(dir, 'it was not shut down, and has no checkpoint');
+    } else if (isClean) this.syncedStates = collectFileStates(dataDir);
   }
 
   /** Makes the data the state that a crash returns to. Postgres must be idle and must have written all pages. */
@@ -114,22 +206,19 @@ export class EmbeddedFolder {
     this.syncData();
     this.undo = new UndoFile(this.dataDir);
     syncPath(this.dataDir);
+    announceUndoFile(this.dir);
   }
 
   /** See {@link UndoFile.preserve}. */
-  readonly preserve: UndoFile['preserve'] = (path, start, end) => {
-    try {
-      this.undo?.preserve(path, start, end);
-    } catch (error) {
-      this.hasRefusedWrite = true;
-      throw error;
-    }
-  };
+  readonly preserve: UndoFile['preserve'] = (path, start, end) => this.undo?.preserve(path, start, end);
 
   private syncData(): void {
     const states = collectFileStates(this.dataDir);
     for (const [path, state] of states) if (this.syncedStates.get(path) !== state) syncPath(path);
     this.syncedStates = states;
+    if (!existsSync(join(this.dataDir, CREATION_MARKER))) return;
+    rmSync(join(this.dataDir, CREATION_MARKER));
+    syncPath(this.dataDir);
   }
 
   /**
@@ -143,12 +232,6 @@ export class EmbeddedFolder {
     renameSync(`${markerPath}.new`, markerPath);
     syncPath(this.dir);
     removeUndoFile(this.dataDir);
-    this.release();
-  }
-
-  /** Releases a directory that may be damaged, so that the database starts empty the next time it is opened. */
-  async leaveDirty(): Promise<void> {
-    if (!this.hasRefusedWrite) removeUndoFile(this.dataDir);
     this.release();
   }
 
@@ -232,6 +315,10 @@ function collectFileStates(dir: string, states = new Map<string, string>()): Map
   }
   state(dir);
   return states;
+}
+
+export function syncTree(dir: string): void {
+  for (const path of collectFileStates(dir).keys()) syncPath(path);
 }
 
 function syncPath(path: string): void {

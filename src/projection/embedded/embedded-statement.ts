@@ -1,7 +1,7 @@
 /**
  * Runs a user's statement in the embedded Postgres, which executes on the main thread. An {@link InterruptTimer}
  * cancels the statement from inside that thread. The process is never simply killed, because the database would then
- * have to be rebuilt from the log, and the start of the log may have been dropped.
+ * return to its last checkpoint.
  */
 import type { PGlite, messages, protocol } from '@electric-sql/pglite' with { 'resolution-mode': 'import' };
 import { BoundedRows } from '../bounded-rows';

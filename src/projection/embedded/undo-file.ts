@@ -28,13 +28,13 @@ import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
 
 /** It is inside the directory, so that an older release deletes it together with the data that it describes. */
-const NAME = 'undo';
-const HEADER_BYTES = 16;
+export const UNDO_FILE = 'undo';
+export const HEADER_BYTES = 16;
 /** Larger extents need fewer syncs, but save more bytes that never change. */
-const EXTENT_BYTES = 1 << 20;
+export const EXTENT_BYTES = 1 << 20;
 
 /** The relative path and the size of each file. The size of a directory is null. */
-type Listing = readonly (readonly [path: string, size: number | null])[];
+export type Listing = readonly (readonly [path: string, size: number | null])[];
 
 interface ProtectedFile {
   readonly number: number;
@@ -49,7 +49,7 @@ export class UndoFile {
 
   /** Makes the directory's content the checkpoint. It must be durable. Sync the directory before changing anything. */
   constructor(dir: string) {
-    this.path = join(dir, NAME);
+    this.path = join(dir, UNDO_FILE);
     rmSync(`${this.path}.new`, { force: true });
     const listing = listingOf(dir);
     for (const [number, [path, size]] of listing.entries())
@@ -80,36 +80,80 @@ export class UndoFile {
 }
 
 export function removeUndoFile(dir: string): void {
-  rmSync(join(dir, NAME), { force: true });
+  rmSync(join(dir, UNDO_FILE), { force: true });
 }
 
 /**
  * Returns the directory to its checkpoint, without syncing it. This can be repeated after another crash.
- * @returns false if the undo file is missing or damaged, in which case the directory is unusable
+ * @returns false, and changes nothing, if the undo file is missing or damaged, or cannot restore a file
  */
 export function rollBack(dir: string): boolean {
-  if (!existsSync(join(dir, NAME))) return false;
-  return withFile(join(dir, NAME), 'r', (undo) => {
+  if (!existsSync(join(dir, UNDO_FILE))) return false;
+  return withFile(join(dir, UNDO_FILE), 'r', (undo) => {
     const { size } = fstatSync(undo);
     const first = readRecord(undo, 0, size);
     if (!first) return false;
-    const listing = JSON.parse(first.toString('utf8', HEADER_BYTES)) as Listing;
-    restoreListing(dir, listing);
-    for (let at = first.length; ;) {
-      const record = readRecord(undo, at, size);
-      // Only the last record can be incomplete, and the change that it preceded was never made.
-      if (!record) return size - at <= HEADER_BYTES + EXTENT_BYTES && !isFollowed(undo, at, size);
-      const [path] = listing[record.readUInt32LE(8)] as Listing[number];
-      const position = record.readUInt32LE(12) * EXTENT_BYTES;
-      withFile(join(dir, path), 'r+', (target) => writeAt(target, position, record.subarray(HEADER_BYTES)));
-      at += record.length;
-    }
+    const listing = listingIn(first);
+    const saved: SavedExtent[] = [];
+    let at = first.length;
+    for (let record; (record = readRecord(undo, at, size)); at += record.length)
+      saved.push(savedExtentOf(record, at, listing));
+    // Only the last record can be incomplete, and the change that it preceded was never made.
+    if (size - at > HEADER_BYTES + EXTENT_BYTES || isFollowed(undo, at, size)) return false;
+    const found = new Map(listingOf(dir));
+    if (!canRestore(listing, found, saved)) return false;
+    restoreListing(dir, listing, found);
+    for (const { path, start, contentAt, length } of saved)
+      withFile(join(dir, path), 'r+', (target) => writeAt(target, start, readAt(undo, contentAt, length)));
+    return true;
+  });
+}
+
+/** Says where an undo file has the old content of the extent that begins at byte `start` of a file. */
+export interface SavedExtent {
+  readonly path: string;
+  readonly start: number;
+  readonly contentAt: number;
+  readonly length: number;
+}
+
+export function listingIn(firstRecord: Buffer): Listing {
+  return JSON.parse(firstRecord.toString('utf8', HEADER_BYTES)) as Listing;
+}
+
+export function savedExtentOf(record: Buffer, at: number, listing: Listing): SavedExtent {
+  const [path] = listing[record.readUInt32LE(8)] as Listing[number];
+  const start = record.readUInt32LE(12) * EXTENT_BYTES;
+  return { path, start, contentAt: at + HEADER_BYTES, length: record.length - HEADER_BYTES };
+}
+
+export function extentKey({ path, start }: Pick<SavedExtent, 'path' | 'start'>): string {
+  return `${start} ${path}`;
+}
+
+export function recordLength(header: Buffer): number {
+  return HEADER_BYTES + header.readUInt32LE(4);
+}
+
+export function isIntact(record: Buffer): boolean {
+  return record.readUInt32LE() === crc32(record.subarray(4));
+}
+
+/** A lost extent would come back as zeros, which Postgres takes for pages without rows. */
+function canRestore(listing: Listing, found: ReadonlyMap<string, number | null>, saved: SavedExtent[]): boolean {
+  const keys = new Set(saved.map(extentKey));
+  return listing.every(([path, size]) => {
+    const foundSize = found.get(path) ?? 0;
+    if (size === null || foundSize >= size) return true;
+    for (let start = foundSize - (foundSize % EXTENT_BYTES); start < size; start += EXTENT_BYTES)
+      if (!keys.has(extentKey({ path, start }))) return false;
+    return true;
   });
 }
 
 function listingOf(dir: string): Listing {
   return readdirSync(dir, { recursive: true, encoding: 'utf8' })
-    .filter((path) => path !== NAME)
+    .filter((path) => path !== UNDO_FILE)
     .sort()
     .map((path) => {
       const stats = statSync(join(dir, path));
@@ -117,8 +161,8 @@ function listingOf(dir: string): Listing {
     });
 }
 
-function restoreListing(dir: string, listing: Listing): void {
-  const [wanted, found] = [new Map(listing), new Map(listingOf(dir))];
+function restoreListing(dir: string, listing: Listing, found: ReadonlyMap<string, number | null>): void {
+  const wanted = new Map(listing);
   for (const path of found.keys()) if (!wanted.has(path)) rmSync(join(dir, path), { recursive: true, force: true });
   for (const [path, size] of listing) {
     if (found.get(path) === size) continue;
@@ -136,13 +180,13 @@ function recordOf(number: number, extent: number, content: Buffer): Buffer {
 
 /** Returns where the record at `at` claims to end. */
 function endOf(undo: number, at: number, size: number): number {
-  return at + HEADER_BYTES > size ? Infinity : at + HEADER_BYTES + readAt(undo, at, HEADER_BYTES).readUInt32LE(4);
+  return at + HEADER_BYTES > size ? Infinity : at + recordLength(readAt(undo, at, HEADER_BYTES));
 }
 
 function readRecord(undo: number, at: number, size: number): Buffer | undefined {
   const end = endOf(undo, at, size);
   const record = end <= size ? readAt(undo, at, end - at) : undefined;
-  return record && record.readUInt32LE() === crc32(record.subarray(4)) ? record : undefined;
+  return record && isIntact(record) ? record : undefined;
 }
 
 function isFollowed(undo: number, at: number, size: number): boolean {

@@ -15,7 +15,12 @@
  *   offset of the first row, then 64-byte rows
  * - one END frame: u64 number of frames before it, u64 bytes before it, SHA-256 over those bytes
  *
- * A node's backup consists of the backup of group 0, followed by the backups of the node's other groups.
+ * A node's backup consists of the backup of group 0, followed by the backups of the node's other groups. If the
+ * embedded Postgres has rows that the logs cannot rebuild, its files come last, in a section with the format version 3:
+ * - one HEADER frame with JSON, which lists the path and the size of each file, or null for a directory
+ * - FILE frames with the contents of the files in that order, each compressed with deflate
+ * - a PROBLEM frame with a text, if history is missing. The files may then end early
+ * - one END frame, as above
  */
 
 import { crc32 } from 'node:zlib';
@@ -36,11 +41,12 @@ export const FRAME_HEADER_BYTES = 16;
 export const MAX_FRAME_BYTES = MAX_HEADER_BYTES;
 export const END_FRAME_DATA_BYTES = 16 + HASH_BYTES;
 
-export const FrameType = { HEADER: 1, SNAPSHOT: 2, LOG: 3, OUTCOMES: 4, END: 5 } as const;
+export const FrameType = { HEADER: 1, SNAPSHOT: 2, LOG: 3, OUTCOMES: 4, END: 5, FILE: 6, PROBLEM: 7 } as const;
 
 const MAGIC = 0x4b424e4c;
 const VERSION = 2;
 const VERSION_WITHOUT_ATTACHMENTS = 1;
+const HISTORY_VERSION = 3;
 
 /** Describes a backup and the node that it comes from. */
 export interface BackupHeader {
@@ -93,10 +99,15 @@ export class BackupError extends Error {
 }
 
 export function encodePreface({ snapshot }: Pick<BackupHeader, 'snapshot'>): Buffer {
+  return prefaceOf((snapshot?.attachments ?? []).length === 0 ? VERSION_WITHOUT_ATTACHMENTS : VERSION);
+}
+
+export const HISTORY_PREFACE = prefaceOf(HISTORY_VERSION);
+
+function prefaceOf(version: number): Buffer {
   const preface = Buffer.alloc(BACKUP_PREFACE_BYTES);
   preface.writeUInt32LE(MAGIC, 0);
-  const hasNoAttachments = (snapshot?.attachments ?? []).length === 0;
-  preface.writeUInt16LE(hasNoAttachments ? VERSION_WITHOUT_ATTACHMENTS : VERSION, 4);
+  preface.writeUInt16LE(version, 4);
   return preface;
 }
 

@@ -11,6 +11,7 @@ import {
   decodeOutcomes,
   encodeEnd,
   FRAME_HEADER_BYTES,
+  HISTORY_PREFACE,
   isPreface,
   matchesFrameHeader,
   FrameType,
@@ -37,7 +38,8 @@ export class BackupReader implements BackupSource {
   private end: LogBoundary;
 
   private constructor(
-    private readonly bytes: ByteQueue,
+    /** The rest of the stream. After the last group, it may have a section for `readHistory`. */
+    readonly bytes: ByteQueue,
     /** Byte position at which this group's backup starts. */
     private readonly start: number,
     readonly header: BackupHeader,
@@ -89,7 +91,8 @@ export class BackupReader implements BackupSource {
   }
 
   async next(): Promise<BackupReader | undefined> {
-    return (await this.bytes.isEmpty()) ? undefined : BackupReader.begin(this.bytes);
+    const preface = await this.bytes.peek(BACKUP_PREFACE_BYTES);
+    return preface.length === 0 || preface.equals(HISTORY_PREFACE) ? undefined : BackupReader.begin(this.bytes);
   }
 
   private batchesIn(data: Buffer, framePosition: number): Buffer[] {
@@ -154,7 +157,7 @@ export class BackupReader implements BackupSource {
 }
 
 /** Reads the next frame and verifies its checksum. */
-async function nextFrame(bytes: ByteQueue): Promise<{ head: Buffer; data: Buffer; position: number }> {
+export async function nextFrame(bytes: ByteQueue): Promise<{ head: Buffer; data: Buffer; position: number }> {
   const { position } = bytes;
   const head = await bytes.take(FRAME_HEADER_BYTES);
   const length = head.length < FRAME_HEADER_BYTES ? 0 : head.readUInt32LE(4);

@@ -15,30 +15,40 @@ export async function* writeBackup(first: BackupSource): AsyncGenerator<Buffer, 
   for (let source: BackupSource | undefined = first; source; source = await source.next?.()) yield* writeGroup(source);
 }
 
-async function* writeGroup(source: BackupSource): AsyncGenerator<Buffer, void, undefined> {
-  const hash = createHash('sha256');
-  let frameCount = 0;
-  let bytes = 0;
-  const hashAndCount = (part: Buffer): Buffer => {
-    hash.update(part);
-    bytes += part.length;
+/** Encodes the frames of one section, and ends it with their totals. */
+export class SectionWriter {
+  private readonly hash = createHash('sha256');
+  private frames = 0;
+  private bytes = 0;
+
+  count(part: Buffer): Buffer {
+    this.hash.update(part);
+    this.bytes += part.length;
     return part;
-  };
-  function* frame(type: number, data: Buffer): Generator<Buffer, void, undefined> {
-    frameCount += 1;
-    yield hashAndCount(encodeFrameHeader(type, data));
-    yield hashAndCount(data);
   }
-  yield hashAndCount(encodePreface(source.header));
-  yield* frame(FrameType.HEADER, encodeBackupHeader(source.header));
-  for await (const piece of source.snapshot()) yield* frame(FrameType.SNAPSHOT, piece);
+
+  frame(type: number, data: Buffer): Buffer[] {
+    this.frames += 1;
+    return [this.count(encodeFrameHeader(type, data)), this.count(data)];
+  }
+
+  end(): [header: Buffer, data: Buffer] {
+    const end = encodeEnd({ frames: this.frames, bytes: this.bytes, hash: this.hash.digest() });
+    return [encodeFrameHeader(FrameType.END, end), end];
+  }
+}
+
+/** Like `writeBackup`, without the groups that follow. */
+export async function* writeGroup(source: BackupSource): AsyncGenerator<Buffer, void, undefined> {
+  const section = new SectionWriter();
+  yield section.count(encodePreface(source.header));
+  yield* section.frame(FrameType.HEADER, encodeBackupHeader(source.header));
+  for await (const piece of source.snapshot()) yield* section.frame(FrameType.SNAPSHOT, piece);
   for await (const { batches, outcomes } of source.entries()) {
-    yield* frame(FrameType.LOG, Buffer.concat(batches));
+    yield* section.frame(FrameType.LOG, Buffer.concat(batches));
     if (outcomes.length === 0) continue;
     const { baseOffset } = readHeader(batches[0]!);
-    yield* frame(FrameType.OUTCOMES, encodeOutcomes(baseOffset, outcomes));
+    yield* section.frame(FrameType.OUTCOMES, encodeOutcomes(baseOffset, outcomes));
   }
-  const end = encodeEnd({ frames: frameCount, bytes, hash: hash.digest() });
-  yield encodeFrameHeader(FrameType.END, end);
-  yield end;
+  yield* section.end();
 }

@@ -2,4 +2,5 @@
 export { BackupError, BOUNDARY_SCHEMA, snapshotBytes, type BackupHeader } from './backup-format';
 export { BackupReader } from './backup-reader';
 export type { BackedUpEntries, BackupSource } from './backup-source';
-export { writeBackup } from './backup-writer';
+export { writeBackup, writeGroup } from './backup-writer';
+export { type HistoryFiles, type HistorySink, isStorablePath, readHistory, writeHistory } from './history-section';
