@@ -3,10 +3,12 @@ import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { delimiter, dirname, join } from 'node:path';
 import { optionalDependencies } from '../../package.json';
 import { freePorts } from '../../src/bench/free-ports';
 import { ROOT } from '../docs/documents';
+import { KAFKA_NODE, whyNoKafkaNode } from '../support/kafka';
+import { testUnless } from '../support/optional-tests';
 import { eventually } from '../support/until';
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-package-'));
@@ -62,21 +64,32 @@ function missingPackages(name, args, variables = {}) {
   return /not installed: (.*?)\. Install/.exec(output)![1]!.split(', ');
 }
 
-test('each feature names the optional packages that it needs', async () => {
-  const { rpc, unused, flags } = await nodeFlags();
-  const keys = { AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test' };
-  const s3 = missingPackages('ledger-node', [...flags, '--archive-url', `s3://books?endpoint=http://${unused}`], keys);
-  const relay = ['relay', '--addr', rpc, '--group', 'out', '--to'];
-  const kafka = missingPackages('ledger', [...relay, `kafka://${unused}`, '--topic', 'books']);
-  const nats = missingPackages('ledger', [...relay, `nats://${unused}`, '--subject', 'books']);
-  const traces = ['http/json', 'http/protobuf', 'grpc'].flatMap((protocol) =>
-    missingPackages('ledger-node', [...flags, '--otlp-endpoint', `http://${unused}`], {
-      OTEL_EXPORTER_OTLP_PROTOCOL: protocol,
-    }),
-  );
-  expect([s3, kafka]).toEqual([['@aws-sdk/client-s3'], ['kafkajs']]);
-  expect(new Set([...s3, ...kafka, ...nats, ...traces])).toEqual(new Set(Object.keys(optionalDependencies)));
-}, 300_000);
+testUnless(
+  whyNoKafkaNode(),
+  'each feature names the optional packages that it needs',
+  async () => {
+    const { rpc, unused, flags } = await nodeFlags();
+    const keys = { AWS_ACCESS_KEY_ID: 'test', AWS_SECRET_ACCESS_KEY: 'test' };
+    const s3 = missingPackages(
+      'ledger-node',
+      [...flags, '--archive-url', `s3://books?endpoint=http://${unused}`],
+      keys,
+    );
+    const relay = ['relay', '--addr', rpc, '--group', 'out', '--to'];
+    const kafka = missingPackages('ledger', [...relay, `kafka://${unused}`, '--topic', 'books'], {
+      PATH: `${dirname(KAFKA_NODE)}${delimiter}${process.env['PATH']}`,
+    });
+    const nats = missingPackages('ledger', [...relay, `nats://${unused}`, '--subject', 'books']);
+    const traces = ['http/json', 'http/protobuf', 'grpc'].flatMap((protocol) =>
+      missingPackages('ledger-node', [...flags, '--otlp-endpoint', `http://${unused}`], {
+        OTEL_EXPORTER_OTLP_PROTOCOL: protocol,
+      }),
+    );
+    expect([s3, kafka]).toEqual([['@aws-sdk/client-s3'], ['@platformatic/kafka']]);
+    expect(new Set([...s3, ...kafka, ...nats, ...traces])).toEqual(new Set(Object.keys(optionalDependencies)));
+  },
+  300_000,
+);
 
 test('the server takes a payment, and only warns if the environment asks for traces', async () => {
   const { rpc, unused, flags } = await nodeFlags();

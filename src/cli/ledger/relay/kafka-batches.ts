@@ -5,8 +5,7 @@ import { type RelayedMessage } from './relayed-message';
  * MiB.
  */
 const MAX_REQUEST_BYTES = 900 << 10;
-/** Minimum and maximum size of the variable-length integers with which Kafka frames each record. */
-const MIN_FRAME_BYTES = 15;
+/** Maximum size of the variable-length integers with which Kafka frames each record. */
 const MAX_FRAME_BYTES = 35;
 
 /** The messages that one request carries for one partition of the topic. */
@@ -20,14 +19,9 @@ export interface Batch {
 /**
  * Learns the maximum batch size from the broker's responses, because a producer may lack the permission to read that
  * limit.
- *
- * Kafka checks each batch of a request separately. When one batch is rejected, the client does not report which other
- * batches were stored. A batch that is larger than every batch accepted so far is therefore sent alone. If that batch
- * is rejected, it can be split and resent without duplicating records.
  */
 export class BatchSizes {
   private maxBytes = MAX_REQUEST_BYTES;
-  private acceptedBytes = 0;
 
   /**
    * Builds the next request from the first messages in each partition's queue. The queues are not modified. Returns an
@@ -39,7 +33,6 @@ export class BatchSizes {
     for (const [partition, queue] of queues) {
       if (queue.length === 0) continue;
       const batch = this.firstBatch(partition, queue);
-      if (batch.bytes > this.acceptedBytes) return [batch];
       bytes += batch.bytes;
       if (batches.length > 0 && bytes > MAX_REQUEST_BYTES) break;
       batches.push(batch);
@@ -47,24 +40,13 @@ export class BatchSizes {
     return batches;
   }
 
-  accept(batches: readonly Batch[]): void {
-    for (const { bytes, messages } of batches) {
-      const minBytes = bytes - messages.length * (MAX_FRAME_BYTES - MIN_FRAME_BYTES);
-      this.acceptedBytes = Math.max(this.acceptedBytes, minBytes);
-    }
-  }
-
   /**
-   * Records that a request was rejected as too large. Returns false if the request held only one record and so cannot
-   * be split.
+   * Records that a batch was rejected as too large. Returns false if the batch held only one record and so cannot be
+   * split.
    */
-  shrink(batches: readonly Batch[]): boolean {
-    // The limit of the topic may have been lowered.
-    this.acceptedBytes = 0;
-    if (batches.length > 1) return true;
-    const { bytes, messages } = batches[0]!;
+  shrink({ bytes, messages }: Batch): boolean {
     if (messages.length === 1) return false;
-    this.maxBytes = Math.floor(bytes / 2);
+    this.maxBytes = Math.min(this.maxBytes, Math.floor(bytes / 2));
     return true;
   }
 

@@ -1,184 +1,156 @@
-import {
-  type Admin,
-  Kafka,
-  logLevel,
-  type Message,
-  type PartitionMetadata,
-  Partitioners,
-  type Producer,
-  type SASLOptions,
-} from 'kafkajs';
-import { errorText } from '../../../platform/error-text';
+import type { MessageToProduce, Producer, ProducerOptions } from '@platformatic/kafka' with {
+  'resolution-mode': 'import',
+};
 import { groupBy, definedFields } from '../../../platform/values';
 import { type Broker, type BrokerSettings, RefusedMessage } from './broker';
 import { type Batch, BatchSizes } from './kafka-batches';
+import { adviceFor, isLeaderChange, partitionResultsOf, reasonsOf } from './kafka-results';
 import { type RelayedMessage } from './relayed-message';
 
+/** How long a leader waits for its replicas. It is below the timeout of a request, so that the answer still arrives. */
+const REPLICATION_TIMEOUT_MS = 8_000;
 const REQUEST_TIMEOUT_MS = 10_000;
 const CONNECT_TIMEOUT_MS = 5_000;
 /** Maximum age of the topic's metadata. New partitions are picked up within this time, as in Kafka's own clients. */
 const MAX_METADATA_AGE_MS = 300_000;
+/**
+ * The client's own retries repeat the sequence numbers, so Kafka drops a batch that it has already stored. They are few,
+ * because they send all of a broker's partitions to one leader. The relay's retries group the partitions again.
+ */
+const CLIENT_RETRIES = 2;
+const CLIENT_RETRY_DELAY_MS = 100;
 
-/** The errors for a batch that exceeds the topic's `max.message.bytes` or `segment.bytes`. */
-const TOO_LARGE_ERRORS: ReadonlySet<string> = new Set(['MESSAGE_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']);
-/** Kafka protocol errors for which a retry would fail in the same way. */
-const PERMANENT_ERRORS: ReadonlySet<string> = new Set([
-  'INVALID_RECORD',
-  'INVALID_TOPIC_EXCEPTION',
-  'TOPIC_AUTHORIZATION_FAILED',
-  'CLUSTER_AUTHORIZATION_FAILED',
-  'UNSUPPORTED_FOR_MESSAGE_FORMAT',
-]);
+const SASL_MECHANISMS = { plain: 'PLAIN', 'scram-sha-256': 'SCRAM-SHA-256', 'scram-sha-512': 'SCRAM-SHA-512' } as const;
 
-/** Connects to Kafka. Rejects if no broker can be reached or the topic does not exist. */
+type KafkaMessage = MessageToProduce<Buffer, Buffer, Buffer, Buffer>;
+
+/** Connects to Kafka. Rejects if no broker can be reached, the user is refused or the topic does not exist. */
 export async function openKafka(settings: BrokerSettings, topic: string): Promise<Broker> {
-  const kafka = new Kafka({
-    clientId: 'ledger-relay',
-    brokers: [...settings.servers],
-    connectionTimeout: CONNECT_TIMEOUT_MS,
-    requestTimeout: REQUEST_TIMEOUT_MS,
-    logLevel: logLevel.NOTHING,
-    retry: { retries: 3 },
-    ...(settings.ca !== undefined && { ssl: tlsOf(settings) }),
-    ...(settings.user !== undefined && { sasl: saslOf(settings) }),
-  });
-  const metadata = await withAdmin(kafka, async (admin) => {
-    // List all topics, because requesting the topic by name could auto-create it.
-    if ((await admin.listTopics()).includes(topic)) return readMetadata(admin, topic);
-    throw new Error(`Kafka has no topic "${topic}", or hides it from this user. Create it first.`);
-  });
-  return new KafkaBroker(kafka, topic, metadata);
-}
-
-interface TopicMetadata {
-  readonly partitions: PartitionMetadata[];
-  readonly readAt: number;
-}
-
-async function readMetadata(admin: Admin, topic: string): Promise<TopicMetadata> {
-  const { topics } = await admin.fetchTopicMetadata({ topics: [topic] });
-  return { partitions: topics[0]!.partitions, readAt: performance.now() };
-}
-
-async function withAdmin<T>(kafka: Kafka, use: (admin: Admin) => Promise<T>): Promise<T> {
-  const admin = kafka.admin();
-  await admin.connect().catch((error: unknown) => {
-    throw new Error(`Kafka can't be reached or refuses the user: ${errorText(error)}`, { cause: error });
-  });
+  const kafka = await import('@platformatic/kafka');
+  const producer = new kafka.Producer(producerOptionsOf(settings));
   try {
-    return await use(admin);
-  } finally {
-    await admin.disconnect();
+    await producer.metadata({ topics: [topic] });
+  } catch (error) {
+    // A partition without a leader only delays the first batch.
+    if (!isLeaderChange(error)) {
+      await producer.close();
+      throw refusalOf(error, topic) ?? new Error(startFailureText(error, topic), { cause: error });
+    }
   }
+  // The client's default partitioner keeps the sign bit of the hash, and so differs from Kafka's own clients.
+  return new KafkaBroker(producer, topic, (key) => kafka.compatibilityPartitioner({ topic }, key));
 }
 
+function producerOptionsOf(settings: BrokerSettings): ProducerOptions<Buffer, Buffer, Buffer, Buffer> {
+  const { servers, ca, cert, key, user: username, password = '', sasl } = settings;
+  return {
+    clientId: 'ledger-relay',
+    bootstrapBrokers: [...servers],
+    // This also makes a leader wait for all its in-sync replicas before it acknowledges.
+    idempotent: true,
+    autocreateTopics: false,
+    timeout: REPLICATION_TIMEOUT_MS,
+    requestTimeout: REQUEST_TIMEOUT_MS,
+    connectTimeout: CONNECT_TIMEOUT_MS,
+    metadataMaxAge: MAX_METADATA_AGE_MS,
+    retries: CLIENT_RETRIES,
+    retryDelay: CLIENT_RETRY_DELAY_MS,
+    // That repetition discards the first response, and with it the acknowledgements of the other partitions.
+    repeatOnStaleMetadata: false,
+    ...(ca !== undefined && { tls: { ...(ca !== 'system' && { ca }), ...definedFields({ cert, key }) } }),
+    ...(username !== undefined && { sasl: { mechanism: SASL_MECHANISMS[sasl], username, password } }),
+  };
+}
+
+function startFailureText(error: unknown, topic: string): string {
+  const reasons = reasonsOf(error);
+  // The client replaces Kafka's error code with this message.
+  if (reasons.startsWith('Unknown topic')) return `Kafka has no topic "${topic}". Create it first.`;
+  return `Kafka can't be reached or refuses the user: ${reasons}`;
+}
+
+function refusalOf(error: unknown, topic: string): RefusedMessage | undefined {
+  const advice = adviceFor(error);
+  if (advice === undefined) return undefined;
+  return new RefusedMessage(`Kafka refused the relay to "${topic}": ${reasonsOf(error)}. ${advice}`, { cause: error });
+}
+
+/**
+ * Sends one request at a time, with at most one batch for each partition. A partition's next batch follows only after
+ * the previous one was acknowledged, so a retry cannot change the order.
+ */
 class KafkaBroker implements Broker {
-  private producer: Producer | undefined;
   private readonly sizes = new BatchSizes();
   /** Messages that the broker has acknowledged. A retry skips them. */
   private readonly storedMessages = new WeakSet<RelayedMessage>();
-  /** Kafka's default partitioner, so that a key lands in the same partition as with Kafka's own clients. */
-  private readonly partitionByKey = Partitioners.DefaultPartitioner();
 
   constructor(
-    private readonly kafka: Kafka,
+    private readonly producer: Producer,
     private readonly topic: string,
-    private metadata: TopicMetadata,
+    private readonly hashOf: (key: Buffer) => number,
   ) {}
 
   async send(messages: readonly RelayedMessage[]): Promise<void> {
-    if (performance.now() - this.metadata.readAt > MAX_METADATA_AGE_MS) {
-      this.metadata = await withAdmin(this.kafka, (admin) => readMetadata(admin, this.topic));
-    }
-    const queues = this.groupByPartition(messages.filter((message) => !this.storedMessages.has(message)));
-    for (;;) {
-      const batches = this.sizes.nextRequest(queues);
-      if (batches.length === 0) return;
-      if (!(await this.sendRequest(batches))) continue;
-      for (const batch of batches) {
-        for (const message of queues.get(batch.partition)!.splice(0, batch.messages.length))
-          this.storedMessages.add(message);
+    try {
+      const queues = await this.groupByPartition(messages.filter((message) => !this.storedMessages.has(message)));
+      for (;;) {
+        const batches = this.sizes.nextRequest(queues);
+        if (batches.length === 0) return;
+        await this.sendRequest(batches, queues);
       }
+    } catch (error) {
+      if (error instanceof RefusedMessage) throw error;
+      // The next attempt looks up the leaders again.
+      this.producer.clearMetadata();
+      throw refusalOf(error, this.topic) ?? new Error(reasonsOf(error), { cause: error });
     }
   }
 
   async close(): Promise<void> {
-    const { producer } = this;
-    this.producer = undefined;
-    await producer?.disconnect();
+    await this.producer.close();
   }
 
   /**
-   * Sends one request.
-   * @returns false if a batch was too large, in which case the next request will be smaller
+   * Removes the acknowledged batches from their queues. A batch that was too large stays there, and is split by the
+   * next request. Rejects if any other batch was not acknowledged.
    */
-  private async sendRequest(batches: readonly Batch[]): Promise<boolean> {
-    const producer = (this.producer ??= await this.openProducer());
-    try {
-      await producer.send({ topic: this.topic, acks: -1, messages: batches.flatMap(kafkaMessages) });
-    } catch (error) {
-      // Close the producer, because its sequence numbers may no longer match those of the broker.
-      await this.close();
-      const type = typeOf(error);
-      if (PERMANENT_ERRORS.has(type)) throw new RefusedMessage(`Kafka refused a record: ${errorText(error)}`);
-      if (!TOO_LARGE_ERRORS.has(type)) throw error;
-      if (this.sizes.shrink(batches)) return false;
-      const { id, value } = batches[0]!.messages[0]!;
-      throw new RefusedMessage(
-        `Kafka refused the record ${id} of ${value.length} bytes as too large. Raise max.message.bytes of the topic.`,
-      );
+  private async sendRequest(batches: readonly Batch[], queues: ReadonlyMap<number, RelayedMessage[]>): Promise<void> {
+    const messages = batches.flatMap((batch) => kafkaMessages(this.topic, batch));
+    const { acknowledged, tooLarge, error } = await partitionResultsOf(this.producer.send({ messages }));
+    const missing: number[] = [];
+    for (const batch of batches) {
+      const { partition } = batch;
+      if (acknowledged.has(partition)) {
+        for (const message of queues.get(partition)!.splice(0, batch.messages.length)) this.storedMessages.add(message);
+      } else if (!tooLarge.has(partition)) missing.push(partition);
+      else if (!this.sizes.shrink(batch)) throw tooLargeRefusal(batch.messages[0]!);
     }
-    this.sizes.accept(batches);
-    return true;
+    if (missing.length > 0) throw new Error(`no acknowledgement for partition ${missing.join(', ')}`, { cause: error });
   }
 
-  private groupByPartition(messages: readonly RelayedMessage[]): Map<number, RelayedMessage[]> {
-    const { topic } = this;
-    const partitionMetadata = this.metadata.partitions;
-    return groupBy(messages, ({ key, value, partition }) =>
-      key.length === 0
-        ? partition % partitionMetadata.length
-        : this.partitionByKey({ topic, partitionMetadata, message: { key, value } }),
-    );
+  private async groupByPartition(messages: readonly RelayedMessage[]): Promise<Map<number, RelayedMessage[]>> {
+    const { topics } = await this.producer.metadata({ topics: [this.topic] });
+    const { partitionsCount } = topics.get(this.topic)!;
+    return groupBy(messages, ({ key, partition }) => (key.length > 0 ? this.hashOf(key) : partition) % partitionsCount);
   }
+}
 
-  private async openProducer(): Promise<Producer> {
-    const producer = this.kafka.producer({
-      idempotent: true,
-      // With more than one request in flight, a retry could reorder messages.
-      maxInFlightRequests: 1,
-      allowAutoTopicCreation: false,
-      createPartitioner: Partitioners.DefaultPartitioner,
-    });
-    await producer.connect();
-    return producer;
-  }
+function tooLargeRefusal({ id, value }: RelayedMessage): RefusedMessage {
+  return new RefusedMessage(
+    `Kafka refused the record ${id} of ${value.length} bytes as too large. Raise max.message.bytes of the topic.`,
+  );
 }
 
 /**
  * Converts a batch to Kafka messages. No timestamp is set, so each message gets the time at which it is sent. Kafka's
  * retention uses the timestamp, so Kafka could immediately delete a message that carried an old record's time.
  */
-function kafkaMessages({ partition, messages }: Batch): Message[] {
+function kafkaMessages(topic: string, { partition, messages }: Batch): KafkaMessage[] {
   return messages.map(({ key, value, headers }) => ({
+    topic,
     partition,
-    key: key.length > 0 ? key : null,
+    ...(key.length > 0 && { key }),
     value,
-    headers: { ...headers },
+    headers: new Map(Object.entries(headers).map(([name, text]) => [Buffer.from(name), Buffer.from(text)])),
   }));
-}
-
-function tlsOf({ ca, cert, key }: BrokerSettings): object {
-  return { ...(ca !== 'system' && { ca }), ...definedFields({ cert, key }) };
-}
-
-function saslOf({ user: username = '', password = '', sasl }: BrokerSettings): SASLOptions {
-  return { mechanism: sasl, username, password };
-}
-
-/** Returns the Kafka protocol name of an error, unwrapping the error that the client throws after its last retry. */
-function typeOf(error: unknown): string {
-  const { type, cause } = (error ?? {}) as { readonly type?: unknown; readonly cause?: unknown };
-  if (typeof type === 'string') return type;
-  return cause === undefined ? '' : typeOf(cause);
 }

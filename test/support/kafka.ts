@@ -1,0 +1,116 @@
+/** Runs real Kafka brokers if they are installed. */
+import { execFile, spawnSync } from 'node:child_process';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { freePorts } from '../../src/bench/free-ports';
+import { describeUnsupportedNode } from '../../src/cli/ledger/relay/kafka-runtime';
+import { type ClientFiles } from '../../src/security/certificate-folder';
+import { BROKER_USER, BrokerProcess, certificateOf } from './brokers';
+
+/** Folder with the jar files of `org.apache.kafka:kafka_2.13` and its dependencies. */
+const KAFKA_JARS = process.env['LEDGER_TEST_KAFKA'];
+const OTHER_NODE = process.env['LEDGER_TEST_KAFKA_NODE'];
+const IS_OWN_NODE_TOO_OLD = describeUnsupportedNode(process.versions.node) !== undefined;
+/** The program `node` that runs the Kafka client. */
+export const KAFKA_NODE = IS_OWN_NODE_TOO_OLD ? (OTHER_NODE ?? process.execPath) : process.execPath;
+/** Users without any permission. Their password is that of BROKER_USER, who may do everything. */
+const LIMITED_USERS = ['stranger', 'reader', 'neighbour', 'writer'];
+
+const JAVA = ['-Xmx256m', '-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC', '-cp', join(KAFKA_JARS ?? '', '*')];
+const run = promisify(execFile);
+
+/** Returns the reason why the Kafka client cannot run on this machine, or undefined if it can. */
+export function whyNoKafkaNode(): string | undefined {
+  if (!IS_OWN_NODE_TOO_OLD || OTHER_NODE !== undefined) return undefined;
+  return 'LEDGER_TEST_KAFKA_NODE names no program "node" of version 22.22 or later';
+}
+
+/** Returns the reason why Kafka is unavailable on this machine, or undefined if it is available. */
+export function whyNoKafka(): string | undefined {
+  if (KAFKA_JARS === undefined) return 'LEDGER_TEST_KAFKA names no folder with the jar files of Kafka';
+  return spawnSync('java', ['-version']).error ? 'there is no program "java" on PATH' : whyNoKafkaNode();
+}
+
+export interface SecuredKafka {
+  /** Its address requires TLS and SASL. */
+  readonly broker: BrokerProcess;
+  /** This address requires the certificate in `client`. */
+  readonly certificateAddress: string;
+  readonly client: ClientFiles;
+  /** This address requires nothing, and allows everything. */
+  readonly openAddress: string;
+}
+
+/** Creates a single broker that checks permissions. */
+export async function securedKafka(folder: string): Promise<SecuredKafka> {
+  const [sasl, ssl, open, controller] = (await freePorts(4)).map((port) => `127.0.0.1:${port}`);
+  const { ca, cert, key, client } = await certificateOf(folder, 'kafka');
+  const pair = join(folder, 'kafka.pem');
+  writeFileSync(pair, readFileSync(key, 'utf8') + readFileSync(cert, 'utf8'));
+  const { user, password } = BROKER_USER;
+  const users = [user, ...LIMITED_USERS].map((name) => `user_${name}="${password}"`).join(' ');
+  const scram = 'org.apache.kafka.common.security.scram.ScramLoginModule required;';
+  const settings = `controller.quorum.voters=0@${controller}
+listeners=SASL_SSL://${sasl},SSL://${ssl},PLAINTEXT://${open},CONTROLLER://${controller}
+sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512
+listener.name.sasl_ssl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required ${users};
+listener.name.sasl_ssl.scram-sha-256.sasl.jaas.config=${scram}
+listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=${scram}
+listener.name.ssl.ssl.client.auth=required
+ssl.keystore.type=PEM
+ssl.keystore.location=${pair}
+ssl.truststore.type=PEM
+ssl.truststore.location=${ca}
+authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+super.users=User:${user};User:CN=${user};User:ANONYMOUS`;
+  const credentials = [256, 512].map((bits) => `--add-scram=SCRAM-SHA-${bits}=[name=${user},password=${password}]`);
+  const broker = await formatted(join(folder, 'kafka'), { id: 0, address: sasl!, ca }, settings, credentials);
+  return { broker, certificateAddress: ssl!, client, openAddress: open! };
+}
+
+/** Creates three brokers without TLS, with the ids 0 to 2. A restarted broker soon gets its partitions back. */
+export async function kafkaCluster(folder: string): Promise<BrokerProcess[]> {
+  const addresses = (await freePorts(6)).map((port) => `127.0.0.1:${port}`);
+  const controllers = addresses.splice(3);
+  const brokers = addresses.map((address, id) => {
+    const settings = `controller.quorum.voters=${controllers.map((voter, index) => `${index}@${voter}`).join(',')}
+listeners=PLAINTEXT://${address},CONTROLLER://${controllers[id]}
+min.insync.replicas=2
+leader.imbalance.check.interval.seconds=1
+broker.heartbeat.interval.ms=500
+broker.session.timeout.ms=4000`;
+    return formatted(join(folder, `kafka-${id}`), { id, address, ca: '' }, settings);
+  });
+  return Promise.all(brokers);
+}
+
+/** Prepares the folder `base` for a broker that is also a controller. */
+async function formatted(
+  base: string,
+  { id, address, ca }: { id: number; address: string; ca: string },
+  settings: string,
+  formatOptions: readonly string[] = [],
+): Promise<BrokerProcess> {
+  const file = `${base}.properties`;
+  writeFileSync(
+    file,
+    `process.roles=broker,controller
+node.id=${id}
+controller.listener.names=CONTROLLER
+listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_SSL:SASL_SSL
+log.dirs=${base}
+log.cleaner.dedupe.buffer.size=2000000
+${settings}
+`,
+  );
+  const format = ['format', '--config', file, '--cluster-id', 'AAAAAAAAAAAAAAAAAAAAAQ', ...formatOptions];
+  await run('java', [...JAVA, 'kafka.tools.StorageTool', ...format]);
+  return new BrokerProcess(address, ca, `${base}.log`, ['java', ...JAVA, 'kafka.Kafka', file]);
+}
+
+/** Runs a command of kafka-admin.mjs against addresses without TLS, and returns its result. */
+export async function kafkaAdmin(addresses: readonly string[], command: string, ...args: unknown[]): Promise<any> {
+  const all = [join(__dirname, 'kafka-admin.mjs'), JSON.stringify([addresses, command, args])];
+  return JSON.parse((await run(KAFKA_NODE, all, { maxBuffer: 1 << 28 })).stdout);
+}
