@@ -4,7 +4,7 @@ const { Shop } = require('./shop');
 let ledger, shop;
 
 beforeAll(async () => {
-  ledger = await startLedger();
+  ledger = await startLedger({ inMemory: true });
   shop = new Shop(ledger.client);
   await ledger.client.openAccounts([
     { name: 'bank', ledger: 'USD', minBalance: null },

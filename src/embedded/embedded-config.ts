@@ -3,8 +3,10 @@ import { mergeSources } from '../node/config/sources';
 import type { EventLog } from '../platform/environment';
 
 export interface EmbeddedOptions {
-  /** The folder in which the ledger is stored. Default: everything is in memory and lost when the process ends. */
+  /** The folder in which the ledger is stored. Either this or `inMemory` is required. */
   readonly dataDir?: string;
+  /** If true, the ledger is kept in memory, and everything is lost when it stops. */
+  readonly inMemory?: boolean;
   /** The port for gRPC on 127.0.0.1. Default: a free one. */
   readonly port?: number;
   /** The port for HTTP and the console on 127.0.0.1; 0 selects a free port. Default: no HTTP. */
@@ -33,6 +35,7 @@ const NODE_NAME = 'embedded';
 const TIMING_OPTIONS = { 'election-timeout': '20ms-40ms', 'heartbeat-interval': '10ms' };
 const KNOWN_OPTIONS: readonly (keyof EmbeddedOptions)[] = [
   'dataDir',
+  'inMemory',
   'port',
   'httpPort',
   'dev',
@@ -72,6 +75,14 @@ function checkOptions(options: EmbeddedOptions): void {
     if (port === undefined || (Number.isInteger(port) && port >= 0 && port <= MAX_PORT)) continue;
     throw new TypeError(`startLedger: ${name} is a whole number from 0 to ${MAX_PORT}, not ${String(port)}.`);
   }
-  if (options.dataDir === '')
-    throw new TypeError('startLedger: dataDir is empty. Leave it out to keep the ledger in memory.');
+  const { dataDir, inMemory = false } = options;
+  if (typeof inMemory !== 'boolean') throw new TypeError('startLedger: inMemory is true or false.');
+  if (inMemory && dataDir !== undefined) throw new TypeError('startLedger: give either dataDir or inMemory, not both.');
+  // An unset environment variable must not turn a stored ledger into one that loses everything.
+  if (!inMemory && !dataDir) {
+    const problem = `dataDir is ${dataDir === '' ? 'empty' : 'missing'}`;
+    throw new TypeError(
+      `startLedger: ${problem}. Name a folder, or pass inMemory: true to lose everything at the stop.`,
+    );
+  }
 }

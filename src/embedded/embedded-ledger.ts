@@ -44,12 +44,12 @@ function noop(): void {
  * with an error that says what to do.
  *
  * @example
- * const ledger = await startLedger();
+ * const ledger = await startLedger({ dataDir: 'ledger-data' });
  * await ledger.client.openAccounts([{ name: 'Alice', ledger: 'USD' }]);
  * await ledger.stop();
  */
 export async function startLedger(options: EmbeddedOptions = {}): Promise<EmbeddedLedger> {
-  const inMemory = options.dataDir === undefined;
+  const { inMemory = false } = options;
   // For an in-memory ledger, only an embedded Postgres uses this folder.
   const dataDir = options.dataDir ?? join(tmpdir(), `ledger-embedded-${randomUUID()}`);
   const config = nodeConfigOf(options, dataDir);

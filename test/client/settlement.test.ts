@@ -33,7 +33,7 @@ async function expire(count = Infinity): Promise<void> {
 }
 
 beforeAll(async () => {
-  ledger = await startLedger();
+  ledger = await startLedger({ inMemory: true });
   client = await connect();
   await client.openAccounts(['issued', 'used'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
 });

@@ -19,7 +19,7 @@ async function pay(ledger: EmbeddedLedger, amount: string): Promise<void> {
 
 describe('a ledger in memory', () => {
   test('moves exact amounts, isolated from another ledger in the same process', async () => {
-    const [one, other] = await Promise.all([startLedger(), startLedger()]);
+    const [one, other] = await Promise.all([startLedger({ inMemory: true }), startLedger({ inMemory: true })]);
     await pay(one, '0.50');
     expect((await one.client.balance('Bob')).posted).toBe('0.50');
     await expect(other.client.balance('Bob')).rejects.toMatchObject({ code: 'NOT_FOUND' });
@@ -30,7 +30,7 @@ describe('a ledger in memory', () => {
   test('handles several segments, a snapshot and a dry run, and leaves no files', async () => {
     const left = (): string[] => readdirSync(tmpdir()).filter((name) => name.startsWith('ledger-embedded-'));
     const before = left();
-    const ledger = await startLedger({ dev: true });
+    const ledger = await startLedger({ inMemory: true, dev: true });
     const value = Buffer.alloc(900_000, 'x');
     for (let i = 0; i < 6; i++) await ledger.client.produce(value);
     expect(Buffer.from((await ledger.client.consume(0)).value as Uint8Array).equals(value)).toBe(true);
@@ -46,7 +46,7 @@ describe('a ledger in memory', () => {
   });
 
   test('serves HTTP on request', async () => {
-    const ledger = await startLedger({ httpPort: 0, dev: true });
+    const ledger = await startLedger({ inMemory: true, httpPort: 0, dev: true });
     const body = JSON.stringify({
       from: 'a',
       to: 'b',
@@ -94,7 +94,12 @@ test.each([
   [{ port: 70_000 }, /port is a whole number/],
   [{ httpPort: '80' }, /httpPort is a whole number/],
   [{ dataDir: '' }, /dataDir is empty/],
-  [{ databaseUrl: 'mysql://x' }, /not a database/],
+  [undefined, /dataDir is missing.*inMemory/],
+  [{ dataDir: undefined }, /dataDir is missing/],
+  [{ dataDir: null, inMemory: false }, /dataDir is missing/],
+  [{ inMemory: 'false' }, /inMemory is true or false/],
+  [{ dataDir: '/x', inMemory: true }, /not both/],
+  [{ inMemory: true, databaseUrl: 'mysql://x' }, /not a database/],
 ])('%j is refused', async (options, message) => {
   await expect(startLedger(options as never)).rejects.toThrow(message);
 });

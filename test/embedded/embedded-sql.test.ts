@@ -4,7 +4,7 @@ import { promisify } from 'node:util';
 
 /** This runs as a separate program, because the projection's process needs the built files. */
 const PROGRAM = `
-  require(process.argv[1]).startLedger({ databaseUrl: 'embedded', dev: true }).then(async ({ client, stop }) => {
+  require(process.argv[1]).startLedger({ inMemory: true, databaseUrl: 'embedded', dev: true }).then(async ({ client, stop }) => {
     const ledgers = await client.sql('SELECT code FROM ledgers');
     await client.transfer({ debitAccount: 'a', creditAccount: 'b', amount: '1', ledger: 'USD' });
     const balances = await client.sql('SELECT posted FROM account_balances WHERE account = $1', { parameters: ['b'] });

@@ -44,7 +44,8 @@ test('the example runs with the package as it is published', () => {
   const results = JSON.parse(run(process.execPath, [jest, '--json', '--rootDir', example], example));
   expect(results).toMatchObject({ success: true, numPassedTests: 2 });
 
-  const asModule = "import { startLedger } from 'ledger-node/embedded'; const l = await startLedger(); await l.stop();";
+  const asModule =
+    "import { startLedger } from 'ledger-node/embedded'; const l = await startLedger({ inMemory: true }); await l.stop();";
   run(process.execPath, ['--input-type=module', '--eval', asModule], example);
   run(process.execPath, ['--eval', "require('ledger-node'); require('ledger-node/package.json')"], example);
 });

@@ -3,7 +3,7 @@ import { LedgerNode } from '../../src/node/ledger-node';
 import { auditAndClose } from './final-audit';
 
 /** Starts an embedded ledger whose `stop` begins with the audit. */
-export async function startLedger(options?: EmbeddedOptions): Promise<EmbeddedLedger> {
+export async function startLedger(options: EmbeddedOptions): Promise<EmbeddedLedger> {
   // The public interface hides the node, which is started before the first wait.
   const start = jest.spyOn(LedgerNode.prototype, 'start');
   const starting = startUnaudited(options);

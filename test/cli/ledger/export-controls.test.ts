@@ -39,7 +39,7 @@ beforeAll(async () => {
     flags: ['--partitions', '2', ...STEADY],
   });
   source = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
-  target = await startLedger();
+  target = await startLedger({ inMemory: true });
   folder = mkdtempSync(join(tmpdir(), 'ledger-export-'));
   await source.openAccounts(
     NAMES.map((name) => ({ name, ledger: 'USD', minBalance: name === 'bank' ? null : '0', maxBalance: '50' })),

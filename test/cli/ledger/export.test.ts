@@ -92,7 +92,7 @@ beforeAll(async () => {
   postgres = await start();
   cluster = await ClusterProcess.start({ nodes: 1, databases: [postgres.url], flags: STEADY });
   source = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
-  target = await startLedger();
+  target = await startLedger({ inMemory: true });
   folder = mkdtempSync(join(tmpdir(), 'ledger-export-'));
   await makeHistory();
 }, 600_000);

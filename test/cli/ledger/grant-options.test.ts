@@ -22,7 +22,7 @@ async function print(words: string): Promise<string> {
 }
 
 beforeAll(async () => {
-  node = await startLedger();
+  node = await startLedger({ inMemory: true });
   await node.client.openAccounts(['bank', 'used'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
 }, 60_000);
 

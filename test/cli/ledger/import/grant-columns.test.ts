@@ -13,7 +13,7 @@ let target: EmbeddedLedger;
 let number = 0;
 
 beforeAll(async () => {
-  target = await startLedger();
+  target = await startLedger({ inMemory: true });
   await target.client.openAccounts([{ name: 'c', ledger: 'USD' }]);
 }, 60_000);
 

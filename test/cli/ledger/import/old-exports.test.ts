@@ -9,7 +9,7 @@ import { ledger } from '../run-command';
 const folder = mkdtempSync(join(tmpdir(), 'ledger-old-exports-'));
 let node: EmbeddedLedger;
 beforeAll(async () => {
-  node = await startLedger();
+  node = await startLedger({ inMemory: true });
   const names = ['bank', 'shop', 'seller', 'pieces', 'hotel', 'inn'];
   await node.client.openAccounts(names.map((name) => ({ name, ledger: 'USD', minBalance: null })));
 });
