@@ -39,6 +39,7 @@ import { type ArrivedCall, RETRY_WAIT_MS, RetryOrder } from './calls/retry-order
 import { StreamEnded } from './calls/stream-writer';
 import { type ServedMethod, servedMethod } from './calls/served-method';
 import { encodeFailure, type GrpcApi, requireDecoded } from './grpc-api';
+import { hasNoDeduplication, OWN_KEY_ADVICE } from './record-codec';
 
 /** The methods that can be batched. They are the ones that programs call at a high rate. */
 const BATCHED_METHODS = {
@@ -291,6 +292,9 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       lease = this.lease?.openCall(isRateCounted);
       const combinedRequest = mayBeCombined(call) ? this.combinerOf(method)?.decode?.(call.request, access) : undefined;
       const request = combinedRequest ?? method.decode(call.request);
+      if (method.shortName === 'LabelTransfer') this.refuseIdempotencyKey('Call LabelTransfer by itself.');
+      if (method.shortName === 'Produce' && hasNoDeduplication(request as ProduceRequest))
+        this.refuseIdempotencyKey(OWN_KEY_ADVICE);
       lease?.claim(call.request.length + heapBytesOf(request));
       return { arrived, call, method, request, isDecodedByCombiner: combinedRequest !== undefined, lease };
     } catch (error) {

@@ -75,3 +75,13 @@ export function recordToWire(view: LogRecordView): RecordOut {
 export function offsetOf(text: string): number {
   return Math.min(Number(text), Number.MAX_SAFE_INTEGER);
 }
+
+/** Whether a record has no idempotency key and no producer, so that its retry would be appended again. */
+export function hasNoDeduplication({
+  idempotency_key: idempotencyKey,
+  producer_id: producer,
+}: ProduceRequest): boolean {
+  return idempotencyKey === '' && producer === '0';
+}
+
+export const OWN_KEY_ADVICE = 'Give each record its own idempotency_key or a producer id.';

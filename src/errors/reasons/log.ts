@@ -17,8 +17,8 @@ export const LOG_REASONS = {
   ],
   IDEMPOTENCY_KEY_NOT_SUPPORTED: [
     'INVALID_ARGUMENT',
-    'This route does not accept the `Idempotency-Key` header.',
-    'Send the request without the header.',
+    'This route cannot apply the header `Idempotency-Key`, or this gRPC stream cannot apply that metadata.',
+    'Send the request without it. Give each record of a stream its own key.',
   ],
   RECORD_TYPE_RESERVED: ['INVALID_ARGUMENT', 'Producers can only write records of type 0.', FIX_REQUEST_ADVICE],
   STREAM_NOT_FOUND: ['NOT_FOUND', 'There is no stream with this name.', 'See `ledger stream list`.'],

@@ -1,5 +1,5 @@
-/** `Produce` with the metadata `idempotency-key`, on a real node, because only its leader detects duplicates. */
-import { Client, credentials, Metadata } from '@grpc/grpc-js';
+/** Records with the metadata `idempotency-key`, on a real node, because only its leader detects duplicates. */
+import { Client, credentials, Metadata, type MethodDefinition } from '@grpc/grpc-js';
 import { NodeError } from '../../../src/errors/node-error';
 import { RecordType } from '../../../src/log/chunk';
 import { clientDefinition } from '../../../src/proto/load';
@@ -7,7 +7,8 @@ import { call, failureOf, GrpcTestServer } from '../../support/api-servers';
 import { DevNode } from '../../support/dev-node';
 import { SingleNodePort } from '../../support/single-node-port';
 
-const { CreateStream, Produce } = clientDefinition('log.v1.Log');
+const { CreateStream, Produce, ProduceStream } = clientDefinition('log.v1.Log');
+const { BatchCalls, LabelTransfer } = clientDefinition('ledger.v1.Ledger');
 
 let node: DevNode;
 let log: Client;
@@ -54,7 +55,7 @@ test('the metadata takes no key from the field, and gives way to the field or a 
 });
 
 test.each(['TOO_MANY_IDEMPOTENCY_KEYS', 'MEMORY_FULL'] as const)(
-  'a partition that answers %s gets the record without the key of the metadata',
+  'a partition that answers %s refuses the record instead of ignoring its key',
   async (reason) => {
     const port = new SingleNodePort();
     port.beforeCommit = ({ chunk }) => {
@@ -63,10 +64,46 @@ test.each(['TOO_MANY_IDEMPOTENCY_KEYS', 'MEMORY_FULL'] as const)(
     const api = await new GrpcTestServer(port).listen();
     try {
       const client = api.client('log.v1.Log');
-      expect(await produce('a', 'paid', {}, client)).toMatchObject({ offset: '0', replayed: false });
-      expect(await failureOf(produce('a', 'paid', { idempotency_key: 'a' }, client))).toMatchObject({ reason });
+      expect(await failureOf(produce('a', 'paid', {}, client))).toMatchObject({ reason });
     } finally {
       await api.close();
     }
   },
 );
+
+describe('on a stream', () => {
+  const record = { value: Buffer.from('paid') };
+
+  function send(method: MethodDefinition<any, any>, request: object): Promise<any[]> {
+    const metadata = new Metadata();
+    metadata.set('idempotency-key', 'order-7');
+    const stream = log.makeBidiStreamRequest(
+      method.path,
+      method.requestSerialize,
+      method.responseDeserialize,
+      metadata,
+    );
+    return stream.end(request).toArray();
+  }
+
+  test('ProduceStream refuses a record that would depend on the key, and appends nothing', async () => {
+    const before = await node.nextOffset();
+    expect(await failureOf(send(ProduceStream, { record }))).toMatchObject({ reason: 'IDEMPOTENCY_KEY_NOT_SUPPORTED' });
+    expect(await node.nextOffset()).toBe(before);
+  });
+
+  test('ProduceStream appends a record with its own key once', async () => {
+    for (const replayed of [false, true])
+      expect(await send(ProduceStream, { record, idempotency_key: 'own' })).toMatchObject([{ replayed }]);
+  });
+
+  test.each<[string, MethodDefinition<any, any>, object, boolean]>([
+    ['a plain record', Produce, { record }, true],
+    ['a change of labels', LabelTransfer, { id: 'a' }, true],
+    ['a record with its own key', Produce, { record, idempotency_key: 'batched' }, false],
+  ])('whether BatchCalls refuses %s', async (_, method, request, isRefused) => {
+    const calls = [{ id: 1, method: method.path, request: method.requestSerialize(request) }];
+    const [{ results }] = await send(BatchCalls, { calls });
+    expect(results[0].status.includes('IDEMPOTENCY_KEY_NOT_SUPPORTED')).toBe(isRefused);
+  });
+});

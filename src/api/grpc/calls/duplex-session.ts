@@ -4,7 +4,7 @@
  */
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { OversizedRequest } from '../../../proto/oversized';
-import { shuttingDownError } from '../../../service/errors';
+import { invalid, shuttingDownError } from '../../../service/errors';
 import { type Lanes, type Turn } from '../../../service/write-queue';
 import { requireDecoded, type GrpcApi, failStream } from '../grpc-api';
 import { waitForDrain, lifetimeOf, StreamEnded } from './stream-writer';
@@ -75,6 +75,16 @@ export abstract class DuplexSession<Request, Response> {
   /** Returns the error to send to the caller when the stream fails. */
   protected failure(error: unknown): Error {
     return this.api.apiError(error, this.name);
+  }
+
+  /**
+   * Call this for a request that has no id or key of its own. The metadata `idempotency-key` names a whole call, so it cannot
+   * identify one of its requests, and ignoring it would make the caller's retry unsafe.
+   */
+  protected refuseIdempotencyKey(advice: string): void {
+    if (this.call.metadata.get('idempotency-key').length === 0) return;
+    const message = `The metadata idempotency-key does not apply to the requests of ${this.name}. ${advice}`;
+    throw invalid('idempotency-key', 'IDEMPOTENCY_KEY_NOT_SUPPORTED', message);
   }
 
   /** Takes a turn among the caller's writes on this connection. A client sends transfers and other calls on two streams. */

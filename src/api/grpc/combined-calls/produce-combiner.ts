@@ -1,16 +1,14 @@
 /** Handles Produce calls, either singly or as a combination. All records of a combination go to the same partition. */
 import { hash } from 'node:crypto';
-import { NodeError } from '../../../errors/node-error';
 import { DERIVED_KEY_PREFIX, type ProducedRecord } from '../../../log/produced-record';
 import { type ProduceRequest, type ProduceResponseOut } from '../../../proto/generated/log-v1';
 import { streamObject } from '../../../security/permissions/objects';
 import { type CallContext } from '../../../service/call-context';
 import { noteRefusal } from '../../../service/deadline';
 import { AppendCombiner } from '../../../service/streams/append-combiner';
-import { appendRecords } from '../../../service/streams/append-records';
 import { FailedCall, type CallCombiner, mapCalls } from './call-combiner';
 import { type GrpcApi } from '../grpc-api';
-import { destinationOf, producedRecord, produceResponse } from '../record-codec';
+import { destinationOf, hasNoDeduplication, producedRecord, produceResponse } from '../record-codec';
 
 const DIGEST_BYTES = 16;
 
@@ -24,6 +22,7 @@ export class ProduceCombiner implements CallCombiner<ProduceRequest, ProduceResp
   canJoin(first: ProduceRequest, next: ProduceRequest): boolean {
     const hasFixedPartition = first.stream === '' || first.partition !== undefined;
     const hasSameDestination = first.stream === next.stream && first.partition === next.partition;
+    // A record that is refused as a duplicate or as out of sequence would fail every record in the same chunk.
     return (
       hasFixedPartition &&
       hasSameDestination &&
@@ -37,7 +36,7 @@ export class ProduceCombiner implements CallCombiner<ProduceRequest, ProduceResp
     requests: readonly ProduceRequest[],
     context: CallContext,
   ): Promise<(ProduceResponseOut | FailedCall)[]> {
-    const { limits, node, partitions } = this.api;
+    const { limits, partitions } = this.api;
     const first = requests[0]!;
     context.access.authorize('produce', streamObject(first.stream));
     const recordsOrFailures = mapCalls(requests, (request) => withKeyOf(context, producedRecord(request, limits)));
@@ -45,11 +44,7 @@ export class ProduceCombiner implements CallCombiner<ProduceRequest, ProduceResp
     const records = recordsOrFailures.filter((record): record is ProducedRecord => !(record instanceof FailedCall));
     if (records[0] === undefined) return recordsOrFailures.filter((record) => record instanceof FailedCall);
     const [to] = await partitions.choose([destinationOf(first, records[0])], context.budget);
-    const appendedRecords = await this.appendCombiner.append(to!, records, context).catch((error: unknown) => {
-      if (first.idempotency_key !== '' || records[0]!.idempotencyKey === '' || !lacksRoomForKey(error)) throw error;
-      // The partition has found that the record is new. Programs that never relied on the key must not be refused.
-      return appendRecords(node, to!.port, [{ ...records[0]!, idempotencyKey: '' }], context);
-    });
+    const appendedRecords = await this.appendCombiner.append(to!, records, context);
     let next = 0;
     return recordsOrFailures.map((record) =>
       record instanceof FailedCall ? record : produceResponse(appendedRecords[next++]!, to!.partition),
@@ -66,18 +61,6 @@ function withKeyOf({ caller, idempotencyKey }: CallContext, record: ProducedReco
   const content = [caller.subject, idempotencyKey, record.key.toString('base64'), hash('sha256', record.value)];
   const digest = hash('sha256', JSON.stringify(content), 'buffer').toString('base64url', 0, DIGEST_BYTES);
   return { ...record, idempotencyKey: DERIVED_KEY_PREFIX + digest };
-}
-
-function lacksRoomForKey(error: unknown): boolean {
-  return error instanceof NodeError && ['TOO_MANY_IDEMPOTENCY_KEYS', 'MEMORY_FULL'].includes(error.reason);
-}
-
-/**
- * Whether a record has no idempotency key and no producer. A record that has either can be refused as a duplicate or as
- * out of sequence, and that refusal would fail every record in the same chunk.
- */
-function hasNoDeduplication({ idempotency_key: idempotencyKey, producer_id: producer }: ProduceRequest): boolean {
-  return idempotencyKey === '' && producer === '0';
 }
 
 function hasKey({ record }: ProduceRequest): boolean {

@@ -22,7 +22,7 @@ import { ApiError } from '../../../service/errors';
 import { type RecordDestination } from '../../../service/streams/partitions';
 import { type GrpcApi } from '../grpc-api';
 import { DuplexSession } from '../calls/duplex-session';
-import { destinationOf, produceResponse, producedRecord } from '../record-codec';
+import { destinationOf, hasNoDeduplication, OWN_KEY_ADVICE, produceResponse, producedRecord } from '../record-codec';
 
 type Call = ServerDuplexStream<ProduceRequest, ProduceResponseOut>;
 
@@ -55,6 +55,7 @@ class ProduceSession extends DuplexSession<ProduceRequest, ProduceResponseOut> {
 
   protected enqueue(request: ProduceRequest): void {
     this.api.accessOf(this.call).authorize('produce', streamObject(request.stream));
+    if (hasNoDeduplication(request)) this.refuseIdempotencyKey(OWN_KEY_ADVICE);
     const record = producedRecord(request, this.api.limits);
     this.queue.push({ record, place: destinationOf(request, record) });
     this.queuedBytes += sizeOf(record);
