@@ -167,6 +167,7 @@ const (
 	ReasonHeadSizeInvalid            Reason = "HEAD_SIZE_INVALID"
 	ReasonHistoryBusy                Reason = "HISTORY_BUSY"
 	ReasonHostNotAllowed             Reason = "HOST_NOT_ALLOWED"
+	ReasonHTTPVersionTooOld          Reason = "HTTP_VERSION_TOO_OLD"
 	ReasonIdempotencyKeyInvalid      Reason = "IDEMPOTENCY_KEY_INVALID"
 	ReasonIdempotencyKeyNotSupported Reason = "IDEMPOTENCY_KEY_NOT_SUPPORTED"
 	ReasonIdempotencyKeyReused       Reason = "IDEMPOTENCY_KEY_REUSED"

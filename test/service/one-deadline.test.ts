@@ -142,12 +142,14 @@ describe('long work gets new time for each step:', () => {
     expect(waits.at(-1)!.at).toBeGreaterThan(HOUR);
   });
 
-  test('the last page of a CSV statement', async () => {
+  test('the later pages of a CSV statement', async () => {
     waitMs = HOUR / 4;
-    answerHistory(() => ({ ...EMPTY_ANSWER, next: { time: 0, offset: 0 } }));
-    const response = await request('GET accounts/Bob/statement?format=csv');
-    expect(response.headers.get('Ledger-Next-Page-Token')).toBeTruthy();
-    expect(timeoutsOf('history')).toEqual([HOUR / 2, HOUR / 2]);
+    answerHistory(() => ({
+      ...EMPTY_ANSWER,
+      ...(timeoutsOf('history').length < 4 && { next: { time: 0, offset: 0 } }),
+    }));
+    await (await request('GET accounts/Bob/statement?format=csv')).text();
+    expect(timeoutsOf('history')).toEqual([HOUR / 2, HOUR / 2, HOUR / 2, HOUR / 2]);
   });
 
   test.each(['balance-sheet', 'trial-balance'])('the earlier years of a %s', async (kind) => {

@@ -15,6 +15,11 @@ export const HTTP_REASONS = {
     'Web pages from other origins are not allowed to call this node.',
     'Call it from the same origin, or from outside a browser.',
   ],
+  HTTP_VERSION_TOO_OLD: [
+    'INVALID_ARGUMENT',
+    'The response exceeds 8 MiB, and HTTP/1.0 could not show that it is complete.',
+    'Use HTTP/1.1, also in any proxy in between.',
+  ],
   HTTP_INVALID: [
     undefined,
     'The request is not valid HTTP/1.1 (400), arrived too slowly (408), or has oversized chunks (413) or headers (431).',

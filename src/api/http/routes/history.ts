@@ -1,6 +1,6 @@
 /** Historical balances, statements and lists of transfers (docs/history.md). */
 import { z } from 'zod';
-import { deadlineOf, withoutDeadline } from '../../../service/deadline';
+import { withoutDeadline } from '../../../service/deadline';
 import { readPastBalance, readTransferPage } from '../../../service/history/history-answers';
 import { type HistoryPoint, type PastBalance, type PastTransfer } from '../../../partitions/history';
 import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
@@ -14,6 +14,7 @@ import { type AccountState, type ReadPosition } from '../../../service/ledger/re
 import { type Calendar } from '../../../text/calendar';
 import { consistencyOf, enumParameter } from '../query';
 import { ok, type Reply, text } from '../reply';
+import { type StreamedReply } from '../streamed-reply';
 import { type Backend } from '../../../service/backend';
 import {
   parseListRequest,
@@ -43,8 +44,7 @@ import { STORED_TRANSFER_VIEW } from '../json/transfer-json';
 import { LabelsJson } from '../json/label-json';
 import { DAILY_BALANCES_ROUTE } from './daily-balances';
 
-/** Row limit of a CSV response, which is built in memory on the main thread. */
-const MAX_CSV_ROWS = 10_000;
+const CSV_TYPE = 'text/csv; charset=utf-8';
 
 const PendingTotalSchema = Text.nullable().describe('Decimal text; null with `by=effective`.');
 
@@ -150,7 +150,9 @@ export const HISTORY_ROUTES = [
       format: z
         .enum(['json', 'csv'])
         .default('json')
-        .describe('With csv, `Ledger-Next-Page-Token`, `Ledger-Offset` and `Ledger-Token` are headers.'),
+        .describe(
+          'CSV has all rows unless `page_size` is set. `Ledger-Next-Page-Token`, `Ledger-Offset` and `Ledger-Token` are its headers.',
+        ),
       details: z.boolean().default(false).describe('Adds the columns `description` and `labels` to CSV.'),
       local_times: z.boolean().default(false).describe('Writes the times of CSV in `time_zone`, with their offset.'),
       group: z
@@ -158,7 +160,14 @@ export const HISTORY_ROUTES = [
         .default('transfer')
         .describe("With transaction, each entry is a transaction's net change, and `request_id` is its id."),
     },
-    responses: { 200: ['One page.', StatementSchema, 'text/csv'], ...ERROR_RESPONSES },
+    responses: {
+      200: [
+        'One page, or a whole CSV file. The connection is closed early if that cannot be completed.',
+        StatementSchema,
+        'text/csv',
+      ],
+      ...ERROR_RESPONSES,
+    },
     handle: getStatement,
   }),
   DAILY_BALANCES_ROUTE,
@@ -191,54 +200,53 @@ async function readPage(node: Backend, limits: Limits, request: HttpRequest, nam
   return page;
 }
 
-/**
- * Combines all pages into one, for a CSV file. If the row or time limit is reached, the result has a next page token.
- */
-async function readAllPages(node: Backend, limits: Limits, request: HttpRequest, name: string): Promise<TransferPage> {
-  const query = new URLSearchParams(request.query);
-  query.set('page_size', String(limits.pageItems));
-  const firstPage = await readPage(node, limits, { ...request, query }, name);
-  const transfers = [...firstPage.answer.transfers];
-  const deadline = deadlineOf(request.budget, performance);
-  // A page that begins just before the deadline must not fail the whole file.
-  const budget = withoutDeadline(request.budget);
-  let { nextPageToken } = firstPage;
-  while (nextPageToken !== '' && transfers.length < MAX_CSV_ROWS && !deadline.hasPassed) {
-    query.set('page_token', nextPageToken);
-    const page = await readPage(node, limits, { ...request, query, budget }, name);
-    transfers.push(...page.answer.transfers);
-    ({ nextPageToken } = page);
-  }
-  return { ...firstPage, answer: { ...firstPage.answer, transfers }, nextPageToken };
-}
-
 async function getStatement(
   request: AccountRequest,
   { node, limits }: Services,
-): Promise<Reply<Json<typeof StatementSchema> | string>> {
+): Promise<Reply<Json<typeof StatementSchema> | string> | StreamedReply> {
   const { params, query } = request;
   const format = enumParameter(query, 'format', ['json', 'csv']);
   const zone = parseShownZone(query);
-  const wantsAllPages = format === 'csv' && !query.has('page_size') && !query.has('page_token');
-  const readPages = wantsAllPages ? readAllPages : readPage;
-  const page = await readPages(node, limits, request, params.name);
+  if (format === 'csv') return csvReply(node, limits, request, zone);
+  const page = await readPage(node, limits, request, params.name);
   if (!page.owner) throw new Error('A statement has no account.');
-  if (format === 'csv') return csvReply(page, query, zone);
   const entries = page.answer.transfers.map((past) =>
     Object.assign(STATEMENT_LINE_VIEW.json(past), ENTRY_VIEW.json(past)),
   );
   return ok(Object.assign({}, page.owner, { entries }, pageJson(page)));
 }
 
-/**
- * Builds the CSV reply. The opening balance is on the first page and the closing balance on the last page;
- * `newest_first` swaps them. CSV has no fields for the position and the next page token, so both are sent as headers.
- */
-function csvReply(
-  { answer, nextPageToken, position }: TransferPage,
-  query: URLSearchParams,
-  zone?: Calendar,
-): Reply<string> {
+/** CSV has no fields for the position and the next page token, so both are sent as headers. */
+async function csvReply(
+  node: Backend,
+  limits: Limits,
+  request: AccountRequest,
+  zone: Calendar | undefined,
+): Promise<Reply<string> | StreamedReply> {
+  const query = new URLSearchParams(request.query);
+  const isPaged = query.has('page_size');
+  if (!isPaged) query.set('page_size', String(limits.pageItems));
+  const first = await readPage(node, limits, { ...request, query }, request.params.name);
+  const headers = { 'Ledger-Offset': String(first.position.offset), 'Ledger-Token': first.position.token };
+  if (first.nextPageToken === '') return text(csvOf(first, query, zone), CSV_TYPE, headers);
+  if (isPaged)
+    return text(csvOf(first, query, zone), CSV_TYPE, { ...headers, 'Ledger-Next-Page-Token': first.nextPageToken });
+  await request.access.checkBeforeResponse();
+  // The call's memory and timeline end with this handler. The stream is charged for the page that it is sending.
+  const budget = { ...withoutDeadline(request.budget), memory: undefined, timeline: undefined };
+  async function* parts(signal: AbortSignal): AsyncGenerator<string, void, undefined> {
+    for (let page = first; ; page = await readPage(node, limits, { ...request, query, budget }, request.params.name)) {
+      yield csvOf(page, query, zone);
+      if (page.nextPageToken === '') return;
+      signal.throwIfAborted();
+      query.set('page_token', page.nextPageToken);
+    }
+  }
+  return { contentType: CSV_TYPE, headers, parts };
+}
+
+/** The opening balance is on the first page and the closing balance on the last page; `newest_first` swaps them. */
+function csvOf({ answer, nextPageToken }: TransferPage, query: URLSearchParams, zone: Calendar | undefined): string {
   const { opening, closing, transfers } = answer;
   const details = enumParameter(query, 'details', ['true', 'false']) === 'true';
   const layout = { details, subaccounts: parseSubaccounts(query) };
@@ -266,11 +274,7 @@ function csvReply(
     return csvEntry(line, zone);
   });
   const body = [...(isFirstPage ? [csvHeader(layout), top] : []), ...lines, ...(nextPageToken === '' ? [bottom] : [])];
-  return text(body.join(''), 'text/csv; charset=utf-8', {
-    'Ledger-Offset': String(position.offset),
-    'Ledger-Token': position.token,
-    ...(nextPageToken !== '' && { 'Ledger-Next-Page-Token': nextPageToken }),
-  });
+  return body.join('');
 }
 
 function namesOf({ account }: AccountState): AccountNames {
