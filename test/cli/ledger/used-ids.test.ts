@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LedgerClient } from '../../../src/client';
 import { ClusterProcess, STEADY } from '../../support/cluster-process';
+import { until } from '../../support/until';
 import { ledger, matching } from './run-command';
 
 const ODD_ID = '=1, "a";\n-b';
@@ -104,4 +105,32 @@ describe.each([
     expect(await run(1, 'import', file)).toMatchObject({ exitCode: 2, stderr: matching(/line 3/) });
     await expect(sides[1]!.client.getTransaction('free')).rejects.toMatchObject({ code: 'NOT_FOUND' });
   });
+});
+
+test.each([
+  ['fails without an archive', [], { exitCode: 1, stderr: matching(/incomplete/) }],
+  [
+    'reads the archive',
+    ['--archive-url', mkdtempSync(join(folder, 'archive-')), '--archive-interval', '1s'],
+    { exitCode: 0, stdout: matching(/^declined,/m) },
+  ],
+])('with a trimmed log, the export %s', async (_, archive, expected) => {
+  const small = ['--segment-bytes', '1MiB', '--snapshot-bytes', '1MiB', '--retention-bytes', '1MiB'];
+  const cluster = await ClusterProcess.start({ nodes: 1, flags: [...STEADY, ...small, ...archive] });
+  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+  try {
+    await client.openAccounts(['wallet', 'shop'].map((name) => ({ name, ledger: 'USD' })));
+    expect((await client.transfer({ id: 'declined', ...PAYMENT })).result).toBe('insufficient_funds');
+    for (let i = 0; i < 8; i++) await client.produce(Buffer.alloc(900_000));
+    await until('the log is trimmed', async () => {
+      await client.produce('next');
+      await client.takeSnapshot();
+      return (await client.status())[0]!.status!.groups[0]!.firstIndex > 8;
+    });
+    const words = ['--addr', cluster.addresses.join(), '--timeout=120s', '--output', 'csv', 'used-ids'];
+    expect(await ledger(words)).toMatchObject(expected);
+  } finally {
+    await client.close();
+    await cluster.close();
+  }
 });

@@ -4,10 +4,10 @@
  */
 import { type Command } from 'commander';
 import { USED_ID_COLUMNS } from '../../../books/import-files/sources/used-ids';
-import { type LedgerClient, type LedgerEvent } from '../../../client';
+import { type LedgerClient, LedgerError, type LedgerEvent } from '../../../client';
 import { type Cell } from '../output';
 import { type Session } from '../session';
-import { throwIfInterrupted, UsageError } from '../terminal';
+import { CommandRefusedError, throwIfInterrupted, UsageError } from '../terminal';
 
 const PAGE_SIZE = 1_000;
 
@@ -25,12 +25,30 @@ async function printUsedIds(session: Session): Promise<void> {
     // This call refuses a tenant, whose events would lack the sends that moved nothing.
     await client.logRange();
     await output.longCsv(USED_ID_COLUMNS, pagesOf(session, client));
+    // This comes last, because retention may delete records while the list is read.
     const { partitions } = await client.describeStream();
-    if (partitions.some(({ firstOffset }) => firstOffset > 0))
-      output.printError(
-        'the log no longer has its oldest records, so their ids are missing, and a retry of such a request can pay in a copy',
+    for (const { partition, nextOffset } of partitions) {
+      if (nextOffset === 0 || (await canReadFirstRecord(client, partition))) continue;
+      throw new CommandRefusedError(
+        'offset_not_retained',
+        'the list is incomplete, because retention has deleted the oldest records, and a retry of such a request can pay in ' +
+          'a copy. Move this ledger with a backup, or give its nodes the --archive-url that has these records',
       );
+    }
   });
+}
+
+/** The leader's first offset does not show what its peers and the archive really have. */
+async function canReadFirstRecord(client: LedgerClient, partition: number): Promise<boolean> {
+  const records = client.stream().consume({ partition, from: 0 });
+  try {
+    return !(await records.next()).done;
+  } catch (error) {
+    if (error instanceof LedgerError && error.reason === 'OFFSET_NOT_RETAINED') return false;
+    throw error;
+  } finally {
+    await records.return();
+  }
 }
 
 async function* pagesOf(session: Session, { events }: LedgerClient): AsyncGenerator<Cell[][]> {
