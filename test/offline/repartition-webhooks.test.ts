@@ -60,17 +60,8 @@ async function backUpAndStop(): Promise<void> {
   });
 }
 
-const repartition = (count: string, ...flags: string[]) =>
-  runCommand([
-    'repartition',
-    '--from',
-    backup,
-    '--partitions',
-    count,
-    '--data-dir',
-    join(newCluster().folder, 'a'),
-    ...flags,
-  ]);
+const repartition = (count: string) =>
+  runCommand(['repartition', '--from', backup, '--partitions', count, '--data-dir', join(newCluster().folder, 'a')]);
 
 beforeAll(async () => {
   await receiver.listen();
@@ -89,11 +80,11 @@ afterAll(async () => {
   receiver.close();
 }, TIMEOUT_MS);
 
-test.each(['4', '2'])(
+test.each(['1', '4', '2'])(
   'with %s partitions, the receiver gets each payment once, with the old secret',
   async (count) => {
     await backUpAndStop();
-    expect(await repartition(count, '--keep-webhooks')).toMatchObject({
+    expect(await repartition(count)).toMatchObject({
       code: 0,
       stdout: expect.stringContaining('webhook "shop" will post'),
     });
@@ -112,24 +103,10 @@ test(
     receiver.close();
     await pay();
     await backUpAndStop();
-    expect(await repartition('1', '--keep-webhooks')).toMatchObject({
+    expect(await repartition('1')).toMatchObject({
       code: 1,
       stderr: expect.stringMatching(/had not delivered all records.*: shop/),
     });
-  },
-  TIMEOUT_MS,
-);
-
-test(
-  'by default, the command names the webhook that it drops, and leaves no consumer behind',
-  async () => {
-    expect(await repartition('1')).toMatchObject({
-      code: 0,
-      stdout: expect.stringContaining('webhook "shop" was not copied'),
-    });
-    await startNewest();
-    expect(await client.webhooks()).toEqual([]);
-    expect(portOf(clusters.at(-1)!.node('a')).ledger.reader.catalog.consumers('')).toEqual([]);
   },
   TIMEOUT_MS,
 );

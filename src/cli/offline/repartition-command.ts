@@ -19,7 +19,6 @@ interface RepartitionOptions extends OutputOptions, ArchiveOptions {
   readonly dataDir: string;
   readonly nodeName?: string;
   readonly placementKeys: boolean;
-  readonly keepWebhooks: boolean;
 }
 
 export function addRepartitionCommand(program: Command): void {
@@ -35,20 +34,19 @@ export function addRepartitionCommand(program: Command): void {
       'place accounts by the part of their names in braces (default: as in the backup)',
       false,
     )
-    .option('--keep-webhooks', 'copy the webhooks with their secrets; they must have delivered all records', false)
     .option('--node-name <NAME>', 'name of the node (default: as in the backup)');
   addOutputOptions(addArchiveOptions(command)).action((options: RepartitionOptions) => run(options));
 }
 
 async function run(options: RepartitionOptions): Promise<void> {
-  const { dataDir, placementKeys, keepWebhooks, partitions: text } = options;
+  const { dataDir, placementKeys, partitions: text } = options;
   const partitions = Number(text);
   if (!/^\d+$/.test(text) || partitions < 1 || partitions > MAX_TOKEN_POSITIONS) {
     throw new StartupError(`--partitions ${text}: expected a whole number from 1 to ${MAX_TOKEN_POSITIONS}`, 2);
   }
   const printer = new Printer(options);
   await withSource(options, printer, async (backup) => {
-    const result = await repartition({ ...backup, partitions, placementKeys, keepWebhooks });
+    const result = await repartition({ ...backup, partitions, placementKeys });
     printer.print(
       { type: 'summary', dataDir, oldClusterId: backup.source.header.clusterId, partitions, ...result },
       [...reportLines(result, partitions), ...newClusterLines(result, dataDir)].join('\n'),
@@ -88,10 +86,7 @@ async function withSource(
   }).finally(() => printer.end());
 }
 
-function reportLines(
-  { ledgers, changedRefusals, webhooks, droppedWebhooks }: RepartitionResult,
-  partitions: number,
-): string[] {
+function reportLines({ ledgers, changedRefusals, webhooks }: RepartitionResult, partitions: number): string[] {
   const lines = ledgers.map(
     ({ ledger, accounts, held, pending }) =>
       `${ledger}: ${accounts} accounts with ${held} together, ${pending} on hold: the same as in the backup`,
@@ -102,6 +97,5 @@ function reportLines(
     ...lines,
     ...(changedRefusals > 0 ? [refusalsNote] : []),
     ...describeWebhooks(webhooks),
-    ...droppedWebhooks.map((name) => `webhook "${name}" was not copied: create it again, or use --keep-webhooks`),
   ];
 }

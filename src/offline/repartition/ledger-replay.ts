@@ -39,7 +39,7 @@ const DEFAULT_SETTINGS = {
 export class LedgerReplay {
   readonly oldReader: PartitionedReader;
   readonly transfers: TransferPlacer;
-  readonly webhooks: WebhookReplay;
+  private readonly webhooks: WebhookReplay;
   private readonly accounting: AccountingReplay;
   private readonly crossTransfers: OldCrossTransfers;
   /**
@@ -56,12 +56,11 @@ export class LedgerReplay {
   constructor(
     private readonly old: readonly OldPartition[],
     private readonly ledger: NewLedger,
-    keepWebhooks = false,
   ) {
     const reader = (number: number): OldPartition['machine']['reader'] => (old[number] as OldPartition).machine.reader;
     this.oldReader = new PartitionedReader({ partitionCount: old.length, reader });
     this.transfers = new TransferPlacer(ledger, this.oldReader, old.length > 1);
-    this.webhooks = new WebhookReplay(old, ledger, keepWebhooks);
+    this.webhooks = new WebhookReplay(old, ledger);
     this.accounting = new AccountingReplay(ledger, old.length > 1);
     this.crossTransfers = new OldCrossTransfers(old, this.oldReader);
   }

@@ -23,16 +23,12 @@ interface RepartitionOptions extends RestoreOptions {
    * placement keys.
    */
   readonly placementKeys?: boolean;
-  /** Whether to copy the webhooks, which must have delivered all records. */
-  readonly keepWebhooks?: boolean;
 }
 
 export interface RepartitionResult extends RestoreResult {
   readonly ledgers: readonly LedgerReport[];
   /** Number of refused transfers for which a retry now returns a different reason. */
   readonly changedRefusals: number;
-  /** The names of the webhooks that were not copied. */
-  readonly droppedWebhooks: readonly string[];
 }
 
 /**
@@ -109,7 +105,7 @@ async function* batchesOf(source: BackupSource, onBytes: (bytes: number) => void
 }
 
 async function replay(
-  { source, files, onProgress, expectedBytes, placementKeys = false, keepWebhooks }: RepartitionOptions,
+  { source, files, onProgress, expectedBytes, placementKeys = false }: RepartitionOptions,
   folder: string,
   logs: readonly BackupSource[],
   ledger: NewLedger,
@@ -124,7 +120,7 @@ async function replay(
   );
   try {
     if (placementKeys) ledger.usePlacementKeys();
-    const ledgerReplay = new LedgerReplay(oldPartitions, ledger, keepWebhooks);
+    const ledgerReplay = new LedgerReplay(oldPartitions, ledger);
     await ledgerReplay.run();
     // A cluster's own log begins with its members, so only `repartition` writes one that begins like this.
     const wasRepartitioned = oldPartitions[0]?.beginsWithRules === true;
@@ -135,8 +131,7 @@ async function replay(
     const ledgers = withDecisionsSettled(oldPartitions, () => compareAccounts(ledgerReplay.oldReader, ledger.reader));
     const oldVersion = ledgerReplay.oldReader.rulesVersion();
     for (const partition of ledger.partitions) partition.finish(oldVersion, ledger.partitions.length > 1, refusals);
-    const { transfers, webhooks } = ledgerReplay;
-    return { ledgers, clusterId, changedRefusals: transfers.changedRefusals, droppedWebhooks: webhooks.dropped };
+    return { ledgers, clusterId, changedRefusals: ledgerReplay.transfers.changedRefusals };
   } finally {
     for (const { machine } of oldPartitions) await machine.close();
   }

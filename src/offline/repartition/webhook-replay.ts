@@ -12,33 +12,19 @@ type WebhookCommand = Extract<Command, { kind: `${string}_webhook` | 'rotate_web
  * not recognise a repeated one. The only position that repeats nothing and skips nothing is the end of the log.
  */
 export class WebhookReplay {
-  /** From one partition to one, webhooks are copied even without `--keep-webhooks`, and rewind like other consumers. */
-  private readonly isUnpartitioned: boolean;
-
-  /** @param continuesAtEnd the option `--keep-webhooks` */
   constructor(
     private readonly old: readonly OldPartition[],
     private readonly ledger: NewLedger,
-    private readonly continuesAtEnd: boolean,
-  ) {
-    this.isUnpartitioned = old.length === 1 && ledger.partitions.length === 1;
-  }
-
-  /** The names of the old ledger's webhooks that the new one lacks. */
-  get dropped(): string[] {
-    const names = this.old[0]!.machine.reader.catalog.webhooks().map(({ name }) => name);
-    return names.filter((name) => !this.ledger.at(0).reader.catalog.webhook(name));
-  }
+  ) {}
 
   replay(command: WebhookCommand, subject: string): void {
-    if (!this.continuesAtEnd && !this.isUnpartitioned) return;
     const others = this.ledger.partitions.slice(1).map(() => 0);
     add(this.ledger.at(0), command.kind === 'create_webhook' ? { ...command, others } : command, subject);
   }
 
-  /** Whether a consumer's commands are left out. The position of a dropped webhook would hold back retention. */
+  /** Whether a consumer's commands are left out. `finish` sets the position of a webhook. */
   omitsConsumer({ consumer, stream }: Pick<CommitPositionsCommand, 'consumer' | 'stream'>): boolean {
-    return stream === '' && isConsumerOfWebhook(consumer) && (this.continuesAtEnd || !this.isUnpartitioned);
+    return stream === '' && isConsumerOfWebhook(consumer);
   }
 
   /**
@@ -46,7 +32,6 @@ export class WebhookReplay {
    * @throws StartupError if a webhook had not reached the end of the old logs
    */
   finish(): void {
-    if (!this.continuesAtEnd) return;
     const first = this.ledger.at(0);
     const { catalog } = first.reader;
     const names = catalog.webhooks().map(({ name }) => name);
@@ -72,7 +57,8 @@ export class WebhookReplay {
     if (behind.length === 0) return;
     throw new StartupError(
       `these webhooks had not delivered all records when the backup was made: ${behind.join(', ')}. Stop all writes, ` +
-        'wait until "ledger webhook list" shows no lag or delete those webhooks, and make a new backup',
+        'wait until "ledger webhook list" shows no lag or delete those webhooks, and make a new backup. If that cluster is ' +
+        'gone, restore the backup first',
       1,
     );
   }
