@@ -551,7 +551,6 @@ const CONSUME_OPTION_FIELDS: Fields<ReadOptions & ConsumeOptions> = {
   onProgress: callback,
 };
 export const consumeOptions = optionsOf(CONSUME_OPTION_FIELDS);
-const onWarning = plain<(warning: string) => void>('a function', (value) => typeof value === 'function');
 const webhookFilter = objectOf<WebhookFilter>('a record filter', { ...RECORD_FILTER_FIELDS, eventTypes });
 export const webhookOptions = optionsOf<ReadOptions & WebhookOptions>({
   ...COMMON_OPTION_FIELDS,
@@ -560,7 +559,6 @@ export const webhookOptions = optionsOf<ReadOptions & WebhookOptions>({
   from: offset,
   batchSize: uint32,
   concurrency: uint32,
-  onWarning,
 });
 export const webhookUpdate = optionsOf<ReadOptions & WebhookUpdate>({
   ...COMMON_OPTION_FIELDS,
@@ -568,7 +566,6 @@ export const webhookUpdate = optionsOf<ReadOptions & WebhookUpdate>({
   filter: webhookFilter,
   batchSize: uint32,
   concurrency: uint32,
-  onWarning,
 });
 export const deleteWebhookOptions = optionsOf<ReadOptions & DeleteWebhookOptions>({
   ...COMMON_OPTION_FIELDS,

@@ -5,7 +5,7 @@ import { DEFAULT_LIMITS } from '../../src/group/limits';
 import { type LogRecordView } from '../../src/group/node-port';
 import { type FilterRequest, RecordFilter } from '../../src/service/follow/record-filter';
 import { eventOf } from '../../src/webhooks/webhook-event';
-import { createLedger, linked, transfer } from '../ledger/ledger-under-test';
+import { createLedger, linked, pending, post, transfer } from '../ledger/ledger-under-test';
 import { InMemoryPartitions } from '../partitions/in-memory-partitions';
 import { until } from '../support/until';
 
@@ -80,4 +80,41 @@ test('a filter by account passes each payment once, and a refused payment from a
     matching({ accounts: [account], results: [result] }).map(({ fields }) => fields['text_id']);
   expect(idsOf('b', 'ok').sort()).toEqual(['first', 'from locked', 'leg', 'to locked']);
   expect(idsOf('c', 'insufficient_funds')).toEqual(['refused']);
+});
+
+describe('a filter for the command transfer', () => {
+  beforeAll(async () => {
+    const hold = (id: string) => pending({ id, from: 'd', to: 'a', amount: '1' });
+    const requests = [
+      hold('hold'),
+      post({ id: 'post', to: 'hold' }),
+      pay('local', 'a', 'e'),
+      pay('too much', 'd', 'b', 900n),
+    ];
+    const results: string[] = [];
+    for (const request of requests) results.push(...(await partitions.results(request)));
+    expect(results).toEqual(['ok', 'ok', 'ok', 'exceeds_max_balance']);
+    await readLogs();
+  });
+
+  test.each([
+    [[], ['first', 'from locked', 'hold', 'leg', 'local', 'post', 'refused', 'second', 'to locked', 'too much']],
+    [['*'], ['first', 'from locked', 'hold', 'leg', 'local', 'post', 'refused', 'second', 'to locked', 'too much']],
+    [['a'], ['first', 'hold', 'leg', 'local', 'post', 'refused']],
+    [['b'], ['first', 'from locked', 'leg', 'to locked', 'too much']],
+    [
+      ['c', 'd'],
+      ['from locked', 'hold', 'post', 'refused', 'second', 'to locked', 'too much'],
+    ],
+  ])('and the accounts %j gives a webhook each of their transfers once', async (accounts, ids) => {
+    const request = { types: [], commands: ['transfer'], ledgers: [], accounts, handles: [], results: [] };
+    const delivered: string[] = [];
+    for (const record of records) {
+      if (!new RecordFilter(request, DEFAULT_LIMITS).matches(record, partitions.groups[record.partition]!.reader))
+        continue;
+      const event = await eventOf(partitions.ledger, record.partition, record);
+      if (event) delivered.push(JSON.parse(event.body).fields.text_id);
+    }
+    expect(delivered.sort()).toEqual(ids);
+  });
 });

@@ -386,7 +386,7 @@ type RecordFilter struct {
 	// are selected by `event_types`, `accounts` and `ledgers`.
 	Types []uint32 `protobuf:"varint,1,rep,packed,name=types,proto3" json:"types,omitempty"`
 	// Command field names of ledger.v1.LogRecord: `create_ledger`, `open_account`, `transfer`, `update_account`,
-	// `expire_hold` or `undecodable`.
+	// `expire_hold` or `undecodable`. A request across partitions matches with the step that has its result.
 	Commands []string `protobuf:"bytes,2,rep,name=commands,proto3" json:"commands,omitempty"`
 	// Ledger codes. A record matches if it belongs to one of these ledgers.
 	Ledgers []string `protobuf:"bytes,3,rep,name=ledgers,proto3" json:"ledgers,omitempty"`
@@ -2067,9 +2067,7 @@ func (x *CreateWebhookRequest) GetConcurrency() uint32 {
 type CreateWebhookResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The secret used to sign requests. It is returned only once.
-	Secret string `protobuf:"bytes,1,opt,name=secret,proto3" json:"secret,omitempty"`
-	// See Webhook.
-	Warning       *string `protobuf:"bytes,2,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
+	Secret        string `protobuf:"bytes,1,opt,name=secret,proto3" json:"secret,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2107,13 +2105,6 @@ func (*CreateWebhookResponse) Descriptor() ([]byte, []int) {
 func (x *CreateWebhookResponse) GetSecret() string {
 	if x != nil {
 		return x.Secret
-	}
-	return ""
-}
-
-func (x *CreateWebhookResponse) GetWarning() string {
-	if x != nil && x.Warning != nil {
-		return *x.Warning
 	}
 	return ""
 }
@@ -2230,10 +2221,8 @@ type Webhook struct {
 	// The `next_offset` of each ledger partition.
 	NextOffsets []uint64 `protobuf:"varint,11,rep,packed,name=next_offsets,json=nextOffsets,proto3" json:"next_offsets,omitempty"`
 	// Set if the webhook was created or updated with them.
-	BatchSize   *uint32 `protobuf:"varint,20,opt,name=batch_size,json=batchSize,proto3,oneof" json:"batch_size,omitempty"`
-	Concurrency *uint32 `protobuf:"varint,21,opt,name=concurrency,proto3,oneof" json:"concurrency,omitempty"`
-	// Set if the webhook works, but probably not as intended. The text says why, and what to do.
-	Warning       *string `protobuf:"bytes,22,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
+	BatchSize     *uint32 `protobuf:"varint,20,opt,name=batch_size,json=batchSize,proto3,oneof" json:"batch_size,omitempty"`
+	Concurrency   *uint32 `protobuf:"varint,21,opt,name=concurrency,proto3,oneof" json:"concurrency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2359,13 +2348,6 @@ func (x *Webhook) GetConcurrency() uint32 {
 	return 0
 }
 
-func (x *Webhook) GetWarning() string {
-	if x != nil && x.Warning != nil {
-		return *x.Warning
-	}
-	return ""
-}
-
 // A field that is not set leaves its setting as it is. At least one must be set.
 type UpdateWebhookRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2446,9 +2428,7 @@ func (x *UpdateWebhookRequest) GetConcurrency() uint32 {
 }
 
 type UpdateWebhookResponse struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	// See Webhook. It is set only if the request has a filter.
-	Warning       *string `protobuf:"bytes,1,opt,name=warning,proto3,oneof" json:"warning,omitempty"`
+	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2481,13 +2461,6 @@ func (x *UpdateWebhookResponse) ProtoReflect() protoreflect.Message {
 // Deprecated: Use UpdateWebhookResponse.ProtoReflect.Descriptor instead.
 func (*UpdateWebhookResponse) Descriptor() ([]byte, []int) {
 	return file_log_v1_log_proto_rawDescGZIP(), []int{35}
-}
-
-func (x *UpdateWebhookResponse) GetWarning() string {
-	if x != nil && x.Warning != nil {
-		return *x.Warning
-	}
-	return ""
 }
 
 type DeleteWebhookRequest struct {
@@ -3015,16 +2988,13 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\vconcurrency\x18\x15 \x01(\rH\x02R\vconcurrency\x88\x01\x01B\a\n" +
 	"\x05_fromB\r\n" +
 	"\v_batch_sizeB\x0e\n" +
-	"\f_concurrency\"Z\n" +
+	"\f_concurrency\"5\n" +
 	"\x15CreateWebhookResponse\x12\x16\n" +
-	"\x06secret\x18\x01 \x01(\tR\x06secret\x12\x1d\n" +
-	"\awarning\x18\x02 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
-	"\n" +
-	"\b_warning\"2\n" +
+	"\x06secret\x18\x01 \x01(\tR\x06secretJ\x04\b\x02\x10\x03\"2\n" +
 	"\x13ListWebhooksRequest\x12\x1b\n" +
 	"\tfull_urls\x18\x01 \x01(\bR\bfullUrls\"C\n" +
 	"\x14ListWebhooksResponse\x12+\n" +
-	"\bwebhooks\x18\x01 \x03(\v2\x0f.log.v1.WebhookR\bwebhooks\"\xca\x03\n" +
+	"\bwebhooks\x18\x01 \x03(\v2\x0f.log.v1.WebhookR\bwebhooks\"\xa5\x03\n" +
 	"\aWebhook\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12,\n" +
@@ -3043,12 +3013,9 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\fnext_offsets\x18\v \x03(\x04R\vnextOffsets\x12\"\n" +
 	"\n" +
 	"batch_size\x18\x14 \x01(\rH\x00R\tbatchSize\x88\x01\x01\x12%\n" +
-	"\vconcurrency\x18\x15 \x01(\rH\x01R\vconcurrency\x88\x01\x01\x12\x1d\n" +
-	"\awarning\x18\x16 \x01(\tH\x02R\awarning\x88\x01\x01B\r\n" +
+	"\vconcurrency\x18\x15 \x01(\rH\x01R\vconcurrency\x88\x01\x01B\r\n" +
 	"\v_batch_sizeB\x0e\n" +
-	"\f_concurrencyB\n" +
-	"\n" +
-	"\b_warning\"\xe1\x01\n" +
+	"\f_concurrencyJ\x04\b\x16\x10\x17\"\xe1\x01\n" +
 	"\x14UpdateWebhookRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x15\n" +
 	"\x03url\x18\x02 \x01(\tH\x00R\x03url\x88\x01\x01\x12,\n" +
@@ -3058,11 +3025,8 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\vconcurrency\x18\x15 \x01(\rH\x02R\vconcurrency\x88\x01\x01B\x06\n" +
 	"\x04_urlB\r\n" +
 	"\v_batch_sizeB\x0e\n" +
-	"\f_concurrency\"B\n" +
-	"\x15UpdateWebhookResponse\x12\x1d\n" +
-	"\awarning\x18\x01 \x01(\tH\x00R\awarning\x88\x01\x01B\n" +
-	"\n" +
-	"\b_warning\"*\n" +
+	"\f_concurrency\"\x1d\n" +
+	"\x15UpdateWebhookResponseJ\x04\b\x01\x10\x02\"*\n" +
 	"\x14DeleteWebhookRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\"a\n" +
 	"\x15DeleteWebhookResponse\x12\x18\n" +
@@ -3242,10 +3206,8 @@ func file_log_v1_log_proto_init() {
 	file_log_v1_log_proto_msgTypes[22].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[25].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[29].OneofWrappers = []any{}
-	file_log_v1_log_proto_msgTypes[30].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[33].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[34].OneofWrappers = []any{}
-	file_log_v1_log_proto_msgTypes[35].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[42].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -4,7 +4,6 @@ import { definedFields } from '../../platform/values';
 import {
   createWebhook,
   deleteWebhook,
-  filterWarning,
   listWebhooks,
   pauseWebhook,
   resumeWebhook,
@@ -20,7 +19,7 @@ export function webhookCalls(api: GrpcApi): UntypedServiceImplementation {
     async CreateWebhook({ name, url, filter, from, batch_size: batchSize, concurrency }, context) {
       const spec = { name, url, filter: filter ?? undefined, from: from === undefined ? undefined : offsetOf(from) };
       const secret = await createWebhook(node, { ...spec, batchSize, concurrency }, context);
-      return { secret, ...filterWarning(node, spec.filter) };
+      return { secret };
     },
     ListWebhooks: async (request, context) => ({
       webhooks: (await listWebhooks(node, context, request.full_urls)).map(
@@ -37,7 +36,7 @@ export function webhookCalls(api: GrpcApi): UntypedServiceImplementation {
     }),
     async UpdateWebhook({ name, url, filter, batch_size: batchSize, concurrency }, context) {
       await updateWebhook(node, { name, url, filter: filter ?? undefined, batchSize, concurrency }, context);
-      return filterWarning(node, filter ?? undefined);
+      return {};
     },
     async DeleteWebhook({ name }, context) {
       const { count, isComplete } = await deleteWebhook(node, name, context);

@@ -17,11 +17,7 @@ export function addFilterOptions(command: Command): Command {
     .option('--account <name>', 'only records about this account; can be repeated', collectRepeated)
     .option('--ledger <code>', 'only records of this ledger; can be repeated', collectRepeated)
     .option('--result <name>', 'only records with this result, such as ok; can be repeated', collectRepeated)
-    .option(
-      '--command <name>',
-      'only records with this command, such as transfer, which omits cross-partition transfers; can be repeated',
-      collectRepeated,
-    );
+    .option('--command <name>', 'only records with this command, such as transfer; can be repeated', collectRepeated);
 }
 
 export function filterOf({ account, ledger, result, command, type }: RecordFilterFlags): RecordFilter | undefined {

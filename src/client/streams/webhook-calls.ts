@@ -41,8 +41,6 @@ export interface WebhookView extends WebhookDeliveryOptions {
   readonly createdAt: number;
   /** The subject that created the webhook. Empty if the caller was not authenticated. */
   readonly createdBy: string;
-  /** Present if the webhook works, but probably not as intended. */
-  readonly warning?: string;
 }
 
 export interface WebhookOptions extends WebhookDeliveryOptions {
@@ -52,8 +50,6 @@ export interface WebhookOptions extends WebhookDeliveryOptions {
   readonly format?: DeliveryFormat;
   /** Offset of the first record to deliver, in each partition of the ledger. Default: the next record to be written. */
   readonly from?: number;
-  /** Called if the webhook works, but probably not as intended. */
-  readonly onWarning?: (warning: string) => void;
 }
 
 /** A setting that is omitted stays as it is. */
@@ -61,8 +57,6 @@ export interface WebhookUpdate extends WebhookDeliveryOptions {
   readonly url?: string;
   /** Replaces the whole filter, also for the records that are still waiting. `{}` selects everything. */
   readonly filter?: WebhookFilter;
-  /** Called if the webhook works, but probably not as intended. */
-  readonly onWarning?: (warning: string) => void;
 }
 
 /** What a deleted webhook had not delivered. */
@@ -128,7 +122,7 @@ export function webhookView(message: Webhook): WebhookView {
     url,
     state,
     reason,
-    ...definedFields({ batchSize, concurrency, warning: message.warning }),
+    ...definedFields({ batchSize, concurrency }),
     ...filterView(filter),
     createdAt: Number(created_at),
     createdBy: created_by,

@@ -97,12 +97,10 @@ export interface CreateWebhookRequestOut {
 
 export interface CreateWebhookResponse {
   secret: string;
-  warning?: string;
 }
 
 export interface CreateWebhookResponseOut {
   secret?: string;
-  warning?: string;
 }
 
 export interface DeleteConsumerRequest {
@@ -497,13 +495,9 @@ export interface UpdateWebhookRequestOut {
   concurrency?: number;
 }
 
-export interface UpdateWebhookResponse {
-  warning?: string;
-}
+export type UpdateWebhookResponse = object;
 
-export interface UpdateWebhookResponseOut {
-  warning?: string;
-}
+export type UpdateWebhookResponseOut = object;
 
 export interface Webhook<N = string> {
   name: string;
@@ -519,7 +513,6 @@ export interface Webhook<N = string> {
   next_offsets: N[];
   batch_size?: number;
   concurrency?: number;
-  warning?: string;
 }
 
 export interface WebhookOut {
@@ -536,7 +529,6 @@ export interface WebhookOut {
   next_offsets?: Int64[];
   batch_size?: number;
   concurrency?: number;
-  warning?: string;
 }
 
 export interface LogDefinition extends ServiceDefinition {

@@ -297,15 +297,10 @@ export const SCHEMA: object = {
               },
             },
             CreateWebhookResponse: {
-              oneofs: {
-                _warning: {
-                  oneof: ["warning"],
-                },
-              },
               fields: {
                 secret: {"type":"string","id":1},
-                warning: {"type":"string","id":2,"options":{"proto3_optional":true}},
               },
+              reserved: [[2,2]],
             },
             ListWebhooksRequest: {
               fields: {
@@ -325,9 +320,6 @@ export const SCHEMA: object = {
                 _concurrency: {
                   oneof: ["concurrency"],
                 },
-                _warning: {
-                  oneof: ["warning"],
-                },
               },
               fields: {
                 name: {"type":"string","id":1},
@@ -343,8 +335,8 @@ export const SCHEMA: object = {
                 next_offsets: {"rule":"repeated","type":"uint64","id":11},
                 batch_size: {"type":"uint32","id":20,"options":{"proto3_optional":true}},
                 concurrency: {"type":"uint32","id":21,"options":{"proto3_optional":true}},
-                warning: {"type":"string","id":22,"options":{"proto3_optional":true}},
               },
+              reserved: [[22,22]],
             },
             UpdateWebhookRequest: {
               oneofs: {
@@ -367,14 +359,9 @@ export const SCHEMA: object = {
               },
             },
             UpdateWebhookResponse: {
-              oneofs: {
-                _warning: {
-                  oneof: ["warning"],
-                },
-              },
               fields: {
-                warning: {"type":"string","id":1,"options":{"proto3_optional":true}},
               },
+              reserved: [[1,1]],
             },
             DeleteWebhookRequest: {
               fields: {

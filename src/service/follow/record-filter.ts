@@ -11,6 +11,7 @@ import { invalid } from '../errors';
 import { type Limits } from '../../group/limits';
 import { type LogRecordView } from '../../group/node-port';
 import { AccountSelection } from './account-selection';
+import { crossingRequestOf } from './crossing-requests';
 import { contentOf } from './record-content';
 
 /** The caller's criteria. A record must match one entry of every non-empty list. */
@@ -85,11 +86,23 @@ export class RecordFilter {
     if (record.type !== RecordType.Ledger) return false;
     const content = contentOf(record);
     if (content === undefined) throw new Error(`The record at offset ${record.offset} is not a LogRecord.`);
-    const { command, outcome } = content;
-    if (this.commands.size > 0 && !this.commands.has(commandName(command))) return false;
+    const { outcome } = content;
+    if (this.commands.size > 0 && !this.hasWantedCommand(content, record.timestamp)) return false;
     if (this.ledgers.size > 0 && !this.ledgers.has(outcome?.ledger ?? '')) return false;
     if (this.results.size > 0 && (!outcome || !this.results.has(resultName(outcome.result)))) return false;
     return !this.wantsAccounts || this.involvesWantedAccount(content, ledger);
+  }
+
+  private hasWantedCommand(content: LogRecord, batchTime: number): boolean {
+    if (this.commands.has(commandName(content.command))) return true;
+    const request = crossingRequestOf(content, batchTime);
+    if (!request || !this.commands.has(request.command)) return false;
+    // The payee's record is needed only if the accounts of the filter leave out the payer's.
+    return request.side === 'payer' || (this.wantsAccounts && !(request.payer && this.isWanted(request.payer)));
+  }
+
+  private isWanted(party: AccountRef): boolean {
+    return 'name' in party ? this.accounts.includes(party.name) : this.handles.has(party.handle);
   }
 
   private involvesWantedAccount({ command, outcome }: LogRecord, ledger: Pick<LedgerReader, 'account'>): boolean {
@@ -103,9 +116,7 @@ export class RecordFilter {
     if ([outcome?.debitAccount, outcome?.creditAccount].some((name) => name && this.accounts.includes(name)))
       return true;
     // A refused record may name accounts that don't exist, so look at the command and not at handles.
-    return partiesOf(command, outcome?.result).some((party) =>
-      'name' in party ? this.accounts.includes(party.name) : this.handles.has(party.handle),
-    );
+    return partiesOf(command, outcome?.result).some((party) => this.isWanted(party));
   }
 }
 

@@ -7,7 +7,6 @@ import { type FilterRequest } from '../../../service/follow/record-filter';
 import {
   createWebhook,
   deleteWebhook,
-  filterWarning,
   listWebhooks,
   pauseWebhook,
   resumeWebhook,
@@ -114,8 +113,6 @@ const RotationRequest = requestBody(
   { mayBeEmpty: true, example: { overlap_ms: 3_600_000 } },
 );
 
-const Warning = Text.optional().describe('Present if the webhook works, but probably not as intended.');
-
 const WEBHOOK_VIEW = view<WebhookView>()({
   name: [Text, ({ name }) => name],
   url: [Text, ({ url }) => url],
@@ -137,7 +134,6 @@ const WEBHOOK_VIEW = view<WebhookView>()({
     z.array(Integer).describe('For each partition of the ledger: all earlier records have been processed.'),
     ({ nextOffsets }) => nextOffsets,
   ],
-  warning: [Warning, ({ warning }) => warning],
 });
 
 export const WebhooksSchema = namedSchema('Webhooks', z.object({ webhooks: z.array(z.object(WEBHOOK_VIEW.shape)) }));
@@ -146,7 +142,6 @@ const NewWebhookSchema = namedSchema(
   z.object({
     name: Text,
     secret: Text.describe('The secret that signs deliveries. It is shown only once.'),
-    warning: Warning,
   }),
 );
 
@@ -193,7 +188,7 @@ export const WEBHOOK_ROUTES = [
       const { name, url, format, from, batch_size: batchSize, concurrency } = request.body;
       const filter = filterOf(request.body.filter, format);
       const secret = await createWebhook(node, { name, url, filter, from, batchSize, concurrency }, request);
-      return ok({ name, secret, ...filterWarning(node, filter) }, 201);
+      return ok({ name, secret }, 201);
     },
   }),
   route('PATCH /api/v1/webhooks/{name}', {
@@ -203,7 +198,7 @@ export const WEBHOOK_ROUTES = [
     permission,
     body: UpdateRequest,
     responses: {
-      200: ['The webhook was updated.', namedSchema('UpdatedWebhook', z.object({ updated: Text, warning: Warning }))],
+      200: ['The webhook was updated.', namedSchema('UpdatedWebhook', z.object({ updated: Text }))],
       400: 'The request is invalid, or the URL is not allowed.',
       404: 'There is no such webhook.',
     },
@@ -212,7 +207,7 @@ export const WEBHOOK_ROUTES = [
       const { url, batch_size: batchSize, concurrency } = request.body;
       const filter = filterOf(request.body.filter, undefined);
       await updateWebhook(node, { name, url, filter, batchSize, concurrency }, request);
-      return ok({ updated: name, ...filterWarning(node, filter) });
+      return ok({ updated: name });
     },
   }),
   route('DELETE /api/v1/webhooks/{name}', {

@@ -93,7 +93,7 @@ function addDeliveryOptions(command: Command): Command {
 async function create(session: Session, name: string, url: string, flags: CreateFlags): Promise<void> {
   const filter = flags.eventType ? { ...filterOf(flags), eventTypes: flags.eventType } : filterOf(flags);
   const { format, from, batchSize, concurrency } = flags;
-  const options = definedFields({ filter, format, from, batchSize, concurrency, onWarning: warningPrinter(session) });
+  const options = definedFields({ filter, format, from, batchSize, concurrency });
   const secret = await session.withClient((client) => client.createWebhook(name, url, options));
   printSecret(session, name, secret);
 }
@@ -107,10 +107,7 @@ async function update(session: Session, name: string, flags: UpdateFlags): Promi
   const { state } = await session.withClient(async (client) => {
     const webhook = findWebhook(await client.webhooks(), name);
     const filter = clearFilter ? { ...lists } : lists && { ...webhook.filter, ...lists };
-    await client.updateWebhook(
-      name,
-      definedFields({ url, filter, batchSize, concurrency, onWarning: warningPrinter(session) }),
-    );
+    await client.updateWebhook(name, definedFields({ url, filter, batchSize, concurrency }));
     return webhook;
   });
   session.output.record({ updated: name }, [['updated', name]]);
@@ -126,10 +123,6 @@ async function remove(session: Session, name: string): Promise<void> {
     );
   };
   await session.withClient((client) => client.deleteWebhook(name, { onDropped }));
-}
-
-function warningPrinter({ output }: Session): (warning: string) => void {
-  return (warning) => output.printError(`warning: ${warning}`);
 }
 
 function findWebhook(webhooks: readonly WebhookView[], name: string): WebhookView {
@@ -180,7 +173,6 @@ async function describe(session: Session, name: string, { fullUrls }: ShowFlags)
     ['created', timeText(createdAt)],
     ['by', createdBy || undefined],
   ]);
-  if (webhook.warning) warningPrinter(session)(webhook.warning);
 }
 
 function filterText({ filter }: WebhookView): string {

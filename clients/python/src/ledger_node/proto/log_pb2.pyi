@@ -338,12 +338,10 @@ class CreateWebhookRequest(_message.Message):
     def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., batch_size: _Optional[int] = ..., concurrency: _Optional[int] = ..., **kwargs) -> None: ...
 
 class CreateWebhookResponse(_message.Message):
-    __slots__ = ("secret", "warning")
+    __slots__ = ("secret",)
     SECRET_FIELD_NUMBER: _ClassVar[int]
-    WARNING_FIELD_NUMBER: _ClassVar[int]
     secret: str
-    warning: str
-    def __init__(self, secret: _Optional[str] = ..., warning: _Optional[str] = ...) -> None: ...
+    def __init__(self, secret: _Optional[str] = ...) -> None: ...
 
 class ListWebhooksRequest(_message.Message):
     __slots__ = ("full_urls",)
@@ -358,7 +356,7 @@ class ListWebhooksResponse(_message.Message):
     def __init__(self, webhooks: _Optional[_Iterable[_Union[Webhook, _Mapping]]] = ...) -> None: ...
 
 class Webhook(_message.Message):
-    __slots__ = ("name", "url", "filter", "state", "reason", "since", "next_offset", "lag", "created_at", "created_by", "next_offsets", "batch_size", "concurrency", "warning")
+    __slots__ = ("name", "url", "filter", "state", "reason", "since", "next_offset", "lag", "created_at", "created_by", "next_offsets", "batch_size", "concurrency")
     NAME_FIELD_NUMBER: _ClassVar[int]
     URL_FIELD_NUMBER: _ClassVar[int]
     FILTER_FIELD_NUMBER: _ClassVar[int]
@@ -372,7 +370,6 @@ class Webhook(_message.Message):
     NEXT_OFFSETS_FIELD_NUMBER: _ClassVar[int]
     BATCH_SIZE_FIELD_NUMBER: _ClassVar[int]
     CONCURRENCY_FIELD_NUMBER: _ClassVar[int]
-    WARNING_FIELD_NUMBER: _ClassVar[int]
     name: str
     url: str
     filter: RecordFilter
@@ -386,8 +383,7 @@ class Webhook(_message.Message):
     next_offsets: _containers.RepeatedScalarFieldContainer[int]
     batch_size: int
     concurrency: int
-    warning: str
-    def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., state: _Optional[str] = ..., reason: _Optional[str] = ..., since: _Optional[int] = ..., next_offset: _Optional[int] = ..., lag: _Optional[int] = ..., created_at: _Optional[int] = ..., created_by: _Optional[str] = ..., next_offsets: _Optional[_Iterable[int]] = ..., batch_size: _Optional[int] = ..., concurrency: _Optional[int] = ..., warning: _Optional[str] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., state: _Optional[str] = ..., reason: _Optional[str] = ..., since: _Optional[int] = ..., next_offset: _Optional[int] = ..., lag: _Optional[int] = ..., created_at: _Optional[int] = ..., created_by: _Optional[str] = ..., next_offsets: _Optional[_Iterable[int]] = ..., batch_size: _Optional[int] = ..., concurrency: _Optional[int] = ...) -> None: ...
 
 class UpdateWebhookRequest(_message.Message):
     __slots__ = ("name", "url", "filter", "batch_size", "concurrency")
@@ -404,10 +400,8 @@ class UpdateWebhookRequest(_message.Message):
     def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., batch_size: _Optional[int] = ..., concurrency: _Optional[int] = ...) -> None: ...
 
 class UpdateWebhookResponse(_message.Message):
-    __slots__ = ("warning",)
-    WARNING_FIELD_NUMBER: _ClassVar[int]
-    warning: str
-    def __init__(self, warning: _Optional[str] = ...) -> None: ...
+    __slots__ = ()
+    def __init__(self) -> None: ...
 
 class DeleteWebhookRequest(_message.Message):
     __slots__ = ("name",)
