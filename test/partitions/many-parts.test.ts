@@ -19,7 +19,6 @@ import {
   refuseTooManyParts,
   requestedPage,
   transferWithParts,
-  withPage,
 } from '../../src/service/ledger/part-pages';
 import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
 import { TransferWrites } from '../../src/service/ledger/transfer-writes';
@@ -195,8 +194,6 @@ describe.each([
     expect([idsOf(second), idsOf(first), second.nextPageToken]).toEqual([ids.slice(0, 3), ids.slice(3), undefined]);
     const complete = await lookUp(id);
     expect(idsOf(complete)).toEqual([...ids, ...added]);
-    // A replica of an older release answers with the complete list.
-    expect(withPage(complete, { limit: 3, before: ids[3] })).toEqual(second);
     for (const token of [first.nextPageToken, '!', 'AAAA'])
       await expect(lookUp(other, 3, token)).rejects.toMatchObject({ reason: 'PAGE_TOKEN_INVALID' });
     const copies = Array.from({ length: Math.ceil(MAX_UNPAGED_PARTS / 7) }, () => complete);

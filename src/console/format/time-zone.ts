@@ -7,7 +7,7 @@ const browser = (globalThis as { window?: { localStorage: { getItem(key: string)
 
 export const TIME_ZONE = browser?.localStorage.getItem(ZONE_KEY) ?? 'UTC';
 
-/** The parameter for requests with dates. It is left out for UTC, so that a node of an older release can answer. */
+/** The parameter for requests with dates. It is left out for UTC, which is the default. */
 export const ZONE_PARAMETER: { readonly time_zone?: string } = TIME_ZONE === 'UTC' ? {} : { time_zone: TIME_ZONE };
 
 const OFFSET_FORMAT = new Intl.DateTimeFormat('en', { timeZone: TIME_ZONE, timeZoneName: 'longOffset' });

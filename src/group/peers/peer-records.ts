@@ -122,7 +122,6 @@ function decodeBatches(body: Buffer, fromIndex: number): FetchedBatch[] {
     const end = outcomesAt + header.count * OUTCOME_ROW_BYTES;
     if (end > body.length) throw new PeerBodyError(`A peer's answer ends within batch ${header.index}.`);
     const [batch, outcomes] = [body.subarray(at, outcomesAt), body.subarray(outcomesAt, end)];
-    // A peer of an older version does not notice this itself.
     if (firstForeignOutcome(outcomes, header.baseOffset, [batch]) >= 0)
       throw new PeerBodyError(`A peer sent outcomes that do not belong to batch ${header.index}.`);
     decodedResponse.push({ batch, outcomes });

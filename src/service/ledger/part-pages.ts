@@ -54,18 +54,16 @@ export function refuseTooManyParts(transfers: readonly TransferView[]): void {
   throw invalid('page_size', 'PAGE_TOO_LARGE', message);
 }
 
-/** Reduces a transfer's parts to one page. */
+/** Reduces the listed parts of a transfer to the newest that fit into the page. */
 export function withPage(transfer: TransferView, page: PartsPage | undefined): PagedTransfer {
   if (page === undefined) return transfer;
   const listed = partsOf(transfer);
-  const end = page.before === undefined ? -1 : listed.indexOf(page.before);
-  const remaining = end < 0 ? listed : listed.slice(0, end);
-  const ids = remaining.slice(-page.limit);
+  const ids = listed.slice(-page.limit);
   const [oldest = ''] = ids;
   return {
     ...transfer,
     ...(transfer.hold ? { hold: { ...transfer.hold, changedBy: ids } } : { reversedBy: ids }),
-    ...(remaining.length > ids.length && { nextPageToken: Buffer.from(oldest, 'utf8').toString('base64url') }),
+    ...(listed.length > ids.length && { nextPageToken: Buffer.from(oldest, 'utf8').toString('base64url') }),
   };
 }
 
