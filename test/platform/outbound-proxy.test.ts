@@ -8,6 +8,7 @@ import { S3Store } from '../../src/archive/store/s3-store';
 import { OutboundAgent } from '../../src/platform/outbound-agent';
 import { AllowedTargets, NO_TARGETS, type TargetRules } from '../../src/security/allowed-targets';
 import { Authority } from '../../src/security/authority';
+import { RemoteKeys } from '../../src/security/issuer-keys';
 import { WebhookPoster } from '../../src/webhooks/webhook-post';
 
 // These addresses are reserved for documentation (RFC 5737), and only the proxy ever hears of them.
@@ -39,7 +40,7 @@ let secureReceiver: Server;
 
 function receive(request: IncomingMessage, response: ServerResponse): void {
   received.push(`${request.headers.host} ${request.url}`);
-  request.resume().on('end', () => response.end('answer'));
+  request.resume().on('end', () => response.end(request.url?.endsWith('/jwks') ? '{"keys":[]}' : 'answer'));
 }
 
 const receiver = createServer(receive);
@@ -180,4 +181,10 @@ test('S3 is reached through the proxy', async () => {
     'PUT http://bucket.test/books/a',
     'GET http://bucket.test/books/a',
   ]);
+});
+
+test("an issuer's keys are fetched through the proxy", async () => {
+  const issuer = 'http://issuer.test';
+  await new RemoteKeys({ issuer, url: `${issuer}/jwks`, log: undefined, now: () => 0 }).current();
+  expect(proxied).toEqual(['GET http://issuer.test/jwks']);
 });
