@@ -58,7 +58,7 @@ export class InMemoryPartitions {
       group.switchRules(group.reader.rulesVersion());
     }
     const settings = settingsOf(shape, groups[0]!.info.clusterId, groups[0]!.reader.rulesVersion());
-    if (settings) groups[0]!['commit'](settings);
+    if (settings && groups[0]!.batches.length === 0) groups[0]!['commit'](settings);
     this.drivers = groups.map((_, partition) => this.newDriver(partition));
     const ports = groups.map((group, partition): GroupPort => {
       const write = completingWrite((...write) => group.submit(...write), this.drivers[partition]!);
