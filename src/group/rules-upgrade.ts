@@ -49,7 +49,7 @@ export class RulesUpgrade {
   private proposedVersion = 0;
   /** The result of an earlier proposal is unknown until the log is applied up to this index. */
   private proposalPendingUntilIndex = 0;
-  private lastWaitingText = '';
+  private waitsFor: readonly string[] = [];
 
   constructor(private readonly options: RulesUpgradeOptions) {}
 
@@ -59,6 +59,11 @@ export class RulesUpgrade {
    */
   get required(): number {
     return Math.max(this.options.activeVersion(), this.options.replica.isLeader ? this.proposedVersion : 0);
+  }
+
+  /** On the leader, the members that newer rules are waiting for, each with the reason. */
+  get membersBehind(): readonly string[] {
+    return this.options.replica.isLeader ? this.waitsFor : [];
   }
 
   /**
@@ -146,10 +151,9 @@ export class RulesUpgrade {
       if (version === 0) return `${name} (no answer)`;
       return maxVersion < version ? `${name} (--max-rules-version ${maxVersion})` : `${name} (${version})`;
     });
-    const text = labels.join(', ');
-    if (text === this.lastWaitingText) return;
-    this.lastWaitingText = text;
-    if (text === '') return;
+    const isSame = labels.join() === this.waitsFor.join();
+    this.waitsFor = labels;
+    if (isSame || labels.length === 0) return;
     this.options.events.info(
       { newest: this.options.rules.newest, active: this.options.activeVersion(), waitsFor: labels },
       'newer rules of money wait until every member runs a program that knows them, and allows them',

@@ -1,6 +1,8 @@
 import { systemClock, type EventLog } from '../platform/environment';
 import { repeatWithoutOverlap } from '../platform/maintenance-timers';
 import { StartupError } from '../platform/startup-error';
+import type { NodeBackend } from './backend/node-backend';
+import { untilServed } from './calls-before-switch';
 import type { ServingState } from './backend/serving-state';
 import { type AccessKeys } from '../security/access-keys';
 import { Admission } from '../security/admission';
@@ -33,7 +35,7 @@ export interface NodeAdmission {
 export async function openNodeAdmission(
   config: NodeConfig,
   { server }: NodeCertificates,
-  node: ServingState,
+  { state: node, ledger }: Pick<NodeBackend, 'state' | 'ledger'>,
   events: EventLog,
 ): Promise<NodeAdmission> {
   const files = config.policyFiles && (await PolicyFiles.open(config.policyFiles, events));
@@ -69,6 +71,7 @@ export async function openNodeAdmission(
       },
     },
     policyFile: config.policyFiles?.policy,
+    untilServed: (call) => untilServed(ledger.servedRules, call),
     clock: systemClock,
     log: events,
   });

@@ -34,7 +34,7 @@ export class ApiServers {
    * @returns a function that stops watching the policy files
    */
   async startAdmission(certificates: NodeCertificates): Promise<() => void> {
-    const openedAdmission = await openNodeAdmission(this.config, certificates, this.node.state, this.events);
+    const openedAdmission = await openNodeAdmission(this.config, certificates, this.node, this.events);
     this.admission = openedAdmission.admission;
     return () => openedAdmission.stop();
   }

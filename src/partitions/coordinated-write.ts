@@ -4,7 +4,7 @@ import { accessOf } from '../ledger/commands/definitions';
 import { ResultCode } from '../ledger/commands/result-codes';
 import { answerAfter, decodeAnswer, verdictAfter } from './coordinator/answers';
 import { stepBackoff } from './cross/step-backoff';
-import { passToOlderRules } from './legacy/older-requests';
+import { answerFromStoredRows } from './legacy/older-requests';
 import { MAX_RETRY_DELAY_MS, MIN_RETRY_DELAY_MS, type RoutedWriter } from './routed-writer';
 import { type WriteRequest, unfinishedOf } from './write-request';
 
@@ -21,13 +21,13 @@ export async function coordinate(requests: readonly WriteRequest[], writer: Rout
       if (!isOverloaded(error) || !writer.hasWritten) throw error;
     });
     const oldRetries = answers ? storeAnswers(pending, answers, writer) : [];
-    if (oldRetries.length > 0) await passToOlderRules(oldRetries, { stage: 'handed_back', writer });
+    if (oldRetries.length > 0) await answerFromStoredRows(oldRetries, writer);
     pending = unfinishedOf(pending);
     if (pending.length > 0 && !(await writer.pauseBetweenRounds(backoff.next()))) break;
   }
 }
 
-/** Returns the requests that the coordinator has left to the older rules. */
+/** Returns the requests that have met a transaction of rules version 3 or 4. */
 export function storeAnswers(requests: readonly WriteRequest[], rows: Buffer, writer: RoutedWriter): WriteRequest[] {
   let next = 0;
   return requests.filter((request) => {

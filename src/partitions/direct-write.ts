@@ -4,7 +4,6 @@ import { encodeCommands } from '../ledger/codecs/command-codec';
 import { WireWriter } from '../ledger/codecs/wire';
 import { homeOfId } from '../ledger/commands/id-placement';
 import { ResultCode } from '../ledger/commands/result-codes';
-import { COORDINATOR_VERSION } from '../ledger/commands/versions';
 import { type OutcomeRow } from '../ledger/records/outcome-row';
 import { type DirectPart, DirectRoutes } from './direct-routes';
 import { outcomesOfDirectPart } from './global-outcomes';
@@ -55,7 +54,7 @@ export async function writeEncoded(
   writer: RoutedWriter,
 ): Promise<readonly Outcome[] | undefined> {
   const { partitions, pathCounts } = writer.routing;
-  if ((await writer.prepare()) < COORDINATOR_VERSION) return undefined;
+  await writer.prepare();
   const routes = DirectRoutes.of(records, partitions.combinedReader.placement);
   if (!routes || (!partitions.hasOnlyClaimedIds && (await unusedElsewhere(routes.ids(), writer)).length < count))
     return undefined;

@@ -37,7 +37,7 @@ export function globalOutcomeOfLocalTransfer(partition: number, row: WritableRow
   return row;
 }
 
-export function globalOutcomeOfCrossTransfer(
+function globalOutcomeOfCrossTransfer(
   from: number,
   transfer: Parties,
   row: OutcomeRow,

@@ -19,9 +19,8 @@ import { type PartitionSet } from './partition-set';
 import { NodeError } from '../errors/node-error';
 import { type CrossTransferPartition } from './cross/cross-transfer';
 import { CrossTransferBatcher } from './cross/cross-transfer-batcher';
-import { pause, waitAtMostOn } from '../platform/timers';
+import { waitAtMostOn } from '../platform/timers';
 import { partitionOf } from './cross/cross-transfer-ports';
-import { COORDINATOR_VERSION, PARTITION_GUARANTEES_VERSION } from '../ledger/commands/versions';
 
 export interface WantedId {
   readonly id: TransferId;
@@ -29,12 +28,6 @@ export interface WantedId {
   /** The partition that wants to use the id. */
   readonly partition: number;
 }
-
-/** Why a partition did not get an id. */
-export type Denial =
-  | { readonly kind: 'used'; readonly partition: number }
-  /** The result is PARTITION_UNAVAILABLE if the claim should be retried later. */
-  | { readonly kind: 'refused'; readonly result: ResultCode };
 
 interface Step {
   readonly wanted: WantedId;
@@ -52,84 +45,51 @@ const MAX_CLAIMS_PER_WRITE = 4_096;
  * that a slow leader is not sent even more chunks.
  */
 const LINGER_MS = 1_000;
-/**
- * How often to check whether all partitions have activated the new rules. Partition 0 activates them first, and the
- * others follow shortly.
- */
-const RULES_POLL_MS = 20;
 
 export class IdClaims {
-  /** The rules version that all partitions are known to have, or 0 until they support claims. */
-  private version = 0;
+  private isPrepared = false;
   private readonly batchers = new Map<number, CrossTransferBatcher>();
 
   constructor(private readonly partitions: PartitionSet) {}
 
-  /** Whether `prepare` has found that all partitions have the coordinator's rules. */
+  /** Whether `prepare` has succeeded. */
   get areCurrent(): boolean {
-    return this.version >= COORDINATOR_VERSION;
+    return this.isPrepared;
   }
 
   /**
-   * Resolves to the rules version that all partitions have. This method also brings this node's replicas up to date. Only
-   * the replicas show the ids that have no claim (after an upgrade, a restore or `repartition`). The replicas are
-   * updated before every write until claims are supported. After that, no update is needed.
+   * Brings this node's replicas up to date, once all partitions serve. Only the replicas show the ids that have no claim,
+   * after an upgrade, a restore or `repartition`. Every later id has one, so this is needed only once.
    */
-  async prepare(remainingMs: () => number): Promise<number> {
+  async prepare(remainingMs: () => number): Promise<void> {
+    if (this.isPrepared) return;
     const { partitions } = this;
-    while (this.version === 0 || (this.version < COORDINATOR_VERSION && partitions.hasCoordinator)) {
-      await partitions.catchUp(remainingMs());
-      const version = Math.min(partitions.reader(0).rulesVersion(), COORDINATOR_VERSION);
-      if (version < PARTITION_GUARANTEES_VERSION) return version;
-      if (
-        partitions.all.every(
-          (partition) => Math.min(partitions.reader(partition).rulesVersion(), COORDINATOR_VERSION) === version,
-        )
-      )
-        this.version = version;
-      else if (remainingMs() > RULES_POLL_MS) await pause(partitions.time, RULES_POLL_MS);
-      else {
-        const message = 'The partitions of the ledger are switching to newer rules. The write was not done; try again.';
-        throw new NodeError('NOT_READY', message, { retryAfterMs: 200 });
-      }
-    }
-    return this.version;
+    await partitions.servedRules.until(partitions.all, remainingMs());
+    await partitions.catchUp(remainingMs());
+    this.isPrepared = true;
   }
 
-  /**
-   * Claims each id for the partition that wants to use it. Resolves to the ids that were denied.
-   * @param isRetry whether a partition has postponed these transfers, perhaps because it no longer owned their ids
-   * @param used ids that the claiming partition has used before. Such an id is denied only if another partition has
-   * claimed it since then
-   */
-  async claim(
-    ids: readonly WantedId[],
-    isRetry: boolean,
-    remainingMs: () => number,
-    used: readonly WantedId[] = [],
-  ): Promise<ReadonlyMap<WantedId, Denial>> {
-    const denials = new Map<WantedId, Denial>();
+  /** Claims each id for the partition that wants to use it. Resolves to the ids that were denied. */
+  async claim(ids: readonly WantedId[], remainingMs: () => number): Promise<ReadonlySet<WantedId>> {
+    const denials = new Set<WantedId>();
     const claimStepsFor = (wanted: WantedId, from: number, generation: number): Step[] => {
       const { id, isTransaction, partition: to } = wanted;
-      return from === to && !isRetry
-        ? []
-        : [{ wanted, command: { kind: 'claim_id', id, isTransaction, from, to, generation } }];
+      return from === to ? [] : [{ wanted, command: { kind: 'claim_id', id, isTransaction, from, to, generation } }];
     };
     let steps = ids.flatMap((wanted) =>
       claimStepsFor(wanted, homeOfId(wanted.id, this.partitions.combinedReader.placement), 0),
     );
-    steps.push(...used.flatMap((wanted) => claimStepsFor(wanted, wanted.partition, 0)));
     for (let round = 0; steps.length > 0 && round < MAX_STEPS; round++) {
       steps = (await this.submit(steps, remainingMs())).flatMap(([{ wanted, command }, outcome]) => {
         if (outcome.result !== ResultCode.OK) {
-          denials.set(wanted, denialOf(outcome.result, command));
+          denials.add(wanted);
           return [];
         }
         const { debitHandle: owner, creditHandle: generation } = outcome;
         return owner === command.from ? [] : claimStepsFor(wanted, owner, generation);
       });
     }
-    for (const { wanted } of steps) denials.set(wanted, { kind: 'refused', result: ResultCode.PARTITION_UNAVAILABLE });
+    for (const { wanted } of steps) denials.add(wanted);
     return denials;
   }
 
@@ -167,16 +127,4 @@ export class IdClaims {
 function notClaimedError(partition: number): NodeError {
   const message = `Partition ${partition}, which has an id of this write, did not respond in time. The write was not done; try again.`;
   return new NodeError('NO_LEADER', message, { retryAfterMs: 500 });
-}
-
-function denialOf(result: ResultCode, { from, isTransaction }: ClaimIdCommand): Denial {
-  // A retry would have the same first payer, and would therefore go to the same partition. So this must be a different
-  // transaction.
-  if (result === ResultCode.EXISTS && isTransaction)
-    return { kind: 'refused', result: ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS };
-  if (result === ResultCode.EXISTS) return { kind: 'used', partition: from };
-  return {
-    kind: 'refused',
-    result: result === ResultCode.TRANSFER_UNDER_WAY ? ResultCode.PARTITION_UNAVAILABLE : result,
-  };
 }

@@ -1,7 +1,6 @@
 import { settleWrites } from '../errors/settle-writes';
 import { PACKED_ROW_BYTES } from '../ledger/codecs/packed-rows';
 import { type Command } from '../ledger/commands/commands';
-import { PARTITION_GUARANTEES_VERSION } from '../ledger/commands/versions';
 import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
 import { encodeRows } from '../log/chunk';
 import { unusedElsewhere } from './direct-write';
@@ -30,7 +29,7 @@ export async function writePackedRows(
   writeCommands: (commands: readonly Command[], isPostponed: boolean) => Promise<readonly Outcome[]>,
 ): Promise<Buffer> {
   const { partitions, pathCounts } = writer.routing;
-  const usesClaims = (await writer.prepare()) >= PARTITION_GUARANTEES_VERSION;
+  await writer.prepare();
   const { localRows, crossPartitionRows } = splitRows(rows, partitions.count);
   const outcomes = Buffer.alloc((rows.length / PACKED_ROW_BYTES) * OUTCOME_ROW_BYTES);
   const unpack = async (rowIndexes: readonly number[], isPostponed: boolean): Promise<void> => {
@@ -51,8 +50,8 @@ export async function writePackedRows(
       partition,
     }));
     const freeIds = new Set(await unusedElsewhere(ids, writer));
-    const denials = usesClaims ? await writer.claim([...freeIds]) : undefined;
-    for (const wanted of denials?.keys() ?? []) freeIds.delete(wanted);
+    const denials = await writer.claim([...freeIds]);
+    for (const wanted of denials) freeIds.delete(wanted);
     const deniedRows = new Set(checkedRows.filter((_, i) => !freeIds.has(ids[i] as WantedId)));
     const rowIndexes = partitionRowIndexes.filter((rowIndex) => !deniedRows.has(rowIndex));
     if (rowIndexes.length > 0) {

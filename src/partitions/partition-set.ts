@@ -8,10 +8,10 @@ import { type Deadline } from '../platform/deadline';
 import { type Timeouts } from '../platform/timers';
 import { type Attempt, QueryAttempts, resultOf } from './reads/query-attempts';
 import { RecentAccounts } from './reads/recent-accounts';
-import { COORDINATOR_VERSION } from '../ledger/commands/versions';
+import { type RulesSource, ServedRules } from './served-rules';
 
 /** How a node reaches the partitions of the ledger. */
-export interface PartitionSource extends PartitionStates {
+export interface PartitionSource extends RulesSource {
   /** The number of partitions. It is 1 until the node belongs to a cluster. */
   readonly partitionCount: number;
   readonly clusterId: string;
@@ -37,6 +37,7 @@ export class PartitionSet {
   readonly recentAccounts = new RecentAccounts(
     (partition, nextOffset) => this.port(partition).hasSameAccountsAs?.(nextOffset) === true,
   );
+  readonly servedRules: ServedRules = new ServedRules(this);
   /** Used only with one partition. Several have a `WriteWindow` instead. */
   readonly backlog: Backlog;
   private allHaveLedgers = false;
@@ -45,11 +46,6 @@ export class PartitionSet {
   private readonly ledgerCodes: (Set<string> | undefined)[] = [];
   /** The answers fetched from other nodes for the current read. Set only while an attempt at that read is running. */
   attempts: QueryAttempts | undefined;
-  /**
-   * True during a lookup if this ledger has always claimed ids before using them. The router then does not query a
-   * remote partition about an id, because the claims show whether that partition has used the id.
-   */
-  private reliesOnClaims = false;
 
   constructor(
     readonly source: PartitionSource,
@@ -62,7 +58,6 @@ export class PartitionSet {
       },
       reader: (partition) => this.reader(partition),
       onUnknownPlacement: () => source.onUnknownPlacement?.(),
-      reliesOnClaims: (partition) => this.reliesOnClaims && source.holds?.(partition) === false,
       hasUniqueIds: () => this.hasOnlyClaimedIds,
       lacksAnswers: (partition) => this.attempts?.incomplete.some((one) => one.partition === partition) === true,
     };
@@ -80,11 +75,6 @@ export class PartitionSet {
 
   get placesIds(): boolean {
     return this.count > 1 && this.combinedReader.placesIds();
-  }
-
-  /** Whether this node knows of a partition that has switched to rules version 5. */
-  get hasCoordinator(): boolean {
-    return this.all.some((partition) => this.source.reader(partition).rulesVersion() >= COORDINATOR_VERSION);
   }
 
   get count(): number {
@@ -134,9 +124,7 @@ export class PartitionSet {
     const attempts = new QueryAttempts(this.source, recentAccounts);
     recentAccounts.expire(time.now());
     for (;;) {
-      this.reliesOnClaims = this.hasOnlyClaimedIds;
       const attempt = this.attempt(attempts, read);
-      this.reliesOnClaims = false;
       if (attempt) return resultOf(attempt);
       await attempts.fetch(attempts.incomplete, deadline - time.now());
     }

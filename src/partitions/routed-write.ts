@@ -15,7 +15,7 @@ import {
   type WriteOptions,
 } from './ledger';
 import { isCopiedToPartitions, ledgerNamedBy } from './ledger-setup';
-import { passToOlderRules } from './legacy/older-requests';
+import { adoptStoredIds, reopenWithStoredIds } from './legacy/older-requests';
 import { asRow } from './packed-rows';
 import { writePackedRows } from './packed-write';
 import { RoutedWriter } from './routed-writer';
@@ -110,10 +110,9 @@ export class RoutedWrite {
 
   /** Whether combined calls can be written as they are. Otherwise each takes the ordinary path. */
   private async areCurrent(requests: readonly WriteRequest[]): Promise<boolean> {
-    const { writer } = this;
-    const version = await writer.prepare();
-    const current = await passToOlderRules(requests, { stage: 'new', writer, version, isPostponed: false });
-    return current.length === requests.length && current.every(({ commands, given }) => commands === given);
+    await this.writer.prepare();
+    await adoptStoredIds(requests, this.writer);
+    return requests.every(({ commands, given }) => commands === given);
   }
 
   private optionsOf(call: number): WriteOptions {
@@ -164,27 +163,26 @@ export class RoutedWrite {
     const { writer } = this;
     const results = this.resultsOf(outcomesOf(requests));
     if (!results.outcomes.some(mayHaveOtherIds)) return results;
-    const retries = await passToOlderRules(requests, { stage: 'decided', writer });
+    const retries = await reopenWithStoredIds(requests, writer);
     if (retries.length > 0) await this.write(retries, false);
     return { ...results, outcomes: outcomesOf(requests), token: writer.summary().token };
   }
 
   /**
-   * Gives each request its outcomes: by older rules, by a refusal, by its partition, or else by the coordinator.
+   * Gives each request its outcomes: by a refusal, by its partition, or else by the coordinator.
    * @param isPostponed whether a partition has already postponed these requests
    */
   private async write(requests: readonly WriteRequest[], isPostponed: boolean): Promise<void> {
     const { writer } = this;
-    const version = await writer.prepare(requests.some(({ commands }) => commands.some((command) => 'id' in command)));
-    const current = await passToOlderRules(requests, { stage: 'new', writer, version, isPostponed });
-    if (current.length === 0) return;
-    for (const request of current) {
+    await writer.prepare(requests.some(({ commands }) => commands.some((command) => 'id' in command)));
+    await adoptStoredIds(requests, writer);
+    for (const request of requests) {
       // The placement of accounts is unknown until the first ledger exists.
       if (request.commands[0]?.kind === 'create_ledger') continue;
       request.outcomes = refusalsOfRequest(request, writer.partitions.combinedReader.placement) ?? request.outcomes;
     }
-    if (!isPostponed) await writeDirectly(unfinishedOf(current), writer);
-    await coordinate(current, writer);
+    if (!isPostponed) await writeDirectly(unfinishedOf(requests), writer);
+    await coordinate(requests, writer);
   }
 
   private resultsOf(outcomes: readonly Outcome[]): CommandResults {

@@ -1,8 +1,7 @@
 import { type Committed, type SubmitRequest } from '../group/node-port';
-import { COORDINATOR_VERSION, CROSS_TRANSFERS_VERSION } from '../ledger/commands/versions';
 import { pause } from '../platform/timers';
 import { CallWriter } from './call-writer';
-import { type Denial, type IdClaims, type WantedId } from './id-claims';
+import { type IdClaims, type WantedId } from './id-claims';
 import { type PathCounts, type WriteOptions } from './ledger';
 import { copyLedgers, missingLedgers, missingSetup } from './ledger-setup';
 import { type PartitionSet } from './partition-set';
@@ -61,8 +60,8 @@ export class RoutedWriter extends CallWriter {
     return writer;
   }
 
-  /** Waits until commands can be routed, and resolves to the rules version that all partitions have. */
-  async prepare(needsAllPartitions = true): Promise<number> {
+  /** Waits until commands can be routed. */
+  async prepare(needsAllPartitions = true): Promise<void> {
     const { partitions } = this;
     if (partitions.lacksFirstLedger()) {
       // Catch up first. Otherwise a partition that lacks the commands' ledger would refuse the commands, and the
@@ -71,13 +70,12 @@ export class RoutedWriter extends CallWriter {
       await this.copyLedgers();
       await partitions.reach(this.positions, this.remainingMs());
     }
-    if (!needsAllPartitions) return partitions.hasCoordinator ? COORDINATOR_VERSION : CROSS_TRANSFERS_VERSION;
-    return this.routing.claims.prepare(() => this.remainingMs());
+    if (needsAllPartitions) await this.routing.claims.prepare(() => this.remainingMs());
   }
 
   /** Claims each id for the partition that wants it, and resolves to the ids that were denied. */
-  claim(ids: readonly WantedId[]): Promise<ReadonlyMap<WantedId, Denial>> {
-    return this.routing.claims.claim(ids, false, () => this.remainingMs());
+  claim(ids: readonly WantedId[]): Promise<ReadonlySet<WantedId>> {
+    return this.routing.claims.claim(ids, () => this.remainingMs());
   }
 
   /** Hands requests to the coordinator, and resolves to its answers. */
@@ -153,6 +151,7 @@ export class RoutedWriter extends CallWriter {
     onCommit?: (outcomes: Buffer) => void,
   ): Promise<Committed> {
     const part = request.kind === 'request' ? 'coordinator' : `partition_${group}`;
-    return this.timed(part, super.submit(group, request, onCommit));
+    const submit = (): Promise<Committed> => super.submit(group, request, onCommit);
+    return this.timed(part, this.partitions.servedRules.until([group], this.remainingMs())?.then(submit) ?? submit());
   }
 }

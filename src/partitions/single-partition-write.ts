@@ -6,7 +6,7 @@ import { decodeOutcomeRow, OUTCOME_ROW_BYTES, type OutcomeRow } from '../ledger/
 import { encodeRows } from '../log/chunk';
 import { CallWriter } from './call-writer';
 import { type CommandResults, type Outcome, type PackedResult, type RecordResults, type WriteOptions } from './ledger';
-import { passToOlderRules } from './legacy/older-requests';
+import { reopenWithStoredIds } from './legacy/older-requests';
 import { asRow } from './packed-rows';
 import { type PartitionSet } from './partition-set';
 import { WriteRequest, mayHaveOtherIds, outcomesOf } from './write-request';
@@ -66,7 +66,7 @@ export class SinglePartitionWrite {
   private async repeatOldRetries(commands: readonly Command[], outcomes: readonly Outcome[]): Promise<Outcome[]> {
     const { writer } = this;
     const requests = WriteRequest.allOf(commands, outcomes);
-    const retries = await passToOlderRules(requests, { stage: 'decided', writer });
+    const retries = await reopenWithStoredIds(requests, writer);
     if (retries.length > 0) {
       const repeated = retries.flatMap((request) => request.commands);
       const rows = decodeOutcomes(await this.commit(writer.encode(repeated), repeated.length));

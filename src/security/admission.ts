@@ -33,6 +33,8 @@ export interface AdmissionOptions {
   readonly policy: PolicySource;
   /** The file that the policy comes from, if this node does not use the cluster's policy. */
   readonly policyFile?: string | undefined;
+  /** Waits until the ledger's rules allow the call, or rejects. Returns undefined if there is nothing to wait for. */
+  readonly untilServed?: (call: string) => Promise<void> | undefined;
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly log: Pick<EventLog, 'warn'>;
 }
@@ -70,7 +72,9 @@ export class Admission {
       this.options.authentication.checkConnection(credentials.connection);
       if (permission.needs === 'nothing') return fullAccess();
       const access = this.admitWhenCaughtUp(call, permission, credentials);
-      return access instanceof Promise ? access.catch(refuse) : access;
+      const whenServed = (granted: Access): Access | Promise<Access> =>
+        this.options.untilServed?.(call)?.then(() => granted) ?? granted;
+      return access instanceof Promise ? access.then(whenServed, refuse) : whenServed(access);
     } catch (error) {
       return refuse(error);
     }

@@ -42,12 +42,12 @@ export function decodePageToken(
 }
 
 export function withClusterTag(ledger: Ledger, token: string): string {
-  return new CursorTags(ledger).add(token);
+  return new CursorTags(ledger.partition(0)).add(token);
 }
 
 /** Returns the token for `decodePageToken`. Throws if another cluster gave it, whose positions mean other items. */
 export function withoutClusterTag(ledger: Ledger, token: string): string {
-  const bare = token === '' ? token : new CursorTags(ledger).remove(token);
+  const bare = token === '' ? token : new CursorTags(ledger.partition(0)).remove(token);
   if (bare !== undefined) return bare;
   throw tokenError('is from another cluster, or from before a restore or a repartition; ask for the first page.');
 }

@@ -24,7 +24,7 @@ async function http(query: string, key?: string): Promise<Record<string, unknown
 
 beforeAll(async () => {
   postgres = await start();
-  const flags = [...STEADY, '--partitions', '4', '--max-rules-version', '7'];
+  const flags = [...STEADY, '--partitions', '4'];
   cluster = await ClusterProcess.start({ nodes: 1, flags, database: postgres.url });
   client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
   for (const [code, scale] of Object.entries({ EUR: 2, JPY: 0, KWD: 3, POINTS: 0, UNUSED: 2 })) {

@@ -1,5 +1,4 @@
 /** Fixed cases for what a node does with `up_to`, grants and the ledger of an amount before and after the rules. */
-import { DEFAULT_LIMITS } from '../../src/group/limits';
 import { type SplitRequest } from '../../src/ledger/commands/split-command';
 import { type LedgerReader, type LedgerView, StateReader } from '../../src/ledger/reader';
 import { payersOf } from '../../src/ledger/splits/split';
@@ -14,7 +13,6 @@ import {
   authorizeWrites,
 } from '../../src/security/permissions/write-authorization';
 import { openAccountCommand } from '../../src/service/ledger/account-item';
-import { readAccountPage } from '../../src/service/ledger/account-pages';
 import { readOwner } from '../../src/service/ledger/grant-balances';
 import { encodePageToken } from '../../src/service/page-token';
 import { knownSend, routedSend } from '../../src/service/transactions/send';
@@ -24,7 +22,6 @@ import { Customer, JUNE as JUNE_EXPIRY, MAY as MAY_EXPIRY } from '../ledger/gran
 import { openAccount } from '../ledger/ledger-under-test';
 import { recordsOf } from '../ledger/money-flows/flow-drawer';
 import { listed, openGrant, sendRequest } from '../ledger/money-flows/send-texts';
-import { Shop } from '../partitions/shop';
 import { accessUnder } from '../support/policy-access';
 import { apiOf, contextOf } from '../support/service-calls';
 import { CreditShop, DAY_MS, JUNE, MAY, OWNER, paidBy, SHAPES, spendableIn } from './credit-shop';
@@ -230,29 +227,6 @@ test('the command that opens an account has only the terms that the request give
     );
   expect(Object.keys(commandOf())).not.toContain('grant');
   expect(commandOf({ of: 'c7', expires_at: '0' })).toMatchObject({ grant: { owner: 'c7', expiresAt: undefined } });
-});
-
-test('under older rules, grants are refused, and no node is asked for unswept ones', async () => {
-  const shop = await Shop.open(1, 7);
-  const [search, list] = (['searchAccounts', 'grantsOf'] as const).map((name) =>
-    jest.spyOn(StateReader.prototype, name),
-  );
-  const names = async (fields: object): Promise<string[]> => {
-    const page = { size: 0, token: '', ledger: '', prefix: 'm', ...fields };
-    const context = contextOf(60_000, fullAccess());
-    const { value } = await readAccountPage(shop.ledger, DEFAULT_LIMITS, page, { level: 'STALE' }, context);
-    return value.accounts.map(({ account }) => account.name);
-  };
-  expect(await names({ unsweptAt: 1 })).toEqual([]);
-  const send = { id: 'job', amount: '1', from: [{ account: 'mint', grants: true }], to: [{ account: 'used' }] };
-  expect(await shop.call('Send', send)).toMatchObject({ error: 'RULES_TOO_OLD' });
-  expect(await shop.call('GetBalance', { account: 'mint', grants: true })).toMatchObject({ error: 'RULES_TOO_OLD' });
-  expect([search!.mock.calls, list!.mock.calls]).toEqual([[], []]);
-  expect(await names({})).toEqual(['mint']);
-  await shop.openAccounts(['used']);
-  expect(paidBy(await shop.call('Send', { ...send, from: [{ account: 'mint' }] }))).toEqual(['mint 1']);
-  expect(await shop.follow('Reverse', 'job', { amount: '1', ledger: '' })).toBe('ok');
-  await shop.finish();
 });
 
 describe('a node', () => {

@@ -1,6 +1,7 @@
 /** The marks in the .proto files must agree with the client's arguments, and with the state machine's field-versions.ts. */
 import { LedgerClient } from '../../src/client';
 import { Caller } from '../../src/client/transport/caller';
+import { OLDEST_SERVED_VERSION } from '../../src/ledger/rules-versions';
 import { FIELD_RULES, type FieldRule } from '../../src/proto/generated/field-rules-v1';
 import { GrpcTestServer } from '../support/api-servers';
 import { SingleNodePort } from '../support/single-node-port';
@@ -95,6 +96,9 @@ describe.each([...new Set(FIELD_RULES.map(({ version }) => version))].sort((a, b
     test.each(names)('the client does not send %s before it', async (name) => {
       await expect(EXAMPLES[name]!()).rejects.toMatchObject(refusal('not sent'));
     });
+
+    // A node serves nothing under older rules, but a client may meet an older node.
+    if (version < OLDEST_SERVED_VERSION) return;
 
     test.each(writes)('the server refuses %s before it', async (name) => {
       jest.spyOn(Caller.prototype, 'ifSupported').mockImplementation((_limits, _input, send) => send());

@@ -12,6 +12,8 @@ import { type LedgerClient, partitionOfKey } from '../../src/client';
 import { Rules, RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { NodesInProcess } from '../node/node-in-process';
 import { eventually } from '../support/until';
+import { readOldData } from '../old-data/old-data';
+import { unpackOldFolder } from '../old-data/old-folders';
 
 const ACCOUNTS = ['a', 'b', 'c', 'd'];
 const TIMEOUT_MS = 300_000;
@@ -31,7 +33,7 @@ const REQUESTS = {
 } satisfies Record<string, (client: LedgerClient) => Promise<readonly object[]>>;
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-archive-'));
-const past = new Map<string, { before: unknown; after: unknown; timestamp: number; offset: number }>();
+let past = new Map<string, { before: unknown; after: unknown; timestamp: number; offset: number }>();
 let archive = '';
 
 async function balances(client: LedgerClient) {
@@ -39,11 +41,11 @@ async function balances(client: LedgerClient) {
   return found.map(({ posted, available }) => [posted, available]);
 }
 
-async function writeHistory(version: number): Promise<void> {
+async function writeHistory(): Promise<void> {
   archive = mkdtempSync(join(folder, 'rules-'));
   expect(ACCOUNTS.map((name) => partitionOfKey(name, 4))).toEqual([0, 3, 2, 1]);
   const nodes = new NodesInProcess({ partitions: '4', 'archive-url': archive });
-  await nodes.start('old', new Rules(RULES_VERSIONS.slice(0, version)));
+  await nodes.start('old', new Rules());
   const client = await nodes.client('old');
   try {
     await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: '-100' })));
@@ -62,6 +64,13 @@ async function writeHistory(version: number): Promise<void> {
     await nodes.close();
   }
 }
+
+/** The recording has the same requests. */
+function readOldHistory(): void {
+  unpackOldFolder('archive', (archive = join(folder, 'recorded')));
+  past = new Map(readOldData<Parameters<typeof past.set>[]>('archived-requests'));
+}
+
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 async function withRestored(until: number, work: (client: LedgerClient, summary: string) => Promise<void>) {
@@ -79,7 +88,7 @@ async function withRestored(until: number, work: (client: LedgerClient, summary:
 }
 
 function testRestores(version: number, names: readonly string[]): void {
-  beforeAll(() => writeHistory(version), TIMEOUT_MS);
+  beforeAll(async () => (version === 4 ? readOldHistory() : writeHistory()), TIMEOUT_MS);
 
   test.each([
     ...names.map((name) => [name, 'timestamp'] as const),

@@ -1,5 +1,4 @@
 /** The audit overlaps races of all kinds. Even its first look at the in-transit accounts must find them balanced. */
-import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { drawSizes } from '../support/drawn-sizes';
 import { newPartitions, play } from '../partitions/races/race';
 import { PHASE, planRace } from '../partitions/races/race-plan';
@@ -11,9 +10,9 @@ import { testSize } from '../support/test-size';
 
 const RACES = testSize(15, 300);
 
-async function raceUnderAudit(seed: number, rulesVersion: number): Promise<number> {
-  const world = new World(newPartitions({ rulesVersion }), 0, seed);
-  const plan = planRace(seed, undefined, rulesVersion, false);
+async function raceUnderAudit(seed: number): Promise<number> {
+  const world = new World(newPartitions({}), 0, seed);
+  const plan = planRace(seed);
   world.setClock(plan.startTime - PHASE);
   let [isOver, overlaps] = [false, 0];
   const pause = async (ms?: number) => {
@@ -33,9 +32,9 @@ async function raceUnderAudit(seed: number, rulesVersion: number): Promise<numbe
   return overlaps;
 }
 
-test.each([4, RULES_VERSIONS.length])('requests in flight under rules version %d raise no alarm', async (version) => {
-  drawSizes(new SeededRandom(version));
+test('requests in flight raise no alarm', async () => {
+  drawSizes(new SeededRandom(8));
   let overlaps = 0;
-  for (let seed = 0; seed < RACES; seed++) overlaps += await raceUnderAudit(seed, version);
+  for (let seed = 0; seed < RACES; seed++) overlaps += await raceUnderAudit(seed);
   expect(overlaps).toBeGreaterThan(RACES);
 });

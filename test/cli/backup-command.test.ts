@@ -23,7 +23,7 @@ describe('the backup of a node that requires credentials', () => {
     const flags = [
       `--bootstrap --node-name n1 --database-url off --rpc-addr ${address} --bind-addr 127.0.0.1:0 --http-addr off`,
       '--server-tls-cert-file certs/nodes/n1/server.crt --server-tls-key-file certs/nodes/n1/server.key',
-      '--server-tls-ca-file certs/nodes/n1/ca.crt --max-rules-version 7',
+      '--server-tls-ca-file certs/nodes/n1/ca.crt',
     ];
     node = new NodeCommand(flags.join(' ').split(' '), { cwd: folder });
     await node.waitForLog('leader', MINUTES);
@@ -63,11 +63,11 @@ describe('the backup of a node that requires credentials', () => {
   );
 
   test(
-    'is restored with advice on keeping the rules at which the node was held',
+    'is restored without a warning about newer rules',
     async () => {
-      await run(`backup --addr ${address} --to held.backup ${CA} ${CERTIFICATE}`);
-      const { stdout } = await run('restore --from held.backup --data-dir restored');
-      expect(stdout).toMatch(/^start it with: .*\nthat activates .* give every node --max-rules-version 7$/m);
+      await run(`backup --addr ${address} --to current.backup ${CA} ${CERTIFICATE}`);
+      const { stdout } = await run('restore --from current.backup --data-dir restored');
+      expect(stdout).toMatch(/^start it with: .*\nthen add others/m);
     },
     MINUTES,
   );

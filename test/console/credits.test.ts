@@ -526,37 +526,6 @@ function baseCurrency(): void {
   });
 }
 
-async function checkHeldRules(): Promise<void> {
-  const held = await DevNode.start({ flags: ['--max-rules-version', '7'] });
-  try {
-    for (const [code, scale] of Object.entries({ EUR: 2, JPY: 0 })) await api('ledgers', { code, scale }, held);
-    await exchange('old', {}, [], held);
-    const reason = /holds the cluster at version 7 with --max-rules-version/;
-    await visit('cluster', held);
-    await page.getByRole('cell', { name: '7, held at 7' }).waitFor();
-    await visit('accounts/old/subaccounts', held);
-    await page.getByText('This node has no projection').first().waitFor();
-    expect(await rowsOf('Accounts')).toHaveLength(3);
-    await visit('accounts/old:eur', held);
-    await button('Open a grant').click();
-    await page.getByText(reason).waitFor();
-    await button('Cancel').click();
-    await button('New payment').click();
-    await page.getByText(reason).waitFor();
-    expect(await field('Spend the payer’s grants first').isDisabled()).toBe(true);
-    await visit('transactions/old', held);
-    await button('Refund').click();
-    await page.getByText(reason).waitFor();
-    await fill({ Share: '50%' });
-    await checkLooks('held-rules', 'dialog');
-    await review();
-    await confirm();
-    expect((await api('accounts/old:jpy/balance', undefined, held)).posted).toBe('7947');
-  } finally {
-    await held.stop();
-  }
-}
-
 async function checkPartialReader(): Promise<void> {
   const accessToken = await client.createAccessKey('root');
   const admin = await LedgerClient.connect({ addresses: [node.rpc], accessToken, timeoutMs: 60_000 });
@@ -612,6 +581,5 @@ describeUnless(CHROMIUM ? undefined : 'there is no Chromium on PATH', 'credits a
     sentFollowUps();
   });
   baseCurrency();
-  test('while the rules are held at version 7, the console works and says what is not available', checkHeldRules);
   test('a caller who may read only some accounts of a customer sees those, and no totals', checkPartialReader);
 });

@@ -10,7 +10,6 @@ import { ANONYMOUS } from '../../src/security/caller';
 import { Permissions } from '../../src/security/permissions/permissions';
 import { Policy } from '../../src/security/permissions/policy';
 import { FundedPartitions } from '../partitions/funded-partitions';
-import { type ClusterShape } from '../support/new-cluster';
 import { type Call, serviceOf } from '../support/service-calls';
 
 export function transfersOf({ data }: LedgerEvent): readonly TransferEventData[] {
@@ -72,8 +71,8 @@ export function readerOf(...paths: string[]): ListContext {
 export class EventLedger extends FundedPartitions {
   private readonly service = serviceOf(this.ledger, queueMicrotask);
 
-  constructor(cluster: number | ClusterShape, rules?: number) {
-    super(cluster, rules);
+  constructor(...options: ConstructorParameters<typeof FundedPartitions>) {
+    super(...options);
     // The tokens of these groups name no partition, and the groups never lag.
     this.ledger['partitions']['positionsIn'] = () => [];
   }

@@ -1,20 +1,20 @@
 /** The events of random calls of every kind. */
-import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { type LedgerEvent } from '../../src/proto/event-types';
 import { eventJson } from '../../src/proto/event-json';
 import { budgetOf } from '../../src/service/deadline';
 import { PageEvents } from '../../src/service/events/page-events';
-import { hasId } from '../partitions/races/kinds';
-import { clusterOfSeed, type ClusterShape } from '../support/new-cluster';
+import { clusterOfSeed } from '../support/new-cluster';
 import { type Call } from '../support/service-calls';
 import { EventLedger, byId, rebuiltBalances, transfersOf } from './event-ledger';
 import { SEED, accounts, calls, scenes } from './random-calls';
+import { oldHistories, upgraded } from '../old-data/old-data';
+import { testSize } from '../support/test-size';
 
 const started: EventLedger[] = [];
 afterEach(() => Promise.all(started.splice(0).map((ledger) => ledger.finish())));
 
-function start(cluster: number | ClusterShape, rules?: number): EventLedger {
-  return started[started.push(new EventLedger(cluster, rules)) - 1]!;
+function start(...options: ConstructorParameters<typeof EventLedger>): EventLedger {
+  return started[started.push(new EventLedger(...options)) - 1]!;
 }
 
 function withoutPlaces(events: readonly LedgerEvent[]): unknown[] {
@@ -25,12 +25,15 @@ function withoutPlaces(events: readonly LedgerEvent[]): unknown[] {
   return JSON.parse(text);
 }
 
-async function expectCompleteEvents(ledger: EventLedger): Promise<LedgerEvent[]> {
+async function expectCompleteEvents(
+  ledger: EventLedger,
+  checked: readonly string[] = accounts,
+): Promise<LedgerEvent[]> {
   await ledger.untilIdle();
   await ledger.expireAfter(7_200_000);
   await ledger.untilIdle();
   const events = await ledger.events();
-  expect(rebuiltBalances(events, accounts)).toEqual(await ledger.balances(...accounts));
+  expect(rebuiltBalances(events, checked)).toEqual(await ledger.balances(...checked));
   const ids = events
     .filter(({ type }) => !/labelled|expired|refused/.test(type))
     .flatMap(transfersOf)
@@ -42,6 +45,22 @@ async function expectCompleteEvents(ledger: EventLedger): Promise<LedgerEvent[]>
     names.filter((name) => !name.startsWith('in-transit:')).sort(),
   );
   return events;
+}
+
+async function expectSameEventsAlone({ groups, ledger }: EventLedger, expected: LedgerEvent[]): Promise<void> {
+  for (const group of groups) group.firstOffset = group.reader.nextOffset;
+  const actual: LedgerEvent[] = [];
+  for (const [partition, group] of groups.entries())
+    for (const { offset, timestamp } of group['records']) {
+      const batch = group['records'].filter((record) => record.timestamp === timestamp);
+      const events = await new PageEvents(ledger, partition, batch).eventsAt(
+        offset,
+        [offset],
+        budgetOf(Infinity, 60_000),
+      );
+      actual.push(...events.map(({ event }) => eventJson(event)));
+    }
+  expect(byId(actual)).toEqual(byId(expected));
 }
 
 describe(`LEDGER_SEED=${SEED} npm test -- test/events/random-requests`, () => {
@@ -81,17 +100,14 @@ describe(`LEDGER_SEED=${SEED} npm test -- test/events/random-requests`, () => {
     expect(await four.events('', 3)).toEqual(events);
   });
 
-  test('calls and retries that overlap a switch of the rules and new leaders give complete events', async () => {
-    const four = start(4, 4);
+  test('calls and retries that overlap new leaders give complete events', async () => {
+    const four = start(4);
     await four.run(...scenes.flatMap((scene) => scene.setup));
     let finished = 0;
     const run = async (call: Call): Promise<void> => {
       await Promise.all([four.run(call), four.run(call)]);
       if (++finished !== 5 * scenes.length) return;
-      for (const [partition, group] of four.groups.entries()) {
-        group.switchRules(RULES_VERSIONS.length);
-        four.takeOver(partition);
-      }
+      for (const partition of four.groups.keys()) four.takeOver(partition);
     };
     await Promise.all(
       scenes.map(async (scene) => {
@@ -101,46 +117,26 @@ describe(`LEDGER_SEED=${SEED} npm test -- test/events/random-requests`, () => {
     await expectCompleteEvents(four);
   });
 
-  test.each([4, RULES_VERSIONS.length])(
-    'a record of rules version %i gives the same events if retention has deleted all other batches',
-    async (rules) => {
-      const four = start(4, rules);
-      await four.run(...calls);
-      await four.untilIdle();
-      if (rules < RULES_VERSIONS.length) for (const group of four.groups) group.switchRules(RULES_VERSIONS.length);
-      const expected = await expectCompleteEvents(four);
-      for (const group of four.groups) group.firstOffset = group.reader.nextOffset;
-      const actual: LedgerEvent[] = [];
-      for (const [partition, group] of four.groups.entries())
-        for (const record of group['records'])
-          for (const { event } of await new PageEvents(
-            four.ledger,
-            partition,
-            group['records'].filter(({ timestamp }) => timestamp === record.timestamp),
-          ).eventsAt(record.offset, [record.offset], budgetOf(Infinity, 60_000)))
-            actual.push(eventJson(event));
-      expect(byId(actual)).toEqual(byId(expected));
+  test('a record gives the same events if retention has deleted all other batches', async () => {
+    const four = start(4);
+    await four.run(...calls);
+    await expectSameEventsAlone(four, await expectCompleteEvents(four));
+  });
+
+  test.each(oldHistories().filter(({ partitions }, i) => partitions === 1 || (i + SEED) % testSize(5, 1) === 0))(
+    '$title of rules version $rules gives complete events, also with retries and after retention',
+    async (history) => {
+      const ledger = start(...upgraded(history));
+      await ledger.run(...history.repeats.slice(0, 6).map(({ call }) => call));
+      const names = history.accounts.filter((name) => ledger.ledger.reader.account(name));
+      const events = await expectCompleteEvents(ledger, names);
+      const ids = events.flatMap(({ type, data }) =>
+        'transfers' in data && !/labelled|expired|refused/.test(type) ? data.id : [],
+      );
+      // Rules version 3 let the payers of different partitions use the same id.
+      if (history.rules === 3) return;
+      expect(ids).toEqual([...new Set(ids)]);
+      if (history.rules === 4) await expectSameEventsAlone(ledger, events);
     },
   );
-
-  test.each([
-    [1, 1],
-    [1, 4],
-    [4, 3],
-    [4, 4],
-  ])('%i partitions with records of rules version %i give complete events', async (partitions, rules) => {
-    const ledger = start(partitions, rules);
-    await ledger.run(...calls);
-    await expect(ledger.events()).rejects.toMatchObject({ reason: 'RULES_TOO_OLD' });
-    await ledger.untilIdle();
-    for (const group of ledger.groups) group.switchRules(RULES_VERSIONS.length);
-    await ledger.run(...calls.filter(hasId));
-    const events = await expectCompleteEvents(ledger);
-    const ids = events.flatMap(({ type, data }) =>
-      'transfers' in data && !/labelled|expired|refused/.test(type) ? data.id : [],
-    );
-    expect(ids.length).toBeGreaterThan(0);
-    // Rules version 3 let the payers of different partitions use the same id.
-    if (rules !== 3) expect(ids).toEqual([...new Set(ids)]);
-  });
 });

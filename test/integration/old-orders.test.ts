@@ -1,11 +1,12 @@
 import { join } from 'node:path';
 import type { LedgerClient } from '../../src/client';
-import { Rules, RULES_VERSIONS } from '../../src/ledger/rules-versions';
+import { Rules } from '../../src/ledger/rules-versions';
 import { verifyDirectory } from '../../src/offline/verify';
 import { NodeFiles } from '../../src/platform/node-files';
 import { expectEventsToGiveBalances } from '../events/event-ledger';
 import { NodesInProcess } from '../node/node-in-process';
 import { eventually } from '../support/until';
+import { unpackOldFolder } from '../old-data/old-folders';
 
 const PARTS = { alone: true, ids: { runRows: 64, keptRows: 0 } };
 const ACCOUNTS = ['a', 'b', 'c', 'd'];
@@ -50,24 +51,21 @@ test.each([1, 4])(
   'orders from before and after an upgrade stay usable on disk, with %i partitions',
   async (partitions) => {
     const nodes = new NodesInProcess({ partitions: `${partitions}` });
-    const runNode = async (rules: number, work: (client: LedgerClient, log: () => string) => Promise<void>) => {
-      const events = await nodes.start('n', new Rules(RULES_VERSIONS.slice(0, rules)), PARTS);
+    const runNode = async (work: (client: LedgerClient, log: () => string) => Promise<void>) => {
+      const events = await nodes.start('n', new Rules(), PARTS);
       const client = await nodes.client('n');
       await work(client, () => JSON.stringify(events)).finally(() => client.close());
       await nodes.stop('n');
     };
     try {
-      await runNode(4, async (client) => {
-        await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: null })));
-        await trade(client, 0);
-        await client.takeSnapshot();
-      });
-      await runNode(5, async (client, log) => {
+      // The directory has the accounts, and the result of `trade(client, 0)` under rules version 4.
+      unpackOldFolder(`orders-${partitions}`, join(nodes.folder, 'n'));
+      await runNode(async (client, log) => {
         await eventually('the migration', async () => log().split('no longer stay in memory').length > partitions);
         for (const first of [ORDERS, 2 * ORDERS]) await trade(client, first);
         await client.takeSnapshot();
       });
-      await runNode(5, async (client) => {
+      await runNode(async (client) => {
         for (const n of [0, 1, ORDERS, ORDERS + 1]) await expectUsable(client, n);
         const events = await expectEventsToGiveBalances(client);
         expect(events.filter(({ data }) => 'id' in data && data.id === 'refund-1')).toMatchObject([

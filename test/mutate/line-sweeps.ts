@@ -20,7 +20,6 @@ const LEDGER: Record<string, Part[]> = {
 };
 
 const PARTITIONS: Record<string, Part[]> = {
-  'src/group/queries/query-reader.ts': [/mayHaveGrants|GRANTS_VERSION/],
   'src/ledger/participant/row-copies.ts': [/grant/i],
   'src/partitions/ledger-partitions.ts': ['ofGrants'],
   'src/partitions/reads/committed-view.ts': ['grantsOf', 'grantsOfSend'],

@@ -14,7 +14,7 @@ import { type NewLedger } from '../../src/offline/repartition/new-ledger';
 import { type OldPartition } from '../../src/offline/repartition/old-partition';
 import { createLedger, linked, openAccount, pending, post, transfer, uuid } from '../ledger/ledger-under-test';
 import { histories } from '../ledger/random-histories';
-import { recordOverlappingRequests } from '../partitions/overlapping-requests';
+import { overlappingRequests } from '../old-data/old-data';
 import { BatchChain } from '../support/batch-chain';
 import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
@@ -80,7 +80,7 @@ test.each([1, 3])(
   async (count) => {
     const seed = testSeed('LEDGER_SEED');
     // Repartitioning refuses a log in which a payee was closed during a hold or transaction; see docs/partitions.md.
-    const logs = (await recordOverlappingRequests(seed, { closesAccounts: false })).map((entries) => {
+    const logs = overlappingRequests(seed, { closesAccounts: false }).map((entries) => {
       const chain = new BatchChain();
       return entries.map(([kind, [payload], records = 0]) => chain.next({ kind, payload, count: records }));
     });

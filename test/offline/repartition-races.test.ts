@@ -10,7 +10,7 @@ import { BatchKind, payloadOf, readHeader } from '../../src/log/batch';
 import { iterateChunks } from '../../src/log/chunk';
 import { OUTCOME_ROW_BYTES } from '../../src/log/outcome-size';
 import { PartitionedReader } from '../../src/partitions/ledger-reader';
-import { type Partition } from '../partitions/races/partition';
+import { Partition } from '../partitions/races/partition';
 import { newPartitions, play } from '../partitions/races/race';
 import { PHASE, planRace, RACES_PER_BLOCK } from '../partitions/races/race-plan';
 import { type Attempt, type Fault, World } from '../partitions/races/world';
@@ -25,6 +25,7 @@ import { ControlHistory } from '../ledger/controls/control-history';
 import { CreditHistory } from '../ledger/credits/credit-history';
 import { createLedger, linked, openAccount, pending, post, transfer, uuid, voids } from '../ledger/ledger-under-test';
 import { recordsOf, sendOf } from '../ledger/money-flows/flow-drawer';
+import { oldLog } from '../old-data/old-data';
 
 const SEED = testSeed('LEDGER_SEED') % 100_000;
 const NEWEST = RULES_VERSIONS.length;
@@ -32,24 +33,30 @@ const RACES_UNDER_OLD_RULES = 4;
 
 afterEach(closeLedgers);
 
-/** Runs a block of races. Under older rules, the requests run one at a time. */
+/** Runs a block of races. Under rules version 4, its first races come from a recording. */
 async function record(block: number, faults: readonly Fault[], rulesVersion = NEWEST, races = RACES_PER_BLOCK) {
-  const partitions = newPartitions({ rulesVersion });
+  const partitions = rulesVersion === NEWEST ? newPartitions({}) : recordedPartitions();
   const attempts: Attempt[] = [];
-  let upgrades: number[] = [];
-  for (let race = 0; race < races; race++) {
-    if (race === RACES_UNDER_OLD_RULES && rulesVersion < NEWEST) {
-      upgrades = partitions.map(({ log }) => log.length);
-      for (const { leader } of partitions) leader.state.switchRules(NEWEST, { isPartitioned: true });
-    }
+  const upgrades = rulesVersion === NEWEST ? [] : partitions.map(({ log }) => log.length);
+  for (let race = rulesVersion === NEWEST ? 0 : RACES_UNDER_OLD_RULES; race < races; race++) {
     const seed = block * RACES_PER_BLOCK + race;
     const plan = planRace(seed);
     const world = new World(partitions, plan.startTime - PHASE, seed);
-    if (race < RACES_UNDER_OLD_RULES && rulesVersion < NEWEST)
-      await play(world, { ...plan, racers: plan.racers.slice(0, 1) }, []);
-    else attempts.push(...(await play(world, plan, faults)).attempts);
+    attempts.push(...(await play(world, plan, faults)).attempts);
   }
   return { partitions, logs: logsOf(partitions, rulesVersion, upgrades), attempts };
+}
+
+function recordedPartitions(): Partition[] {
+  const { rules, partitions: count, entries } = oldLog('four races');
+  const partitions = Array.from({ length: count }, () => new Partition(rules, true));
+  for (const [partition, kind, records, payload, time] of entries)
+    partitions[partition]!.commit(
+      { type: 1, kind, count: records, chunk: Buffer.from(payload, 'base64'), subject: '' },
+      time,
+    );
+  for (const { leader } of partitions) leader.state.switchRules(NEWEST, { isPartitioned: true });
+  return partitions;
 }
 
 /** @param upgrades for each partition, the number of entries before the switch to the newest rules */

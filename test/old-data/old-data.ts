@@ -75,3 +75,12 @@ export function comparable(answer: Answer): Answer {
   });
   return JSON.parse(text);
 }
+
+export type Entry = [kind: number, payload: Buffer[], count?: number];
+
+/** Returns the logs of two partitions with overlapping requests. The seed chooses one of three recordings. */
+export function overlappingRequests(seed: number, { closesAccounts = true } = {}): Entry[][] {
+  const recordings = readOldData<Record<string, [number, string, number][][][]>>('overlapping');
+  const logs = recordings[closesAccounts ? 'closing' : 'open']![seed % 3]!;
+  return logs.map((log) => log.map(([kind, payload, count]) => [kind, [Buffer.from(payload, 'base64')], count]));
+}

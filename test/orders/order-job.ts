@@ -119,8 +119,7 @@ class OrderJob {
 
   /** All random choices are made before the first request, so the seed alone decides what is sent. */
   private async runRound(count: number, leader: NodeProcess, victim: NodeProcess | undefined): Promise<void> {
-    // A request for an older order can end a node of release 0.3.
-    const share = this.olderNodes().length > 0 ? 0 : this.options.visits / this.options.orders;
+    const share = this.options.visits / this.options.orders;
     const visits = this.drawVisits(Math.round(count * share));
     const tasks = Array.from({ length: count }, () => this.drawNewOrder());
     for (const { action, order } of visits)

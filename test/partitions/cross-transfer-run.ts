@@ -26,9 +26,7 @@ import {
   voids,
 } from '../ledger/ledger-under-test';
 import { MILLISECOND, SECOND, VirtualTime } from '../simulator/virtual-time';
-import { isRoute, LedgerRoutes } from '../../src/partitions/legacy/ledger-routes';
-import { PartitionedReader } from '../../src/partitions/ledger-reader';
-import { type BalanceView, type LedgerReader } from '../../src/ledger/reader';
+import { type BalanceView } from '../../src/ledger/reader';
 import { SeededRandom } from '../support/seeded-random';
 import { crossTransferClock, type PlantedBug, SimNetwork, SimPartition, SLOWEST_SECONDS } from './cross-transfer-world';
 import { Deadline } from '../../src/platform/deadline';
@@ -271,17 +269,14 @@ class CrossTransferRun {
     const isHold = command.kind === 'transfer' && (command.flags & TransferFlag.PENDING) !== 0;
     // Follow up only some transfers, so that the chain of reversals ends.
     if (!isHold && !random.chance(command.kind === 'transfer' ? 0.4 : 0.2)) return [];
-    const stateOf = (partition: number): LedgerReader => (this.partitions[partition] as SimPartition).state.reader;
-    const { length } = this.partitions;
-    const routes = new LedgerRoutes(length, new PartitionedReader({ partitionCount: length, reader: stateOf }));
-    const commands = Array.from({ length: random.below(4) }, (_, i) =>
-      this.drawReference(`${from}.${i}`, command, isHold),
-    );
-    return routes.routesOf(commands).flatMap((route): ClientRequest[] => {
-      if (!isRoute(route) || route.command.kind !== 'start_crossing') return [];
-      const { transfer: following, to, reversed } = route.command;
-      const from = route.partition;
-      return [{ from, transfers: [{ from, to, command: following, reversed }] }];
+    const { moved = 0n, crossTransfer } = this.partitions[from]?.state.reader.transferById(command.id) ?? {};
+    if (!crossTransfer || (!isHold && moved === 0n)) return [];
+    const { partition: to, start } = crossTransfer;
+    return Array.from({ length: random.below(4) }, (_, i): ClientRequest => {
+      const following = this.drawReference(`${from}.${i}`, command, isHold) as CrossTransferRequest;
+      if (isHold) return { from, transfers: [{ from, to, command: following }] };
+      const refund = { ...following, amount: following.amount ?? { minor: moved } };
+      return { from: to, transfers: [{ from: to, to: from, command: refund, reversed: start }] };
     });
   }
 

@@ -50,15 +50,15 @@ function chainsOf(prefix: string): Command[][] {
   ];
 }
 
-describe.each([4, RULES_VERSIONS.length])(`under rules version %i (LEDGER_SEED=${SEED})`, (rules) => {
+describe(`LEDGER_SEED=${SEED}`, () => {
   let four: FundedPartitions;
   afterEach(() => four.finish());
 
   test.each([...chainsOf('').keys()])(
     'chain %i gives the same results in any order and on any node, also as a dry run and as a retry',
     async (chain) => {
-      four = new FundedPartitions(clusterOfSeed(4, SEED + chain), rules);
-      const [random, one] = [new SeededRandom(SEED + chain), new LedgerUnderTest(undefined, rules)];
+      four = new FundedPartitions(clusterOfSeed(4, SEED + chain));
+      const [random, one] = [new SeededRandom(SEED + chain), new LedgerUnderTest(undefined, RULES_VERSIONS.length)];
       const inBoth = async (...commands: Command[]): Promise<void> =>
         expect(await four.results(...commands)).toEqual(one.results(...commands));
       for (const group of four.groups)
@@ -95,7 +95,7 @@ describe.each([4, RULES_VERSIONS.length])(`under rules version %i (LEDGER_SEED=$
   );
 
   test.each([1, 2, 3])('a read succeeds although the node gives up its replicas during wait %i', async (waits) => {
-    four = new FundedPartitions(4, rules);
+    four = new FundedPartitions(4);
     await four.submit(createLedger('USD', { autoOpen: true, min: undefined }));
     await four.submit(pending({ id: 'held', from: 'a', to: 'b', amount: '1', ledger: 'USD' }));
     await four.untilIdle();

@@ -116,27 +116,8 @@ describe(`LEDGER_SEED=${SEED} npm test -- test/partitions/every-kind`, () => {
     expect(machines.map(({ machine }) => machine.hash())).toEqual(four.groups.map((group) => group['state'].hash()));
   });
 
-  test.each([3, 4])(
-    'a call of rules version %i that has used up its id gets the same answer after the upgrade',
-    async (rules) => {
-      const four = new Served(4, rules);
-      await four.answers([...setup, ...calls]);
-      const writes = [...setup, ...calls].filter(hasId);
-      const before = await four.answers(writes);
-      const isReplay = (_: unknown, i: number): boolean => before[i]!.includes('"replayed":true');
-      four.upgrade();
-      expect(writes.filter(isReplay).length).toBeGreaterThan(SCENES / 2);
-      // Version 3 did not store the id of a refused transaction, so its first retry afterwards may not count as a replay.
-      const comparable = (answer: string): string =>
-        rules === 3 && !answer.includes('"ok"') ? answer.replaceAll('"replayed":false', '"replayed":true') : answer;
-      expect((await four.answers(writes.filter(isReplay))).map(comparable)).toEqual(
-        before.filter(isReplay).map(comparable),
-      );
-    },
-  );
-
-  test('payments, holds and orders of rules version 4 can be changed after the upgrade', async () => {
-    const [one, four] = [new Served(1, 4), new Served(clusterOfSeed(4, SEED + 1), 4)];
+  test('payments, holds and orders of rules version 5 can be changed after the upgrade', async () => {
+    const [one, four] = [new Served(1, 5), new Served(clusterOfSeed(4, SEED + 1), 5)];
     for (const served of [one, four]) {
       await served.answers(setup);
       served.upgrade();

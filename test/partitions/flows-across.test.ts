@@ -2,11 +2,10 @@
 import { inspect } from 'node:util';
 import { DEFAULT_LIMITS } from '../../src/group/limits';
 import { formatMinor } from '../../src/ledger/commands/amounts';
-import { type Command, type TransferCommand } from '../../src/ledger/commands/commands';
+import { type Command } from '../../src/ledger/commands/commands';
 import { type Condition, conditionsOfMember } from '../../src/ledger/commands/conditions';
 import { formatId, type TransferId } from '../../src/ledger/commands/identifiers';
 import { type BalanceView } from '../../src/ledger/reader';
-import { LedgerState } from '../../src/ledger/state';
 import { type Outcome } from '../../src/partitions/ledger';
 import { fullAccess } from '../../src/security/access';
 import { ANONYMOUS } from '../../src/security/caller';
@@ -16,12 +15,12 @@ import { send } from '../../src/service/transactions/send';
 import { infoOf, type ItemError } from '../../src/service/ledger/item-error';
 import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
 import { TransferWrites } from '../../src/service/ledger/transfer-writes';
-import { adjust, createLedger, linked, openAccount, pending, post, transfer } from '../ledger/ledger-under-test';
+import { createLedger, linked, openAccount, pending, post, transfer } from '../ledger/ledger-under-test';
 import { FlowDrawer } from '../ledger/money-flows/flow-drawer';
 import { clusterOfSeed } from '../support/new-cluster';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
-import { InMemoryPartitions, PROTOCOL_VERSIONS } from './in-memory-partitions';
+import { InMemoryPartitions } from './in-memory-partitions';
 import { testSize } from '../support/test-size';
 
 const SEED = testSeed('LEDGER_SEED');
@@ -49,8 +48,8 @@ class Flows extends InMemoryPartitions {
     transfers: new TransferWrites(this.ledger, DEFAULT_LIMITS, new RefusalQuota()),
   };
 
-  static async with(partitions: number, rules?: number): Promise<Flows> {
-    const flows = new Flows(clusterOfSeed(partitions, SEED + (rules ?? 0)), rules);
+  static async with(partitions: number): Promise<Flows> {
+    const flows = new Flows(clusterOfSeed(partitions, SEED));
     opened.push(flows);
     // Posts are refunded in the order of their timestamps, so the partitions need a common clock.
     let time = flows.groups[0]!['time'];
@@ -118,7 +117,6 @@ interface Request {
   readonly run: (flows: Flows, conditions?: readonly Condition[]) => Promise<string[]>;
   /** Called if the request has succeeded, so that later requests can refer to it. */
   readonly made: () => void;
-  readonly checksInTwoSteps?: boolean;
 }
 
 /** Draws requests with conditions that are close to the real balances, so that about half of them are met. */
@@ -139,8 +137,7 @@ class Requests {
       const withConditions = (given = conditions): Command[] =>
         commands.map((one, index) => ({ ...one, conditions: conditionsOfMember(given, index, commands.length) }));
       const run = async (flows, given) => (await flows.submit(...withConditions(given))).map(answerOf);
-      const checksInTwoSteps = commands.length === 1 && conditions.length > 1;
-      return { text: inspect(withConditions(), { depth: 4 }), run, made, checksInTwoSteps };
+      return { text: inspect(withConditions(), { depth: 4 }), run, made };
     }
     const { id, amount, order } = drawer.send();
     const shared = { id: formatId(id), conditions: wire(), dry_run: random.chance(0.1) };
@@ -188,41 +185,30 @@ class Requests {
   }
 }
 
-test.each(PROTOCOL_VERSIONS)(
-  `random requests under rules version %i (LEDGER_SEED=${SEED} npm test -- test/partitions/flows-across)`,
-  async (rules) => {
-    const [one, four] = [await Flows.with(1, rules), await Flows.with(4, rules)];
-    const requests = new Requests();
-    const results = new Set<string>();
-    for (let i = 0; i < CALLS; i++) {
-      const { text, run, made, checksInTwoSteps } = requests.next(await one.balances());
-      const [expected, answers] = [await run(one), await run(four)];
-      const isRefused = (all: string[]): boolean => !all[0]!.startsWith('ok');
-      const failures = [expected, answers].filter((all) => all.join().includes('condition_failed')).length;
-      // If a condition fails and there is another cause for the refusal too, version 4 may report either. That cause can
-      // be a second condition, which the payer's partition checks first for a standalone transfer.
-      const hasTwoCauses = rules === 4 && (failures === 1 || (failures === 2 && checksInTwoSteps));
-      if (!(hasTwoCauses && isRefused(expected) && isRefused(answers))) {
-        expect([text, answers]).toEqual([text, expected]);
-        if (i % 3 === 0) expect([text, await run(four)]).toEqual([text, await run(one)]);
-        // A request that has used up its id gets the same response again, whatever the conditions of the retry are.
-        const repeated = i % 3 === 0 ? await run(one) : [];
-        if (repeated.some((answer) => answer.includes(' true '))) {
-          const other = requests.conditions(await one.balances());
-          expect([text, other, await run(four, other)]).toEqual([text, other, await run(one, other)]);
-        }
-      }
-      expect([text, await four.balances()]).toEqual([text, await one.balances()]);
-      if (!isRefused(expected)) made();
-      results.add(answers[0]!.split(' ')[0]!);
-      if (i % 10 === 9)
-        for (const flows of [one, four])
-          await flows.submit(pay(`more ${i}`, 'bank', NAMES[((i % 50) / 10) | 0]!, '20'));
+test(`random requests (LEDGER_SEED=${SEED} npm test -- test/partitions/flows-across)`, async () => {
+  const [one, four] = [await Flows.with(1), await Flows.with(4)];
+  const requests = new Requests();
+  const results = new Set<string>();
+  for (let i = 0; i < CALLS; i++) {
+    const { text, run, made } = requests.next(await one.balances());
+    const [expected, answers] = [await run(one), await run(four)];
+    const isRefused = (all: string[]): boolean => !all[0]!.startsWith('ok');
+    expect([text, answers]).toEqual([text, expected]);
+    if (i % 3 === 0) expect([text, await run(four)]).toEqual([text, await run(one)]);
+    // A request that has used up its id gets the same response again, whatever the conditions of the retry are.
+    const repeated = i % 3 === 0 ? await run(one) : [];
+    if (repeated.some((answer) => answer.includes(' true '))) {
+      const other = requests.conditions(await one.balances());
+      expect([text, other, await run(four, other)]).toEqual([text, other, await run(one, other)]);
     }
-    expect([...results]).toEqual(expect.arrayContaining(['ok', 'condition_failed', 'insufficient_funds']));
-  },
-  120_000,
-);
+    expect([text, await four.balances()]).toEqual([text, await one.balances()]);
+    if (!isRefused(expected)) made();
+    results.add(answers[0]!.split(' ')[0]!);
+    if (i % 10 === 9)
+      for (const flows of [one, four]) await flows.submit(pay(`more ${i}`, 'bank', NAMES[((i % 50) / 10) | 0]!, '20'));
+  }
+  expect([...results]).toEqual(expect.arrayContaining(['ok', 'condition_failed', 'insufficient_funds']));
+}, 120_000);
 
 test('a refund of holds that were posted together has its legs in the order of the holds', async () => {
   const refunds = [];
@@ -238,118 +224,9 @@ test('a refund of holds that were posted together has its legs in the order of t
   expect(refunds[1]).toEqual(refunds[0]);
 });
 
-test.each(PROTOCOL_VERSIONS)(
-  'rules version %i lets only one of several concurrent payments see the same version of their payee',
-  async (rules) => {
-    const flows = await Flows.with(4, rules);
-    const unchanged = { account: 'c', test: 'version', value: String((await flows.balances())['c']!.version) } as const;
-    const results = await Promise.all([...'abd'].map((from) => flows.results(pay(from, from, 'c', '1', unchanged))));
-    expect(results.flat().sort()).toEqual(['condition_failed', 'condition_failed', 'ok']);
-  },
-);
-
-describe('under rules version 4, a send from accounts in two partitions', () => {
-  const order = { amount: '15', from: [{ account: 'a' }, { account: 'b' }], to: [{ account: 'c' }] } as SendFields;
-
-  test('is divided again if a source pays something else after it was read', async () => {
-    const flows = await Flows.with(4, 4);
-    const proposal = flows.holdBack(0, 'start_crossing');
-    const sent = flows.send({ ...order, id: 'order' });
-    await proposal.arrived;
-    expect(await flows.results(pay('other', 'a', 'e', '4'))).toEqual(['ok']);
-    proposal.release();
-    expect(answersOf(await sent)).toEqual([
-      'ok false 900 undefined',
-      'a,c ok false 600 undefined',
-      'b,c ok false 900 undefined',
-    ]);
-  });
-
-  test('is paid once if it is retried while the balances change', async () => {
-    const flows = await Flows.with(4, 4);
-    const proposal = flows.holdBack(0, 'start_crossing');
-    const first = flows.send({ ...order, id: 'order', amount: '8' });
-    await proposal.arrived;
-    // The retry finds the first source empty, so another partition coordinates it.
-    await flows.submit(pay('out', 'a', 'e', '10'));
-    const second = await flows.send({ ...order, id: 'order', amount: '8' });
-    await flows.submit(pay('in', 'e', 'a', '10'));
-    proposal.release();
-    expect(answersOf(second)).toEqual(['ok false 800 undefined', 'b,c ok false 800 undefined']);
-    expect(answersOf(await first)).toEqual(['ok true 800 undefined', 'b,c ok true 800 undefined']);
-    expect((await flows.balances())['c']!.posted).toBe(1_800n);
-  });
-
-  test('cannot be both refused and paid', async () => {
-    const flows = await Flows.with(4, 4);
-    for (const id of ['first', 'second', 'third', 'fourth']) {
-      const refusal = flows.holdBack(0, 'split');
-      const amount = formatMinor((await flows.balances())['b']!.posted + 1_100n, 2);
-      await flows.submit(pay(`out ${id}`, 'a', 'bank', formatMinor((await flows.balances())['a']!.posted, 2)));
-      const first = flows.send({ ...order, id, amount });
-      await refusal.arrived;
-      await flows.submit(pay(`more ${id}`, 'bank', 'b', '11'));
-      expect(infoOf((await flows.send({ ...order, id, amount })).outcome).name).toBe('ok');
-      refusal.release();
-      expect(answersOf(await first)[0]).toMatch(/^ok true/);
-    }
-  });
-});
-
-describe('under rules version 4, a condition on an account in another partition', () => {
-  test('lets only one of two transfers pass if each breaks the condition of the other', async () => {
-    const flows = await Flows.with(4, 4);
-    const keepsAll = (account: string) => ({ account, test: 'posted_gte', value: '10' }) as const;
-    const [toA, toB] = [flows.holdBack(0, 'check_crossing'), flows.holdBack(3, 'check_crossing')];
-    const both = Promise.all([
-      flows.results(pay('from a', 'a', 'c', '1', keepsAll('b'))),
-      flows.results(pay('from b', 'b', 'd', '1', keepsAll('a'))),
-    ]);
-    await Promise.all([toA.arrived, toB.arrived]);
-    toA.release();
-    toB.release();
-    expect((await both).flat().sort()).toEqual(['condition_failed', 'ok']);
-  });
-
-  test.each(['e', 'c'])('is checked again by a new leader, from a snapshot too, when %s is paid', async (payee) => {
-    const flows = await Flows.with(4, 4);
-    const conditions = [{ account: 'b', test: 'posted_gte', value: '10', number: 1 }] as const;
-    await flows.submit(pending({ id: 'hold', from: 'a', to: payee, amount: '2' }));
-    const [before, payment] = [await flows.balances(), pay('payment', 'a', payee, '1')];
-    for (const command of [
-      payment,
-      adjust({ id: 'more', to: 'hold', amount: '3' }),
-      post({ id: 'post', to: 'hold' }),
-    ]) {
-      const check = flows.holdBack(3, 'check_crossing');
-      const result = flows.results({ ...command, conditions } as Command);
-      await check.arrived;
-      const state = flows.groups[0]!['state'];
-      expect(LedgerState.restore(state.snapshot()).hash()).toBe(state.hash());
-      if (command === payment) expect(await flows.balances()).toEqual(before);
-      flows.takeOver(0);
-      await flows.ledger.read({ level: 'LINEARIZABLE' }, 20_000, (reader) =>
-        reader.transferById((command as TransferCommand).id),
-      );
-      check.release();
-      expect((await result)[0]).toMatch(/^ok/);
-    }
-    const { a, [payee]: paid } = await flows.balances();
-    expect([a, paid]).toMatchObject([
-      { posted: 600n, debitsPending: 0n },
-      { posted: 1_400n, creditsPending: 0n },
-    ]);
-  });
-
-  test('does not wait for transfers in flight that cannot change its result', async () => {
-    const flows = await Flows.with(4, 4);
-    const reservation = flows.holdBack(1, 'reserve_crossing');
-    const other = flows.results(pay('other', 'b', 'd', '3'));
-    await reservation.arrived;
-    const atLeast = (value: string) => ({ account: 'b', test: 'posted_gte', value }) as const;
-    expect(await flows.results(pay('met', 'a', 'e', '1', atLeast('7')))).toEqual(['ok']);
-    expect(await flows.results(pay('not met', 'a', 'e', '1', atLeast('10.01')))).toEqual(['condition_failed']);
-    reservation.release();
-    expect(await other).toEqual(['ok']);
-  });
+test('only one of several concurrent payments sees the same version of their payee', async () => {
+  const flows = await Flows.with(4);
+  const unchanged = { account: 'c', test: 'version', value: String((await flows.balances())['c']!.version) } as const;
+  const results = await Promise.all([...'abd'].map((from) => flows.results(pay(from, from, 'c', '1', unchanged))));
+  expect(results.flat().sort()).toEqual(['condition_failed', 'condition_failed', 'ok']);
 });

@@ -7,6 +7,7 @@ import { Gate } from '../../src/ledger/locks/gate';
 import { update } from '../ledger/ledger-under-test';
 import { FundedPartitions, pay } from './funded-partitions';
 import { letRequestsAdvance } from './in-memory-partitions';
+import { oldLog, upgraded } from '../old-data/old-data';
 
 const LARGE = String(LARGE_AMOUNT);
 const { admits, admitsCredit, admitsTransfer } = Gate.prototype;
@@ -69,18 +70,17 @@ test.each<[string, string, Command, Command[]]>([
 });
 
 test('a covered debit is postponed while a transfer of rules version 4 is in flight', async () => {
-  const partitions = await FundedPartitions.start(4);
-  await partitions.untilIdle();
+  const partitions = new FundedPartitions(...upgraded(oldLog('unreserved transfer')));
   const reservation = partitions.holdBack(2, 'reserve_crossing');
-  const first = partitions.results(pay('first', 'a', 'c', '60'));
   await reservation.arrived;
-  for (const group of partitions.groups) group.switchRules(5);
 
   const decisions = watchGates();
   const second = partitions.results(pay('x', 'a', 'e'));
   await letRequestsAdvance();
   reservation.release();
-  expect(await Promise.all([first, second])).toEqual([['ok'], ['ok']]);
+  expect(await second).toEqual(['ok']);
+  await partitions.submit(pay('first', 'a', 'c', '60'));
+  expect(await partitions.balances('a')).toEqual(['3900/0/0']);
   await partitions.finish();
   expect(decisions[0]).toBe('postponed');
 });

@@ -4,7 +4,6 @@ import { decodeCommand } from '../../src/ledger/codecs/command-codec';
 import { type Command } from '../../src/ledger/commands/commands';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { type LedgerReader } from '../../src/ledger/reader';
-import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { iterateChunks } from '../../src/log/chunk';
 import { Coordinator } from '../../src/partitions/coordinator/coordinator';
 import { systemTimeouts as time } from '../../src/platform/timers';
@@ -17,6 +16,7 @@ import { PartitionSet, type PartitionSource } from '../../src/partitions/partiti
 import { expectAuditPasses } from '../support/audit-ledger';
 import { type ClusterShape, settingsOf } from '../support/new-cluster';
 import { SingleNodePort } from '../support/single-node-port';
+import { COORDINATOR_VERSION } from '../../src/ledger/commands/versions';
 
 const DEADLINE_MS = 20_000;
 const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undefined };
@@ -74,6 +74,8 @@ export class InMemoryPartitions {
     const { ledger: single } = groups[0]!.backend;
     this.source = {
       partitionCount,
+      // Versions 5 to 7 have today's protocols, so a test can write their data.
+      oldestServedRules: COORDINATOR_VERSION,
       clusterId: groups[0]!.info.clusterId,
       port: (number: number) => ports[number]!,
       reader: (number: number) => groups[number]!.reader,
@@ -175,6 +177,3 @@ export function nameOf(outcome: Outcome): string {
 export async function letRequestsAdvance(): Promise<void> {
   for (let turn = 0; turn < 100; turn++) await setImmediate();
 }
-
-/** The rules versions whose protocols differ. A cluster keeps using version 4 until all its nodes are upgraded. */
-export const PROTOCOL_VERSIONS = [4, RULES_VERSIONS.length];

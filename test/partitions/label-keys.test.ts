@@ -1,8 +1,11 @@
 /** The idempotency key of a label change counts for one object, and a retry shows what is stored. */
 import { LABEL_KEY_SCOPES_VERSION } from '../../src/ledger/commands/versions';
 import { createLedger, linked, openAccount, transfer } from '../ledger/ledger-under-test';
-import { serviceOf } from '../support/service-calls';
+import { contextOf, serviceOf } from '../support/service-calls';
 import { InMemoryPartitions } from './in-memory-partitions';
+import { normaliseId } from '../../src/ledger/commands/identifiers';
+import { fullAccess } from '../../src/security/access';
+import { withChangeKey } from '../../src/service/ledger/repeated-changes';
 
 let partitions: InMemoryPartitions;
 
@@ -52,7 +55,15 @@ describe.each([1, 4])('with %i partitions', (count) => {
 
   test.each(['order', 'two'])('a late retry for %s from before the upgrade changes nothing', async (id) => {
     await start(count, LABEL_KEY_SCOPES_VERSION - 1);
-    await label(id, 'old', 'first');
+    const context = contextOf(60_000, fullAccess(), 'first');
+    // The keys of rules version 6 name only the transfer.
+    const changes = (id === 'order' ? ['one', 'two'] : [id]).map((text, index) => {
+      const target = normaliseId(text)!;
+      const { offset } = partitions.ledger.reader.transferById(target)!;
+      const group = id === 'order' ? { id: normaliseId(id)!, index, size: 2 } : undefined;
+      return withChangeKey(context, { kind: 'label_transfer', id: target, offset, change: { state: 'old' }, group });
+    });
+    expect(new Set(await partitions.results(...changes))).toEqual(new Set(['ok']));
     for (const group of partitions.groups) group.switchRules(LABEL_KEY_SCOPES_VERSION);
     await label('order', 'new', 'second');
     expect(await label(id, 'old', 'first')).toBeUndefined();

@@ -22,6 +22,7 @@ import { FundedPartitions, pay } from './funded-partitions';
 import { letRequestsAdvance, nameOf } from './in-memory-partitions';
 import { remoteNodeOf } from './remote-node';
 import { until } from '../support/until';
+import { oldLog, upgraded } from '../old-data/old-data';
 
 const HOUR_MS = 3_600_000;
 const UNTOUCHED = '10000/0/0';
@@ -211,9 +212,7 @@ describe('a cross-partition hold', () => {
 
   test('of rules version 4 expires after the upgrade', async () => {
     await partitions.finish();
-    partitions = await FundedPartitions.start(4);
-    await partitions.submit(...linked('order', hold(), hold('2', 'a', 'e'), hold('3', 'd', 'c')));
-    for (const group of partitions.groups) group.switchRules(5);
+    partitions = new FundedPartitions(...upgraded(oldLog('held order')));
     await partitions.submit(postPart());
     expect(await partitions.expireAfter(2 * HOUR_MS)).toBe(3);
     await expectExpired('9800/0/0', '10200/0/0');

@@ -2,7 +2,6 @@
 import { uuidForPartition } from '../../src/client';
 import { MAX_MINOR } from '../../src/ledger/commands/amounts';
 import { type Command } from '../../src/ledger/commands/commands';
-import { normaliseId } from '../../src/ledger/commands/identifiers';
 import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { Epoch } from '../../src/partitions/coordinator/epoch';
 import { chunkOf } from '../../src/partitions/requests';
@@ -11,6 +10,7 @@ import { FundedPartitions, pay } from './funded-partitions';
 import { letRequestsAdvance, nameOf } from './in-memory-partitions';
 import { until } from '../support/until';
 import { Deadline } from '../../src/platform/deadline';
+import { oldLog, upgraded } from '../old-data/old-data';
 
 let partitions: FundedPartitions;
 
@@ -60,25 +60,13 @@ test('a payment that opens both its accounts cannot overflow the in-transit acco
 
 test('if old rules let two partitions use an id, each reversal of a call finds its own transfer', async () => {
   await partitions.finish();
-  partitions = await FundedPartitions.start(3);
+  partitions = new FundedPartitions(...upgraded(oldLog('funded'), undefined, 3));
   await partitions.groups[1]!.submit(writeOf('records', [pay('x', 'd', 'h', '1')]), new Deadline(performance, 20_000));
   await partitions.groups[2]!.submit(writeOf('records', [pay('x', 'c', 'g', '2')]), new Deadline(performance, 20_000));
   for (const group of partitions.groups) group.switchRules(RULES_VERSIONS.length);
   const back = (name: string) => ({ ...reversal({ id: `back ${name}`, to: 'x' }), debit: { name } }) as Command;
   expect(await decide(back('h'), back('g'))).toEqual(['ok', 'ok']);
   expect(await partitions.balances(...'dhcg')).toEqual(new Array(4).fill('10000/0/0'));
-});
-
-test("labels that an older node addresses to the payee's copy change the transfer", async () => {
-  await partitions.submit(pay('x', 'd', 'c'));
-  await partitions.untilIdle();
-  const id = normaliseId('x')!;
-  const { start } = partitions.groups[1]!.reader.rounds.transfer(id).stored!.remote!;
-  const change = { seen: 'yes' };
-  expect(await decide({ kind: 'label_transfer', id, change, origin: { partition: 1, start }, offset: 0 })).toEqual([
-    'ok',
-  ]);
-  expect(await partitions.read((reader) => reader.transferById(id)?.labels)).toEqual(change);
 });
 
 test('a round does not query a stalled partition on another node, which would delay all its requests', async () => {

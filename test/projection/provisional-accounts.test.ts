@@ -2,7 +2,7 @@
 import { BatchKind } from '../../src/log/batch';
 import { COMPARISON_SETUP_SQL } from '../../src/projection/compare/text';
 import { type Database } from '../../src/projection/database';
-import { type Entry, recordOverlappingRequests } from '../partitions/overlapping-requests';
+import { overlappingRequests, type Entry } from '../old-data/old-data';
 import { dumpRows } from '../support/projected-rows';
 import { testSeed } from '../support/test-seed';
 import { compared } from './compared';
@@ -52,7 +52,7 @@ describe(`rows of overlapping cross-partition transfers (${REPEAT})`, () => {
 
   beforeAll(async () => {
     place = await makeTestDatabase('postgres');
-    entries = (await recordOverlappingRequests(SEED))[0]!;
+    entries = overlappingRequests(SEED)[0]!;
     const history = new History();
     const provisional = entries.flatMap((entry, i) => {
       history.append(...entry);

@@ -1,8 +1,7 @@
 import { parseArgs } from 'node:util';
-import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
+import { OLDEST_SERVED_VERSION, RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { FAULT_HELP } from './fault-help';
 import { FAULT_KINDS, type FaultKind } from './fault-plan';
-import { MONEY_FLOWS_VERSION } from '../../src/ledger/commands/versions';
 
 const MAX_PARTITIONS = 4;
 
@@ -159,9 +158,8 @@ export function commandFor(seed: number, choice: RunOptions): string {
 function rulesIn(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const version = Number(text);
-  // The clients use sends and conditions, which earlier versions lack.
-  if (Number.isInteger(version) && version >= MONEY_FLOWS_VERSION && version <= RULES_VERSIONS.length) return version;
-  throw new RangeError(`--rules must be between ${MONEY_FLOWS_VERSION} and ${RULES_VERSIONS.length}.`);
+  if (Number.isInteger(version) && version >= OLDEST_SERVED_VERSION && version <= RULES_VERSIONS.length) return version;
+  throw new RangeError(`--rules must be between ${OLDEST_SERVED_VERSION} and ${RULES_VERSIONS.length}.`);
 }
 
 function kindsIn(list: string | undefined): FaultKind[] {

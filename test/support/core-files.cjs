@@ -8,9 +8,9 @@ module.exports = [
   'ledger/recordings/decoded-legs',
   'group/switch-facts',
   'partitions/rules-4-replay',
-  'partitions/retry-after-upgrade',
+  'partitions/old-retries',
   'projection/released-migrations',
-  'integration/upgrade/from-rules-4',
+  'node/older-rules',
 
   // The rules against the model, rows on disk, and events
   'ledger/controls/random-controls',

@@ -3,6 +3,7 @@ import { firstSettings } from '../../src/group/first-ledger';
 import { type SubmitRequest } from '../../src/group/node-port';
 import { definitionOf } from '../../src/ledger/commands/definitions';
 import { chunkOf } from '../../src/partitions/requests';
+import { PLACED_IDS_VERSION } from '../../src/ledger/commands/versions';
 
 const EARLIER_CLUSTER_ID = 'f'.repeat(32);
 
@@ -21,7 +22,11 @@ export function settingsOf(shape: ClusterShape, clusterId: string, rulesVersion:
     placementKeys: shape.hasKeys === true,
     clusterId: shape.isRestored ? EARLIER_CLUSTER_ID : clusterId,
   };
-  const commands = firstSettings(options, rulesVersion).filter(({ kind }) => definitionOf(kind).since <= rulesVersion);
+  const commands = firstSettings(options)
+    .filter(({ kind }) => definitionOf(kind).since <= rulesVersion)
+    .map((one) =>
+      one.kind === 'use_placement_keys' ? { ...one, placesIds: rulesVersion >= PLACED_IDS_VERSION } : one,
+    );
   if (commands.length === 0) return undefined;
   return { type: 1, kind: 'system', chunk: chunkOf(commands), count: commands.length, subject: '' };
 }

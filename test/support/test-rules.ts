@@ -32,3 +32,13 @@ export function rulesUpTo(newest: number): Rules {
   }));
   return new Rules([first, ...later]);
 }
+
+/** Returns the rules of a future program, which has this many test versions after the real ones. */
+export function futureRules(count: number): Rules {
+  const later = Array.from({ length: count }, (_, at) => ({
+    version: RULES_VERSIONS.length + 1 + at,
+    description: 'no values',
+    apply: NO_VALUES,
+  }));
+  return new Rules([...RULES_VERSIONS, ...later]);
+}

@@ -5,7 +5,7 @@ test/languages/credits.test.ts covers what all clients share.
 
 import asyncio
 import socket
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from datetime import UTC, date, datetime
 from decimal import Decimal
 
@@ -92,24 +92,6 @@ def test_a_hold_names_the_transfer_that_ended_it(client: Client) -> None:
     assert ending() is None
     client.void("job", id="cancellation")
     assert ending() == "cancellation"
-
-
-def test_older_rules_refuse_only_the_new_fields() -> None:
-    with TemporaryNode("--database-url=off", "--max-rules-version=7") as node:
-        c = node.client
-        c.send("a", "b", 5, id="order", ledger="USD", pending=True)
-        calls: list[Callable[[], object]] = [
-            lambda: c.post_transaction("order", 1, divide="per_payee"),
-            lambda: c.void_transaction("order", 1, divide="per_payee"),
-            lambda: c.reverse_transaction("order", 1, divide="per_payee"),
-            lambda: c.send("a", [Destination("b", up_to=0)], 1),
-        ]
-        for call in calls:
-            with pytest.raises(CallFailed, match=r"RULES_TOO_OLD.*not sent"):
-                call()
-        c.post_transaction("order", 1, divide="in_order")
-        assert c.balance("b").posted == 1
-        assert [account.name for account in c.accounts(prefix="b")] == ["b"]
 
 
 def test_the_timeout_of_a_settlement_covers_the_check_of_the_rules() -> None:

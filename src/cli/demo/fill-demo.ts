@@ -1,7 +1,6 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { LedgerClient } from '../../client';
-import { GRANTS_VERSION } from '../../ledger/commands/versions';
 import { bankStatement } from './bank-statement';
 import { addCredits } from './credits-data';
 import { addControls, addShipments, writeMarketplaceData } from './marketplace-data';
@@ -11,12 +10,11 @@ const TIMEOUT_MS = 300_000;
 interface DemoNode {
   readonly partitions: number;
   readonly placementKeys: boolean;
-  readonly maxRulesVersion?: number | undefined;
 }
 
 /** With several partitions, only a placement key keeps a grant with its owner. */
-function allowsGrants({ partitions, placementKeys, maxRulesVersion = GRANTS_VERSION }: DemoNode): boolean {
-  return maxRulesVersion >= GRANTS_VERSION && (partitions === 1 || placementKeys);
+function allowsGrants({ partitions, placementKeys }: DemoNode): boolean {
+  return partitions === 1 || placementKeys;
 }
 
 /**

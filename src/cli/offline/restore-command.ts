@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { NEWEST_RULES_VERSION } from '../../ledger/rules-versions';
+import { NEWEST_RULES_VERSION, OLDEST_SERVED_VERSION } from '../../ledger/rules-versions';
 import { restore, type RestoreResult } from '../../offline/restore';
 import { OptionError } from '../../node/config/units';
 import { isCopy } from '../../platform/cluster-identity';
@@ -116,8 +116,12 @@ export function newClusterLines(restored: RestoreResult, dataDir: string, flags 
 /** The data does not record that the rules were held, and a single voter activates the newest ones as soon as it starts. */
 function olderRulesLines(version = NEWEST_RULES_VERSION): string[] {
   if (version >= NEWEST_RULES_VERSION) return [];
+  const advice =
+    version < OLDEST_SERVED_VERSION
+      ? ''
+      : `; to keep version ${version}, give every node --max-rules-version ${version}`;
   return [
-    `that activates rules version ${NEWEST_RULES_VERSION}, after which you cannot go back to an earlier release; to keep version ${version}, give every node --max-rules-version ${version}`,
+    `that activates rules version ${NEWEST_RULES_VERSION}, after which you cannot go back to an earlier release${advice}`,
   ];
 }
 

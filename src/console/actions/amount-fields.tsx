@@ -1,6 +1,5 @@
 /** The fields for the amount of a capture, a void or a refund. */
 import { useState } from 'preact/hooks';
-import { useRulesObstacle } from '../api/use-rules';
 import { halveAmount, isPositive } from '../format/money';
 import { ledgerTotals, type Payment, paymentTotals } from '../transactions/payment';
 import { Field, SelectField } from '../ui/fields';
@@ -28,23 +27,20 @@ function AmountField({ total, ledger, mayExceed }: { total: string; ledger: stri
 
 /** A transaction in several ledgers has no single total, so the user gives a share, or an amount in one of them. */
 function ShareOrAmount({ payment, of }: AmountFieldsProps) {
-  const obstacle = useRulesObstacle();
   const [ledger, setLedger] = useState('');
   const choices = ledgerTotals(payment).filter((totals) => totals.ledger === ledger || isPositive(totals[of]));
   const chosen = choices.find((totals) => totals.ledger === ledger);
   const options = choices.map((totals) => [totals.ledger ?? '', `An amount in ${totals.ledger}`] as const);
   return (
     <>
-      {obstacle === undefined && (
-        <SelectField
-          label="Enter"
-          name="ledger"
-          initial=""
-          options={{ '': 'A share of each currency', ...Object.fromEntries(options) }}
-          {...(chosen && { hint: 'The other currencies follow in proportion.' })}
-          onChange={setLedger}
-        />
-      )}
+      <SelectField
+        label="Enter"
+        name="ledger"
+        initial=""
+        options={{ '': 'A share of each currency', ...Object.fromEntries(options) }}
+        {...(chosen && { hint: 'The other currencies follow in proportion.' })}
+        onChange={setLedger}
+      />
       {chosen ? (
         <AmountField key={ledger} total={chosen[of]} ledger={ledger} />
       ) : (
@@ -55,7 +51,6 @@ function ShareOrAmount({ payment, of }: AmountFieldsProps) {
           hint="A part of what is left in each currency, such as 50% or 1/3."
         />
       )}
-      {obstacle !== undefined && <small>You cannot enter an amount in one currency. {obstacle}</small>}
     </>
   );
 }

@@ -1,7 +1,6 @@
 import { useState } from 'preact/hooks';
 import { apiPath } from '../api/http';
 import { useIsAllowed } from '../api/use-access';
-import { useRulesObstacle } from '../api/use-rules';
 import { link } from '../shell/router';
 import { type FormValues, WithDialog } from '../ui/dialog';
 import { Field, parseLabels } from '../ui/fields';
@@ -98,7 +97,6 @@ function Payees({ first, count, hasUpTo }: { first: string; count: number; hasUp
 function PaymentDialog({ from = '', to = '', withGrants = false, close }: NewPaymentProps & { close: () => void }) {
   const [payees, setPayees] = useState(1);
   const [hasUpTo, setHasUpTo] = useState(false);
-  const obstacle = useRulesObstacle();
   const changePayees = (count: number): void => {
     setPayees(count);
     focusAfterRender(() => document.querySelector(`dialog [name="to-${count - 1}"]`));
@@ -121,18 +119,12 @@ function PaymentDialog({ from = '', to = '', withGrants = false, close }: NewPay
         )}
       </div>
       <label class="check">
-        <input type="checkbox" name="grants" defaultChecked={withGrants} disabled={obstacle !== undefined} /> Spend the
-        payer’s grants first
+        <input type="checkbox" name="grants" defaultChecked={withGrants} /> Spend the payer’s grants first
       </label>
       <label class="check">
-        <input
-          type="checkbox"
-          disabled={obstacle !== undefined}
-          onChange={({ currentTarget }) => setHasUpTo(currentTarget.checked)}
-        />{' '}
-        Fill the payees only up to a balance
+        <input type="checkbox" onChange={({ currentTarget }) => setHasUpTo(currentTarget.checked)} /> Fill the payees
+        only up to a balance
       </label>
-      {obstacle !== undefined && <small>These two options are not available. {obstacle}</small>}
       <Field
         label={`Date (${TIME_ZONE})`}
         name="date"

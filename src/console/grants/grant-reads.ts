@@ -1,25 +1,21 @@
-import { apiPath, CallError, get, getIfReadable, isForbidden } from '../api/http';
+import { apiPath, get, getIfReadable, isForbidden } from '../api/http';
 import { inParallel } from '../api/in-parallel';
 import { type Account, type GrantBalance } from '../api/types';
 import { useAsync } from '../api/use-loaded';
-import { useRulesObstacle } from '../api/use-rules';
 
-/** What an owner can spend. It is `hidden` if the caller may not read all unexpired grants, and absent under older rules. */
+/** What an owner can spend. It is `hidden` if the caller may not read all unexpired grants, and absent while it loads. */
 export type Spendable =
   { readonly spendable: string | null; readonly grants: readonly GrantBalance[] } | 'hidden' | undefined;
 
 export function loadSpendable(owner: string): Promise<Spendable> {
   return get<Spendable>(apiPath(['accounts', owner, 'balance'], { grants: true })).catch((error: unknown) => {
     if (isForbidden(error)) return 'hidden';
-    if (error instanceof CallError && error.code === 'rules_too_old') return undefined;
     throw error;
   });
 }
 
 export function useSpendable(owner: string, intervalMs = 0) {
-  const isAvailable = useRulesObstacle() === undefined;
-  const load = async (): Promise<Spendable> => (isAvailable ? loadSpendable(owner) : undefined);
-  return useAsync(`${owner} ${isAvailable}`, load, intervalMs);
+  return useAsync(owner, () => loadSpendable(owner), intervalMs);
 }
 
 export function hasGrants(spendable: Spendable): spendable is Exclude<Spendable, 'hidden' | undefined> {

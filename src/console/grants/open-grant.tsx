@@ -1,13 +1,11 @@
 import { apiPath, write } from '../api/http';
 import { type Account } from '../api/types';
 import { useIsAllowed } from '../api/use-access';
-import { useRulesObstacle } from '../api/use-rules';
 import { dayAfter, dayOf } from '../format/time';
 import { TIME_ZONE } from '../format/time-zone';
 import { link } from '../shell/router';
 import { FormDialog, type FormValues, WithDialog } from '../ui/dialog';
 import { Field, parseLabels } from '../ui/fields';
-import { Notice } from '../ui/states';
 
 const MAX_PRIORITY = 100;
 
@@ -27,33 +25,25 @@ async function openGrant(owner: Account, { name = '', day = '', priority = '', l
 }
 
 function GrantDialog({ owner, close }: { owner: Account; close: () => void }) {
-  const obstacle = useRulesObstacle();
   return (
     <FormDialog
       title={`Open a grant of ${owner.name}`}
       action="Open"
-      isBlocked={obstacle !== undefined}
       close={close}
       submit={(values) => openGrant(owner, values)}
     >
-      {obstacle === undefined ? (
-        <>
-          <p class="muted">
-            A grant holds credits that are spent before the owner’s own money. Its terms cannot be changed later.
-          </p>
-          <Field label="Name" name="name" placeholder="trial" hint={`It is appended to “${owner.name}:”.`} required />
-          <Field
-            label={`Last day (${TIME_ZONE})`}
-            name="day"
-            type="date"
-            hint="The grant expires at the end of this day. Leave it empty if it never expires."
-          />
-          <Field label="Priority" name="priority" initial="50" hint="From 0 to 100. Lower numbers are spent first." />
-          <Field label="Labels" name="labels" placeholder="campaign=spring" />
-        </>
-      ) : (
-        <Notice tone="info">{obstacle}</Notice>
-      )}
+      <p class="muted">
+        A grant holds credits that are spent before the owner’s own money. Its terms cannot be changed later.
+      </p>
+      <Field label="Name" name="name" placeholder="trial" hint={`It is appended to “${owner.name}:”.`} required />
+      <Field
+        label={`Last day (${TIME_ZONE})`}
+        name="day"
+        type="date"
+        hint="The grant expires at the end of this day. Leave it empty if it never expires."
+      />
+      <Field label="Priority" name="priority" initial="50" hint="From 0 to 100. Lower numbers are spent first." />
+      <Field label="Labels" name="labels" placeholder="campaign=spring" />
     </FormDialog>
   );
 }

@@ -10,17 +10,9 @@ export const ROW_EXTRAS_VERSION = 2;
 export const ACCESS_CONTROL_VERSION = 3;
 /** Group 0 stores the stream catalog, and produced records can have keys. */
 export const STREAMS_VERSION = 3;
-export const CROSS_TRANSFERS_VERSION = 3;
-export const WEBHOOKS_VERSION = 3;
 
-/** A webhook's secret can be rotated. */
-export const SECRET_ROTATION_VERSION = 4;
-/** Consumers can be reset and deleted. */
-export const CONSUMER_ADMIN_VERSION = 4;
 /** Snapshots contain the digests of records with idempotency keys. */
 export const KEY_DIGESTS_VERSION = 4;
-/** A ledger can have a chart of accounts and closed periods. */
-export const ACCOUNTING_VERSION = 4;
 /** There are labels, conditions and splits, and holds can be posted in parts or adjusted. */
 export const MONEY_FLOWS_VERSION = 4;
 /** Ids are unique across partitions, and a transfer can wait for cross-partition transfers in flight. */
@@ -32,12 +24,8 @@ export const COORDINATOR_VERSION = 5;
 export const CLEANUP_VERSION = 5;
 /** There are forced transfers, freezes, spending limits and the other controls. */
 export const CONTROLS_VERSION = 5;
-/** Every replica can answer the lookups that events need. */
-export const EVENTS_VERSION = 5;
 /** A stream can have its own retention. */
 export const STREAM_RETENTION_VERSION = 5;
-/** A new consumer can choose where it starts. */
-export const CONSUMER_START_VERSION = 5;
 
 /** The amount of a capture or refund of a transaction is net, and can be a share or be divided in order. */
 export const NET_AMOUNTS_VERSION = 6;
@@ -59,15 +47,11 @@ export const KEPT_USAGE_VERSION = 6;
 export const LABEL_TIMES_VERSION = 6;
 /** A partition joins a round only if it has the coordinator's rules version. */
 export const VERSIONED_ROUNDS_VERSION = 6;
-/** Webhooks can have batches, concurrency and patterns. */
-export const WEBHOOK_BATCHES_VERSION = 6;
 
 /** A partitioned ledger refuses reserved names, and works around accounts that already have one. */
 export const RESERVED_NAMES_VERSION = 7;
 /** A webhook can be updated. */
 export const WEBHOOK_UPDATES_VERSION = 7;
-/** Every node understands the cursors that name their cluster; see CursorTags. */
-export const TAGGED_CURSORS_VERSION = 7;
 /** A partition applies a delivery whole, or undoes it and stops taking part in cross-partition requests. */
 export const WHOLE_DELIVERIES_VERSION = 7;
 /** A forced post without an amount takes only what has not been captured. */

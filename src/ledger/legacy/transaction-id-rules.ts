@@ -14,6 +14,27 @@ import { PARTITION_GUARANTEES_VERSION } from '../commands/versions';
  */
 const RefusalNoteLayout = { INDEX: 32, RESULT: 34, OFFSET: 35, TIME: 43, CONDITION: 51 } as const;
 
+export interface RefusalNote {
+  readonly digest: Buffer;
+  /** The index of the transfer that failed. The other fields describe its outcome. */
+  readonly failed: number;
+  readonly result: ResultCode;
+  readonly offset: number;
+  readonly time: number;
+  readonly condition: number;
+}
+
+export function decodeRefusalNote(note: Buffer): RefusalNote {
+  return {
+    digest: note.subarray(0, RefusalNoteLayout.INDEX),
+    failed: note.readUInt16LE(RefusalNoteLayout.INDEX),
+    result: note.readUInt8(RefusalNoteLayout.RESULT),
+    offset: note.readDoubleLE(RefusalNoteLayout.OFFSET),
+    time: note.readDoubleLE(RefusalNoteLayout.TIME),
+    condition: note[RefusalNoteLayout.CONDITION] ?? 0,
+  };
+}
+
 export interface Refusal {
   readonly result: ResultCode;
   /** If the result is CONDITION_FAILED: the number of the condition. */
@@ -42,21 +63,19 @@ export class TransactionIdRules {
       context.writeResult(this.rules.waiting.postpone(fields, 0, 0));
       return true;
     }
-    const refusal = digest && notes.find(NoteKind.TRANSACTION_REFUSAL, fields.group.words);
-    if (!refusal) return false;
-    if (!digest.equals(refusal.subarray(0, RefusalNoteLayout.INDEX))) {
+    const note = digest && notes.find(NoteKind.TRANSACTION_REFUSAL, fields.group.words);
+    if (!note) return false;
+    const refusal = decodeRefusalNote(note);
+    if (!digest.equals(refusal.digest)) {
       context.writeResult(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS);
       this.tables.count(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS);
       return true;
     }
-    const distance = fields.transactionIndex - refusal.readUInt16LE(RefusalNoteLayout.INDEX);
-    const result = distance === 0 ? refusal.readUInt8(RefusalNoteLayout.RESULT) : ResultCode.LINKED_TRANSFER_FAILED;
+    const distance = fields.transactionIndex - refusal.failed;
+    const result = distance === 0 ? refusal.result : ResultCode.LINKED_TRANSFER_FAILED;
     context.writeResult(result, OutcomeFlag.REPLAYED | OutcomeFlag.REFUSED_BEFORE);
-    context.setOffsetAndTime(
-      refusal.readDoubleLE(RefusalNoteLayout.OFFSET) + distance,
-      refusal.readDoubleLE(RefusalNoteLayout.TIME),
-    );
-    if (distance === 0) context.setCondition(refusal[RefusalNoteLayout.CONDITION] ?? 0);
+    context.setOffsetAndTime(refusal.offset + distance, refusal.time);
+    if (distance === 0) context.setCondition(refusal.condition);
     this.tables.replayed++;
     return true;
   }

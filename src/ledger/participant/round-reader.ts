@@ -42,6 +42,19 @@ export interface IdState<Stored> {
   readonly stored?: Stored | undefined;
   readonly claim?: Claim | undefined;
   readonly isInFlight?: boolean;
+  /** Accompanies `legacy`. Release 0.7.0 omits it. */
+  readonly old?: OldTransaction;
+}
+
+/** What one partition has stored about a cross-partition transaction of rules version 3 or 4. */
+export interface OldTransaction {
+  /** The encoded notes TRANSACTION_REFUSAL and SPLIT. */
+  readonly refusal: Buffer | undefined;
+  readonly split: Buffer | undefined;
+  /** The row that each payer's partition has if the payers were in several. */
+  readonly row: TransactionNote | undefined;
+  /** The number of transfers, or 0 if their places were not recorded. */
+  readonly size: number;
 }
 
 /** `legacy` stands for a cross-partition transaction of rules version 3 or 4. */
@@ -153,7 +166,15 @@ export class RoundReader {
     const claim = findClaim(transfers, id, true);
     // The coordinator also stores members in partitions that have given the id away.
     if (!decided && claim?.isElsewhere === true) return { claim };
-    if (!decided && (isCrossTransactionId(this.tables, id) || this.isMultiPayer(row))) return { stored: 'legacy' };
+    if (!decided && (isCrossTransactionId(this.tables, id) || this.isMultiPayer(row))) {
+      const old = {
+        refusal: notes.find(NoteKind.TRANSACTION_REFUSAL, id.words),
+        split: notes.find(NoteKind.SPLIT, id.words),
+        row: row < 0 ? undefined : noteOfTransaction(this.tables, row),
+        size: membersOf(this.tables, transactionId).size,
+      };
+      return { stored: 'legacy', old };
+    }
     const note = decided
       ? TRANSACTION_NOTE_CODEC.decode(decided)
       : row < 0

@@ -7,6 +7,8 @@ import type { NodeInfo, Readiness } from '../../group/status-views';
 import type { RemotePartition } from '../../group/peers/remote-partition';
 import { STALLED_DISK_TEXT } from '../../group/storage/sync-monitor';
 import type { LedgerReader } from '../../ledger/reader';
+import { OLDEST_SERVED_VERSION } from '../../ledger/rules-versions';
+import { rulesObstacle } from '../../partitions/served-rules';
 import type { PartitionSource } from '../../partitions/partition-set';
 import type { Cluster } from '../../service/backend';
 import type { ConsumerCoordinator } from '../../streams/consumer-coordinator';
@@ -77,6 +79,15 @@ export class ServingState implements PartitionSource {
 
   get partitionCount(): number {
     return this.parts?.partitionCount ?? 1;
+  }
+
+  /** A test's program that knows only older rules serves under its newest ones. */
+  get oldestServedRules(): number {
+    return Math.min(OLDEST_SERVED_VERSION, this.parts?.first.machine.rules.newest ?? Infinity);
+  }
+
+  membersBehind(): readonly string[] {
+    return this.parts?.first.rulesUpgrade.membersBehind ?? [];
   }
 
   /** Starts accepting reads and writes. */
@@ -252,6 +263,8 @@ export class ServingState implements PartitionSource {
     if (parts.first.syncs.stalled) return STALLED_DISK_TEXT;
     if (replica.leaderId === '') return 'no leader is known';
     if (this.caughtUpState === undefined) return 'it is not known yet what is committed';
+    const obstacle = rulesObstacle(this, FIRST_GROUP);
+    if (obstacle !== undefined) return obstacle;
     for (let partition = 1; partition < parts.partitionCount; partition++) {
       const hasLedgers = this.hasLedgers(FIRST_GROUP) && this.hasLedgers(partition);
       if (!hasLedgers) return `partition ${partition} of the ledger is not open yet`;

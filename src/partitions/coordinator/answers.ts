@@ -7,7 +7,7 @@ import { mustRepeat, NOT_WRITTEN_OUTCOME } from '../write-request';
 
 /** Answers that no rule gives. They take the place of the result code, and never reach a log. */
 export const Verdict = {
-  /** Older rules have used the transaction's id, and only they can compare a retry with the original. */
+  /** Rules version 3 or 4 has stored the transaction, so the caller's node answers; see legacy/stored-answers.ts. */
   LEGACY_RETRY: 255,
   AMBIGUOUS_ID: 254,
   /** The request's effects do not fit into one log entry. */

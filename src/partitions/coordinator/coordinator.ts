@@ -135,7 +135,8 @@ export class Coordinator {
   private async prepareClaims(): Promise<void> {
     const { events, partitions } = this.options;
     try {
-      if (partitions.hasCoordinator && !partitions.hasOnlyClaimedIds) await this.claims.prepare(() => CHECK_TIMEOUT_MS);
+      if (!partitions.servedRules.obstacle([0]) && !partitions.hasOnlyClaimedIds)
+        await this.claims.prepare(() => CHECK_TIMEOUT_MS);
     } catch (error) {
       events[error instanceof NodeError ? 'debug' : 'error'](
         { err: error },

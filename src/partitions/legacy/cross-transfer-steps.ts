@@ -45,11 +45,9 @@ export function withPostedAmount(
   return started.kind === 'post' ? { ...started, amount: u128FromBytes(outcome, AMOUNT_AT) } : started;
 }
 
-export class SettlementError extends Error {}
-
 /**
  * Checks the response of the payee's partition to a settlement.
- * @throws SettlementError if the payee's partition does not know the transfer that it was told to settle
+ * @throws if the payee's partition does not know the transfer that it was told to settle
  */
 export function assertSettled(
   { outcome }: { readonly outcome: Buffer },
@@ -62,7 +60,7 @@ export function assertSettled(
 ): void {
   const { result } = decodeOutcomeRow(outcome);
   if (result === ResultCode.OK) return;
-  throw new SettlementError(
+  throw new Error(
     `Partition ${to} should ${posts ? 'post' : 'release'} transfer ${start} of partition ${from}, ` +
       `but answered ${resultName(result)}: one of the two has lost records.`,
   );

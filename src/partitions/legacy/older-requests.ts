@@ -1,91 +1,77 @@
-/** The write path's only entry to the older protocols, and to the ids that an earlier layout of the ledger has derived. */
-import { COORDINATOR_VERSION, PARTITION_GUARANTEES_VERSION } from '../../ledger/commands/versions';
-import { isLegacySplit } from '../../ledger/legacy/legacy-rules';
+/** The write path's only entry to what older rules, or an earlier layout of the ledger, have stored about a request. */
+import { type Command } from '../../ledger/commands/commands';
+import { accessOf } from '../../ledger/commands/definitions';
+import { mapKeyOf } from '../../ledger/commands/identifiers';
+import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
+import { type OutcomeRow } from '../../ledger/records/outcome-row';
+import { commandOfRecordValue } from '../../ledger/records/record-value';
 import { type CallWriter } from '../call-writer';
+import { scratchLedgerOf } from '../coordinator/scratch-ledger';
 import { type Outcome } from '../ledger';
 import { type RoutedWriter } from '../routed-writer';
-import { NOT_WRITTEN_OUTCOME, type WriteRequest, mayHaveOtherIds, unfinishedOf } from '../write-request';
-import { isComputed } from './ledger-routes';
-import { LegacyWrite } from './legacy-write';
+import { NOT_WRITTEN_OUTCOME, type WriteRequest, mayHaveOtherIds } from '../write-request';
+import { type StoredAnswer, failingAtFirst, storedAnswer } from './stored-answers';
 import { hasLooseLeg, withStoredIds } from './stored-ids';
 
-interface NewRequests {
-  readonly stage: 'new';
-  readonly writer: RoutedWriter;
-  /** The rules version that all partitions have. */
-  readonly version: number;
-  /** Whether a partition has already postponed the requests. */
-  readonly isPostponed: boolean;
-}
-
-/** How far the requests have come: before their first write, handed back by the coordinator, or with their outcomes. */
-type Progress =
-  | NewRequests
-  | { readonly stage: 'handed_back'; readonly writer: RoutedWriter }
-  | { readonly stage: 'decided'; readonly writer: CallWriter };
-
-/**
- * Decides the requests that belong to older rules, and gives a retry the ids of its first attempt. Resolves to the
- * requests that the current protocols still have to write.
- */
-export async function passToOlderRules(
-  requests: readonly WriteRequest[],
-  progress: Progress,
-): Promise<readonly WriteRequest[]> {
-  switch (progress.stage) {
-    case 'new':
-      return admit(requests, progress);
-    case 'handed_back':
-      // Older rules have used the transactions' ids, and only they can compare a retry with the original.
-      await writeUnderOlderRules(requests, new LegacyWrite(progress.writer, true), false, true);
-      return unfinishedOf(requests);
-    case 'decided':
-      return reopenWithStoredIds(requests, progress.writer);
-  }
-}
-
-async function admit(
-  requests: readonly WriteRequest[],
-  { writer, version, isPostponed }: NewRequests,
-): Promise<readonly WriteRequest[]> {
+/** Gives a retry the ids of its first attempt, if the id of its transaction cannot keep it from being made twice. */
+export async function adoptStoredIds(requests: readonly WriteRequest[], writer: CallWriter): Promise<void> {
   const { partitions } = writer;
-  let pending = requests;
-  if (version < COORDINATOR_VERSION) {
-    await writeUnderOlderRules(requests, new LegacyWrite(writer), isPostponed, version >= PARTITION_GUARANTEES_VERSION);
-    // The service has computed such a request for the older rules, and starts it again.
-    if (isComputed(requests[0]?.commands ?? [])) return [];
-    // The version can switch during the call, and the current protocols then take the rest.
-    pending = unfinishedOf(requests);
-    if (pending.length === 0 || !writer.hasTime || (await writer.prepare()) < COORDINATOR_VERSION) return [];
-  }
-  pending = pending.filter(({ commands }) => !isLegacySplit(commands[0]));
-  if (!partitions.placesIds) return pending;
-  // The id of the transaction keeps any other request from being made twice, so its ids can wait for the refusal.
+  if (!partitions.placesIds) return;
   const adopted = await partitions.lookUp(writer.remainingMs(), () =>
-    !partitions.hasOnlyClaimedIds || pending.some(({ commands }) => hasLooseLeg(commands[0], partitions))
-      ? pending.map(({ commands }) => withStoredIds(commands, partitions))
+    !partitions.hasOnlyClaimedIds || requests.some(({ commands }) => hasLooseLeg(commands[0], partitions))
+      ? requests.map(({ commands }) => withStoredIds(commands, partitions))
       : [],
   );
-  adopted.forEach((commands, i) => ((pending[i] as WriteRequest).commands = commands));
-  return pending;
+  adopted.forEach((commands, i) => ((requests[i] as WriteRequest).commands = commands));
 }
 
-/** `LegacyWrite` keeps the outcomes of the whole call in one list. */
-async function writeUnderOlderRules(
-  requests: readonly WriteRequest[],
-  write: LegacyWrite,
-  isPostponed: boolean,
-  usesClaims: boolean,
-): Promise<void> {
-  const outcomes: Outcome[] = [];
-  for (const request of requests) request.outcomes.forEach((outcome, i) => (outcomes[request.first + i] = outcome));
-  await write.write(isPostponed || isComputed(requests[0]?.commands ?? []), usesClaims, outcomes, requests);
-  for (const request of requests)
-    request.outcomes = outcomes.slice(request.first, request.first + request.commands.length);
+/** Answers the requests that the coordinator has handed back. A request stays unfinished while old ones are in flight. */
+export async function answerFromStoredRows(requests: readonly WriteRequest[], writer: RoutedWriter): Promise<void> {
+  const { partitions } = writer;
+  await partitions.catchUp(writer.remainingMs());
+  const answers = await partitions.lookUp(writer.remainingMs(), () => {
+    const { attempts, combinedReader } = partitions;
+    const rows = {
+      readers: partitions.all.map((partition) => partitions.reader(partition)),
+      placement: combinedReader.placement,
+      scratch: scratchLedgerOf(combinedReader),
+      endIfIncomplete: () => attempts?.endIfIncomplete(),
+    };
+    return requests.map(({ commands }) => storedAnswer(commands, rows));
+  });
+  writer.positions.push(...partitions.appliedPositions());
+  for (const [i, request] of requests.entries()) {
+    const answer = answers[i];
+    if (!answer) continue;
+    request.outcomes = await confirmed(answer, request.commands, writer);
+    for (const [at, outcome] of request.outcomes.entries())
+      if ('result' in outcome && outcome.offset >= 0) writer.noteOffset(request.first + at, outcome.offset);
+  }
+}
+
+/** Compares a request with the record that began its first transfer. If the log no longer has it, the answer stands. */
+async function confirmed(
+  { outcomes, unconfirmed }: StoredAnswer,
+  commands: readonly Command[],
+  writer: RoutedWriter,
+): Promise<readonly Outcome[]> {
+  if (!unconfirmed) return outcomes;
+  const { partition, start, areConsecutive } = unconfirmed;
+  const { records } = await writer.partitions.port(partition).readRecords(start, 1, writer.remainingMs());
+  const command = records[0]?.offset === start ? commandOfRecordValue(records[0].value) : undefined;
+  const group = command?.kind === 'start_crossing' ? command.transfer.group : undefined;
+  const { transaction } = accessOf(commands);
+  if (command && !(group && transaction && mapKeyOf(group.id) === mapKeyOf(transaction)))
+    return failingAtFirst(outcomes[0] as OutcomeRow, commands.length);
+  const isSame = areConsecutive && (!group || (group.index === 0 && group.size === commands.length));
+  return isSame ? outcomes : commands.map(() => resultInfo(ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS));
 }
 
 /** Returns the refused requests that differ from a stored transaction in their derived ids. They will move no money. */
-async function reopenWithStoredIds(requests: readonly WriteRequest[], writer: CallWriter): Promise<WriteRequest[]> {
+export async function reopenWithStoredIds(
+  requests: readonly WriteRequest[],
+  writer: CallWriter,
+): Promise<WriteRequest[]> {
   const { partitions } = writer;
   const refused = requests.filter(({ outcomes }) => outcomes.some(mayHaveOtherIds));
   if (refused.length === 0) return [];

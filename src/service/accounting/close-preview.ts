@@ -11,7 +11,6 @@ import { type CallContext } from '../call-context';
 import { requirePassedAudit } from '../cluster/audit';
 import { readAccountPage } from '../ledger/account-pages';
 import { type Read, readAt } from '../ledger/reads';
-import { ACCOUNTING, checkRules } from '../ledger/require-rules';
 import { accountingRefusal } from './accounting-writes';
 import { checkLedgerCode, existingLedger } from './ledger-lookup';
 import { closingOf } from './partition-sums';
@@ -51,7 +50,6 @@ export async function previewClose(
     authorizeNames(access, code, '');
     return { scale: existingLedger(reader, code).scale, books: reader.books(code) };
   });
-  checkRules(ledger, ACCOUNTING);
   const { scale, books } = value;
   if (!books.periods.some((period) => period.before === before && period.seal))
     await requirePassedAudit(cluster, budget);

@@ -26,6 +26,6 @@ export class AccountSelection {
 export const ALL_ACCOUNTS = new AccountSelection([], '');
 
 /** A `*` within a segment is an ordinary character of a name. */
-export function hasWildcardSegment(text: string): boolean {
+function hasWildcardSegment(text: string): boolean {
   return text.includes(WILDCARD) && isNamePattern(text);
 }

@@ -26,8 +26,8 @@ export async function accountUpdateItems(
     };
   });
   if (names.length > 0)
-    await confirmChange(ledger, context, () =>
+    await confirmChange(context, () =>
       readAt(ledger.ofAccounts(names), { level: 'LINEARIZABLE' }, budget, () => undefined),
     );
-  return items.map((item, i) => (item instanceof ItemError ? item : withChangeKey(ledger, context, item, i)));
+  return items.map((item, i) => (item instanceof ItemError ? item : withChangeKey(context, item, i)));
 }

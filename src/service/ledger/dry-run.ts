@@ -20,7 +20,7 @@ import { type ItemError } from './item-error';
 import { type Limits } from '../../group/limits';
 import { type Consistency } from '../../group/node-port';
 import { type Read, readAt } from './reads';
-import { checkRules, missingFeature } from './require-rules';
+import { checkRulesOf } from './require-rules';
 import { loadTimeZonesOf } from './spending-items';
 import { checkCount, writesOfItems, mergeOutcomes } from './submit-items';
 import { type Ledger } from '../../partitions/ledger';
@@ -79,7 +79,7 @@ function evaluate(
   const writes = writesOfItems(candidates);
   ledger.prefetch(() => touchWrites(writes, reader, false));
   const commands = authorizeDryRun(access, writes, reader);
-  checkRules(ledger, missingFeature(ledger, commands));
+  checkRulesOf(ledger, commands);
   const before = stateBefore(Array.from({ length: ledger.partitionCount }, (_, number) => ledger.readerOf(number)));
   const { outcomes, balances } = ledger.dryRun(commands, (results) => {
     const mergedOutcomes = mergeOutcomes(candidates, results, 'transfers');

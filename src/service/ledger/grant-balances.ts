@@ -12,7 +12,6 @@ import { type CallContext } from '../call-context';
 import { type ApiError, invalid } from '../errors';
 import { checkedAccountName, readableAccount } from './readable';
 import { type AccountState, type Read, readAt } from './reads';
-import { GRANTS, requireRules } from './require-rules';
 
 /** The amounts are decimals at the ledger's scale. */
 export interface GrantBalance extends Omit<GrantTerms, 'owner'> {
@@ -35,7 +34,6 @@ export async function readOwner(
   { access, budget }: CallContext,
 ): Promise<Read<OwnerState>> {
   const name = checkedAccountName(text, field);
-  await requireRules(ledger, GRANTS, budget);
   const time = systemClock.wallMicros();
   return readAt(ledger.ofGrants(name), consistency, budget, (reader) => {
     const state = withSpendable(reader, access, readableAccount(reader, access, name, field), time);

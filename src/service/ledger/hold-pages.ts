@@ -15,7 +15,6 @@ import {
 import { checkedPageSize, decodePageToken, encodePageToken, withClusterTag, withoutClusterTag } from '../page-token';
 import { checkedAccountName, readableAccount } from './readable';
 import { type Read, readAt } from './reads';
-import { CONTROLS, requireRules } from './require-rules';
 
 export interface HoldPageRequest {
   readonly account: string;
@@ -51,8 +50,6 @@ export async function readHoldPage(
   const filters = JSON.stringify(['holds', name, side]);
   const [after = 0] =
     token === '' ? [] : decodePageToken(withoutClusterTag(ledger, token), 1, filters, Number.isSafeInteger);
-  // The account's partition may be on an older node, which does not know this query.
-  await requireRules(ledger, CONTROLS, budget);
   return readAt(ledger, consistency, budget, (reader) => {
     const { handle } = readableAccount(reader, access, name, 'account').account;
     const { transfers, next } = reader.openHolds(handle, { after, limit, side });
@@ -72,7 +69,6 @@ async function readTreeHoldPage(
   const filters = JSON.stringify(['holds with subaccounts', account, code, side]);
   const [from = 0, after = 0] =
     token === '' ? [] : decodePageToken(withoutClusterTag(ledger, token), 2, filters, Number.isSafeInteger);
-  await requireRules(ledger, CONTROLS, context.budget);
   const request = { account, ledger: code };
   const tree = await resolveTree(ledger, request, consistency, context);
   const sources = currentSources(ledger, partitionsOfTree(ledger, tree), consistency);

@@ -5,9 +5,9 @@
 import { type AppendedRecord } from '../../group/append-once';
 import { hasKeyOrProducer, type ProducedRecord } from '../../log/produced-record';
 import { type Backend } from '../backend';
-import { type CallContext } from '../call-context';
+import { type CallContext, confirmAccess } from '../call-context';
 import { type Budget, canShareDeadline, deadlineOf, noteCommit, remainingWorkMs } from '../deadline';
-import { commitRecords, confirmAppend } from './append-records';
+import { commitRecords } from './append-records';
 import { type StreamPartition } from './partitions';
 
 const MAX_CHUNK_BYTES = 256 * 1024;
@@ -39,7 +39,7 @@ export class AppendCombiner {
     records: readonly ProducedRecord[],
     context: CallContext,
   ): Promise<readonly AppendedRecord[]> {
-    const confirmation = confirmAppend(this.node, records, context);
+    const confirmation = confirmAccess(context);
     if (confirmation) await confirmation;
     const predecessors = context.turn?.wait(context.budget);
     if (predecessors) {

@@ -14,7 +14,6 @@ import { RefusedError } from '../../security/refused';
 import { type CallContext } from '../call-context';
 import { noteRefusal, remainingWorkMs, withinBudget } from '../deadline';
 import { ItemError } from '../ledger/item-error';
-import { GRANTS, requireRules } from '../ledger/require-rules';
 import { retained } from '../limits/call-memory';
 import { type DecidedTransaction, type WriteServices, runSplit } from './run-transaction';
 
@@ -29,7 +28,6 @@ export async function sendWithGrants(
 ): Promise<DecidedTransaction> {
   const { ledger } = services;
   const { access, budget } = context;
-  await requireRules(ledger, GRANTS, budget);
   const listed = await ledger.lookUp(remainingWorkMs(budget), grantListerOf(request, access, isDryRun));
   const result = listed && (await runListed(services, listed, isDryRun, context));
   return result && !hasOutdatedGrants(result) ? result : sendWithCurrentGrants(services, request, isDryRun, context);

@@ -13,7 +13,7 @@ import {
 import { type SendRequest } from '../../proto/generated/ledger-v1';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../call-context';
-import { missingFeature } from '../ledger/require-rules';
+import { missingVersion } from '../ledger/require-rules';
 import { knownState } from '../ledger/submit-items';
 import { submitSplit } from './submit-split';
 import { type DecidedTransaction, type WriteServices, splitRecords } from './run-transaction';
@@ -78,7 +78,7 @@ export function knownSend(request: SendRequest, ledger: Ledger, access: Access):
   const split = ownerOf(checked.order) === undefined ? named : grantListerOf(named, access, false)(reader);
   const send = split && new CheckedSend(split, reader);
   // A refusal for the rules version would fail all the calls that are submitted with this one.
-  return send && !missingFeature(ledger, send.records) ? send : undefined;
+  return send && !missingVersion(ledger, send.records) ? send : undefined;
 }
 
 /** Like `knownSend`, for a ledger with several partitions. Returns undefined if it cannot be combined. */

@@ -52,9 +52,6 @@ test('refusals give a reason', async () => {
   expect(await reasonOf(CreateAccessKey, 'oidc:u17')).toBe('ACCESS_KEY_NAME_INVALID');
   expect(await reasonOf(RevokeAccessKey, 'root')).toBe('LAST_ADMIN_KEY');
   expect(await reasonOf(RevokeAccessKey, 'till')).toBe('ACCESS_KEY_NOT_FOUND');
-  const status = port.status();
-  port.status = () => ({ ...status, groups: [{ ...status.groups[0]!, rulesVersion: 2 }] });
-  expect(await reasonOf(CreateAccessKey, 'till')).toBe('RULES_TOO_OLD');
 });
 
 test('the policy is stored unchanged', async () => {

@@ -131,14 +131,6 @@ describe('Produce refuses', () => {
   });
 });
 
-test('keys while some node of the cluster may not support them', async () => {
-  const status = port.status();
-  port.status = () => ({ ...status, groups: [{ ...status.groups[0]!, rulesVersion: 2 }] });
-  const record = { value: Buffer.from('paid'), key: Buffer.from('order-7') };
-  expect(await failureOf(call(log, Produce, { record }))).toMatchObject({ reason: 'RULES_TOO_OLD' });
-  expect(await produce('paid')).toBe('0');
-});
-
 describe('Consume refuses', () => {
   test('an offset beyond the end, naming the end', async () => {
     await produce('only');

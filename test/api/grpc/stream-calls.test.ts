@@ -83,12 +83,6 @@ test.each([
   expect(port.submitted).toEqual([]);
 });
 
-test('streams are refused while some node of the cluster may not support them', async () => {
-  const state = port.status();
-  port.status = () => ({ ...state, groups: [{ ...state.groups[0]!, rulesVersion: 2 }] });
-  expect(await failureOf(create('orders'))).toMatchObject({ reason: 'RULES_TOO_OLD' });
-});
-
 test('each partition has its own offsets, separate from the default stream', async () => {
   await create('orders', 2);
   await produce({ record: record('default') });

@@ -1,15 +1,12 @@
-import { Rules, RULES_VERSIONS } from '../../../src/ledger/rules-versions';
+import { Rules } from '../../../src/ledger/rules-versions';
 import { NodesInProcess } from '../node-in-process';
 
-test.each([
-  ['a cluster that is not fully upgraded', '2', new Rules(RULES_VERSIONS.slice(0, 3)), 'RULES_TOO_OLD'],
-  ['a ledger with one partition', '1', new Rules(), 'REPLICAS_INVALID'],
-])('%s refuses to keep its partitions on three nodes', async (_, partitions, rules, reason) => {
-  const nodes = new NodesInProcess({ partitions });
-  await nodes.start('a', rules);
+test('a ledger with one partition refuses to keep it on three nodes', async () => {
+  const nodes = new NodesInProcess();
+  await nodes.start('a', new Rules());
   const client = await nodes.client('a');
   try {
-    await expect(client.setPartitionReplicas(3)).rejects.toMatchObject({ reason });
+    await expect(client.setPartitionReplicas(3)).rejects.toMatchObject({ reason: 'REPLICAS_INVALID' });
     expect((await client.partitions()).replicas).toBe('all');
   } finally {
     await client.close();

@@ -8,6 +8,7 @@ import { LedgerGroups } from '../../../src/node/groups/ledger-groups';
 import { type Ledger } from '../../../src/partitions/ledger';
 import { PartitionedLedger } from '../../../src/partitions/ledger-partitions';
 import { CLUSTER_ID } from './partition';
+import { COORDINATOR_VERSION } from '../../../src/ledger/commands/versions';
 
 /** Virtual time in milliseconds. */
 export interface Timers {
@@ -51,6 +52,8 @@ export function newDriver(
 function sourceOf(ports: readonly GroupPort[]) {
   return {
     partitionCount: ports.length,
+    // Versions 5 to 7 have today's protocols, so a test can write their data.
+    oldestServedRules: COORDINATOR_VERSION,
     clusterId: CLUSTER_ID,
     port: (number: number) => ports[number]!,
     reader: (number: number) => ports[number]!.reader,

@@ -26,7 +26,6 @@ const nodes: ProjectingNode[] = [];
 
 beforeEach(async () => void (place = await LivedInDatabase.start()));
 afterEach(async () => {
-  market?.stop();
   await Promise.all(nodes.splice(0).map((node) => node.stop()));
   await place.server.stop();
 });
@@ -42,7 +41,7 @@ function startNode(
 /** Fills the database for the first time, and lets the users move in. */
 async function firstFill(partitions: number, entry?: string) {
   market = new Marketplace(partitions);
-  await market.trade();
+  market.trade();
   const node = startNode(market.logs, entry ? { entry } : {});
   await node.catchUp();
   await place.moveIn(partitions);
@@ -59,7 +58,7 @@ test.each([1, 4])('a failover, a restore and a rebuild disturb nobody, with %i p
 
   const standby = startNode(market.logs, { projector: 'two' });
   await standby.untilAll('the second node stands by', ({ why }) => why === STANDBY_REASON);
-  await market.trade();
+  market.trade();
   await copy.update();
   await node.kill9();
   await place.server.kill9();
@@ -69,7 +68,7 @@ test.each([1, 4])('a failover, a restore and a rebuild disturb nobody, with %i p
   await copy.update();
 
   const [restore, backedUp] = [market.backUp(), await place.query(HISTORY_SQL)];
-  await market.trade();
+  market.trade();
   await standby.catchUp();
   expect(await copy.update()).toBeGreaterThan(0);
   await standby.stop();
@@ -113,7 +112,7 @@ for (const release of RELEASES) {
     test.each([1, 4])('disturbs nobody, with %i partitions', async (partitions) => {
       const { node, objects } = await firstFill(partitions, join(folder, 'dist/projection/main.js'));
       await node.stop();
-      await market.trade();
+      market.trade();
       await startNode(market.logs).catchUp();
       await place.followUpgrade();
       await place.expectUndisturbed(objects);

@@ -5,7 +5,6 @@ import { CONTROL_MUTATIONS } from './controls';
 import { CROSS_TRANSFER_MUTATIONS } from './cross-transfers';
 import { COORDINATOR_MUTATIONS } from './coordinator';
 import { GRANT_MUTATIONS } from './grants';
-import { LEGACY_MUTATIONS } from './legacy-cross-transfers';
 import { SERIAL_ORDER_MUTATIONS } from './serial-order';
 import { DISK_MUTATIONS } from './disk';
 import { MEMBERSHIP_MUTATIONS } from './membership';
@@ -38,7 +37,6 @@ export const ALL_MUTATIONS: readonly Mutation[] = [
   ...CROSS_TRANSFER_MUTATIONS,
   ...COORDINATOR_MUTATIONS,
   ...SERIAL_ORDER_MUTATIONS,
-  ...LEGACY_MUTATIONS,
   ...PLACEMENT_MUTATIONS,
   ...MONEY_FLOW_MUTATIONS,
   ...ACCOUNTING_MUTATIONS,

@@ -58,8 +58,8 @@ export const SERIAL_ORDER_MUTATIONS: readonly Mutation[] = [
       },
       {
         file: 'src/service/transactions/follow-up.ts',
-        original: `needsPosts && hasCoordinator(ledger)`,
-        replacement: `false`,
+        original: `needsPosts ? holdsToCheck(listed) : {}`,
+        replacement: `{}`,
       },
     ],
   },

@@ -105,7 +105,7 @@ class ConsumerCall {
         );
       }
       const timeoutMs = processingTimeoutOf(request);
-      this.eventFilter = await consumerEventFilter(api, request, api.stepBudget(call));
+      this.eventFilter = consumerEventFilter(api, request);
       const time = request.start_time === undefined ? undefined : Number(request.start_time);
       const context = { access: api.accessOf(call), budget: api.stepBudget(call) };
       await startConsumer(api.node, api.partitions, { consumer, stream, start: request.start, time }, context);

@@ -63,7 +63,7 @@ export const EVENT_ROUTES = [
       200: ['`record` events, each with a command and its outcome.', 'text/event-stream'],
       400: 'The request is invalid, or the offset is no longer retained.',
     },
-    handle: (request, { node, partitions, limits }) => recordEvents(node, partitions, limits, request),
+    handle: (request, { partitions, limits }) => recordEvents(partitions, limits, request),
   }),
 ];
 
@@ -102,12 +102,7 @@ function balanceEvent({ balances, position }: BalanceChanges): Parameters<EventS
   return { id, event: 'balance', data: { ...namedBalanceJson(state), offset, token: id } };
 }
 
-async function recordEvents(
-  node: Backend,
-  partitions: Partitions,
-  limits: Limits,
-  request: HttpRequest,
-): Promise<EventReply> {
+async function recordEvents(partitions: Partitions, limits: Limits, request: HttpRequest): Promise<EventReply> {
   request.lease.becomeStream();
   const { access, query, budget } = request;
   const { lastEventId, firstAttemptAt } = resumePointOf(request.lastEventId);
@@ -125,7 +120,7 @@ async function recordEvents(
     limits,
   );
   const { port, explain } = await partitions.findToRead(name, wholeNumber(query, 'partition'), budget);
-  const tags = new CursorTags(node.ledger, port);
+  const tags = new CursorTags(port);
   const from =
     lastEventId === undefined ? await startOffset(port, request, firstAttemptAt) : offsetAfterEvent(lastEventId, tags);
   const page = await port.readRecords(from, 1, remainingWorkMs(budget));

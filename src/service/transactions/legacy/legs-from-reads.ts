@@ -1,6 +1,5 @@
 /** Computes the legs of a split from a read of the ledger, with the same results as the state machine. */
 import { withChartDefaults } from '../../../ledger/accounting/chart';
-import { compareWithDecimal, type Condition } from '../../../ledger/commands/conditions';
 import { formatId } from '../../../ledger/commands/identifiers';
 import { ResultCode } from '../../../ledger/commands/result-codes';
 import { type LedgerReader, type LedgerView, type TransferView } from '../../../ledger/reader';
@@ -29,23 +28,6 @@ export function currentLegs(request: SplitRequest, reader: LedgerReader): readon
   const { order, amount } = request;
   const legs = order.action === 'send' ? legsOfSend(request, order, reader) : legsOfFollowUp(order, amount, reader);
   return typeof legs !== 'number' && legs.length === 0 ? ResultCode.OK : legs;
-}
-
-/** Like `ConditionRules.firstUnmet`. */
-export function firstUnmetCondition(conditions: readonly Condition[], reader: LedgerReader): Condition | undefined {
-  const unmetConditions = conditions.filter((condition) => !isMet(condition, reader));
-  return unmetConditions.find(({ test }) => test === 'version') ?? unmetConditions[0];
-}
-
-function isMet({ account: name, test, value }: Condition, reader: LedgerReader): boolean {
-  const account = reader.account(name);
-  const balance = account && reader.balance(account.handle);
-  if (!account || !balance) return false;
-  if (test === 'version') return compareWithDecimal(BigInt(balance.version), 0, value) === 0n;
-  const amount = test === 'available_gte' ? balance.available : balance.posted;
-  if (amount === undefined) return true;
-  const difference = compareWithDecimal(amount, account.ledger.scale, value);
-  return test === 'posted_lte' ? difference <= 0n : difference >= 0n;
 }
 
 function legsOfFollowUp(

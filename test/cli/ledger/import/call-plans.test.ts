@@ -2,7 +2,6 @@
 import { type ImportRow, type NamedTransfer } from '../../../../src/books/import-files/import-row';
 import { PartitionOrder } from '../../../../src/cli/ledger/import/partition-order';
 import { type LedgerClient, LedgerError } from '../../../../src/client';
-import { COORDINATOR_VERSION } from '../../../../src/ledger/commands/versions';
 import { SINGLE_PARTITION } from '../../../../src/placement/account-placement';
 
 type Row = Partial<NamedTransfer> | Partial<NamedTransfer>[];
@@ -14,9 +13,9 @@ const failure = (code: string) => Object.assign(Object.create(LedgerError.protot
 const serverWith = (groups: number) => ({ status: { groups: Array(groups).fill({}) } });
 
 /** Of four partitions, a and e are in 0, d and h in 1, c and g in 2, b and f in 3. */
-function importer(rulesVersion = COORDINATOR_VERSION, placement = { partitions: 4, hasKeys: false }) {
+function importer(placement = { partitions: 4, hasKeys: false }) {
   const client = {
-    layout: { placement, rulesVersion },
+    layout: { placement },
     status: jest.fn(async (): Promise<object[]> => [serverWith(2)]),
     getTransfer: jest.fn(async (id: string) => ({ id, transaction: id.startsWith('leg') ? 'order' : '' })),
     describeStream: jest.fn(async () => ({ partitions: [0, 1] })),
@@ -39,36 +38,33 @@ function importer(rulesVersion = COORDINATOR_VERSION, placement = { partitions: 
   return { client, plan };
 }
 
-test.each<[string, Row[], string, string]>([
-  ['a single row', [pay('a', 'b')], '0', '0'],
-  ['rows without a common account', [pay('a', 'b'), pay('c', 'd'), pay('e', 'f')], '0,1,2', '0,1,2'],
-  ['local rows of one account', [pay('a', 'e'), pay('e', 'a'), pay('c', 'd')], '[0,1,2]', '[0,1,2]'],
-  ['one payer', [pay('a', 'b'), pay('a', 'c'), pay('a', 'e')], '[0*,1*,2]', '0 1 2'],
-  ['a local row after a crossing one', [pay('a', 'b'), pay('b', 'f')], '[0*,1]', '0 1'],
-  ['a crossing row after a local one', [pay('a', 'e'), pay('b', 'e')], '[0,1*]', '0 1'],
-  ['one payee, and an unrelated row', [pay('a', 'b'), pay('d', 'e'), pay('c', 'b')], '[0*,1,2*]', '0,1 2'],
-  ['two spellings of a name', [pay('a', 'b'), pay(' a ', 'c')], '[0*,1*]', '0 1'],
-  ['one id in two partitions', [pay('a', 'e'), { ...pay('b', 'f'), id: '0' }], '[0,1*]', '0 1'],
-  ['the id of a second leg', [[pay('a', 'e'), pay('e', 'a')], { ...pay('d', 'h'), id: '0+' }], '[0,1*]', '0 1'],
-  ['the account of a second leg', [[pay('a', 'e'), pay('c', 'g')], pay('g', 'c')], '[0*,1]', '0 1'],
-  ['a post after other rows', [pay('a', 'b'), pay('c', 'g'), post('x')], '[0*,1,2]', '0,1 2'],
-  ['rows after a reversal', [{ reverses: 'x' }, pay('c', 'g'), pay('a', 'b')], '[0,1,2*]', '0 1,2'],
-  ['posts of unrelated holds', [post('x'), post('leg 1'), post('y')], '[0,1,2]', '0 1 2'],
-  ['posts of one stored transaction', [post('leg 1'), post('x'), post('leg 2')], '[0,1] 2', '0 1 2'],
-  ['posts of a transaction of the file', [[pay('a', 'e'), pay('b', 'f')], post('0'), post('0+')], '[0*,1] 2', '0 1 2'],
-  ['posts of single rows of the file', [pay('a', 'e'), pay('b', 'f'), post('0'), post('1')], '[0,1,2,3]', '0,1 2 3'],
-  ['a void after a post', [post('leg 1'), { kind: 'void', pendingId: 'leg 2' }], '[0,1]', '0 1'],
-])('the calls for %s, with and without a coordinator', async (_, rows, calls, olderCalls) => {
-  expect([await importer().plan(rows), await importer(COORDINATOR_VERSION - 1).plan(rows)]).toEqual([
-    calls,
-    olderCalls,
-  ]);
+test.each<[string, Row[], string]>([
+  ['a single row', [pay('a', 'b')], '0'],
+  ['rows without a common account', [pay('a', 'b'), pay('c', 'd'), pay('e', 'f')], '0,1,2'],
+  ['local rows of one account', [pay('a', 'e'), pay('e', 'a'), pay('c', 'd')], '[0,1,2]'],
+  ['one payer', [pay('a', 'b'), pay('a', 'c'), pay('a', 'e')], '[0*,1*,2]'],
+  ['a local row after a crossing one', [pay('a', 'b'), pay('b', 'f')], '[0*,1]'],
+  ['a crossing row after a local one', [pay('a', 'e'), pay('b', 'e')], '[0,1*]'],
+  ['one payee, and an unrelated row', [pay('a', 'b'), pay('d', 'e'), pay('c', 'b')], '[0*,1,2*]'],
+  ['two spellings of a name', [pay('a', 'b'), pay(' a ', 'c')], '[0*,1*]'],
+  ['one id in two partitions', [pay('a', 'e'), { ...pay('b', 'f'), id: '0' }], '[0,1*]'],
+  ['the id of a second leg', [[pay('a', 'e'), pay('e', 'a')], { ...pay('d', 'h'), id: '0+' }], '[0,1*]'],
+  ['the account of a second leg', [[pay('a', 'e'), pay('c', 'g')], pay('g', 'c')], '[0*,1]'],
+  ['a post after other rows', [pay('a', 'b'), pay('c', 'g'), post('x')], '[0*,1,2]'],
+  ['rows after a reversal', [{ reverses: 'x' }, pay('c', 'g'), pay('a', 'b')], '[0,1,2*]'],
+  ['posts of unrelated holds', [post('x'), post('leg 1'), post('y')], '[0,1,2]'],
+  ['posts of one stored transaction', [post('leg 1'), post('x'), post('leg 2')], '[0,1] 2'],
+  ['posts of a transaction of the file', [[pay('a', 'e'), pay('b', 'f')], post('0'), post('0+')], '[0*,1] 2'],
+  ['posts of single rows of the file', [pay('a', 'e'), pay('b', 'f'), post('0'), post('1')], '[0,1,2,3]'],
+  ['a void after a post', [post('leg 1'), { kind: 'void', pendingId: 'leg 2' }], '[0,1]'],
+])('the calls for %s', async (_, rows, calls) => {
+  expect(await importer().plan(rows)).toBe(calls);
 });
 
 test('a placement key makes rows local, and without a known placement any row may cross', async () => {
   const rows = [pay('{k}a', '{k}b'), pay('{k}a', '{k}c')];
-  expect(await importer(COORDINATOR_VERSION, { partitions: 4, hasKeys: true }).plan(rows)).toBe('[0,1]');
-  expect(await importer(COORDINATOR_VERSION, SINGLE_PARTITION).plan(rows)).toBe('[0*,1*]');
+  expect(await importer({ partitions: 4, hasKeys: true }).plan(rows)).toBe('[0,1]');
+  expect(await importer(SINGLE_PARTITION).plan(rows)).toBe('[0*,1*]');
 });
 
 test.each<[string, Row[], number[]]>([
@@ -83,7 +79,7 @@ test.each<[string, Row[], number[]]>([
 
 test('the order is left to the ledger only if it is known to have one partition', async () => {
   const planWith = (status: object[] | Error, partitions: number[] | Error = [0, 1]) => {
-    const { plan, client } = importer(COORDINATOR_VERSION, SINGLE_PARTITION);
+    const { plan, client } = importer(SINGLE_PARTITION);
     client.status.mockImplementation(async () => (Array.isArray(status) ? status : Promise.reject(status)));
     client.describeStream.mockImplementation(async () =>
       Array.isArray(partitions) ? { partitions } : Promise.reject(partitions),

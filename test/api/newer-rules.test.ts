@@ -1,17 +1,12 @@
-/** Features of rules version 4 on a ledger that has not switched to it in every partition. */
-import { randomUUID } from 'node:crypto';
+/** Fields of the newest rules on a ledger that has not switched to them in every partition. */
+import { NEWEST_RULES_VERSION as NEWEST } from '../../src/ledger/rules-versions';
 import { HttpTestServer } from '../support/api-servers';
 import { backendOf, SingleNodePort } from '../support/single-node-port';
 
-const payment = { from: 'Alice', to: 'Bob', amount: '1' };
-const send = { amount: '1', from: [{ account: 'Alice' }], to: [{ account: 'Bob' }] };
+const send = { amount: 'all', from: [{ account: 'Alice' }], to: [{ account: 'Bob', up_to: '0' }] };
 const REQUESTS: [string, string, object][] = [
   ['a send', 'transactions', { id: 'order', send }],
   ['a dry run of a send', 'transactions', { id: 'order', send, dry_run: true }],
-  ['labels', 'transfers', { request_id: randomUUID(), ...payment, labels: { order: '1' } }],
-  ['a condition', 'transfers', { request_id: randomUUID(), ...payment, if: [{ account: 'Bob', posted_gte: '1' }] }],
-  ['a chart', 'ledgers/USD/chart', { accounts: [] }],
-  ['a close', 'ledgers/USD/close', { before: '2020-01-01' }],
 ];
 
 /** @param versions the rules version of each partition */
@@ -36,7 +31,7 @@ async function attempt(versions: number[], path: string, body: object, onRead?: 
 
 describe.each(REQUESTS)('%s', (_, path, body) => {
   test('is refused until all nodes are upgraded', async () => {
-    expect(await attempt([3], path, body)).toEqual({
+    expect(await attempt([NEWEST - 1], path, body)).toEqual({
       status: 422,
       code: 'rules_too_old',
       retry: false,
@@ -45,7 +40,7 @@ describe.each(REQUESTS)('%s', (_, path, body) => {
   });
 
   test('can be retried while another partition has yet to switch', async () => {
-    expect(await attempt([4, 3], path, body)).toEqual({
+    expect(await attempt([NEWEST, NEWEST - 1], path, body)).toEqual({
       status: 503,
       code: 'not_ready',
       retry: true,
@@ -54,6 +49,8 @@ describe.each(REQUESTS)('%s', (_, path, body) => {
   });
 
   test('is not refused by a node that has only not applied the switch yet', async () => {
-    expect((await attempt([3], path, body, (port) => port.switchRules(4))).code).not.toBe('rules_too_old');
+    expect((await attempt([NEWEST - 1], path, body, (port) => port.switchRules(NEWEST))).code).not.toBe(
+      'rules_too_old',
+    );
   });
 });
