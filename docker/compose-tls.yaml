@@ -1,6 +1,6 @@
 # Three nodes with certificates. From the root of the checkout:
 #   docker compose -f docker/compose-tls.yaml up --build
-# Every start renews the certificates and keeps the CAs that signed them.
+# Every start renews the certificates and keeps the CAs that signed them. A new cluster begins with deploy/policy.csv.
 name: ledger-tls
 
 x-image: &image
@@ -29,9 +29,14 @@ x-node: &node
       --peer-tls-key-file "/mnt/certificates/certs/nodes/$$HOSTNAME/peer.key"
       --peer-tls-ca-file "/mnt/certificates/certs/nodes/$$HOSTNAME/peer-ca.crt"
       --encrypt-key-file "/mnt/certificates/certs/nodes/$$HOSTNAME/gossip.key"
+      --initial-policy-file /opt/ledger-node/policy.csv
   environment:
     # All nodes share this volume. See docs/archive.md for an archive on another machine.
     LEDGER_NODE_ARCHIVE_URL: /var/lib/ledger-archive
+    # Set this in your shell if `ledger health` asks for it after all containers were replaced.
+    LEDGER_NODE_ARCHIVE_TAKEOVER: ${LEDGER_NODE_ARCHIVE_TAKEOVER:-}
+    # Set this in your shell if the nodes ask for it after an upgrade.
+    LEDGER_NODE_ACCEPT_ACCESS_CHANGES: ${LEDGER_NODE_ACCEPT_ACCESS_CHANGES:-}
   stop_grace_period: 15s
   restart: unless-stopped
 
@@ -48,7 +53,7 @@ services:
       - |
         cd /var/lib/ledger-node
         ledger-node certs node node1=node1,localhost node2=node2,localhost node3=node3,localhost --dir certs
-        ledger-node certs client root --dir certs
+        ledger-node certs client root app reader prometheus --dir certs
         chown -R --reference=. certs
         cp -a --parents certs/nodes/node1 certs/clients/root /mnt/node1
         cp -a --parents certs/nodes/node2 /mnt/node2

@@ -35,7 +35,7 @@ tls:
   secret: ''
   certManager:
     enabled: false
-    # Signs the certificates that nodes present to clients. Every client certificate from this CA is accepted.
+    # Signs the certificates that nodes present to clients. The policy names clients by the common names of their certificates from this CA.
     serverIssuer: { name: '', kind: Issuer, group: cert-manager.io }
     # Signs the certificates that nodes present to each other. Use it for nothing else.
     peerIssuer: { name: '', kind: Issuer, group: cert-manager.io }
@@ -43,7 +43,7 @@ tls:
     gossipSecret: ''
     # Gets each pod's keys from cert-manager's CSI driver, so that they are not stored in a Secret.
     csi: false
-# Allows a cluster without TLS, on a network where you trust every pod.
+# Allows a cluster without TLS and without a policy, on a network where you trust every pod.
 insecure: false
 
 database:
@@ -94,7 +94,7 @@ spreadOverZones: false
 serviceMonitor:
   enabled: false
   interval: 15s
-  # Under TLS: a Secret with `tls.crt`, `tls.key` and `ca.crt` of the client certificate for Prometheus. By default, that is
+  # Under TLS: a Secret with `tls.crt`, `tls.key` and `ca.crt` of the client certificate `prometheus`. By default, that is
   # NAME-metrics, which cert-manager fills if it is enabled.
   clientSecret: ''
   # Additional endpoint fields, such as `authorization` to use a token instead of the certificate.

@@ -1,10 +1,11 @@
 // The demonstration that ./scripts/quickstart runs. It uses the same client library as any application.
 import { createSocket } from 'node:dgram';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 
 const require = createRequire(import.meta.url);
@@ -19,18 +20,7 @@ const DATABASE_TIMEOUT_MS = 300_000;
 const HOST = '127.0.0.1';
 const HTTP_TIMEOUT_MS = 10_000;
 const CERTIFICATE_DAYS = 90;
-/** The access policy for --secure: root has all permissions, and Bob may read his account and pay from it. */
-const POLICY = `p, root, *, admin
-p, root, *, open
-p, root, *, transfer
-p, root, *, force
-p, root, *, read
-p, root, *, consume
-p, root, *, produce
-p, bob, account/USD/Bob, read
-p, bob, debit/USD/Bob, transfer
-p, bob, credit/*, transfer
-`;
+const POLICY_FILE = fileURLToPath(new URL('../../deploy/policy.csv', import.meta.url));
 
 /** @typedef {import('../../dist/bench/node-process.js').NodeProcess} Node */
 /** @typedef {import('../../dist/client/index.js').LedgerClient} Client */
@@ -81,13 +71,11 @@ async function portsOf(node) {
 }
 
 /**
- * Creates the access policy, and the certificates for the nodes and two clients.
+ * Creates the certificates for the nodes, and for the subjects of the policy.
  * @param {string} folder
  */
 async function secured(folder) {
   const certificates = await CertificateFolder.open(join(folder, 'certs'));
-  const policy = join(folder, 'policy.csv');
-  writeFileSync(policy, POLICY);
   /** @param {string} name @returns {Promise<Credentials>} */
   const client = async (name) => {
     const { ca, cert, key } = await certificates.addClient(name, CERTIFICATE_DAYS);
@@ -97,9 +85,10 @@ async function secured(folder) {
   const flagsOf = async (name) => {
     const { flags } = await certificates.addNode(name, [], CERTIFICATE_DAYS);
     const files = Object.entries(flags).flatMap(([flag, file]) => [`--${flag}`, file]);
-    return [...files, '--acl-policy-file', policy];
+    return [...files, '--initial-policy-file', POLICY_FILE];
   };
-  return { root: await client('root'), bob: await client('bob'), flagsOf };
+  const [root, app, reader] = [await client('root'), await client('app'), await client('reader')];
+  return { root, app, reader, prometheus: await client('prometheus'), flagsOf };
 }
 
 /** @typedef {Awaited<ReturnType<typeof secured>>} Security */
@@ -152,20 +141,31 @@ async function demonstrate(client) {
 }
 
 /**
- * Shows that a transfer for which Bob lacks permission is refused.
- * @param {Node[]} nodes @param {Credentials} bob
+ * Shows that the reader cannot pay, and that Prometheus gets the metrics.
+ * @param {Node[]} nodes @param {Security} security
  */
-async function showRefusal(nodes, bob) {
-  const client = await LedgerClient.connect({ addresses: nodes.map((node) => node.addresses.rpc), ...bob });
+async function showPermissions(nodes, { reader, prometheus }) {
+  const client = await LedgerClient.connect({ addresses: nodes.map((node) => node.addresses.rpc), ...reader });
   try {
     const { result } = await client.transfer({ debitAccount: 'Alice', creditAccount: 'Bob', amount: '5.00' });
-    throw new Error(`Bob took money from Alice: ${result}`);
+    throw new Error(`the reader took money from Alice: ${result}`);
   } catch (error) {
     if (!(error instanceof LedgerError) || error.code !== 'PERMISSION_DENIED') throw error;
-    console.log(`\nWith his own certificate, Bob cannot take money from Alice:\n  ${error.message}`);
+    console.log(
+      `\nThe certificate "app" made these payments. The certificate "reader" cannot pay:\n  ${error.message}`,
+    );
   } finally {
     await client.close();
   }
+  for (const node of nodes) await getText(node, '/metrics', prometheus);
+  console.log('The certificate "prometheus" reads the metrics of each node.');
+}
+
+/** @param {Node} node @param {string} path @param {Credentials | undefined} credentials */
+async function getText(node, path, credentials) {
+  const { status, text } = await httpGet(node.addresses.http, path, HTTP_TIMEOUT_MS, credentials);
+  if (status !== 200) throw new Error(`${node.name} answered ${status}: ${text}`);
+  return text;
 }
 
 /**
@@ -173,9 +173,7 @@ async function showRefusal(nodes, bob) {
  * @returns {Promise<any>}
  */
 async function getJson(node, path, credentials) {
-  const { status, text } = await httpGet(node.addresses.http, path, HTTP_TIMEOUT_MS, credentials);
-  if (status !== 200) throw new Error(`${node.name} answered ${status}: ${text}`);
-  return JSON.parse(text);
+  return JSON.parse(await getText(node, path, credentials));
 }
 
 /** @param {Node[]} nodes @param {Credentials | undefined} credentials */
@@ -253,17 +251,22 @@ try {
   console.log(`Starting three nodes on loopback${secure ? ', with TLS and access control' : ''} ...`);
   for (const node of nodes) node.start();
   await Promise.all(nodes.map((node) => node.untilReady(START_TIMEOUT_MS)));
-  const client = await LedgerClient.connect({ addresses: nodes.map((node) => node.addresses.rpc), ...security?.root });
+  const client = await LedgerClient.connect({ addresses: nodes.map((node) => node.addresses.rpc), ...security?.app });
   try {
     await untilThreeVoters(nodes, client);
     await demonstrate(client);
   } finally {
     await client.close();
   }
-  if (security) await showRefusal(nodes, security.bob);
-  await showBalances(nodes, security?.root);
+  if (security) await showPermissions(nodes, security);
+  await showBalances(nodes, security?.reader);
   await untilProjected(nodes, security?.root);
   showAddresses(nodes, security?.root);
+  if (security) {
+    const clients = join(folder, 'certs', 'clients');
+    console.log(`\nThese are the files of "root". The other certificates are in ${clients},`);
+    console.log('and "npx ledger policy get" shows what each may do.');
+  }
   if (!exit) {
     console.log('\nCtrl-C stops the cluster and removes its data.');
     await interrupted;

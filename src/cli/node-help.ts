@@ -39,6 +39,7 @@ export const NODE_HELP: HelpLayout = {
       '--insecure',
     ],
     'Control access': [
+      '--initial-policy-file',
       '--acl-policy-file',
       '--acl-model-file',
       '--rescue-key-file',

@@ -9,6 +9,7 @@ import { RefusalQuota } from '../service/ledger/refusal-quota';
 import type { EventLog } from '../platform/environment';
 import type { Admission } from '../security/admission';
 import { openNodeAdmission } from './admission';
+import { readInitialPolicy } from './initial-policy';
 import type { NodeCertificates } from './certificates';
 import type { NodeConfig } from './config/node-config';
 
@@ -37,6 +38,12 @@ export class ApiServers {
     const openedAdmission = await openNodeAdmission(this.config, certificates, this.node, this.events);
     this.admission = openedAdmission.admission;
     return () => openedAdmission.stop();
+  }
+
+  /** Resolves to the policy in `--initial-policy-file`, if that is set. Rejects with a StartupError. */
+  async initialPolicy(): Promise<string | undefined> {
+    const file = this.config.initialPolicyFile;
+    return file === undefined ? undefined : readInitialPolicy(file, this.openedAdmission().lockOut);
   }
 
   /** The node's connection quota, which the limit on open files may have lowered. */

@@ -706,7 +706,7 @@ export class LedgerNode {
     const pointer = data.stable.snapshot(FIRST_GROUP);
     if (!needsFirstLedger(group, pointer?.index === 0 ? pointer.configuration : undefined)) return;
     const stopAddressRefresh = followAddresses(data, group, gossip, addresses);
-    const options = { ...this.config, clusterId: data.clusterId };
+    const options = { ...this.config, clusterId: data.clusterId, readPolicy: () => this.apiServers.initialPolicy() };
     const ledgerCreation = createFirstLedger(group, options, this.events).finally(stopAddressRefresh);
     const { configuration, lastIndex } = group.replica.status();
     if (configuration.voters.length === 1 || lastIndex === 0) return ledgerCreation;

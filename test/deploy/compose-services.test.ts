@@ -6,7 +6,7 @@ import { missingForHarness } from './harness/platform';
 
 const missing =
   missingForHarness('docker-compose') ?? (postgresPrograms() ? undefined : 'there is no Postgres in /usr');
-/** The folder from which docs/deployment.md copies the client's files. */
+/** The folder in which `node1` has the files of the client `root`. */
 const CLIENT_FOLDER = '/mnt/certificates/certs/clients/root';
 const CLIENT_FILES = { '--ca': 'ca.crt', '--cert': 'client.crt', '--key': 'client.key' };
 
@@ -29,6 +29,7 @@ describeUnless(missing, 'the services of the Compose files', () => {
     await project.up(file);
     expect(project.nodes).toEqual(['node1', 'node2', 'node3']);
     await untilThreeVoters();
+    if (hasTls) expect(await ledger('policy', 'get')).toContain('p, reader, *, read');
     const contents = files.map(async ([, name]) => [
       name,
       await project.exec('node1', 'cat', `${CLIENT_FOLDER}/${name}`),

@@ -9,8 +9,8 @@ import { ComposeProject } from './harness/compose-project';
 import { postgresPrograms } from './harness/image';
 import { missingForHarness } from './harness/platform';
 
-/** Release 0.6.0. */
-const RELEASE = '3779823';
+/** Release 0.7.0. */
+const RELEASE = '7700932';
 const CLIENT = '/mnt/certificates/certs/clients/root';
 const WITH_TLS = ['--ca', `${CLIENT}/ca.crt`, '--cert', `${CLIENT}/client.crt`, '--key', `${CLIENT}/client.key`];
 
@@ -54,13 +54,18 @@ describeUnless(missing, 'the volumes that the Compose files of the last release 
     await eventually('the payment on node1', async () => (await ledger('balance shop')).includes('12.50'));
   });
 
-  test('keep their ledger and their authorities, whose keys the nodes no longer see', async () => {
+  test('keep their ledger and their authorities, whose keys the nodes do not see', async () => {
     const ledger = ledgerWith(WITH_TLS);
     const authorities = () => project.exec('node2', 'sh', '-c', 'cat /mnt/certificates/certs/nodes/node2/*ca.crt');
     await payWithRelease('compose-tls.yaml', ledger);
     const before = await authorities();
+    // The changelog asks for a policy before the upgrade, which the policy for new clusters must not replace.
+    const policy = "printf 'p, root, *, admin\\np, root, *, read\\np, till, *, transfer\\n' > /tmp/policy.csv";
+    await project.exec('node1', 'sh', '-c', policy);
+    await ledger('policy set /tmp/policy.csv');
     await project.up('compose-tls.yaml');
     expect(await ledger('balance shop')).toContain('12.50');
+    expect(await ledger('policy get')).toContain('p, till, *, transfer');
     expect(await authorities()).toBe(before);
     for (const node of project.nodes) {
       const found = await project.exec(node, 'find', '/mnt', '-name', '*.key', '-readable');

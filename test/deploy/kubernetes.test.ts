@@ -109,13 +109,15 @@ describeWith('helm', 'the Helm chart', () => {
 
 describeUnless(missingForHarness('helm'), 'the pods of the Helm chart', () => {
   test('find each other, see only their own keys, and can be scraped', async () => {
-    const { value, secrets, client } = await chartCertificates();
+    const { value, secrets, client, prometheus, reader } = await chartCertificates();
     const values = [value, 'database.url=off', 'settings.log-format=json', 'serviceMonitor.enabled=true'];
     const release = await HelmRelease.install({ values, secrets });
     try {
       const pod = release.pods[1]!;
       const endpoint = scrapeOf(render(...values));
-      expect(await scrape(endpoint, release, client)).toContain('ledger_raft_is_leader');
+      expect(await scrape(endpoint, release, prometheus)).toContain('ledger_raft_is_leader');
+      const access = JSON.parse(await scrape({ ...endpoint, path: '/api/v1/access' }, release, reader));
+      expect(access).toMatchObject({ subject: 'reader', everywhere: ['read'] });
       const { members } = JSON.parse(await scrape({ ...endpoint, path: '/api/v1/cluster' }, release, client));
       expect(members.map(({ name, suffrage }) => [name, suffrage]).sort()).toEqual(
         release.pods.map(({ name }) => [name, 'voter']),
@@ -215,7 +217,7 @@ describeWith('helm', 'the settings of the Helm chart', () => {
 
 describeWith('helm', 'the Helm chart with cert-manager', () => {
   const NODE = 'pay-ledger-node-1';
-  const tlsFiles = ({ args }): string[] => args.flatMap((arg) => /^--.*-file=(.*)/.exec(arg)?.[1] ?? []);
+  const tlsFiles = ({ args }): string[] => args.flatMap((arg) => /^--.*(?:tls-.*|key)-file=(.*)/.exec(arg)?.[1] ?? []);
 
   test('a node gets its own files from the Secrets of its Certificates, and renewed ones too', async () => {
     const resources = render(...CERT_MANAGER, 'serviceMonitor.enabled=true');

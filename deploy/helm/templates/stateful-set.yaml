@@ -99,6 +99,10 @@ spec:
             {{- end }}
             - {{ concat (include "ledger.serviceHosts" . | list) (.Values.extraHosts | default list) | join "," | printf "--http-allowed-hosts=%s" | quote }}
             {{- include "ledger.tlsFlags" . | nindent 12 }}
+            {{- if and $tls (not (get (.Values.settings | default dict) "acl-policy-file")) }}
+            # Only a new cluster stores this policy, so an upgrade never replaces the one in force.
+            - --initial-policy-file=/opt/ledger-node/policy.csv
+            {{- end }}
             {{- if or .Values.database.url (kindIs "bool" .Values.database.url) }}
             - {{ printf "--database-url=%s" (.Values.database.url | default "off") | quote }}
             {{- end }}

@@ -111,6 +111,7 @@ export const OPTIONS: readonly OptionSpec[] = [
   valueOption('peer-tls-cert-file', 'FILE', 'certificate of this node for the other nodes'),
   valueOption('peer-tls-key-file', 'FILE', 'its private key'),
   valueOption('peer-tls-ca-file', 'FILE', 'authority of the nodes'),
+  valueOption('initial-policy-file', 'FILE', 'access policy that a new cluster stores, read at bootstrap'),
   valueOption('acl-policy-file', 'FILE', 'access policy in casbin format; reloaded when it changes'),
   valueOption('acl-model-file', 'FILE', 'casbin model of the policy (default: roles, and * at the end of an object)'),
   valueOption(

@@ -14,7 +14,10 @@ export interface ChartCertificates {
   /** The value that makes the chart use the Secret. */
   readonly value: string;
   readonly secrets: Secrets;
+  /** The files of `root`. */
   readonly client: ClientFiles;
+  readonly prometheus: ClientFiles;
+  readonly reader: ClientFiles;
 }
 
 export async function chartCertificates(replicas = 3): Promise<ChartCertificates> {
@@ -29,11 +32,13 @@ export async function chartCertificates(replicas = 3): Promise<ChartCertificates
     readdirSync(join(folder, path)).map((file) => [prefix + file, readFileSync(join(folder, path, file), 'utf8')]);
   try {
     await certs('node', ...pods.map((pod) => `${pod}=${pod}.${name}-peers.${DOMAIN},${name}.${NAMESPACE}`));
-    await certs('client', 'root');
+    await certs('client', 'root', 'prometheus', 'reader');
     return {
       value: 'tls.secret=certificates',
       secrets: { certificates: Object.fromEntries(pods.flatMap((pod) => filesIn(join('nodes', pod), `${pod}.`))) },
       client: Object.fromEntries(filesIn(join('clients', 'root'))),
+      prometheus: Object.fromEntries(filesIn(join('clients', 'prometheus'))),
+      reader: Object.fromEntries(filesIn(join('clients', 'reader'))),
     };
   } finally {
     rmSync(folder, { recursive: true });
