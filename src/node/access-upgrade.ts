@@ -91,7 +91,7 @@ async function untilNobodyIsDenied(upgrade: AccessUpgrade): Promise<void> {
       const isOnlyVoter = voters.length === 1 && voters[0] === group.replica.id;
       if (isOnlyVoter || voters.length > 2) throw new StartupError(report, USAGE_EXIT_CODE);
       // Without this node's vote, the other node could neither serve nor store a new policy.
-      if (report !== lastReport) events.error({}, `${report}\nUntil then, this node only votes.`);
+      if (report !== lastReport) events.error({}, `${report}. Until then, this node only votes.`);
       lastReport = report;
     }
     await sleep(POLL_INTERVAL_MS, signal);
@@ -146,9 +146,9 @@ function setupOf(config: NodeConfig, stored: AccessSettings): Omit<AccessSetup, 
 function reportOf(denials: readonly string[]): string {
   return [
     'this release may deny callers whom the previous one accepted, so this node does not serve:',
-    ...denials.map((denial) => `- ${denial}`),
-    'Run "ledger token" and "ledger policy set" against a node that still runs the previous release, or give the policy in ' +
+    ...denials.map((denial, i) => `(${i + 1}) ${denial}`),
+    'Make such changes with "ledger token" and "ledger policy set" on a node of the previous release, or give the policy in ' +
       '--acl-policy-file. If no caller that you need is affected, start this node once with --accept-access-changes. ' +
       'See "Access" in docs/upgrading.md',
-  ].join('\n');
+  ].join(' ');
 }
