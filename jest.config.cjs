@@ -8,8 +8,11 @@ module.exports = {
   roots: ['<rootDir>/test'],
   testMatch: ['<rootDir>/test/**/*.test.ts'],
   transform: { '^.+\\.ts$': '<rootDir>/test/support/transform.cjs' },
-  // Modules that are loaded when they are needed are named as Node.js wants them, with .js.
-  moduleNameMapper: { '^(\\.{1,2}/.*)\\.js$': ['$1', '$1.js'] },
+  moduleNameMapper: {
+    // Modules that are loaded when they are needed are named as Node.js wants them, with .js.
+    '^(\\.{1,2}/.*)\\.js$': ['$1', '$1.js'],
+    '^(?:@peculiar/)?(jose|x509)$': '<rootDir>/test/support/es-modules/$1.cjs',
+  },
   // For what hangs. A machine with much else to do takes many times as long as one that has not.
   testTimeout: 600_000,
   // More than there are processors, because many tests wait for timeouts, elections and the disk.

@@ -1,5 +1,6 @@
 'use strict';
 
+const { types } = require('node:util');
 const { constants, createContext, runInContext } = require('node:vm');
 const { TestEnvironment } = require('jest-environment-node');
 const { disableUsedStorages } = require('./async-storages.cjs');
@@ -10,6 +11,8 @@ const { delayOptimization, delayWasmOptimization } = require('./short-lived-prog
 delayOptimization();
 delayWasmOptimization();
 shareCompiledModules();
+// The packages in es-modules/ run outside a test's context, and must recognise its dates.
+Object.defineProperty(Date, Symbol.hasInstance, { value: types.isDate, configurable: true });
 const preload = `--require ${JSON.stringify(require.resolve('./short-lived-programs.cjs'))}`;
 process.env.NODE_OPTIONS = `${process.env.NODE_OPTIONS ?? ''} ${preload}`.trim();
 Object.assign(process.env, auditVariables(process.env.NODE_OPTIONS));
@@ -46,6 +49,8 @@ module.exports = class PlainGlobalEnvironment extends TestEnvironment {
     this.moduleMocker = new this.moduleMocker.constructor(global);
     this.fakeTimersModern = new this.fakeTimersModern.constructor({ config: config.projectConfig, global });
     this.lateFailures = global.lateFailures = [];
+    // Node.js can `require` an ES module, but jest's loader cannot. jest.config.cjs maps such packages to es-modules/.
+    global.nativeRequire = require;
   }
 
   /** Reports the failures that a tear-down has noted instead of throwing them; see final-audit.ts. */

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { exportJWK, generateKeyPair, type JWTPayload, type KeyLike, SignJWT } from 'jose';
+import { type CryptoKey, exportJWK, generateKeyPair, type JWTPayload, SignJWT } from 'jose';
 import { fullPolicy } from '../../support/policy-access';
 
 export const ISSUER = 'https://id.example.com';
@@ -11,7 +11,7 @@ export const AUDIENCE = 'ledger';
 export class TokenIssuer {
   private constructor(
     readonly folder: string,
-    private key: KeyLike,
+    private key: CryptoKey,
   ) {}
 
   static async create(): Promise<TokenIssuer> {

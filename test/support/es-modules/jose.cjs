@@ -1,0 +1,3 @@
+'use strict';
+
+module.exports = Reflect.get(globalThis, 'nativeRequire')('jose');
