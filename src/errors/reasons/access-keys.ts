@@ -13,7 +13,7 @@ export const ACCESS_KEY_REASONS = {
   ],
   ACCESS_KEY_NAME_INVALID: [
     'INVALID_ARGUMENT',
-    'The name of an access key must be 1 to 128 bytes long.',
+    'No access key can have this name now; the message says why.',
     FIX_REQUEST_ADVICE,
   ],
   TOO_MANY_ACCESS_KEYS: ['FAILED_PRECONDITION', 'A cluster can have at most 1,000 access keys.', 'Revoke unused keys.'],
