@@ -1,4 +1,4 @@
-/** Reports in a base currency on a real node with four partitions, whose rules are held at version 7. */
+/** Reports in a base currency on a real node with four partitions. */
 import { LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess, STEADY } from '../support/cluster-process';

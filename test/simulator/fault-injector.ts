@@ -18,8 +18,10 @@ export interface FaultTargets {
   readonly counts: FaultCounts;
   readonly network: Network;
   readonly requests: Requests;
-  /** All machines, including spares. */
   readonly oldRules: Rules;
+  /** Whether the faults begin with the roll-out of a newer program. */
+  readonly beginsUpgrade: boolean;
+  /** All machines, including spares. */
   readonly nodes: readonly SimNode[];
   readonly damage: DamageTracker;
   readonly settings: NodeSettings;

@@ -1,4 +1,3 @@
-import { RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import type { SeededRandom } from '../support/seeded-random';
 import { FaultInjector, type FaultTargets } from './fault-injector';
 import { TimedCrashes } from './timed-crashes';
@@ -136,8 +135,7 @@ export class FaultPlan extends FaultInjector {
     this.laggingReader = new LaggingReader(this.targets, this.random, client('payer'));
     if (!this.without.has('weather')) this.network.changeWeather();
     if (!this.without.has('late-steps')) this.lateSteps.start();
-    if (!this.without.has('upgrade') && this.targets.oldRules.newest < RULES_VERSIONS.length)
-      this.orders.upgrade(durationMicros / 2);
+    if (!this.without.has('upgrade') && this.targets.beginsUpgrade) this.orders.upgrade(durationMicros / 2);
     this.next();
   }
 

@@ -37,7 +37,7 @@ export class PartitionedScenario extends Scenario {
   private readonly crossing: CrossTransferClientWorld;
   private readonly refunds: RefundClient;
   /** Whether accounts and ids are placed by their keys, which only a cluster that starts with the newest rules can do. */
-  private readonly hasKeys = this.sim.options.rules === undefined && this.sim.random('placement keys').chance(0.3);
+  private readonly hasKeys = this.sim.random('placement keys').chance(0.3);
   private readonly races = new RaceClient(this.sim, this.hasKeys);
   private readonly books = BooksClient.of(this.sim);
 
@@ -59,11 +59,8 @@ export class PartitionedScenario extends Scenario {
     const { sim } = this;
     const { accounts, history } = this.crossing;
     await sim.until('leader in every partition', SETUP_SECONDS, () => this.agree());
-    // A cluster that starts with older rules has no settings.
-    if (sim.options.rules === undefined) {
-      const shape = { hasKeys: this.hasKeys, isRestored: sim.random('restored').chance(0.3) };
-      await this.finish('settings', SETUP_SECONDS, writeFirstSettings(sim, shape));
-    }
+    const shape = { hasKeys: this.hasKeys, isRestored: sim.random('restored').chance(0.3) };
+    await this.finish('settings', SETUP_SECONDS, writeFirstSettings(sim, shape));
     await this.finish('first ledger', SETUP_SECONDS, this.setUp(CREATE_LEDGERS));
     const shared = [...LIBRARY_ACCOUNTS, ...RICH_ACCOUNTS];
     const openings = shared.map((name, at) => openAccount(name, at === 0 ? { max: '90' } : {}));

@@ -18,7 +18,7 @@ Runs whole clusters of the real program on simulated machines, one cluster per s
   --partitions N partitions of the ledger, 1 to ${MAX_PARTITIONS} (default: 1 for two seeds, then several for two, and so on)
   --spread       keep each partition on three nodes during the faults (default: with 5 nodes and 4 partitions, unless
                  --partitions is given)
-  --rules N      begin with this older rules version, and upgrade the nodes during the first half of the faults
+  --rules N      begin with this rules version, and upgrade the nodes during the first half of the faults
   --audit        every node also audits during the faults, not only one at the end; this changes the course of a seed
   --minutes M    begin no further seed after this much real time
   --seconds S    simulated seconds with faults (default 20)

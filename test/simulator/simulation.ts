@@ -99,6 +99,7 @@ export class Simulation implements SimWorld {
   readonly clusterId = CLUSTER_ID;
   readonly settings: NodeSettings;
   readonly oldRules: Rules;
+  readonly beginsUpgrade: boolean;
   /** All machines: the initial members and the spares. */
   readonly nodes: readonly SimNode[];
   readonly network: Network;
@@ -125,6 +126,7 @@ export class Simulation implements SimWorld {
     this.settings = drawSettings(this.random('settings'));
     if (hasLastingFaults(options)) this.settings = withDefaultReplicas(this.settings);
     this.oldRules = rulesUpTo(options.rules);
+    this.beginsUpgrade = options.rules !== undefined;
     this.partitions = options.partitions ?? 1;
     this.history = new ClientHistory(this.partitions > 1);
     this.groups = Array.from({ length: this.partitions }, () => new GroupChecks(this));
