@@ -13,6 +13,7 @@ module.exports = [
   'node/older-rules',
 
   // The rules against the model, rows on disk, and events
+  'ledger/transaction-rules',
   'ledger/controls/random-controls',
   'ledger/money-flows/random-flows',
   'ledger/credits/random-credits',
@@ -113,6 +114,7 @@ module.exports = [
   'row-store/run-crashes',
   'log/in-memory-parts',
   'log/power-loss',
+  'raft/core/pitfalls-votes',
   'raft/snapshot/snapshot-crashes',
   'raft/stable/vote-power-loss',
   'node/membership/bootstrap-vote',
