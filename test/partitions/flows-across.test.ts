@@ -15,7 +15,7 @@ import { send } from '../../src/service/transactions/send';
 import { infoOf, type ItemError } from '../../src/service/ledger/item-error';
 import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
 import { TransferWrites } from '../../src/service/ledger/transfer-writes';
-import { createLedger, linked, openAccount, pending, post, transfer } from '../ledger/ledger-under-test';
+import { createLedger, linked, openAccount, transfer } from '../ledger/ledger-under-test';
 import { FlowDrawer } from '../ledger/money-flows/flow-drawer';
 import { clusterOfSeed } from '../support/new-cluster';
 import { SeededRandom } from '../support/seeded-random';

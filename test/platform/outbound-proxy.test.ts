@@ -160,11 +160,10 @@ test.each([
 
 test('a tunnel serves several requests', async () => {
   const agent = new OutboundAgent('https:', { keepAlive: true });
-  for (const path of ['/a', '/b'])
-    await Promise.all([
-      once(agent, 'free'),
-      get(`https://issuer.test${path}`, { agent, ca }, (response) => response.resume()),
-    ]);
+  for (const path of ['/a', '/b']) {
+    get(`https://issuer.test${path}`, { agent, ca }, (response) => response.resume());
+    await once(agent, 'free');
+  }
   agent.destroy();
   expect([proxied, received]).toEqual([['CONNECT issuer.test:443'], ['issuer.test /a', 'issuer.test /b']]);
 });

@@ -85,7 +85,7 @@ async function overHttp(caller: Presented, call: string, body?: object): Promise
 /** @param expectedFailure the reason with which the call fails on this node once it is admitted */
 async function overGrpc(caller: Presented, method: MethodDefinition<any, any>, request = {}, expectedFailure = '') {
   const { code, reason, message } = await node.grpc(caller, method, request);
-  if (code === status.OK || reason === expectedFailure) return 'allowed';
+  if (code === Number(status.OK) || reason === expectedFailure) return 'allowed';
   return (
     { [status.UNAUTHENTICATED]: 'unauthenticated', [status.PERMISSION_DENIED]: 'denied' }[code] ??
     `${reason}: ${message}`
@@ -185,8 +185,12 @@ describe.each(Object.entries(CONFIGURATIONS))('configuration %s, %j', (column, s
 describe('every route and method', () => {
   const WITHOUT_CREDENTIALS = ['GET /healthz', 'GET /readyz', 'GET /reach', 'GET /', 'GET /assets/{file}'];
   const WITHOUT_POLICY = [
-    ...['GET /metrics', 'GET /openapi.json', 'GET /api/v1/access'],
-    ...['GET /api/v1/cluster', 'GET /api/v1/cluster/health', 'GET /api/v1/cluster/history'],
+    'GET /metrics',
+    'GET /openapi.json',
+    'GET /api/v1/access',
+    'GET /api/v1/cluster',
+    'GET /api/v1/cluster/health',
+    'GET /api/v1/cluster/history',
     ...['Status', 'CheckHealth', 'Members', 'ListPartitions'].map((name) => `/cluster.v1.Cluster/${name}`),
     '/log.v1.Log/GetServers',
   ];

@@ -128,7 +128,11 @@ export class CheckpointCopy {
       // An undo file is complete once it has a successor, so that is looked for first.
       const next = this.takeLink();
       const { current } = this;
-      for (let record; current && (record = await readRecord(current.path, current.at)); current.at += record.length) {
+      for (
+        let record: Buffer | undefined;
+        current && (record = await readRecord(current.path, current.at));
+        current.at += record.length
+      ) {
         const extent = { ...savedExtentOf(record, current.at, current.listing), undoPath: current.path };
         if (!this.saved.has(extentKey(extent))) this.saved.set(extentKey(extent), extent);
       }

@@ -96,7 +96,7 @@ export function rollBack(dir: string): boolean {
     const listing = listingIn(first);
     const saved: SavedExtent[] = [];
     let at = first.length;
-    for (let record; (record = readRecord(undo, at, size)); at += record.length)
+    for (let record: Buffer | undefined; (record = readRecord(undo, at, size)); at += record.length)
       saved.push(savedExtentOf(record, at, listing));
     // Only the last record can be incomplete, and the change that it preceded was never made.
     if (size - at > HEADER_BYTES + EXTENT_BYTES || isFollowed(undo, at, size)) return false;
