@@ -1,6 +1,5 @@
-import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { createReadStream } from 'node:fs';
+import { createReadStream, statSync } from 'node:fs';
 import { open, rename, rm, type FileHandle, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import type { Writable } from 'node:stream';
@@ -31,12 +30,15 @@ export interface BackupSummary extends BackupHeader {
 export async function writeBackupToTarget(target: string, bytes: AsyncIterable<Buffer>): Promise<BackupSummary> {
   if (target === STDIO_PATH) return writeToStdout(bytes);
   await requireNewFile(target);
-  // Two backups that overlap, such as those of a scheduled job, must not write into one file.
-  const partialPath = `${target}.${randomUUID()}${PARTIAL_SUFFIX}`;
-  const file = await open(partialPath, 'wx', FILE_MODE).catch((error: NodeJS.ErrnoException) => {
+  const partialPath = target + PARTIAL_SUFFIX;
+  // An earlier backup may have left this file, or may still be writing to it. The two must not share it.
+  const opening = rm(partialPath, { force: true }).then(() => open(partialPath, 'wx', FILE_MODE));
+  const file = await opening.catch((error: NodeJS.ErrnoException) => {
     const reason = error.code === 'ENOENT' ? `there is no folder ${dirname(target)}; make it first` : reasonOf(error);
     throw new StartupError(`backup: ${target} cannot be written: ${reason}`, 2);
   });
+  const { ino } = await file.stat();
+  const isOwnFile = (): boolean => statSync(partialPath, { throwIfNoEntry: false })?.ino === ino;
   // Add the file name, which errors from file handles don't include.
   const fail = (error: unknown): never => {
     throw new StartupError(`backup: ${target} cannot be written: ${reasonOf(error)}`, 1, { cause: error });
@@ -44,15 +46,16 @@ export async function writeBackupToTarget(target: string, bytes: AsyncIterable<B
   try {
     const header = await writeAndVerify(bytes, (piece) => writeAll(file, piece).catch(fail));
     await file.sync().catch(fail);
-    await file.close();
     await requireNewFile(target);
+    if (!isOwnFile()) throw new StartupError(`backup: another backup is writing ${target}; let that one finish`, 1);
     await rename(partialPath, target);
     await new NodeFiles().syncDirectory(dirname(target));
     return header;
   } catch (error) {
-    await file.close();
-    await rm(partialPath, { force: true });
+    if (isOwnFile()) await rm(partialPath, { force: true });
     throw error;
+  } finally {
+    await file.close();
   }
 }
 
