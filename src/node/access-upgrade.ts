@@ -1,6 +1,7 @@
 /**
  * Stops a rollout at its first node if this release would deny callers whom release 0.7.0 accepted. The check passes once for
- * each data directory. A directory that this release has created needs none, unless its node joins an earlier release.
+ * each data directory. A directory that this release has created needs none, unless its node joins an earlier release or
+ * its data comes from one.
  */
 import type { Gossip } from '../discovery/gossip';
 import { isLive } from '../discovery/member';
@@ -78,11 +79,14 @@ export async function checkAccessUpgrade(upgrade: AccessUpgrade): Promise<void> 
 
 async function untilNobodyIsDenied(upgrade: AccessUpgrade): Promise<void> {
   const { group, events, signal } = upgrade;
-  if (hasJoined(group) && (await findDenials(upgrade)).length === 0) return;
-  // The operator may have taken the step through another node while this one was down.
+  // The policy and the keys may have changed while this node was down. A node that expects to serve asks only briefly.
+  if (hasJoined(group) && (await findDenials(upgrade)).length === 0) {
+    await tryToCatchUp(upgrade, CALL_TIMEOUT_MS);
+    if ((await findDenials(upgrade)).length === 0) return;
+  }
   let lastReport = '';
   while (!signal.aborted) {
-    await tryToCatchUp(upgrade);
+    await tryToCatchUp(upgrade, CATCH_UP_TIMEOUT_MS);
     if (hasJoined(group)) {
       const denials = await findDenials(upgrade);
       if (denials.length === 0) return;
@@ -98,8 +102,8 @@ async function untilNobodyIsDenied(upgrade: AccessUpgrade): Promise<void> {
   }
 }
 
-async function tryToCatchUp({ group, events, signal }: AccessUpgrade): Promise<void> {
-  const deadline = systemClock.monotonicMs() + CATCH_UP_TIMEOUT_MS;
+async function tryToCatchUp({ group, events, signal }: AccessUpgrade, timeoutMs: number): Promise<void> {
+  const deadline = systemClock.monotonicMs() + timeoutMs;
   while (!signal.aborted) {
     try {
       await group.replica.linearizable(CALL_TIMEOUT_MS);
@@ -130,8 +134,9 @@ async function findDenials({ config, group }: AccessUpgrade): Promise<string[]> 
 }
 
 function setupOf(config: NodeConfig, stored: AccessSettings): Omit<AccessSetup, 'policy'> {
-  const { issuer, serverTls, insecure, httpAllowedHosts } = config;
-  const hasProxy = httpAllowedHosts.length > 0 || (insecure && !serverTls);
+  const { issuer, serverTls, httpAllowedHosts } = config;
+  // A node that asks for no certificates got its certificate-bound tokens, if any, through a proxy.
+  const hasProxy = httpAllowedHosts.length > 0 || serverTls?.ca === undefined;
   return {
     keyNames: stored.accessKeys().map(({ name }) => name),
     acceptsCertificates: serverTls?.ca !== undefined,

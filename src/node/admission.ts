@@ -71,6 +71,7 @@ export async function openNodeAdmission(
       },
     },
     policyFile: config.policyFiles?.policy,
+    hasPeerSeenCertificate: async (name) => (await node.parts?.hasPeerSeenCertificate?.(name)) === true,
     untilServed: (call) => untilServed(ledger.servedRules, call),
     clock: systemClock,
     log: events,

@@ -46,6 +46,10 @@ export class ApiServers {
     return file === undefined ? undefined : readInitialPolicy(file, this.openedAdmission().lockOut);
   }
 
+  hasSeenCertificate(name: string): boolean {
+    return this.admission?.lockOut.hasSeenCertificate(name) === true;
+  }
+
   /** The node's connection quota, which the limit on open files may have lowered. */
   get maxConnections(): number {
     return this.limiter.quotas.node.connections;

@@ -56,6 +56,7 @@ import { ownPageUrl, PeerDetails } from './peers/peer-details';
 import { openCallForwarding } from './peers/call-forwarding';
 import { PeerAddresses } from './peers/peer-addresses';
 import { expectProjection, type NodeProjection, startProjection } from './projection';
+import { shareSeenCertificates } from './peers/seen-certificates';
 import { ReconciliationLocks } from './peers/reconciliation-locks';
 import { repairPeers } from './peers/repair-peers';
 import { openRpcPort, type RpcPort } from './rpc-port';
@@ -618,6 +619,11 @@ export class LedgerNode {
       consumers: openConsumerCoordinator(first, rpc.transport, data.partitions),
       forwardCall: openCallForwarding(this.backend, rpc.transport, this.events),
       reconciliationLocks: ReconciliationLocks.open(first.replica, rpc.transport, () => cluster.livePeers(data.nodeId)),
+      hasPeerSeenCertificate: shareSeenCertificates(
+        rpc.transport,
+        () => cluster.livePeers(data.nodeId),
+        (name) => this.apiServers.hasSeenCertificate(name),
+      ),
     };
   }
 

@@ -8,7 +8,7 @@ import { type AccessRules, checkCall, grantsOf } from './access-decision';
 import { type AuthenticatedCaller, type Authentication, type Credentials } from './authentication';
 import { type Caller } from './caller';
 import { hasAccessKey } from './issued-keys';
-import { LockOutGuard } from './lock-out';
+import { LockOutGuard, type LockOutOptions } from './lock-out';
 import { RefusedError } from './refused';
 import { RESCUE_CALLER } from './rescue-key';
 import { type CallPermission, permissionOfMethod } from './permissions/call-permissions';
@@ -26,7 +26,7 @@ const REASONS_FROM_METADATA: ReadonlySet<unknown> = new Set([
   'TOO_MANY_PARTITIONS',
 ]);
 
-export interface AdmissionOptions {
+export interface AdmissionOptions extends Pick<LockOutOptions, 'hasPeerSeenCertificate'> {
   readonly authentication: Authentication;
   /** Authenticates by what is in this node's log, whether it is applied or not. Resolves to undefined if it cannot. */
   readonly storedAuthentication?: () => Promise<Authentication | undefined>;

@@ -10,6 +10,8 @@ export interface LockOutOptions {
   readonly policy: Pick<PolicySource, 'permissions'>;
   /** The file that the policy comes from, if this node does not use the cluster's policy. */
   readonly policyFile?: string | undefined;
+  /** Whether a certificate with this name has called another member. */
+  readonly hasPeerSeenCertificate?: (name: string) => Promise<boolean>;
 }
 
 /** In all methods, `keyNames` are the names of the cluster's access keys. */
@@ -58,7 +60,7 @@ export class LockOutGuard {
   }
 
   /** Returns the reason why no access key with this name may be created now, if there is one. */
-  obstacleToKey(name: string, keyNames: readonly string[]): string | undefined {
+  async obstacleToKey(name: string, keyNames: readonly string[]): Promise<string | undefined> {
     const { authentication } = this.options;
     const prefix = authentication.reservedPrefixOf(name);
     if (prefix !== undefined) return `Names that begin with "${prefix}" are reserved. Choose another name.`;
@@ -68,17 +70,22 @@ export class LockOutGuard {
         `Make that key first: ledger token create ${ROOT}.`
       );
     }
-    if (!this.wouldDisplaceCertificate(name, keyNames)) return undefined;
+    if (!(await this.wouldDisplaceCertificate(name, keyNames))) return undefined;
     return (
       `A certificate named "${name}" is in use, and would lose its permissions to the key. Choose another name, or ` +
       `add "g, ${CERTIFICATE_PREFIX}${name}, ${name}" to the policy so that both have them.`
     );
   }
 
-  private wouldDisplaceCertificate(name: string, keyNames: readonly string[]): boolean {
-    const { authentication, policy } = this.options;
-    if (name === ROOT || keyNames.includes(name) || !authentication.hasSeenCertificate(name)) return false;
+  hasSeenCertificate(name: string): boolean {
+    return this.options.authentication.hasSeenCertificate(name);
+  }
+
+  private async wouldDisplaceCertificate(name: string, keyNames: readonly string[]): Promise<boolean> {
+    const { policy, hasPeerSeenCertificate } = this.options;
+    if (name === ROOT || keyNames.includes(name)) return false;
     const subjects = policy.permissions()?.policy.subjects();
-    return subjects !== undefined && subjects.has(name) && !subjects.has(CERTIFICATE_PREFIX + name);
+    if (subjects?.has(name) !== true || subjects.has(CERTIFICATE_PREFIX + name)) return false;
+    return this.hasSeenCertificate(name) || (await hasPeerSeenCertificate?.(name)) === true;
   }
 }

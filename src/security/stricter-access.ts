@@ -13,7 +13,7 @@ export interface AccessSetup {
     | {
         /** The value of `--oidc-subject-prefix`, if it is given. */
         readonly subjectPrefix: string | undefined;
-        /** Whether callers come through a proxy, and no flag says who checks the binding of tokens. */
+        /** Whether callers may come through a proxy, and no flag says who checks the binding of tokens. */
         readonly hasUndeclaredProxy: boolean;
       }
     | undefined;
@@ -54,10 +54,12 @@ function tokenSubjects({ policy, acceptsCertificates, issuer, keyNames }: Access
   if (!policy || !issuer || issuer.subjectPrefix !== undefined) return undefined;
   const subjects = policy.subjects();
   const hasNewSubjects = [...subjects].some((name) => name.startsWith(TOKEN_PREFIX));
-  // The operator has been through the policy, and the remaining names can be those of certificates.
-  if (hasNewSubjects && acceptsCertificates) return undefined;
   // If the policy gives tokens nothing now, any of its names may have been meant for one.
-  const explained = new Set(hasNewSubjects || policy.tokenRoles.size > 0 ? [...keyNames, ...policy.roles()] : []);
+  const explained = new Set(
+    hasNewSubjects || policy.tokenRoles.size > 0
+      ? [...keyNames, ...policy.roles(), ...(acceptsCertificates ? [ROOT] : [])]
+      : [],
+  );
   const names = [...subjects].filter(
     (name) => reservedPrefixOf(name) === undefined && !explained.has(name) && !subjects.has(TOKEN_PREFIX + name),
   );

@@ -1,10 +1,12 @@
 /** The first start on a data directory of a release that granted access by default. */
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
 import { Rules } from '../../src/ledger/rules-versions';
 import { JoinService } from '../../src/node/membership/join-service';
 import { NodeFiles } from '../../src/platform/node-files';
 import { LevelStableStore } from '../../src/raft/stable';
+import { runCommand } from '../cli/node-command';
 import { fullPolicy } from '../support/policy-access';
 import { until } from '../support/until';
 import { NodesInProcess } from './node-in-process';
@@ -75,6 +77,26 @@ test('a stopped node learns of the policy that was set through the others', asyn
   await setPolicy();
   await start('n3');
   expect(await asRoot('n3', (root) => root.accessPolicy())).toBe(fullPolicy('root'));
+});
+
+test('a stopped node learns of the first key that was made through the others', async () => {
+  for (const name of ['n1', 'n2', 'n3']) await start(name);
+  await nodes.untilVoters('n1', 3);
+  await stopAsEarlierRelease('n3');
+  const anonymous = await nodes.client('n1');
+  await anonymous.createAccessKey('root').finally(() => anonymous.close());
+  await expect(start('n3')).rejects.toMatchObject(REFUSAL);
+});
+
+test.each([true, false])('a restored directory is checked if its source was not (%p)', async (isEarlier) => {
+  await startCluster(1);
+  await (isEarlier ? stopAsEarlierRelease('n1') : nodes.stop('n1'));
+  const [dataDir, backup] = [join(nodes.folder, 'n1'), join(nodes.folder, 'backup')];
+  expect(await runCommand(['backup', '--data-dir', dataDir, '--to', backup])).toMatchObject({ code: 0 });
+  rmSync(dataDir, { recursive: true });
+  expect(await runCommand(['restore', '--data-dir', dataDir, '--from', backup])).toMatchObject({ code: 0 });
+  if (isEarlier) await expect(start('n1')).rejects.toMatchObject(REFUSAL);
+  else await start('n1');
 });
 
 test('a node that joins an earlier release is checked too, and keeps voting if the cluster needs it', async () => {

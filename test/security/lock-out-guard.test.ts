@@ -40,10 +40,20 @@ test.each([
   else expect(change).toThrow('ledger token create');
 });
 
-test.each(['oidc:u17', 'oidc-role:admins', 'cert:shop', 'builtin:monitor'])('no key may be named %s', (name) => {
-  expect(guardOf('keys', '').obstacleToKey(name, ['root'])).toContain('reserved');
+test.each(['oidc:u17', 'oidc-role:admins', 'cert:shop', 'builtin:monitor'])('no key may be named %s', async (name) => {
+  expect(await guardOf('keys', '').obstacleToKey(name, ['root'])).toContain('reserved');
   const keys = { find: () => ({ subject: name, by: 'key' }) as const, hasName: () => true };
   const authentication = new Authentication({ tls: false, isRequired: () => true, keys });
   const credentials = { connection: { ...ANONYMOUS, encrypted: false }, authorization: 'Bearer stored' };
   expect(() => authentication.authenticate(credentials)).toThrow('reserved');
+});
+
+test('a key may not take the name of a certificate that has called only another member', async () => {
+  const guard = new LockOutGuard({
+    authentication: new Authentication({ tls: true, isRequired: () => true, acceptsCertificates: true }),
+    policy: { permissions: () => new Permissions(Policy.parse('p, app, *, transfer\np, till, *, transfer')) },
+    hasPeerSeenCertificate: (name) => Promise.resolve(name === 'app'),
+  });
+  expect(await guard.obstacleToKey('app', [])).toContain('would lose its permissions');
+  expect(await guard.obstacleToKey('till', [])).toBeUndefined();
 });

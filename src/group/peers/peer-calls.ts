@@ -85,6 +85,8 @@ export const PEER_CALLS = {
   reconciliationLock: 87,
   /** Waits for the node that writes a shared projection; see node/peers/projection-writers.ts. */
   awaitProjection: 99,
+  /** Asks whether a client certificate has called a node; see node/peers/seen-certificates.ts. */
+  seenCertificate: 100,
 } as const;
 
 /** Calls another member of the group with one of PEER_CALLS. Rejects with CallError. */

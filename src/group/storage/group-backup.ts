@@ -162,6 +162,7 @@ class LiveBackupSource implements BackupSource {
       lastIndex,
       nextOffset,
       commitIndex: lastIndex,
+      isAccessChecked: true,
       configuration: replica.configurationAt(lastIndex),
       snapshot: reader && headerOf(reader),
     };

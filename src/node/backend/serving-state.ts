@@ -29,6 +29,7 @@ export interface MemberParts {
   readonly partitionCount: number;
   readonly forwardCall?: Cluster['forwardCall'];
   readonly reconciliationLocks?: Cluster['reconciliationLocks'];
+  readonly hasPeerSeenCertificate?: (name: string) => Promise<boolean>;
   readonly cluster: ClusterView;
   readonly consumers: Pick<ConsumerCoordinator, 'join' | 'change'>;
 }

@@ -67,6 +67,8 @@ export interface BackupHeader {
   /** The membership configuration as of the backup's last entry. */
   readonly configuration: Configuration;
   readonly snapshot: BackedUpSnapshot | undefined;
+  /** Whether the source has passed the check in node/access-upgrade.ts. Backups of 0.7.0 and earlier lack this. */
+  readonly isAccessChecked?: boolean | undefined;
 }
 
 interface BackedUpSnapshot {
@@ -198,6 +200,7 @@ const headerSchema = z.object({
   nextOffset: countSchema,
   commitIndex: countSchema,
   configuration: z.unknown(),
+  isAccessChecked: z.boolean().optional(),
   snapshot: z
     .object({
       index: countSchema,
