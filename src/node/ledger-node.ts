@@ -55,7 +55,7 @@ import type { MemberParts } from './backend/serving-state';
 import { ownPageUrl, PeerDetails } from './peers/peer-details';
 import { openCallForwarding } from './peers/call-forwarding';
 import { PeerAddresses } from './peers/peer-addresses';
-import { expectProjection, type NodeProjection, startProjection } from './projection';
+import { expectProjection, idleHistoryForBackup, type NodeProjection, startProjection } from './projection';
 import { shareSeenCertificates } from './peers/seen-certificates';
 import { ReconciliationLocks } from './peers/reconciliation-locks';
 import { repairPeers } from './peers/repair-peers';
@@ -216,6 +216,7 @@ export class LedgerNode {
       health: () => this.health,
       auditor: () => this.audit?.auditor,
       archiveStatus: () => this.archiver?.status(),
+      idleHistory: (isTrimmed) => idleHistoryForBackup(config, isTrimmed),
       projectionStatus: () =>
         this.projection?.view() ?? { state: config.database.kind === 'off' ? 'off' : 'starting', lagRecords: 0 },
     });

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { NodeError } from '../errors/node-error';
 import { type GroupPosition, type RunningBackup } from '../group/node-port';
@@ -83,6 +84,13 @@ export function startProjection(parts: ProjectionParts): NodeProjection | undefi
   const projection = new NodeProjection(parts);
   projection.start();
   return projection;
+}
+
+/** With `--database-url off`, the embedded Postgres of an earlier start may still have the only copy of trimmed history. */
+export async function idleHistoryForBackup(config: NodeConfig, isTrimmed: boolean): Promise<RunningBackup | undefined> {
+  const dir = join(config.dataDir, PROJECTION_FOLDER);
+  if (config.database.kind !== 'off' || !isTrimmed || !existsSync(dir)) return undefined;
+  return backUpHistory(dir, { isLive: false });
 }
 
 export function projectionTarget({ database, dataDir }: Pick<NodeConfig, 'database' | 'dataDir'>): ProjectionTarget {

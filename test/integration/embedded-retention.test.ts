@@ -62,6 +62,10 @@ async function checkBackup(folder: string, backup: string): Promise<void> {
   const offline = join(folder, 'offline.backup');
   expect(await runCommand(['backup', '--data-dir', join(folder, 'copy'), '--to', offline])).toMatchObject({ code: 0 });
   await restoreAndList(offline, 'second', []);
+  await withNode(folder, 'copy', ['--database-url', 'off'], async (_, { addresses }) => {
+    const { stdout } = await runCommand(['backup', '--addr', addresses.rpc, '--to', join(folder, 'idle.backup')]);
+    expect(stdout).toContain('and the embedded Postgres');
+  });
 
   rmSync(join(folder, 'second', 'projection'), { recursive: true });
   await withNode(folder, 'second', [], async (client) => {

@@ -19,6 +19,8 @@ import type { MemberParts, ServingState } from './serving-state';
 export interface NodeClusterOptions {
   /** Returns undefined if there is no projection. */
   readonly projection?: () => NodeProjection | undefined;
+  /** The history for a backup while there is no projection. */
+  readonly idleHistory?: (isTrimmed: boolean) => Promise<RunningBackup | undefined>;
   readonly maxRulesVersion?: number | undefined;
   readonly metricsText: Cluster['metricsText'];
   /** Returns the node's signing key, or undefined until the key is loaded. */
@@ -188,12 +190,19 @@ export class NodeCluster implements Cluster {
           ...this.state.otherPartitions().map((number) => ({ backup: this.backupOf(number, timeoutMs) })),
         ],
         get: (group) => others?.get(group),
-        history: async () => this.options.projection?.()?.historyForBackup(),
+        history: () => this.historyForBackup(),
         remoteBackup: (group, remainingMs) =>
           others?.backupElsewhere(group, remainingMs) ?? Promise.reject(groupNotFound(group)),
       },
       timeoutMs,
     );
+  }
+
+  private async historyForBackup(): Promise<RunningBackup | undefined> {
+    const projection = this.options.projection?.();
+    if (projection) return projection.historyForBackup();
+    const partitions = [0, ...this.state.otherPartitions()];
+    return this.options.idleHistory?.(partitions.some((number) => this.state.runtime(number)?.log.firstIndex !== 1));
   }
 
   private backupOf(partition: number, timeoutMs: number): Pick<GroupBackup, 'prepare'> {
