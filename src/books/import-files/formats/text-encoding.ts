@@ -77,8 +77,9 @@ export async function checkText(path: string, requested: string | undefined): Pr
 function declaredEncodingOf(start: Buffer): string | undefined {
   const head = start.toString('latin1', 0, 512);
   const label = (XML_DECLARATION_PATTERN.exec(head) ?? OFX_HEADER_PATTERN.exec(head))?.[1];
-  // A declaration that can be read as single bytes is not in UTF-16, whatever it says.
-  if (label === undefined || /^utf/i.test(label)) return undefined;
+  // A declaration that can be read as single bytes is not in UTF-16, whatever it says. The standard would take ASCII for
+  // Windows-1252, and lacks the code pages of DOS, whose ASCII part is UTF-8 too.
+  if (label === undefined || /^(utf|(us-)?ascii$|(ibm|cp)?(437|85\d)$)/i.test(label)) return undefined;
   return label.replace(/^(?=125\d$)/, 'windows-').replace(/^(?=8859-)/, 'iso-');
 }
 
@@ -107,7 +108,7 @@ async function firstInvalidLine(file: TextFile): Promise<number> {
   let line = 1;
   for await (const text of decoded(file, false)) {
     const [valid = ''] = text.split('\ufffd', 1);
-    line += valid.split('\n').length - 1;
+    line += valid.split(/\n|\r(?=[^\n])/).length - 1;
     if (valid !== text) break;
   }
   return line;

@@ -27,6 +27,8 @@ test.each<[string, Buffer, string?]>([
   ['an OFX header', windows(ofx('USASCII', '1252'))],
   ['an OFX header of UTF-8', Buffer.from(ofx('UTF-8', '1252') + TEXT)],
   ['an OFX header without a character set', Buffer.from(ofx('USASCII', 'NONE') + TEXT)],
+  ['a declaration of ASCII', Buffer.from(xml('US-ASCII') + TEXT)],
+  ['a header with a code page of DOS', Buffer.from(ofx('USASCII', '850') + TEXT)],
   ['a declaration that cannot be true', Buffer.from(xml('UTF-16') + TEXT)],
   ['the option, despite a declaration', Buffer.from(xml('ISO-8859-1') + TEXT), 'utf-8'],
 ])('the encoding follows from %s', async (_, bytes, encoding = undefined) => {
@@ -40,7 +42,9 @@ test.each<[string, Buffer, RegExp, string?]>([
   ['a lone surrogate', Buffer.from('\ufeffa\n\ud800b', 'utf16le'), /line 2 is not UTF-16LE: .*--encoding/],
   ['UTF-16 without a mark', Buffer.from('id,to', 'utf16le'), /zero bytes.*--encoding utf-16le/],
   ['UTF-8 that declares a code page', Buffer.from(ofx('USASCII', '1252') + TEXT), /add --encoding utf-8 or/],
-  ['an unknown declaration', windows(xml('IBM437')), /"IBM437" is unknown: use --encoding/],
+  ['an unknown declaration', windows(xml('ISO-2022-XY')), /"ISO-2022-XY" is unknown: use --encoding/],
+  ['text in a code page of DOS', windows(xml('IBM437')), /line 2 is not UTF-8: .*--encoding/],
+  ['a bad byte after line ends of CR', windows('a,b\r'.repeat(20)), /line 21 is not UTF-8/],
 ])('a file with %s is refused', async (_, bytes, message, encoding = undefined) => {
   await expect(read(bytes, encoding)).rejects.toThrow(message);
 });
