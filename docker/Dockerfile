@@ -15,7 +15,7 @@ COPY --from=build /src/node_modules node_modules
 COPY --from=build /src/vendor vendor
 COPY --from=build /src/proto proto
 COPY --from=build /src/dist dist
-COPY --from=build /src/package.json /src/LICENSE /src/docker/health-check.cjs /src/deploy/policy.csv ./
+COPY --from=build /src/package.json /src/LICENSE /src/deploy/policy.csv /src/docker/health-check.cjs ./
 RUN ln -s /opt/ledger-node/dist/cli/ledger-node.js /usr/local/bin/ledger-node \
   && ln -s /opt/ledger-node/dist/cli/ledger.js /usr/local/bin/ledger
 USER ledger

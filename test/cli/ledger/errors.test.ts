@@ -20,8 +20,8 @@ const REASON_PATTERNS = [
   /new CommandRefusedError\(\s*'([a-z_]+)'/g,
   /\b(?:result|code): '([a-z_]+)'/g,
 ];
-/** Matches that are not results or reasons: zod's own error code, a field named `code`, and a metric label. */
-const FALSE_MATCHES: ReadonlySet<string> = new Set(['custom', 'code', 'failed']);
+/** Matches that are not results or reasons: zod's own error code, a field named `code`, and metric labels. */
+const FALSE_MATCHES: ReadonlySet<string> = new Set(['custom', 'code', 'done', 'failed']);
 
 function reasonsIn(folder: string): Set<string> {
   const found = new Set<string>();
