@@ -63,6 +63,8 @@ describe('the configuration of a node', () => {
       logFormat: 'json',
       insecure: false,
       oidcCheckCertificateBinding: false,
+      oidcProxyChecksBinding: false,
+      acceptAccessChanges: false,
       dev: false,
     });
   });
