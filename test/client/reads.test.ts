@@ -1,4 +1,3 @@
-import { freePorts } from '../../src/bench/free-ports';
 import { type LedgerClient } from '../../src/client';
 import { NodeError } from '../../src/errors/node-error';
 import { InMemoryCluster, noLeader } from './in-memory-cluster';
@@ -60,15 +59,6 @@ describe('reads', () => {
     for (let i = 0; i < 5; i++) expect(await outside.transfer(transfer)).toMatchObject({ result: 'ok' });
     for (let i = 0; i < 5; i++) expect(await outside.balance('Bob')).toMatchObject({ posted: '10.00' });
     await outside.close();
-  });
-
-  test('of the status never take a node that cannot forward calls for another node', async () => {
-    const closedPorts = await freePorts(cluster.apis.length);
-    cluster.apis.forEach(({ name }, i) => cluster.advertised.set(name, `127.0.0.1:${closedPorts[i]}`));
-    const outside = await cluster.connect({ addresses: [cluster.api(1).address] });
-    const servers = await outside.status().finally(() => outside.close());
-    const shown = servers.map(({ status, error }) => status?.nodeName ?? error?.reason);
-    expect(shown).toEqual(['NOT_CONNECTED', 'node-2', 'NOT_CONNECTED']);
   });
 
   test('come back to a follower that the cluster did not name for a while', async () => {

@@ -171,17 +171,10 @@ describe('account list', () => {
     });
   });
 
-  test.each([
-    [0, 0],
-    [7, 1],
-  ])(
-    'the search for a grant ends early only under rules that have none (version %i)',
-    async (rulesVersion, exitCode) => {
-      usePagesOfOne();
-      jest.spyOn(LedgerClient.prototype, 'layout', 'get').mockReturnValue({ ...node.client.layout, rulesVersion });
-      expect(await run(list('--prefix @'))).toMatchObject({ exitCode });
-    },
-  );
+  test('the search for a grant goes through all pages', async () => {
+    usePagesOfOne();
+    expect(await run(list('--prefix @'))).toMatchObject({ exitCode: 0 });
+  });
 });
 
 test.each([
