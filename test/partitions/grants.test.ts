@@ -280,3 +280,71 @@ test.each([':may', ''])("a read waits for the payee's partition of a payment fro
   );
   expect([results, reads.mock.calls.length > 0]).toEqual([[['ok'], 620n], true]);
 });
+
+test('a local send that names a grant waits for a send through its owner', async () => {
+  const results = await overlapping(
+    [0, 'commit_round'],
+    () => send('job', '90: c7 grants → far'),
+    () => send(`${NEAR}sweep`, 'all: c7:may → near'),
+  );
+  expect(results).toEqual(['c7:may>far 90', 'c7:may>near 10']);
+});
+
+test('a local repayment waits for one from another partition', async () => {
+  await partitions.submit(pay('debt', NEAR, BANK, '10'));
+  const results = await overlapping(
+    [0, 'commit_round'],
+    () => send('first', '7: far → near up to 0, bank'),
+    () => send(`${NEAR}second`, 'all: c7 → near up to 0'),
+  );
+  expect(results).toEqual(['far>near 7', 'c7>near 3']);
+});
+
+test('two repayments from other partitions do not exceed a debt', async () => {
+  await partitions.submit(pay('debt', NEAR, BANK, '10'));
+  const repay = (id: string) => () => send(id, '7: far → near up to 0, bank');
+  expect(await overlapping([0, 'commit_round'], repay('first'), repay('second'))).toEqual([
+    'far>near 7',
+    'far>near 3, far>bank 4',
+  ]);
+});
+
+test('a hold that has expired for its payer leaves room at its payee', async () => {
+  await partitions.submit(pending({ id: 'hold', from: FAR, to: NEAR, amount: '4', timeoutMs: 1_000 }));
+  const results = await overlapping(
+    [1, 'resolve_crossing'],
+    () => partitions.expireAfter(1_000),
+    () => send(`${NEAR}fill`, 'all: c7 → near up to 10'),
+  );
+  expect(results).toEqual([1, 'c7>near 10']);
+});
+
+test('a grant cannot be opened in another partition than its owner', async () => {
+  const owner = 'customer';
+  const { ledger } = partitions;
+  const names = Array.from({ length: 20 }, (_, i) => `${owner}:${i}`);
+  await partitions.submit(openAccount(owner));
+  const openings = names.map((name) => openGrant(name));
+  const expected = names.map((name) =>
+    ledger.partitionOf(name) === ledger.partitionOf(owner) ? 'ok' : 'grant_invalid',
+  );
+  expect(new Set(expected).size).toBe(2);
+  expect(ledger.dryRun(openings, (outcomes) => outcomes.map(nameOf))).toEqual(expected);
+  expect(await partitions.results(...openings)).toEqual(expected);
+});
+
+test.each([
+  [true, 'customer', /same placement key/],
+  [false, 'customer', /repartition --placement-keys/],
+  [true, `${IN_TRANSIT_PREFIX}1`, /partition of its owner/],
+])('with placement keys set to %s, the refusal of the owner %s gives advice', (hasKeys, owner, advice) => {
+  const placement = { ...partitions.ledger['partitions'].combinedReader.placement, hasKeys };
+  const isNear = (name: string): boolean =>
+    partitionOfAccount(name, placement) === partitionOfAccount(owner, placement);
+  // A reserved owner is refused even in the grant's own partition, because the opening would lock it.
+  const name = Array.from({ length: 40 }, (_, i) => `customer:${i}`).find(
+    (one) => isNear(one) === (owner !== 'customer'),
+  )!;
+  const [request] = requestsOf([openGrant(name, { owner })]);
+  expect(refusalsOfRequest(request!, placement)?.[0]?.message).toMatch(advice);
+});
