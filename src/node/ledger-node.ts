@@ -173,9 +173,8 @@ export class LedgerNode {
       now,
       events,
     });
-    const group = (): GroupRuntime | undefined => this.group;
     const source = metricsSource({
-      group,
+      group: () => this.group,
       others: () => this.groups,
       ledgerPartitions: () => this.data?.partitions ?? 1,
       projection: () => this.projection,
