@@ -8,8 +8,9 @@ const FAULTS = {
   'reused-id': [/\(claimedParties \|\| debit \|\| credit \?/, '(false ?'],
   'joining-node': [/needsNoPolicy && isCertified \?/, 'true ?'],
   'open-stream': [
-    /const grants = \(\) => (isRescue \? [^;]+);/,
-    'const atFirst = $1; const grants = () => (/Submit|Watch/.test(call) ? atFirst : $1);',
+    /(const check = \(\) => checkCall\(permission, caller, )this\.rules([^]*?grantsOf\(caller, )this\.rules/,
+    'const atFirst = this.rules.permissions(); ' +
+      'const rules = /Submit|Watch/.test(call) ? { ...this.rules, permissions: () => atFirst } : this.rules; $1rules$2rules',
   ],
   'whole-batch': [/\? "batch" : "excerpt"/, '? "batch" : "batch"'],
   'lagging-follower': [/policy\.confirm\?\.\(timeoutMs\)/, 'undefined'],
