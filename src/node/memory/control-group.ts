@@ -40,7 +40,7 @@ export function controlGroupMemory(root = '/'): Gauge | undefined {
     for (; path.length > 0; path.pop()) {
       const folder = join(root, version.mount, ...path);
       const limit = Number(readIfAvailable(join(folder, version.limit)));
-      // Of two groups with the same limit, the parent reaches it first.
+      // If two groups have the same limit, the parent reaches it first.
       if (limit > 0 && limit < totalmem() && limit <= (tightest?.limit ?? Infinity)) tightest = { folder, limit };
     }
     if (!tightest) continue;
