@@ -84,6 +84,8 @@ export interface IdStoreOptions extends RunFolder {
 export class IdStore {
   /** How often a batch had to read the disk while it was applied. */
   prefetchMisses = 0;
+  /** Whether files may be written that release 0.7.0 cannot read. See `allowNewFormats`. */
+  mayUseNewFormats = false;
   private spilledRuns: SpilledRuns;
   private runningWrite: Promise<void> | undefined;
   private recordingChecksums: Promise<void> = Promise.resolve();
@@ -347,6 +349,23 @@ export class IdStore {
         const { events, directory } = options;
         events.error({ err: error, directory }, 'could not record the checksums of runs; the scrub will try again');
       });
+  }
+
+  /**
+   * Call this once the disk has a snapshot or a log entry with LOCAL_FORMATS_VERSION. Older releases refuse to start from
+   * then on, so they can no longer mistake a file in a new format for a damaged one.
+   */
+  allowNewFormats(): void {
+    if (this.mayUseNewFormats || this.stopped) return;
+    this.mayUseNewFormats = true;
+    if (this.mayMerge) this.mergeInBackground(this.spilledRuns);
+  }
+
+  allowNewFormatsAfter(durable: Promise<unknown>): void {
+    durable.then(
+      () => this.allowNewFormats(),
+      (error: unknown) => this.options.events.warn({ err: error }, 'ids keep their old formats until the next start'),
+    );
   }
 
   /** A run of an older version has no recorded checksums, so its first reader would wait until all of it is verified. */

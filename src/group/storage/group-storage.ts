@@ -107,6 +107,7 @@ export class GroupStorage {
     const hashSeed = Number.parseInt(data.nodeId.slice(0, HASH_SEED_DIGITS), 16);
     const ids = await openIds(options, hashSeed);
     const machine = new LedgerMachine(outcomes, hashSeed, rules, ids, firstRulesOf(group));
+    machine.syncLog = () => log.sync();
     const snapshots = await openSnapshots(options);
     const unread = new UnreadLog();
     const snapshotter = new Snapshotter({
