@@ -3,7 +3,7 @@ import { FileRepairs } from '../log/repair/file-repairs';
 import type { ScrubPass } from '../log/repair/scrub';
 import { isDiskFull, listIfExists } from '../platform/files';
 import { invariant } from '../ledger/invariant';
-import { CHAIN_ROWS, chainStart } from '../ledger/tables/row-chain';
+import { CHAIN_ROWS } from '../ledger/tables/row-chain';
 import type { SpilledRow } from '../ledger/tables/spill-store';
 import { type CapturedRows } from '../ledger/containers/paged-rows';
 import { type TransferTable } from '../ledger/tables/transfer-table';
@@ -19,12 +19,14 @@ import { parseIndexFileName, indexFile } from './index-format';
 import { IndexManager } from './index-manager';
 import {
   IdFileDamageError,
-  newerRunFormatError,
   runBytes,
   runFile,
   parseRunFileName,
   type RunName,
 } from './run-format';
+import { PackedNames } from './packed-names';
+import { chainBefore, numberOfRun, RunList } from './run-list';
+import { openRunList, packRunNames } from './run-list-opening';
 import { type RunMaker, InThreadRunMaker } from './run-maker';
 import { type RunCopies, runsOnDisk } from './run-copies';
 import { RunReceiver } from './run-receiver';
@@ -91,7 +93,7 @@ export class IdStore {
   private recordingChecksums: Promise<void> = Promise.resolve();
   readonly repairs: FileRepairs;
   /** The runs of the snapshot that is being restored. */
-  private restoredNames: readonly string[] = [];
+  private restoredNames: PackedNames | undefined;
   private retryAtRowCount = 0;
   private stopped = false;
   /**
@@ -110,13 +112,13 @@ export class IdStore {
     this.repairs = options.repairs ?? new FileRepairs(options.events);
     this.receiver = new RunReceiver(options.files, options.directory, {
       isIntact: (name) =>
-        this.spilledRuns.runNamed(name) !== undefined && !this.repairs.has(join(options.directory, runFile(name))),
+        this.spilledRuns.runs.has(name) && !this.repairs.has(join(options.directory, runFile(name))),
       onDamage: (error) => this.startRepair(error),
     });
     this.maker = options.maker?.(options) ?? new InThreadRunMaker(options);
     this.plan = new RunPlan({ rows: options.runRows ?? RUN_ROWS, extras: options.runExtras ?? RUN_EXTRAS_BYTES });
     this.indexes = new IndexManager(options, options.events, this.maker);
-    this.spilledRuns = this.spillStoreOf([], []);
+    this.spilledRuns = this.spillStoreOf(new RunList(options), []);
   }
 
   /** Opens the store. It creates the folder if necessary, and removes incomplete files. */
@@ -160,37 +162,38 @@ export class IdStore {
 
   /** The runs that a snapshot of the current state needs. */
   attachments(): readonly Attachment[] {
-    return this.spilledRuns.runs.map(({ name }) => ({ name: runFile(name), bytes: runBytes(name) }));
+    return Array.from(this.spilledRuns.runs.names(), (name) => ({ name: runFile(name), bytes: runBytes(name) }));
   }
 
   /**
-   * Opens the runs that a snapshot refers to, and makes them the new spill store. Rejects with SnapshotError if a run is
+   * Makes the runs that a snapshot refers to the new spill store. Rejects with SnapshotError if a run is
    * missing or damaged, and a few attempts have not repaired it.
    */
-  async restore(attachments: readonly Attachment[]): Promise<SpilledRuns> {
+  async restore(attachments: readonly Attachment[] | PackedNames): Promise<SpilledRuns> {
     const previous = this.spilledRuns;
-    const runs: IdRun[] = [];
-    this.restoredNames = attachments.map(({ name }) => name);
+    const names = attachments instanceof PackedNames ? attachments : packRunNames(this.options, attachments);
+    let runs: RunList | undefined;
+    this.restoredNames = names;
     try {
-      for (const { name } of attachments) runs.push(await this.withRepair(() => this.openNextRun(name, runs.at(-1))));
-      await this.withRepair(() => this.exclusively(() => this.adoptRuns(runs)));
+      const opened = (runs = await openRunList(this.options, names, this.isOffline, (read) => this.withRepair(read)));
+      await this.withRepair(() => this.exclusively(() => this.adoptRuns(opened)));
     } catch (error) {
-      for (const run of runs) await run.close();
+      await runs?.close();
       if (!(error instanceof IdFileDamageError)) throw error;
       // The snapshot's own file is intact, so a node must not quarantine it.
       const code = this.isOffline ? 'DAMAGED' : 'MISSING';
       throw new SnapshotError(code, `Rows that the snapshot needs cannot be read: ${error.message}`, { cause: error });
     } finally {
-      this.restoredNames = [];
+      this.restoredNames = undefined;
     }
     await previous.close();
     if (this.mayMerge) this.beginMerging();
     return this.spilledRuns;
   }
 
-  private async adoptRuns(runs: IdRun[]): Promise<void> {
+  private async adoptRuns(runs: RunList): Promise<void> {
     // A repair may have replaced a file that is still open.
-    for (const run of runs) await run.close();
+    await runs.close();
     const indexes = await (this.isOffline
       ? this.indexes.openInMemory(runs, this.options.wanted)
       : this.indexes.open(runs));
@@ -266,10 +269,9 @@ export class IdStore {
   private repairOf(name: RunName): RunRepair | undefined {
     const header = this.spilledRuns.runNamed(name)?.header;
     if (header) return new RunRepair(this.options, name, header.chainBefore, header.lengthsFrom);
-    const at = this.restoredNames.indexOf(runFile(name));
-    if (at < 0) return undefined;
-    const previous = parseRunFileName(this.restoredNames[at - 1] ?? '');
-    return new RunRepair(this.options, name, previous ? Buffer.from(previous.chain, 'hex') : chainStart());
+    const names = this.restoredNames;
+    const number = names ? numberOfRun(names, name) : -1;
+    return names && number >= 0 ? new RunRepair(this.options, name, chainBefore(names, number)) : undefined;
   }
 
   private async repairIndex(damage: IdFileDamageError): Promise<void> {
@@ -295,7 +297,7 @@ export class IdStore {
     await result;
   }
 
-  private spillStoreOf(runs: IdRun[], indexes: IdIndex[]): SpilledRuns {
+  private spillStoreOf(runs: RunList, indexes: IdIndex[]): SpilledRuns {
     return new SpilledRuns(
       this.options.seed,
       runs,
@@ -372,8 +374,11 @@ export class IdStore {
   private async recordMissingChecksums(spilledRuns: SpilledRuns): Promise<void> {
     const { files, directory } = this.options;
     const recorded = new Set(await listIfExists(files, checksumsDirectory(directory)));
-    for (const run of spilledRuns.runs.filter(({ name }) => !recorded.has(checksumsFile(name))).reverse()) {
+    const { runs } = spilledRuns;
+    for (let number = runs.length - 1; number >= 0; number--) {
+      if (recorded.has(checksumsFile(runs.nameAt(number)))) continue;
       if (this.stopped || this.spilledRuns !== spilledRuns) return;
+      const run = runs.at(number)!;
       try {
         await run.recordChecksums();
       } catch (error) {
@@ -408,15 +413,14 @@ export class IdStore {
   /**
    * Removes unused indexes, and runs that no snapshot needs and whose rows are intact in the state's own runs. A run with
    * later rows stays, because it may be the last copy. The replay of the log replaces it.
-   * @param needed names of the snapshots' attachments
+   * @param needed says whether a snapshot needs the run with this file name
    */
-  async removeOrphans(needed: ReadonlySet<string>): Promise<void> {
+  async removeOrphans(needed: Pick<ReadonlySet<string>, 'has'>): Promise<void> {
     const { files, directory } = this.options;
-    const keptNames = new Set([...needed, ...this.attachments().map(({ name }) => name)]);
-    for (const { name } of this.spilledRuns.indexList) keptNames.add(indexFile(name));
+    const indexFiles = new Set(this.spilledRuns.indexList.map(({ name }) => indexFile(name)));
     for (const file of await files.list(directory)) {
-      if (keptNames.has(file)) continue;
       const run = parseRunFileName(file);
+      if (run ? this.spilledRuns.runs.has(run) || needed.has(file) : indexFiles.has(file)) continue;
       if (run ? await this.hasIntactRows(run) : parseIndexFileName(file)) await files.unlink(join(directory, file));
     }
     await removeUnusedChecksums(this.options);
@@ -424,11 +428,8 @@ export class IdStore {
 
   private async hasIntactRows({ first, count }: RunName): Promise<boolean> {
     if (first + count > this.spilledRuns.rows) return false;
-    const runs = this.spilledRuns.runs.filter(
-      ({ name }) => name.first < first + count && first < name.first + name.count,
-    );
     try {
-      for (const run of runs) await run.verify(() => undefined);
+      for (const run of this.spilledRuns.runs.between(first, first + count)) await run.verify(() => undefined);
       return true;
     } catch (error) {
       if (!(error instanceof IdFileDamageError)) throw error;
@@ -451,17 +452,6 @@ export class IdStore {
         events.error({ err: error, directory }, 'could not merge indexes of ids; will retry after the next run');
       })
       .finally(() => (this.runningWrite = undefined));
-  }
-
-  private async openNextRun(file: string, previous: IdRun | undefined): Promise<IdRun> {
-    const path = join(this.options.directory, file);
-    const name = parseRunFileName(file);
-    if (!name) throw newerRunFormatError(path);
-    const run = await IdRun.open(this.options, name);
-    const row = previous ? previous.name.first + previous.name.count : 0;
-    if (name.first === row && run.header.chainBefore.equals(previous?.header.chainAfter ?? chainStart())) return run;
-    await run.close();
-    throw new IdFileDamageError(path, 0, `it does not continue the rows before row ${row}`);
   }
 
   /** Writes all full runs. If a run cannot be written, its rows stay in memory and the write is retried later. */

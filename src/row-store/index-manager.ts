@@ -8,6 +8,7 @@ import { parseIndexFileName, indexFile } from './index-format';
 import { nextMerge } from './index-merge';
 import { writeIndex } from './index-writer';
 import { BLOCK_ROWS, IdFileDamageError, type RunName, undefinedIfDamaged } from './run-format';
+import type { RunList } from './run-list';
 import type { WrittenIndex, RunMaker } from './run-maker';
 import { indexOfAllRows, spansOf } from './run-spans';
 import type { RunFolder } from './run-writer';
@@ -33,15 +34,12 @@ export class IndexManager {
    * Opens the indexes for these runs, preferring the indexes that cover the most rows. Missing indexes are rebuilt from
    * the rows.
    */
-  async open(runs: readonly IdRun[]): Promise<IdIndex[]> {
+  async open(runs: RunList): Promise<IdIndex[]> {
     const indexes: FileIndex[] = [];
-    const runsByEnd = new Map(runs.map((run) => [endOf(run.name), run]));
-    const storedNames = await this.storedNames(runsByEnd);
+    const storedNames = await this.storedNames(runs);
     try {
-      for (const run of runs) {
-        const last = indexes.at(-1);
-        if (last && run.name.first < endOf(last.name)) continue;
-        const stored = await this.openLargestIndex(storedNames.get(run.name.first) ?? [], runsByEnd);
+      for (let run = runs.at(0); run; run = runs.between(endOf(indexes.at(-1)!.name), Infinity).next().value ?? undefined) {
+        const stored = await this.openLargestIndex(storedNames.get(run.name.first) ?? [], runs);
         indexes.push(stored ?? (await this.rebuild(run)));
         if (indexes.length > MAX_UNMERGED_INDEXES) await this.mergeOpened(indexes);
       }
@@ -56,7 +54,7 @@ export class IndexManager {
    * Builds the indexes in memory and verifies every run. For offline tools, which must not write to disk.
    * @param wanted the only ids that will be looked up, if they are known
    */
-  async openInMemory(runs: readonly IdRun[], wanted?: WantedIds): Promise<IdIndex[]> {
+  async openInMemory(runs: RunList, wanted?: WantedIds): Promise<IdIndex[]> {
     const indexes: IdIndex[] = [];
     for (const span of spansOf(runs)) {
       indexes.push(await (wanted ? wanted.indexOf(span) : indexOfAllRows(span, this.folder.seed)));
@@ -98,12 +96,11 @@ export class IndexManager {
     const index = spillStore.indexList.find(({ name }) => damage.file.endsWith(indexFile(name)));
     if (!index) return false;
     this.events.warn({ file: damage.file, err: damage }, 'an index of ids is damaged; rebuilding it');
-    const { first } = index.name;
-    const runs = spillStore.runs.filter(({ name }) => name.first >= first && endOf(name) <= endOf(index.name));
     const rebuiltIndexes: IdIndex[] = [];
-    for (const run of runs) rebuiltIndexes.push(await this.rebuild(run));
+    for (const run of spillStore.runs.between(index.name.first, endOf(index.name)))
+      rebuiltIndexes.push(await this.rebuild(run));
     await spillStore.replace([index], rebuiltIndexes);
-    if (runs.length > 1) await this.remove(index.name);
+    if (rebuiltIndexes.length > 1) await this.remove(index.name);
     return true;
   }
 
@@ -125,11 +122,11 @@ export class IndexManager {
   }
 
   /** Returns the names of the index files that belong to these runs, by their first row. */
-  private async storedNames(runsByEnd: ReadonlyMap<number, IdRun>): Promise<Map<number, RunName[]>> {
+  private async storedNames(runs: RunList): Promise<Map<number, RunName[]>> {
     const names = new Map<number, RunName[]>();
     for (const name of (await this.folder.files.list(this.folder.directory)).map(parseIndexFileName)) {
       // If the chain hashes are equal, then all rows up to the end of the run are identical.
-      if (name && runsByEnd.get(endOf(name))?.name.chain === name.chain)
+      if (name && runs.endingAt(endOf(name))?.name.chain === name.chain)
         names.set(name.first, [...(names.get(name.first) ?? []), name]);
     }
     return names;
@@ -137,11 +134,11 @@ export class IndexManager {
 
   private async openLargestIndex(
     candidates: RunName[],
-    runsByEnd: ReadonlyMap<number, IdRun>,
+    runs: RunList,
   ): Promise<FileIndex | undefined> {
     for (const name of candidates.sort((a, b) => b.count - a.count)) {
       const index = await FileIndex.open(this.folder, name);
-      if (index && (await isIndexOf(index, runsByEnd.get(endOf(name))!))) return index;
+      if (index && (await isIndexOf(index, runs.endingAt(endOf(name))!))) return index;
       await index?.close();
     }
     return undefined;

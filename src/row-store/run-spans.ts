@@ -2,6 +2,7 @@
 import { IdHashes } from './id-hashes';
 import { type IdIndex, indexInMemory } from './id-index';
 import { addUnitHashes, type IdRun } from './id-run';
+import type { RunList } from './run-list';
 
 /** Building the index of this many rows takes about 100 MB. */
 const SPAN_ROWS = 1 << 22;
@@ -9,20 +10,20 @@ const SPAN_ROWS = 1 << 22;
 /** Consecutive runs, which are read as if they were one. */
 export type RunSpan = Pick<IdRun, 'name' | 'verify'>;
 
-export function* spansOf(runs: readonly IdRun[]): Generator<RunSpan, void, undefined> {
-  let from = 0;
+export function* spansOf(runs: RunList): Generator<RunSpan, void, undefined> {
   let count = 0;
-  for (const [i, { name }] of runs.entries()) {
+  for (const name of runs.names()) {
     count += name.count;
-    if (count < SPAN_ROWS && i < runs.length - 1) continue;
-    const members = runs.slice(from, i + 1);
+    const end = name.first + name.count;
+    if (count < SPAN_ROWS && end < runs.rows) continue;
+    const first = end - count;
     yield {
-      name: { first: name.first + name.count - count, count, chain: name.chain, extras: 0 },
+      name: { first, count, chain: name.chain, extras: 0 },
       async verify(onUnit): Promise<void> {
-        for (const run of members) await run.verify(onUnit);
+        for (const run of runs.between(first, end)) await run.verify(onUnit);
       },
     };
-    [from, count] = [i + 1, 0];
+    count = 0;
   }
 }
 

@@ -1,12 +1,11 @@
-import { chainStart } from '../ledger/tables/row-chain';
 import type { SpilledRow, SpillStore } from '../ledger/tables/spill-store';
 import { invariant } from '../ledger/invariant';
-import { lastIndexWhere } from '../log/binary-search';
 import { EXTRAS_LENGTH_MASK, Row } from '../ledger/tables/transfer-row';
 import { IdHashes } from './id-hashes';
 import type { IdIndex } from './id-index';
 import type { IdRun } from './id-run';
 import { BLOCK_ROWS, IdFileDamageError, copyRowFromBlock, type RunName } from './run-format';
+import type { RunList } from './run-list';
 
 const ID_WORDS = 4;
 const NO_EXTRAS = new Uint8Array(0);
@@ -63,25 +62,24 @@ export class SpilledRuns implements SpillStore {
 
   constructor(
     seed: number,
-    readonly runs: IdRun[],
+    readonly runs: RunList,
     /** The indexes. Each index covers one or more whole runs, and together the indexes cover all rows. */
     private indexes: IdIndex[],
     /** Called when a synchronous read finds corruption. Returns the error to throw to the caller of that read. */
     private readonly onDamage: (error: IdFileDamageError) => Error = (error) => error,
     readonly onPrefetchMiss: () => void = () => undefined,
   ) {
-    assertContiguous(runs);
     assertContiguous(indexes);
-    invariant(endOf(indexes) === endOf(runs), 'The indexes of a spill store must cover all its rows.');
+    invariant(endOf(indexes) === runs.rows, 'The indexes of a spill store must cover all its rows.');
     this.hashes = new IdHashes(0, seed);
   }
 
   get rows(): number {
-    return endOf(this.runs);
+    return this.runs.rows;
   }
 
   get chain(): Buffer {
-    return this.runs.at(-1)?.header.chainAfter ?? chainStart();
+    return this.runs.chain;
   }
 
   get indexList(): readonly IdIndex[] {
@@ -95,8 +93,7 @@ export class SpilledRuns implements SpillStore {
 
   /** Returns the run that has this name, if it is part of the spill store. */
   runNamed(name: RunName): IdRun | undefined {
-    const run = name.first < this.rows ? this.runOf(name.first) : undefined;
-    return run?.name.first === name.first && run.name.chain === name.chain ? run : undefined;
+    return this.runs.runNamed(name);
   }
 
   append(run: IdRun, index: IdIndex): void {
@@ -169,7 +166,8 @@ export class SpilledRuns implements SpillStore {
   async close(): Promise<void> {
     this.isClosed = true;
     await Promise.all(this.pendingReads);
-    for (const file of [...this.runs, ...this.indexes]) await file.close();
+    await this.runs.close();
+    for (const index of this.indexes) await index.close();
   }
 
   private withDamageReporting<T>(read: () => T): T {
@@ -193,10 +191,10 @@ export class SpilledRuns implements SpillStore {
   }
 
   private loadBlockSync(row: number): RecentBlock {
-    const run = this.runOf(row);
     const number = Math.floor(row / BLOCK_ROWS);
-    const cached = this.recentBlocks.findLast((block) => block.run === run && block.number === number);
+    const cached = this.recentBlocks.findLast((block) => block.number === number);
     if (cached) return cached;
+    const run = this.runs.runOf(row);
     const block = { run, number, bytes: run.readBlockSync(row) };
     if (this.recentBlocks.push(block) > RECENT_BLOCKS) this.recentBlocks.shift();
     return block;
@@ -299,20 +297,11 @@ export class SpilledRuns implements SpillStore {
     const number = Math.floor(row / BLOCK_ROWS);
     let block = blocks.get(number);
     if (!block) {
-      const run = this.runOf(row);
+      const run = this.runs.runOf(row);
       block = run.readBlock(row).then((bytes) => ({ run, bytes }));
       blocks.set(number, block);
     }
     return block;
-  }
-
-  private runOf(row: number): IdRun {
-    const run = this.runs[lastIndexWhere(this.runs, ({ name }) => name.first <= row)];
-    invariant(
-      run !== undefined && row < this.rows,
-      `Row ${row} is not in the spill store, which has ${this.rows} rows.`,
-    );
-    return run;
   }
 }
 

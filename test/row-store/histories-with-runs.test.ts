@@ -49,7 +49,7 @@ async function agree(seed: number, batches: number): Promise<void> {
   expect(tiered.ids.spillStore.rows).toBeGreaterThan(64 * 10);
   // Check that the test really looked up and found rows that had been evicted from memory.
   expect(found).toBeGreaterThan(10);
-  expect(tiered.ids.spillStore.runs.some(({ name }) => name.extras > 0)).toBe(switchAt > 0);
+  expect(tiered.ids.spillStore.runs.names().some(({ extras }) => extras > 0)).toBe(switchAt > 0);
   await tiered.ids.stop();
   expect(tiered.files.openFiles).toBe(0);
 }
