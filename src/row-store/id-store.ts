@@ -539,7 +539,7 @@ class TableRows implements RunSource {
   unit(row: number): RunRows {
     const { rows, extras } = this.table;
     const from = (row & ((1 << rows.pageShift) - 1)) * TRANSFER_WORDS;
-    const words = this.capturedRows.page(row >>> rows.pageShift).subarray(from, from + CHAIN_ROWS * TRANSFER_WORDS);
+    const words = this.capturedRows.page(Math.floor(row / (1 << rows.pageShift))).subarray(from, from + CHAIN_ROWS * TRANSFER_WORDS);
     return { words, extras: extras.entriesOf(row, CHAIN_ROWS) };
   }
 }

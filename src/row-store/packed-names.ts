@@ -21,11 +21,6 @@ export class PackedNames {
     this.bytes = Buffer.alloc((expectedLength + INITIAL_NAMES) * PACKED_NAME_BYTES);
   }
 
-  /** The number after the last range. */
-  get end(): number {
-    return this.length === 0 ? 0 : this.endAt(this.length - 1);
-  }
-
   at(number: number): RunName {
     const at = this.positionOf(number);
     return {

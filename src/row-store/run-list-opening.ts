@@ -1,5 +1,6 @@
 /** Checks the runs of a snapshot as far as a start can afford. The scrub and the first read of a run find any other damage. */
 import { join } from 'node:path';
+import { FIRST_NUMBER } from '../ledger/tables/first-number';
 import { listIfExists } from '../platform/files';
 import type { Attachment } from '../raft/snapshot';
 import { IdRun } from './id-run';
@@ -34,7 +35,7 @@ export async function openRunList(
   withRepair: <T>(read: () => Promise<T>) => Promise<T>,
 ): Promise<RunList> {
   if (names.length === 0) return new RunList(folder, names);
-  const gap = names.firstAt(0) === 0 ? names.firstGap() : 0;
+  const gap = names.firstAt(0) === FIRST_NUMBER ? names.firstGap() : 0;
   if (gap >= 0) throw discontinuityError(folder, names, gap);
   const listed = new Set(await listIfExists(folder.files, folder.directory));
   let lengthsFrom: number | undefined;
@@ -57,7 +58,7 @@ async function checkRun(folder: RunFolder, names: PackedNames, number: number): 
 }
 
 function discontinuityError({ directory }: RunFolder, names: PackedNames, number: number): IdFileDamageError {
-  const row = number === 0 ? 0 : names.endAt(number - 1);
+  const row = number === 0 ? FIRST_NUMBER : names.endAt(number - 1);
   const path = join(directory, runFile(names.at(number)));
   return new IdFileDamageError(path, 0, `it does not continue the rows before row ${row}`);
 }

@@ -1,4 +1,5 @@
 import { invariant } from '../ledger/invariant';
+import { FIRST_NUMBER } from '../ledger/tables/first-number';
 import { chainStart } from '../ledger/tables/row-chain';
 import { IdRun } from './id-run';
 import { PackedNames } from './packed-names';
@@ -31,7 +32,7 @@ export class RunList implements Iterable<IdRun> {
 
   /** The number of the row after the last run. */
   get rows(): number {
-    return this.packed.end;
+    return this.length === 0 ? FIRST_NUMBER : this.packed.endAt(this.length - 1);
   }
 
   /** The hash of all rows. */

@@ -1,4 +1,5 @@
 import type { SpilledRow, SpillStore } from '../ledger/tables/spill-store';
+import { FIRST_NUMBER } from '../ledger/tables/first-number';
 import { invariant } from '../ledger/invariant';
 import { EXTRAS_LENGTH_MASK, Row } from '../ledger/tables/transfer-row';
 import { IdHashes } from './id-hashes';
@@ -305,7 +306,7 @@ export class SpilledRuns implements SpillStore {
   }
 }
 
-function assertContiguous(parts: readonly { readonly name: RunName }[], first = 0): void {
+function assertContiguous(parts: readonly { readonly name: RunName }[], first = FIRST_NUMBER): void {
   let next = first;
   for (const { name } of parts) {
     invariant(name.first === next, `A run or an index begins with row ${name.first} instead of row ${next}.`);
@@ -315,7 +316,7 @@ function assertContiguous(parts: readonly { readonly name: RunName }[], first = 
 
 function endOf(parts: readonly { readonly name: RunName }[]): number {
   const last = parts.at(-1)?.name;
-  return last ? last.first + last.count : 0;
+  return last ? last.first + last.count : FIRST_NUMBER;
 }
 
 function hasId(row: Uint32Array, ids: Uint32Array, at: number): boolean {
