@@ -63,6 +63,11 @@ export class IdRun {
     }
   }
 
+  /** Returns a run whose header is known, without any I/O. Its first read finds out whether the file is damaged. */
+  static unopened(folder: RunFolder, name: RunName, header: RunHeader): IdRun {
+    return new IdRun(folder, name, header, cachedFile(folder.files, join(folder.directory, runFile(name))));
+  }
+
   /** Reads and verifies the block that holds a row. */
   async readBlock(row: number): Promise<Buffer> {
     return this.readBlockWith(row, this.checksums ?? (await this.loadChecksums()));

@@ -35,28 +35,32 @@ export function idScrubPasses(
     }
   }
   async function findMissing(pace: Pace): Promise<void> {
-    const expected = [...runFiles(spillStore), ...indexFiles(spillStore)];
-    if (expected.length === 0) return;
+    const { runs } = spillStore();
+    if (runs.length === 0) return;
+    // A file that is written during the listing may not be in it. Its check then finds it intact.
     const present = new Set(await listIfExists(files, directory));
-    for (const file of expected) if (!present.has(file.name)) await check(file, pace);
-    await pace(expected.length * LISTING_BYTES);
+    for (const list of [runFiles, indexFiles])
+      for (const file of list(spillStore)) if (!present.has(file.name)) await check(file, pace);
+    await pace((runs.length + indexFiles(spillStore).length) * LISTING_BYTES);
   }
-  const passOver =
-    (list: typeof runFiles): ScrubPass =>
-    (pace) =>
-      list(spillStore)
-        .sort((a, b) => a.firstRow - b.firstRow)
-        .map((file) => checkAt(file.firstRow, () => check(file, pace)));
+  const passOver = (list: (store: typeof spillStore) => Iterable<IdFile>): ScrubPass =>
+    function* (pace) {
+      for (const file of list(spillStore)) yield checkAt(file.firstRow, () => check(file, pace));
+    };
   return [(pace) => [() => findMissing(pace)], passOver(runFiles), passOver(indexFiles)];
 }
 
-function runFiles(spillStore: () => SpilledRuns): IdFile[] {
-  return spillStore().runs.map((run): IdFile => ({
-    name: runFile(run.name),
-    firstRow: run.name.first,
-    verify: (file) => run.scrub(file),
-    isInUse: () => spillStore().runNamed(run.name) !== undefined,
-  }));
+/** Yields the runs that exist when the iteration begins, so that a pass ends although runs are added. */
+function* runFiles(spillStore: () => SpilledRuns): Generator<IdFile, void, undefined> {
+  const { runs } = spillStore();
+  for (const name of runs.names().take(runs.length)) {
+    yield {
+      name: runFile(name),
+      firstRow: name.first,
+      verify: (file) => spillStore().runNamed(name)!.scrub(file),
+      isInUse: () => spillStore().runs.has(name),
+    };
+  }
 }
 
 function indexFiles(spillStore: () => SpilledRuns): IdFile[] {
@@ -67,5 +71,6 @@ function indexFiles(spillStore: () => SpilledRuns): IdFile[] {
       firstRow: index.name.first,
       verify: (file) => index.verify(file),
       isInUse: () => spillStore().indexList.includes(index),
-    }));
+    }))
+    .sort((a, b) => a.firstRow - b.firstRow);
 }

@@ -17,13 +17,7 @@ import { IdRun } from './id-run';
 import { idScrubPasses } from './id-scrub';
 import { parseIndexFileName, indexFile } from './index-format';
 import { IndexManager } from './index-manager';
-import {
-  IdFileDamageError,
-  runBytes,
-  runFile,
-  parseRunFileName,
-  type RunName,
-} from './run-format';
+import { IdFileDamageError, runBytes, runFile, parseRunFileName, type RunName } from './run-format';
 import { PackedNames } from './packed-names';
 import { chainBefore, numberOfRun, RunList } from './run-list';
 import { openRunList, packRunNames } from './run-list-opening';
@@ -111,8 +105,7 @@ export class IdStore {
   private constructor(private readonly options: IdStoreOptions) {
     this.repairs = options.repairs ?? new FileRepairs(options.events);
     this.receiver = new RunReceiver(options.files, options.directory, {
-      isIntact: (name) =>
-        this.spilledRuns.runs.has(name) && !this.repairs.has(join(options.directory, runFile(name))),
+      isIntact: (name) => this.spilledRuns.runs.has(name) && !this.repairs.has(join(options.directory, runFile(name))),
       onDamage: (error) => this.startRepair(error),
     });
     this.maker = options.maker?.(options) ?? new InThreadRunMaker(options);
@@ -539,7 +532,9 @@ class TableRows implements RunSource {
   unit(row: number): RunRows {
     const { rows, extras } = this.table;
     const from = (row & ((1 << rows.pageShift) - 1)) * TRANSFER_WORDS;
-    const words = this.capturedRows.page(Math.floor(row / (1 << rows.pageShift))).subarray(from, from + CHAIN_ROWS * TRANSFER_WORDS);
+    const words = this.capturedRows
+      .page(Math.floor(row / (1 << rows.pageShift)))
+      .subarray(from, from + CHAIN_ROWS * TRANSFER_WORDS);
     return { words, extras: extras.entriesOf(row, CHAIN_ROWS) };
   }
 }

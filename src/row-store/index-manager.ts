@@ -38,7 +38,11 @@ export class IndexManager {
     const indexes: FileIndex[] = [];
     const storedNames = await this.storedNames(runs);
     try {
-      for (let run = runs.at(0); run; run = runs.between(endOf(indexes.at(-1)!.name), Infinity).next().value ?? undefined) {
+      for (
+        let run = runs.at(0);
+        run;
+        run = runs.between(endOf(indexes.at(-1)!.name), Infinity).next().value ?? undefined
+      ) {
         const stored = await this.openLargestIndex(storedNames.get(run.name.first) ?? [], runs);
         indexes.push(stored ?? (await this.rebuild(run)));
         if (indexes.length > MAX_UNMERGED_INDEXES) await this.mergeOpened(indexes);
@@ -132,10 +136,7 @@ export class IndexManager {
     return names;
   }
 
-  private async openLargestIndex(
-    candidates: RunName[],
-    runs: RunList,
-  ): Promise<FileIndex | undefined> {
+  private async openLargestIndex(candidates: RunName[], runs: RunList): Promise<FileIndex | undefined> {
     for (const name of candidates.sort((a, b) => b.count - a.count)) {
       const index = await FileIndex.open(this.folder, name);
       if (index && (await isIndexOf(index, runs.endingAt(endOf(name))!))) return index;

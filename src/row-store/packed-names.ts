@@ -87,7 +87,8 @@ export class PackedNames {
   }
 
   private positionOf(number: number): number {
-    if (!(number >= 0 && number < this.length)) throw new RangeError(`There is no name ${number} among ${this.length}.`);
+    if (!(number >= 0 && number < this.length))
+      throw new RangeError(`There is no name ${number} among ${this.length}.`);
     return number * PACKED_NAME_BYTES;
   }
 
