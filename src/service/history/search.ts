@@ -100,11 +100,16 @@ function matchesText({ id, group, labels = {} }: PastTransfer, text: string): bo
   return id.startsWith(text) || contains(group ?? id) || hasLabel;
 }
 
-/** Keeps the transfers of the best matches: an exact id first, then the shortest ids. */
+/**
+ * Keeps the transfers of the best matches: an exact id first, then the shortest ids. Captures, voids and refunds inherit
+ * labels, so they come last and cannot displace the order that they belong to.
+ */
 function bestMatches(transfers: readonly PastTransfer[], text: string): PastTransfer[] {
   const keyOf = ({ group, id }: PastTransfer): string => group ?? id;
-  const rank = (transfer: PastTransfer): number =>
-    transfer.id === text || transfer.group === text ? 0 : keyOf(transfer).length;
+  const rank = (transfer: PastTransfer): number => {
+    if (transfer.id === text || transfer.group === text) return 0;
+    return keyOf(transfer).length + (transfer.kind === 'plain' || transfer.kind === 'pending' ? 0 : NAME_MAX_BYTES);
+  };
   const sorted = [...transfers].sort((a, b) => rank(a) - rank(b));
   const keptKeys = new Set([...new Set(sorted.map(keyOf))].slice(0, MAX_MATCHES));
   return sorted.filter((transfer) => keptKeys.has(keyOf(transfer)));
