@@ -6,6 +6,8 @@ import type { LogBoundary } from '../log/log-store';
 import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
 import { FIRST_GROUP } from '../node/data/data-directory';
 import { IDS_DIRECTORY } from '../row-store/id-store';
+import { plainView } from '../row-store/plain-view';
+import { parseRunFileName, type RunName } from '../row-store/run-format';
 import { StartupError } from '../platform/startup-error';
 import { snapshotBytes, type BackedUpEntries, type BackupHeader, type BackupSource } from '../raft/backup';
 import { type Configuration, decodeConfiguration, EMPTY_CONFIGURATION } from '../raft/core';
@@ -126,18 +128,19 @@ export class DirectorySource implements BackupSource {
     if (!this.latestSnapshot) return;
     yield* this.readFileChunks(this.latestSnapshot.path);
     for (const { name } of this.header.snapshot?.attachments ?? [])
-      yield* this.readFileChunks(join(this.folder, IDS_DIRECTORY, name));
+      yield* this.readFileChunks(join(this.folder, IDS_DIRECTORY, name), parseRunFileName(name));
   }
 
-  private async *readFileChunks(path: string): AsyncGenerator<Buffer, void, undefined> {
-    const file = await this.files.open(path, 'read');
+  private async *readFileChunks(path: string, run?: RunName): AsyncGenerator<Buffer, void, undefined> {
+    const stored = await this.files.open(path, 'read');
     try {
+      const file = run ? await plainView(stored, run) : stored;
       for (let at = 0, size = await file.size(); at < size; at += PART_BYTES) {
         const piece = Buffer.allocUnsafe(Math.min(PART_BYTES, size - at));
         yield piece.subarray(0, await file.read(piece, at));
       }
     } finally {
-      await file.close();
+      await stored.close();
     }
   }
 

@@ -2,7 +2,7 @@ import { type FileSystem, isUnreadable, type ReadableFile, undefinedIfMissing, r
 
 const SECTOR_BYTES = 512;
 /** Zeros would look like space that was never written. No format has a valid block that consists of this byte. */
-const FILLER = 0xa5;
+export const FILLER = 0xa5;
 
 /**
  * Reads what is left of a damaged file. An unreadable sector reads as filler bytes, so the checksums of the file's format

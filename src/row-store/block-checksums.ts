@@ -68,6 +68,10 @@ export class BlockChecksums {
     return checksums.ifSealedFor(name);
   }
 
+  get byteLength(): number {
+    return this.bytes.length;
+  }
+
   ofRows(first: number): number {
     return this.bytes.readUInt32LE(this.positionOf(first));
   }
@@ -84,8 +88,11 @@ export class BlockChecksums {
     this.bytes.writeUInt32LE(checksum, this.positionOf(first) + 4);
   }
 
-  /** Writes the file. On a full disk, it is left to the scrub, because the run can provide the checksums again. */
-  async save(folder: Folder, name: RunName): Promise<void> {
+  /**
+   * Writes the file. On a full disk, it resolves to false and leaves that to the scrub, because the run can provide the
+   * checksums again.
+   */
+  async save(folder: Folder, name: RunName): Promise<boolean> {
     const { files, directory } = folder;
     const path = pathOf(folder, name);
     this.bytes.writeUInt32LE(this.seal(name), this.bytes.length - CRC_BYTES);
@@ -94,9 +101,11 @@ export class BlockChecksums {
       await unlinkIfExists(files, path);
       await withFile(files, path, 'create', (file) => file.write([this.bytes], 0));
     } catch (error) {
+      if (isDiskFull(error)) return false;
       // If the file exists again, another reader of the run is writing the same bytes.
-      if (!isDiskFull(error) && errorCode(error) !== 'EEXIST') throw error;
+      if (errorCode(error) !== 'EEXIST') throw error;
     }
+    return true;
   }
 
   private positionOf(first: number): number {

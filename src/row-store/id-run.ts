@@ -3,8 +3,14 @@ import { type ReadableFile, readBytes } from '../platform/files';
 import { CHAIN_ROWS } from '../ledger/tables/row-chain';
 import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 import { BlockChecksums } from './block-checksums';
-import { cachedFile, readIdFileSync } from './cached-file';
+import { cachedFile, readIdFileSync, withIdFile } from './cached-file';
+import { beginsCompressed } from './compressed-format';
+import { CompressedRun } from './compressed-run';
+import { bytesAt, perform, performSync, type ReadSync } from './file-reads';
 import { IdHashes } from './id-hashes';
+import { KnownChecksums } from './known-checksums';
+import { isCompressed, plainView } from './plain-view';
+import { RunCache } from './run-cache';
 import {
   blockInRead,
   checkedHeader,
@@ -36,27 +42,31 @@ import type { RunFolder } from './run-writer';
 
 /**
  * Reads one run, which is an immutable file of transfer rows and their extras (variable-length fields). Rows are
- * addressed by their number in the table. A block is returned only if it has its recorded checksums. If they were not
- * recorded, the first read verifies the whole run.
+ * addressed by their number in the table. A block of a plain run is returned only if it has its recorded checksums. If
+ * they were not recorded, the first read verifies the whole run. A compressed run has such checksums in its own table.
+ *
+ * The compression or a repair can replace the file with the other form at any time. A read that fails is therefore
+ * repeated once, with the form that the file has then.
  */
 export class IdRun {
-  private checksums: BlockChecksums | undefined;
-  private loading: Promise<BlockChecksums> | undefined;
-  /** Why the whole run could not be verified. Until the file is opened again, reads need not repeat the attempt. */
-  private failure: IdFileDamageError | undefined;
+  private readonly checksums: KnownChecksums;
+  /** The form in which the file was last seen. */
+  private form: CompressedRun | 'plain' | undefined;
 
   private constructor(
     private readonly folder: RunFolder,
     readonly name: RunName,
     readonly header: RunHeader,
     private readonly file: ReadableFile,
-  ) {}
+  ) {
+    this.checksums = new KnownChecksums(folder, name);
+  }
 
   /** Opens a run and checks only its header and length. Rejects with IdFileDamageError or FileSystemError. */
   static async open(folder: RunFolder, name: RunName): Promise<IdRun> {
     const file = cachedFile(folder.files, join(folder.directory, runFile(name)));
     try {
-      return new IdRun(folder, name, await checkedHeader(file, name), file);
+      return new IdRun(folder, name, (await checkedHeader(file, name)).header, file);
     } catch (error) {
       await file.close();
       throw error;
@@ -69,22 +79,23 @@ export class IdRun {
   }
 
   /** Reads and verifies the block that holds a row. */
-  async readBlock(row: number): Promise<Buffer> {
-    return this.readBlockWith(row, this.checksums ?? (await this.loadChecksums()));
+  readBlock(row: number): Promise<Buffer> {
+    return this.readBlockWith(row, () => this.loadChecksums());
   }
 
   /** Returns the hashes of the ids in a row's block, which is intact but need not belong to this run. */
   async sampleHashes(row: number): Promise<IdHashes> {
     const hashes = new IdHashes(BLOCK_ROWS, this.folder.seed);
-    addUnitHashes(hashes, wordsOfBlock(await this.readBlockWith(row, this.checksums)));
+    addUnitHashes(hashes, wordsOfBlock(await this.readBlockWith(row, () => this.checksums.inMemory)));
     return hashes;
   }
 
   readBlockSync(row: number): Buffer {
-    const readBuffer = Buffer.alloc(BLOCK_BYTES);
-    const block = readBuffer.subarray(0, this.readIntoSync(readBuffer, blockPosition(row - this.name.first)));
-    checkRows(this.file.path, this.name, row - (row % BLOCK_ROWS), block, this.loadChecksumsSync());
-    return block;
+    return this.inEitherFormSync((run) => {
+      if (run) return this.checkedBlock(row, performSync(run.block(this.blockOf(row)), this.readSync));
+      const block = performSync(bytesAt(blockPosition(row - this.name.first), BLOCK_BYTES), this.readSync);
+      return this.checkedBlock(row, block, this.loadChecksumsSync());
+    });
   }
 
   /**
@@ -99,14 +110,22 @@ export class IdRun {
   }
 
   /** Reads and verifies the concatenated extras of a block's rows. */
-  async readExtras(location: ExtrasLocation): Promise<Buffer> {
-    return readExtras(this.file, location, this.checksums ?? (await this.loadChecksums()));
+  readExtras(location: ExtrasLocation): Promise<Buffer> {
+    const { file } = this;
+    return this.inEitherForm(async (run) =>
+      run
+        ? checkExtras(file.path, location, await perform(run.extras(this.blockOf(location.first)), file))
+        : readExtras(file, location, await this.loadChecksums()),
+    );
   }
 
   readExtrasSync(location: ExtrasLocation): Buffer {
-    const readBuffer = Buffer.alloc(location.bytes + EXTRAS_CRC_BYTES);
-    const stored = readBuffer.subarray(0, this.readIntoSync(readBuffer, location.position));
-    return checkExtras(this.file.path, location, stored, this.loadChecksumsSync());
+    const { path } = this.file;
+    return this.inEitherFormSync((run) => {
+      if (run) return checkExtras(path, location, performSync(run.extras(this.blockOf(location.first)), this.readSync));
+      const stored = performSync(bytesAt(location.position, location.bytes + EXTRAS_CRC_BYTES), this.readSync);
+      return checkExtras(path, location, stored, this.loadChecksumsSync());
+    });
   }
 
   /**
@@ -125,16 +144,22 @@ export class IdRun {
     const hashes = new IdHashes(this.name.count, seed);
     const known = await this.recordChecksums();
     const readBuffer = readBufferFor(this.name);
-    for (let from = 0; from < this.name.count; from += ROWS_PER_READ) {
-      const filled = readBuffer.subarray(0, await this.file.read(readBuffer, blockPosition(from)));
-      for (const words of this.unitsIn(filled, from, known)) addUnitHashes(hashes, words);
-    }
+    await withIdFile(this.folder.files, this.file.path, async (stored) => {
+      const file = await plainView(stored, this.name);
+      for (let from = 0; from < this.name.count; from += ROWS_PER_READ) {
+        const filled = readBuffer.subarray(0, await file.read(readBuffer, blockPosition(from)));
+        for (const words of this.unitsIn(filled, from, known)) addUnitHashes(hashes, words);
+      }
+    });
     return hashes;
   }
 
   /** Verifies the whole run against the hash in its name, and passes its rows to `onUnit` as `verifyRun` does. */
   async verify(onUnit: OnUnit): Promise<void> {
-    this.checksums = await verifyRun(this.file, this.name, { onUnit });
+    await withIdFile(this.folder.files, this.file.path, async (file) => {
+      const found = await verifyRun(file, this.name, { onUnit });
+      if (!(await isCompressed(file))) await this.checksums.adopt(found);
+    });
   }
 
   /**
@@ -143,17 +168,17 @@ export class IdRun {
    */
   async scrub(file: ReadableFile): Promise<void> {
     const stored = await BlockChecksums.read(this.folder, this.name);
-    const found = await verifyRun(file, this.name, { known: stored ?? this.checksums });
-    if (!stored) await found.save(this.folder, this.name);
+    const found = await verifyRun(file, this.name, { known: stored ?? this.checksums.inMemory });
+    if (!stored) await this.checksums.record(found);
   }
 
   /** Makes sure that the file with the run's checksums exists. */
   async recordChecksums(): Promise<BlockChecksums> {
     const stored = await BlockChecksums.read(this.folder, this.name);
     if (stored) return stored;
-    const checksums = this.checksums ?? (await this.loadChecksums());
-    await checksums.save(this.folder, this.name);
-    return checksums;
+    const found = await this.loadChecksums();
+    await this.checksums.record(found);
+    return found;
   }
 
   /**
@@ -162,65 +187,94 @@ export class IdRun {
   *scanSync(): Generator<Uint32Array, void, undefined> {
     const readBuffer = readBufferFor(this.name);
     for (let from = 0; from < this.name.count; from += ROWS_PER_READ) {
-      const filled = readBuffer.subarray(0, this.readIntoSync(readBuffer, blockPosition(from)));
-      yield* this.unitsIn(filled, from, this.loadChecksumsSync());
+      const into = readBuffer.subarray(0, blockPosition(this.name.count) - blockPosition(from));
+      yield* this.inEitherFormSync((run) => {
+        const reads = run && CompressedRun.forRanges(this.file.path, this.name).readPlain(into, blockPosition(from));
+        const length = reads ? performSync(reads, this.readSync) : this.readSync(into, blockPosition(from));
+        return this.unitsIn(into.subarray(0, length), from, run ? undefined : this.loadChecksumsSync());
+      });
     }
   }
 
-  /** The next read opens the path again, which may then be a repaired file. */
+  /** The next read opens the path again, which may then be a repaired or compressed file. */
   async close(): Promise<void> {
     await this.file.close();
-    this.failure = this.loading = undefined;
+    this.form = undefined;
+    this.checksums.forgetFailure();
   }
 
-  private async readBlockWith(row: number, known: BlockChecksums | undefined): Promise<Buffer> {
-    const block = await readBytes(this.file, blockPosition(row - this.name.first), BLOCK_BYTES);
+  private readBlockWith(
+    row: number,
+    plainChecksums: () => Promise<BlockChecksums> | BlockChecksums | undefined,
+  ): Promise<Buffer> {
+    return this.inEitherForm(async (run) => {
+      if (run) return this.checkedBlock(row, await perform(run.block(this.blockOf(row)), this.file));
+      const known = await plainChecksums();
+      return this.checkedBlock(
+        row,
+        await readBytes(this.file, blockPosition(row - this.name.first), BLOCK_BYTES),
+        known,
+      );
+    });
+  }
+
+  private checkedBlock(row: number, block: Buffer, known?: BlockChecksums): Buffer {
     checkRows(this.file.path, this.name, row - (row % BLOCK_ROWS), block, known);
     return block;
   }
 
-  private *unitsIn(filled: Buffer, from: number, known: BlockChecksums): Generator<Uint32Array, void, undefined> {
-    const { name } = this;
-    for (let rowInRun = from; rowInRun < Math.min(name.count, from + ROWS_PER_READ); rowInRun += BLOCK_ROWS) {
-      const block = blockInRead(filled, rowInRun);
-      checkRows(this.file.path, name, name.first + rowInRun, block, known);
-      yield wordsOfBlock(block);
-    }
+  private blockOf(row: number): number {
+    return Math.floor((row - this.name.first) / BLOCK_ROWS);
   }
 
-  private loadChecksums(): Promise<BlockChecksums> {
-    const load = async (): Promise<BlockChecksums> => {
-      const stored = await BlockChecksums.read(this.folder, this.name);
-      if (!stored && this.failure) throw this.failure;
-      return (this.checksums = stored ?? (await verifyRun(this.file, this.name)));
-    };
-    const loading: Promise<BlockChecksums> = (this.loading ??= load().catch((error: unknown) => {
-      if (this.loading === loading) {
-        this.loading = undefined;
-        if (error instanceof IdFileDamageError) this.failure = error;
-      }
-      throw error;
-    }));
-    return loading;
+  private unitsIn(filled: Buffer, from: number, known: BlockChecksums | undefined): Uint32Array[] {
+    const units: Uint32Array[] = [];
+    for (let rowInRun = from; rowInRun < Math.min(this.name.count, from + ROWS_PER_READ); rowInRun += BLOCK_ROWS)
+      units.push(wordsOfBlock(this.checkedBlock(this.name.first + rowInRun, blockInRead(filled, rowInRun), known)));
+    return units;
+  }
+
+  /** @param read gets undefined for the plain form */
+  private async inEitherForm<T>(read: (run: CompressedRun | undefined) => Promise<T>, mayRepeat = true): Promise<T> {
+    try {
+      const form = (this.form ??= this.formOf(await isCompressed(this.file)));
+      return await read(form === 'plain' ? undefined : form);
+    } catch (error) {
+      if (!mayRepeat || !(error instanceof IdFileDamageError)) throw error;
+    }
+    await this.file.close();
+    this.form = undefined;
+    return this.inEitherForm(read, false);
+  }
+
+  private inEitherFormSync<T>(read: (run: CompressedRun | undefined) => T, mayRepeat = true): T {
+    try {
+      const form = (this.form ??= this.formOf(beginsCompressed(performSync(bytesAt(0, 4), this.readSync))));
+      return read(form === 'plain' ? undefined : form);
+    } catch (error) {
+      if (!mayRepeat || !(error instanceof IdFileDamageError)) throw error;
+    }
+    this.form = undefined;
+    return this.inEitherFormSync(read, false);
+  }
+
+  private formOf(compressed: boolean): CompressedRun | 'plain' {
+    if (!compressed) return 'plain';
+    return CompressedRun.forSingleBlocks(this.file.path, this.name, RunCache.of(this.folder.files).section<Buffer>());
+  }
+
+  private loadChecksums(): Promise<BlockChecksums> | BlockChecksums {
+    const verify = (): Promise<BlockChecksums> =>
+      withIdFile(this.folder.files, this.file.path, (file) => verifyRun(file, this.name));
+    return this.checksums.inMemory ?? this.checksums.load(verify);
   }
 
   private loadChecksumsSync(): BlockChecksums {
-    this.checksums ??= BlockChecksums.readSync(this.folder, this.name);
-    if (this.checksums) return this.checksums;
-    if (this.failure) throw this.failure;
-    try {
-      return (this.checksums = verifyRunSync(this.file.path, this.name, this.header, (into, position) =>
-        this.readIntoSync(into, position),
-      ));
-    } catch (error) {
-      if (error instanceof IdFileDamageError) this.failure = error;
-      throw error;
-    }
+    return this.checksums.loadSync(() => verifyRunSync(this.file.path, this.name, this.header, this.readSync));
   }
 
-  private readIntoSync(block: Buffer, position: number): number {
-    return readIdFileSync(this.folder.files, this.file.path, block, position);
-  }
+  private readonly readSync: ReadSync = (into, position) =>
+    readIdFileSync(this.folder.files, this.file.path, into, position);
 }
 
 export function addUnitHashes(hashes: IdHashes, unit: Uint32Array): void {

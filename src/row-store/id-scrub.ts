@@ -1,22 +1,27 @@
 import { join } from 'node:path';
 import { checkAt, type Pace, pacedFile, type ScrubPass } from '../log/repair/scrub';
-import { listIfExists, type ReadableFile } from '../platform/files';
+import { type FileSystem, listIfExists } from '../platform/files';
+import { withIdFile } from './cached-file';
+import type { IdRun } from './id-run';
+import { isCompressed } from './plain-view';
 import type { SpilledRuns } from './spilled-runs';
 import { FileIndex } from './id-index';
 import { indexFile } from './index-format';
-import { asIdFileDamage, IdFileDamageError, runFile } from './run-format';
+import { asIdFileDamage, IdFileDamageError, runBytes, runFile, type RunName } from './run-format';
 import type { RunFolder } from './run-writer';
 
 interface IdFile {
   readonly name: string;
   readonly firstRow: number;
-  readonly verify: (file: ReadableFile) => Promise<void>;
+  readonly verify: (files: FileSystem, path: string, pace: Pace) => Promise<void>;
   /** A merge or a snapshot may have replaced the file since the pass began. */
   readonly isInUse: () => boolean;
 }
 
 /** The cost of listing one file, as a number of bytes read. */
 const LISTING_BYTES = 512;
+/** An upper bound for the size of the indexes. */
+const INDEX_BYTES_PER_ROW = 20;
 
 /** The scrub's passes over runs and indexes. Reading them all can take days, so a short pass looks for missing files. */
 export function idScrubPasses(
@@ -27,7 +32,7 @@ export function idScrubPasses(
   async function check({ name, verify, isInUse }: IdFile, pace: Pace): Promise<void> {
     const path = join(directory, name);
     try {
-      if (isInUse()) await verify(pacedFile(files, path, pace));
+      if (isInUse()) await verify(files, path, pace);
     } catch (error) {
       const damage = asIdFileDamage(error, path, 0);
       if (!(damage instanceof IdFileDamageError)) throw error;
@@ -47,7 +52,29 @@ export function idScrubPasses(
     function* (pace) {
       for (const file of list(spillStore)) yield checkAt(file.firstRow, () => check(file, pace));
     };
-  return [(pace) => [() => findMissing(pace)], passOver(runFiles), passOver(indexFiles)];
+  const totalOfRuns = (bytesOf: (name: RunName) => number) => (): number =>
+    spillStore()
+      .runs.names()
+      .reduce((sum, name) => sum + bytesOf(name), 0);
+  return [
+    (pace) => [() => findMissing(pace)],
+    Object.assign(passOver(runFiles), { bytes: totalOfRuns(runBytes) }),
+    Object.assign(passOver(indexFiles), { bytes: totalOfRuns(({ count }) => count * INDEX_BYTES_PER_ROW) }),
+  ];
+}
+
+/** A run counts with its plain size in both forms, because the size of the pass must follow from the names. */
+async function scrubRun(run: IdRun, files: FileSystem, path: string, pace: Pace): Promise<void> {
+  const size = await withIdFile(files, path, (file) => file.size());
+  const wasCompressed = await withIdFile(files, path, isCompressed);
+  const weight = runBytes(run.name) / Math.max(1, size);
+  try {
+    await run.scrub(pacedFile(files, path, (bytes) => pace(Math.round(bytes * weight))));
+  } catch (error) {
+    // A file that has replaced the run since the first read was verified when it was written.
+    if (!(error instanceof IdFileDamageError) || (await withIdFile(files, path, isCompressed)) === wasCompressed)
+      throw error;
+  }
 }
 
 /** Yields the runs that exist when the iteration begins, so that a pass ends although runs are added. */
@@ -57,7 +84,7 @@ function* runFiles(spillStore: () => SpilledRuns): Generator<IdFile, void, undef
     yield {
       name: runFile(name),
       firstRow: name.first,
-      verify: (file) => spillStore().runNamed(name)!.scrub(file),
+      verify: (...source) => scrubRun(spillStore().runNamed(name)!, ...source),
       isInUse: () => spillStore().runs.has(name),
     };
   }
@@ -69,7 +96,7 @@ function indexFiles(spillStore: () => SpilledRuns): IdFile[] {
     .map((index): IdFile => ({
       name: indexFile(index.name),
       firstRow: index.name.first,
-      verify: (file) => index.verify(file),
+      verify: (...source) => index.verify(pacedFile(...source)),
       isInUse: () => spillStore().indexList.includes(index),
     }))
     .sort((a, b) => a.firstRow - b.firstRow);

@@ -7,7 +7,6 @@ import { CHAIN_ROWS } from '../ledger/tables/row-chain';
 import type { SpilledRow } from '../ledger/tables/spill-store';
 import { type CapturedRows } from '../ledger/containers/paged-rows';
 import { type TransferTable } from '../ledger/tables/transfer-table';
-import type { EventLog } from '../platform/environment';
 import type { ThreadHasher } from '../platform/thread-hasher';
 import { type Attachment, SnapshotError } from '../raft/snapshot';
 import { checksumsDirectory, checksumsFile, removeUnusedChecksums } from './block-checksums';
@@ -23,6 +22,7 @@ import { chainBefore, numberOfRun, RunList } from './run-list';
 import { openRunList, packRunNames } from './run-list-opening';
 import { type RunMaker, InThreadRunMaker } from './run-maker';
 import { type RunCopies, runsOnDisk } from './run-copies';
+import { type CompressionOptions, RunCompression } from './run-compression';
 import { RunReceiver } from './run-receiver';
 import { RunRepair } from './run-repair';
 import { TEMPORARY_SUFFIX, type RunFolder, type RunRows, type RunSource } from './run-writer';
@@ -53,8 +53,7 @@ const MAX_REPAIRS_PER_READ = 4;
 /** The tests set this environment variable to 1, so that a missed prefetch fails them instead of only being slow. */
 const STRICT_PREFETCH_VARIABLE = 'LEDGER_TEST_STRICT_PREFETCH';
 
-export interface IdStoreOptions extends RunFolder {
-  readonly events: EventLog;
+export interface IdStoreOptions extends CompressionOptions {
   /** The repairs of the group. `stop` ends them. */
   readonly repairs?: FileRepairs | undefined;
   /** The peers and the archive, from which damaged runs are repaired. */
@@ -101,11 +100,18 @@ export class IdStore {
   private readonly plan: RunPlan;
   /** Sends run files to peers, and receives run files from peers. */
   readonly receiver: RunReceiver;
+  /** Does nothing unless its `tick` is called. */
+  readonly compression: RunCompression;
 
   private constructor(private readonly options: IdStoreOptions) {
     this.repairs = options.repairs ?? new FileRepairs(options.events);
     this.receiver = new RunReceiver(options.files, options.directory, {
       isIntact: (name) => this.spilledRuns.runs.has(name) && !this.repairs.has(join(options.directory, runFile(name))),
+      onDamage: (error) => this.startRepair(error),
+    });
+    this.compression = new RunCompression(options, {
+      runFrom: (row) => (this.mayUseNewFormats && this.mayMerge ? this.spilledRuns.runs.nameFrom(row) : undefined),
+      onReplaced: (name) => this.spilledRuns.runNamed(name)?.close(),
       onDamage: (error) => this.startRepair(error),
     });
     this.maker = options.maker?.(options) ?? new InThreadRunMaker(options);
@@ -192,6 +198,7 @@ export class IdStore {
       : this.indexes.open(runs));
     this.spilledRuns = this.spillStoreOf(runs, indexes);
     this.plan.begin(this.spilledRuns.rows);
+    this.compression.reconsiderFrom(0);
   }
 
   /**
@@ -255,6 +262,7 @@ export class IdStore {
       );
       // The next read then opens the new file.
       await this.spilledRuns.runNamed(name)?.close();
+      this.compression.reconsiderFrom(name.first);
     });
   }
 
@@ -396,7 +404,7 @@ export class IdStore {
 
   async stop(): Promise<void> {
     this.stopped = true;
-    await this.repairs.stop();
+    await Promise.all([this.repairs.stop(), this.compression.stop()]);
     await this.idle();
     await this.recordingChecksums;
     await this.maker.close();

@@ -3,6 +3,9 @@ import { CHAIN_ROWS, extendChain } from '../ledger/tables/row-chain';
 import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 import { type ReadableFile, readBytes } from '../platform/files';
 import { BlockChecksums } from './block-checksums';
+import { beginsCompressed, BLOCKS_PER_PAGE, COMPRESSED_HEADER_BYTES } from './compressed-format';
+import { compressedHeader, CompressedRun } from './compressed-run';
+import { perform, performSync, ReadAhead, type Reads, type ReadSync } from './file-reads';
 import {
   BLOCK_BYTES,
   BLOCK_ROWS,
@@ -25,7 +28,7 @@ import type { RunRows } from './run-writer';
 
 const NO_BYTES = new Uint8Array(0);
 /** Number of blocks that are read at once. */
-const BLOCKS_PER_READ = 64;
+const BLOCKS_PER_READ = BLOCKS_PER_PAGE;
 export const ROWS_PER_READ = BLOCKS_PER_READ * BLOCK_ROWS;
 
 export type RunBytes = Pick<ReadableFile, 'path' | 'read'>;
@@ -39,9 +42,6 @@ export interface ExtrasLocation {
   readonly position: number;
   readonly bytes: number;
 }
-
-/** Work that yields a buffer to fill from a position of the file, and is resumed with the number of bytes read. */
-type Reads<T> = Generator<readonly [into: Buffer, position: number], T, number>;
 
 /**
  * Verifies the block that begins with row `first`.
@@ -93,15 +93,24 @@ export function wordsOfBlock({ buffer, byteOffset }: Buffer): Uint32Array {
   return new Uint32Array(buffer, byteOffset, BLOCK_ROWS * TRANSFER_WORDS);
 }
 
-export async function checkedHeader(file: ReadableFile, name: RunName): Promise<RunHeader> {
-  const header = decodeRunHeader(file.path, await readBytes(file, 0, RUN_HEADER_BYTES), name);
-  const [size, expected] = [await file.size(), runBytes(name)];
-  if (size === expected) return header;
+/** Checks the header and the length of a run in either form. */
+export async function checkedHeader(
+  file: ReadableFile,
+  name: RunName,
+): Promise<{ readonly header: RunHeader; readonly isCompressed: boolean }> {
+  const start = await readBytes(file, 0, COMPRESSED_HEADER_BYTES);
+  const isCompressed = beginsCompressed(start);
+  const { plainHeader, fileBytes: expected } = isCompressed
+    ? compressedHeader(file.path, name, start)
+    : { plainHeader: start.subarray(0, RUN_HEADER_BYTES), fileBytes: runBytes(name) };
+  const header = decodeRunHeader(file.path, plainHeader, name);
+  const size = await file.size();
+  if (size === expected) return { header, isCompressed };
   throw new IdFileDamageError(file.path, Math.min(size, expected), `it has ${size} bytes, not ${expected}`);
 }
 
 /**
- * Verifies a whole run, and returns the checksums of its blocks.
+ * Verifies a whole run in either form, and returns the checksums of its blocks.
  * @param known the blocks are compared with these checksums. Without them, the rows must have the hash in the run's name.
  * @param onUnit called with the words of CHAIN_ROWS rows at a time; the words are valid only until the next call
  */
@@ -110,23 +119,20 @@ export async function verifyRun(
   name: RunName,
   { known, onUnit }: { readonly known?: BlockChecksums | undefined; readonly onUnit?: OnUnit } = {},
 ): Promise<BlockChecksums> {
-  const reads = checkAllBlocks(file.path, name, await checkedHeader(file, name), known, onUnit);
-  let step = reads.next();
-  while (!step.done) step = reads.next(await file.read(...step.value));
-  return step.value;
+  const { header, isCompressed } = await checkedHeader(file, name);
+  const reads = checkAllBlocks(file.path, name, header, known, onUnit);
+  if (!isCompressed) return perform(reads, file);
+  const run = CompressedRun.forRanges(file.path, name);
+  await perform(run.checkTable(), file);
+  if (!known || onUnit) return perform(reads, { read: (into, at) => perform(run.readPlain(into, at), file) });
+  // The frames had the run's hash when they were written, so they only need to be unchanged.
+  await perform(run.checkFrames(), file);
+  return known;
 }
 
-/** Like `verifyRun` without known checksums. */
-export function verifyRunSync(
-  path: string,
-  name: RunName,
-  header: RunHeader,
-  read: (into: Buffer, position: number) => number,
-): BlockChecksums {
-  const reads = checkAllBlocks(path, name, header);
-  let step = reads.next();
-  while (!step.done) step = reads.next(read(...step.value));
-  return step.value;
+/** Like `verifyRun` for the plain form without known checksums. */
+export function verifyRunSync(path: string, name: RunName, header: RunHeader, read: ReadSync): BlockChecksums {
+  return performSync(checkAllBlocks(path, name, header), read);
 }
 
 function* checkAllBlocks(
@@ -138,6 +144,7 @@ function* checkAllBlocks(
 ): Reads<BlockChecksums> {
   const found = new BlockChecksums(name);
   const readBuffer = readBufferFor(name);
+  const allExtras = new ReadAhead(runBytes(name));
   let filled = readBuffer;
   let chain: Buffer = header.chainBefore;
   let extrasOffset = 0;
@@ -156,8 +163,8 @@ function* checkAllBlocks(
           'its extras do not follow those of the previous rows',
         );
       const location = { first, position: extrasPosition(name) + extrasOffset, bytes };
-      const stored = Buffer.allocUnsafe(bytes + EXTRAS_CRC_BYTES);
-      extras = checkExtras(path, location, stored.subarray(0, yield [stored, location.position]), known);
+      const stored = yield* allExtras.bytesAt(location.position, bytes + EXTRAS_CRC_BYTES);
+      extras = checkExtras(path, location, stored, known);
       found.setExtras(first, stored.readUInt32LE(bytes));
       extrasOffset += stored.length;
     }

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { type FileSystem, listIfExists } from '../platform/files';
-import { readSalvaged } from '../platform/salvaged-file';
+import { readSalvagedRun } from './plain-view';
 import { parseRunFileName, runFile, type RunName } from './run-format';
 
 /** A place that may have runs: this node's disk, a peer or the archive. Its bytes are not verified. */
@@ -9,7 +9,7 @@ export interface RunCopies {
   readonly place: string;
   /** The runs that contain a row. They can begin elsewhere than this node's, if another version has written them. */
   runsWith(row: number): Promise<readonly RunName[]>;
-  /** Reads at least `length` bytes, or as many as the place has. */
+  /** Reads at least `length` bytes of the plain form, or as many as the place has. */
   read(name: RunName, position: number, length: number): Promise<Buffer>;
 }
 
@@ -28,7 +28,8 @@ export function runsOnDisk(files: FileSystem, directory: string): RunCopies {
     },
     async read(name, position, length) {
       const path = join(directory, runFile(name));
-      return readSalvaged(files, (await files.exists(path)) ? path : path + QUARANTINE_SUFFIX, position, length);
+      const found = (await files.exists(path)) ? path : path + QUARANTINE_SUFFIX;
+      return readSalvagedRun(files, found, name, position, length);
     },
   };
 }

@@ -44,6 +44,11 @@ export class RunList implements Iterable<IdRun> {
     return this.packed.at(number);
   }
 
+  /** Returns the first run that ends after `row`. */
+  nameFrom(row: number): RunName | undefined {
+    return this.length > 0 && row < this.rows ? this.nameAt(Math.max(0, this.packed.find(row))) : undefined;
+  }
+
   names(): Generator<RunName, void, undefined> {
     return this.packed.values();
   }

@@ -4,6 +4,7 @@ import { IncomingSnapshot } from '../raft/snapshot/incoming-snapshot';
 import { asSnapshotError, throwAsSnapshotError } from '../raft/snapshot/snapshot-error';
 import { type Attachment, type AttachmentStore, SnapshotError } from '../raft/snapshot';
 import { BlockChecksums } from './block-checksums';
+import { plainView } from './plain-view';
 import { verifyRun } from './run-checks';
 import { asIdFileDamage, IdFileDamageError, runBytes, parseRunFileName, type RunName } from './run-format';
 
@@ -56,10 +57,13 @@ export class RunReceiver implements AttachmentStore {
   }
 
   async read(name: string, position: number, length: number, into?: Buffer): Promise<Buffer> {
-    if (!parseRunFileName(name)) throw new SnapshotError('MISSING', `There is no attachment ${name}.`);
-    const read = (file: RandomAccessFile): Promise<Buffer> =>
-      readBytes(file, position, length, into ?? Buffer.allocUnsafe(length));
-    return withFile(this.files, this.pathOf(name), 'read', read).catch(throwAsSnapshotError);
+    const run = parseRunFileName(name);
+    if (!run) throw new SnapshotError('MISSING', `There is no attachment ${name}.`);
+    const read = async (file: RandomAccessFile): Promise<Buffer> =>
+      readBytes(await plainView(file, run), position, length, into ?? Buffer.allocUnsafe(length));
+    return withFile(this.files, this.pathOf(name), 'read', read).catch((error: unknown) => {
+      throw error instanceof IdFileDamageError ? damagedAttachmentError(error) : asSnapshotError(error);
+    });
   }
 
   check(name: string): Promise<void> {

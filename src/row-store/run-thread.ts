@@ -3,6 +3,7 @@ import { MessageChannel, Worker } from 'node:worker_threads';
 import { CHAIN_ROWS } from '../ledger/tables/row-chain';
 import { TRANSFER_WORDS } from '../ledger/tables/transfer-row';
 import { ThreadHasher } from '../platform/thread-hasher';
+import { compressInThread } from './compression-thread';
 import { IdFilter } from './id-filter';
 import type { FileIndex } from './id-index';
 import type { WrittenIndex, RunMaker } from './run-maker';
@@ -56,7 +57,10 @@ export class RunThread implements RunMaker {
   ) {}
 
   /** The options with which a node opens its IdStore. */
-  static readonly defaultStoreOptions = { maker: (data: RunThreadData): RunMaker => new RunThread(data) };
+  static readonly defaultStoreOptions = {
+    maker: (data: RunThreadData): RunMaker => new RunThread(data),
+    compressor: compressInThread,
+  };
 
   write(source: RunSource): Promise<WrittenIndex> {
     const { first, count, chainBefore, lengthsFrom } = source;

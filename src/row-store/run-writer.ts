@@ -24,7 +24,7 @@ const EXTRAS_BYTES_PER_WRITE = 512 * 1024;
 /**
  * A growing file is synced after this many bytes. Syncing a large file only at the end would delay the log's own syncs.
  */
-const SYNC_EVERY_BYTES = 8 * 1024 * 1024;
+export const SYNC_EVERY_BYTES = 8 * 1024 * 1024;
 export const TEMPORARY_SUFFIX = '.tmp';
 
 export interface RunSource {

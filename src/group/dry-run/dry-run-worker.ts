@@ -1,9 +1,8 @@
 /** The worker side of a dry run: receives a copy of the state and runs requests against it. */
-import { existsSync, readlinkSync } from 'node:fs';
-import { constants, setPriority } from 'node:os';
 import { parentPort, type MessagePort, receiveMessageOnPort } from 'node:worker_threads';
 import { NodeError } from '../../errors/node-error';
 import { errorText } from '../../platform/error-text';
+import { lowerPriority } from '../../platform/tuning/thread-priority';
 import { invariant } from '../../ledger/invariant';
 import { SnapshotReader } from '../../ledger/snapshot/snapshot-reader';
 import { bufferOf } from '../../platform/values';
@@ -148,14 +147,4 @@ function toNodeError(error: unknown): NodeError {
   if (/array buffer allocation failed/i.test(text))
     return dryRunTooLargeError('The dry run could not allocate more memory.');
   return new NodeError('DRY_RUN_ENDED', `The dry run has ended: ${text}. Nothing was done.`);
-}
-
-/**
- * Lowers this thread's priority, so that consensus gets the CPU first on a busy machine. Only Linux has per-thread
- * priorities.
- */
-function lowerPriority(): void {
-  const threadSelfPath = '/proc/thread-self';
-  if (process.platform !== 'linux' || !existsSync(threadSelfPath)) return;
-  setPriority(Number(readlinkSync(threadSelfPath).split('/').at(-1)), constants.priority.PRIORITY_BELOW_NORMAL);
 }

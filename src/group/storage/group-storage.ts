@@ -35,7 +35,10 @@ export interface GroupStorageOptions extends GroupRecoveryOptions {
   readonly rules?: Rules | undefined;
   /** Options of the id store. Tests use smaller runs. Tests on a simulated disk also use no worker thread. */
   readonly ids?:
-    | Pick<IdStoreOptions, 'runRows' | 'keptRows' | 'runExtras' | 'keptExtras' | 'maker' | 'isPrefetchStrict'>
+    | Pick<
+        IdStoreOptions,
+        'runRows' | 'keptRows' | 'runExtras' | 'keptExtras' | 'maker' | 'compressor' | 'isPrefetchStrict'
+      >
     | undefined;
   /** Schedules the retries of repairs. */
   readonly after?: ScheduleOnce | undefined;

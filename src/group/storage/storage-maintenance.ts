@@ -9,6 +9,7 @@ import type { EventLog, Scheduler } from '../../platform/environment';
 import type { Snapshotter } from '../../raft/replica/snapshotter';
 import type { UnreadLog } from '../../raft/replica/unread-log';
 import type { SnapshotStore } from '../../raft/snapshot';
+import { COMPRESSION_INTERVAL_MS, type RunCompression } from '../../row-store/run-compression';
 
 interface StorageMaintenanceOptions {
   readonly log: SegmentedLog;
@@ -29,13 +30,15 @@ interface StorageMaintenanceOptions {
   readonly scrubProgress?: { readonly file: ScrubProgressFile; readonly now: () => number };
   /** Replaces `scheduler` for the scrub. */
   readonly scrubScheduler?: Pick<Scheduler, 'every'> | undefined;
+  /** It has its own scheduler, because it must not slow down while the group is quiescent. */
+  readonly compression?: { readonly runs: RunCompression; readonly scheduler: Pick<Scheduler, 'every'> } | undefined;
   readonly events: EventLog;
   /** Creates the reserve file, which is deleted to free space when the node starts on a full disk. */
   readonly ensureReserveFile?: () => Promise<void>;
   readonly space?: Pick<FreeSpaceMonitor, 'hasSpaceFor'>;
 }
 
-/** Interval between scrub steps. A step reads up to 1 MiB, so the scrub reads at most 2 MiB per second. */
+/** Interval between scrub steps. A step reads up to 1 MiB, so the scrub normally reads at most 2 MiB per second. */
 const SCRUB_INTERVAL_MS = 500;
 const SNAPSHOT_RETRY_INTERVAL_MS = 1_000;
 const RETENTION_INTERVAL_MS = 5_000;
@@ -43,7 +46,7 @@ const RESERVE_FILE_INTERVAL_MS = 1_000;
 const DIRECTORY_CHECK_INTERVAL_MS = 1_000;
 
 /**
- * Periodic storage maintenance: scrubbing, age-based retention, summaries of segments, creating the reserve file, and
+ * Periodic storage maintenance: scrubbing, compressing runs, age-based retention, summaries of segments, creating the reserve file, and
  * retrying snapshots that failed on a full disk.
  */
 export class StorageMaintenance {
@@ -89,6 +92,14 @@ export class StorageMaintenance {
       scheduler.every(RESERVE_FILE_INTERVAL_MS, () => this.createReserveFile()),
       scheduler.every(DIRECTORY_CHECK_INTERVAL_MS, () => this.options.log.checkFileStillExists()),
     ];
+    const { compression, appliedIndex, space } = this.options;
+    if (!compression) return;
+    let lastIndex = appliedIndex();
+    const compress = (): void => {
+      compression.runs.tick(appliedIndex() !== lastIndex, space);
+      lastIndex = appliedIndex();
+    };
+    this.timerCancellers.push(compression.scheduler.every(COMPRESSION_INTERVAL_MS, compress));
   }
 
   /** Stops maintenance, and resolves when the current work has finished. */

@@ -12,7 +12,11 @@ export interface ScrubCheck {
 }
 
 /** Yields one check for each file of a kind, in the order of their positions. */
-export type ScrubPass = (pace: Pace) => Iterable<ScrubCheck>;
+export interface ScrubPass {
+  (pace: Pace): Iterable<ScrubCheck>;
+  /** For files that grow without limit: the bytes that a pass will report. It then ends within LONGEST_PASS_TICKS. */
+  readonly bytes?: () => number;
+}
 
 export function checkAt(position: number, check: () => Promise<void>): ScrubCheck {
   return Object.assign(check, { position });
@@ -43,6 +47,10 @@ const MIN_READ_BYTES = 16 << 10;
 const MAX_SKIPPED_TICKS = 9;
 /** The pause after a pass grows with its length. At two ticks a second, it lasts from 30 seconds to an hour. */
 const PAUSE_TICKS = { min: 60, perStep: 20, max: 7_200 };
+/** At two ticks a second, these are 14 days. */
+export const LONGEST_PASS_TICKS = 14 * 86_400 * 2;
+/** A pass that the disk has held up catches up by at most this many ticks at once. */
+const MAX_SAVED_TICKS = 20;
 /** Progress is saved after this many steps, and otherwise after this many ticks if it has changed. */
 const SAVE_AFTER = { steps: 16, ticks: 600 };
 /** A file's checksums can only be verified from its start, so the part that was read before a restart is read faster. */
@@ -53,11 +61,15 @@ interface PassState extends PassProgress {
   running: Promise<void> | undefined;
   resume: (() => void) | undefined;
   dueAtTick: number;
+  /** What the pass may read for each tick besides its turns, however busy the disk is. */
+  bytesPerTick: number;
+  allowance: number;
 }
 
 /**
  * Regularly reads all stored files, so that damage is found while other nodes still have good copies. Each tick reads
  * about 1 MiB, so the caller controls the speed. The kinds of file alternate, so a long log does not delay the others.
+ * A pass that knows its size reads more if it would otherwise take too long.
  */
 export class Scrub {
   /** Number of completed passes, and number of read steps so far. */
@@ -82,6 +94,8 @@ export class Scrub {
       running: undefined,
       resume: undefined,
       dueAtTick: 0,
+      bytesPerTick: 0,
+      allowance: 0,
       completedAt,
     }));
     this.states = [...this.kinds];
@@ -101,6 +115,7 @@ export class Scrub {
     const isSaveDue =
       this.steps - this.saved.steps >= SAVE_AFTER.steps || this.ticks - this.saved.ticks >= SAVE_AFTER.ticks;
     if (isSaveDue && !this.stopped) this.saving ??= this.save().finally(() => (this.saving = undefined));
+    for (const state of this.kinds) grantAllowance(state);
     if (this.stopped || (this.options.busy() && this.skippedTicks < MAX_SKIPPED_TICKS)) {
       this.skippedTicks += 1;
       return;
@@ -153,6 +168,7 @@ export class Scrub {
   private async run(state: PassState): Promise<void> {
     const resumed = state.current;
     let [readBytes, steps, fileBytes, hasFailed] = [0, 0, 0, resumed?.hasFailed ?? false];
+    state.bytesPerTick = (state.pass.bytes?.() ?? 0) / LONGEST_PASS_TICKS;
     const pace: Pace = async (bytes) => {
       const { current } = state;
       fileBytes += bytes;
@@ -160,6 +176,7 @@ export class Scrub {
       if (current && !isReread) current.bytes = Math.max(current.bytes, fileBytes);
       readBytes += Math.max(bytes, MIN_READ_BYTES) / (isReread ? REREAD_SPEEDUP : 1);
       for (; readBytes >= SCRUB_STEP_BYTES && !this.stopped; readBytes -= SCRUB_STEP_BYTES) {
+        if (takeAllowance(state)) continue;
         await new Promise<void>((resolve) => (state.resume = resolve));
         steps += 1;
         this.steps += 1;
@@ -187,6 +204,21 @@ export class Scrub {
     state.dueAtTick = this.ticks + pauseTicks;
     this.passes += 1;
   }
+}
+
+function grantAllowance(state: PassState): void {
+  const { running, bytesPerTick, resume } = state;
+  if (!running) return;
+  state.allowance = Math.min(state.allowance + bytesPerTick, SCRUB_STEP_BYTES + MAX_SAVED_TICKS * bytesPerTick);
+  if (!resume || !takeAllowance(state)) return;
+  state.resume = undefined;
+  resume();
+}
+
+function takeAllowance(state: PassState): boolean {
+  if (state.allowance < SCRUB_STEP_BYTES) return false;
+  state.allowance -= SCRUB_STEP_BYTES;
+  return true;
 }
 
 /**
