@@ -23,17 +23,23 @@ export function cachedFile(files: FileSystem, path: string): ReadableFile {
  * Opens a file for the duration of `use`, so that it reads the same file even if the path is replaced. Rejects with
  * IdFileDamageError if the file is missing or unreadable.
  */
-export function withIdFile<T>(files: FileSystem, path: string, use: (file: ReadableFile) => Promise<T>): Promise<T> {
-  const asDamage = (position: number) => (error: unknown) => Promise.reject(asIdFileDamage(error, path, position));
-  return files.open(path, 'read').then(async (file) => {
-    try {
-      const read = (into: Buffer, position: number): Promise<number> =>
-        file.read(into, position).catch(asDamage(position));
-      return await use({ path, read, size: () => file.size(), close: () => Promise.resolve() });
-    } finally {
-      await file.close();
-    }
-  }, asDamage(0));
+export async function withIdFile<T>(
+  files: FileSystem,
+  path: string,
+  use: (file: ReadableFile) => Promise<T>,
+): Promise<T> {
+  const failAt =
+    (position: number) =>
+    (error: unknown): never => {
+      throw asIdFileDamage(error, path, position);
+    };
+  const file = await files.open(path, 'read').catch(failAt(0));
+  try {
+    const read = (into: Buffer, position: number): Promise<number> => file.read(into, position).catch(failAt(position));
+    return await use({ path, read, size: () => file.size(), close: () => Promise.resolve() });
+  } finally {
+    await file.close();
+  }
 }
 
 /** Reads synchronously, without the cache. Throws IdFileDamageError if the file is missing or unreadable. */
