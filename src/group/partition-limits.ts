@@ -43,9 +43,29 @@ export const OFFSET_LIMIT: PartitionLimit = {
   advice: NEW_CLUSTER_ADVICE,
 };
 
-export const PARTITION_LIMITS: readonly PartitionLimit[] = [
-  // Row numbers have 32 bits.
-  { code: 1, size: 'rows', unit: 'rows', full: 4e9, exhausted: 4e9, final: 4.2e9, advice: NEW_CLUSTER_ADVICE },
+/** Before WIDE_NUMBERS_VERSION, a member may run a release whose row numbers have 32 bits. */
+const NARROW_ROW_LIMIT: PartitionLimit = {
+  code: 1,
+  size: 'rows',
+  unit: 'rows',
+  full: 4e9,
+  exhausted: 4e9,
+  final: 4.2e9,
+  advice: `Rules version ${WIDE_NUMBERS_VERSION} raises this limit. Upgrade every node, and remove --max-rules-version; see docs/upgrading.md.`,
+};
+
+/** Row numbers have 48 bits. */
+const WIDE_ROW_LIMIT: PartitionLimit = {
+  code: 7,
+  size: 'rows',
+  unit: 'rows',
+  full: 250e12,
+  exhausted: 250e12,
+  final: 270e12,
+  advice: NEW_CLUSTER_ADVICE,
+};
+
+const OTHER_LIMITS: readonly PartitionLimit[] = [
   // References into the arena address 32 GiB.
   {
     code: 2,
@@ -66,11 +86,11 @@ export const PARTITION_LIMITS: readonly PartitionLimit[] = [
     final: 8.3e6,
     advice: 'Post or void holds that are no longer needed.',
   },
-  // The state hash computes row numbers as signed 32-bit integers.
+  // The state hash and the indexes number the rows in memory with 31 bits.
   {
     code: 4,
     size: 'tableRows',
-    unit: 'accounts, holds or limits in memory',
+    unit: 'accounts, holds, limits or transfers in memory',
     full: 2e9,
     exhausted: 2.1e9,
     final: 2.12e9,
@@ -81,7 +101,14 @@ export const PARTITION_LIMITS: readonly PartitionLimit[] = [
   { code: 6, size: 'runs', unit: 'files of rows', full: 4e5, exhausted: 4e5, final: 4.4e5, advice: NEW_CLUSTER_ADVICE },
 ];
 
-interface SizedPartition {
+/** The limits of all rules versions. */
+export const PARTITION_LIMITS: readonly PartitionLimit[] = [NARROW_ROW_LIMIT, WIDE_ROW_LIMIT, ...OTHER_LIMITS];
+
+export function limitsUnder(rulesVersion: number): readonly PartitionLimit[] {
+  return [rulesVersion < WIDE_NUMBERS_VERSION ? NARROW_ROW_LIMIT : WIDE_ROW_LIMIT, ...OTHER_LIMITS];
+}
+
+export interface SizedPartition {
   readonly sizes: PartitionSizes;
   readonly rulesVersion: number;
 }
@@ -90,7 +117,7 @@ interface SizedPartition {
 export function reachedLimit(partitions: readonly SizedPartition[]): ReachedLimit | undefined {
   for (const level of ['final', 'exhausted', 'full'] as const) {
     for (const { sizes, rulesVersion } of partitions) {
-      const limit = PARTITION_LIMITS.find((one) => sizes[one.size] >= one[level]);
+      const limit = limitsUnder(rulesVersion).find((one) => sizes[one.size] >= one[level]);
       if (!limit) continue;
       // Under older rules, a member may run a release that does not understand the notice of a reserve.
       const isFinal = level === 'final' || (level === 'exhausted' && rulesVersion < WIDE_NUMBERS_VERSION);

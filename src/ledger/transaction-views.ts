@@ -1,4 +1,5 @@
 /** Finds the transfers of a transaction by its id. */
+import { highWord, joinWords, lowWord } from './codecs/words';
 import { formatId, type TransferId } from './commands/identifiers';
 import { ResultCode } from './commands/result-codes';
 import { SETTLES_LABEL } from './commands/settlement-ids';
@@ -35,13 +36,18 @@ export interface StoredTransaction<Transfer> {
 
 const MEMBER_BYTES = 8;
 
-/** Encodes a TRANSACTION_MEMBER note: u32 row, u16 index, u16 size. */
+/** Encodes a TRANSACTION_MEMBER note: u32 row, u16 index, u16 size, and the u16 upper bits of the row unless they are zero. */
 export function encodeMember(row: number, index: number, size: number): Buffer {
-  const bytes = Buffer.alloc(MEMBER_BYTES);
-  bytes.writeUInt32LE(row, 0);
+  const bytes = Buffer.alloc(MEMBER_BYTES + (highWord(row) === 0 ? 0 : 2));
+  bytes.writeUInt32LE(lowWord(row), 0);
   bytes.writeUInt16LE(index, 4);
   bytes.writeUInt16LE(size, 6);
+  if (bytes.length > MEMBER_BYTES) bytes.writeUInt16LE(highWord(row), MEMBER_BYTES);
   return bytes;
+}
+
+export function rowOfMember(note: Buffer): number {
+  return joinWords(note.readUInt32LE(0), note.length > MEMBER_BYTES ? note.readUInt16LE(MEMBER_BYTES) : 0);
 }
 
 /** Returns the id of the cross-partition transaction that the transfer in `row` belongs to, if there is one. */
@@ -104,7 +110,7 @@ export function membersOf(
   const key = idFieldsOf(id);
   const memberNotes = notes.findAll(NoteKind.TRANSACTION_MEMBER, key.id.words);
   if (memberNotes[0] !== undefined) {
-    const members = memberNotes.map((bytes) => ({ index: bytes.readUInt16LE(4), transfer: bytes.readUInt32LE(0) }));
+    const members = memberNotes.map((bytes) => ({ index: bytes.readUInt16LE(4), transfer: rowOfMember(bytes) }));
     return { size: memberNotes[0].readUInt16LE(6), members: members.sort((a, b) => a.index - b.index) };
   }
   const row = transactions.find(key.source, key.id);

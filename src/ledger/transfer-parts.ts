@@ -47,7 +47,7 @@ interface Search {
   /** Row of the newest part that was visited. */
   readonly newest: number;
   readonly limit: number;
-  readonly posts: Uint32Array;
+  readonly posts: Float64Array;
 }
 
 /**
@@ -64,11 +64,11 @@ export class PostFinder {
   /** Returns the rows of each hold's posts in log order, limited to the oldest `limit` posts of all the holds. */
   oldest(holds: readonly number[], limit: number): ReadonlyMap<number, readonly number[]> {
     const found = holds.map((hold) => [hold, [...this.oldestOfHold(hold, limit)]] as const);
-    const end = Uint32Array.from(found.flatMap(([, rows]) => rows)).sort()[limit] ?? Infinity;
+    const end = Float64Array.from(found.flatMap(([, rows]) => rows)).sort()[limit] ?? Infinity;
     return new Map(found.map(([hold, rows]) => [hold, rows.filter((row) => row < end)]));
   }
 
-  private oldestOfHold(hold: number, limit: number): Uint32Array {
+  private oldestOfHold(hold: number, limit: number): Float64Array {
     const { transfers } = this.tables;
     const remembered = this.searches.get(hold);
     const earlier = remembered?.limit === limit ? remembered : undefined;
@@ -77,7 +77,7 @@ export class PostFinder {
     let visited = 0;
     for (let row = newest; row > (earlier?.newest ?? -1); row = previousPart(transfers, row), visited++)
       if (transfers.moved(row) > 0n) added.push(row);
-    const posts = Uint32Array.from([...(earlier?.posts ?? []), ...added.slice(-limit).reverse()].slice(0, limit));
+    const posts = Float64Array.from([...(earlier?.posts ?? []), ...added.slice(-limit).reverse()].slice(0, limit));
     if (earlier || visited >= MIN_REMEMBERED_PARTS) this.remember(hold, { newest, limit, posts });
     return posts;
   }

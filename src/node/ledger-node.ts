@@ -810,7 +810,7 @@ export class LedgerNode {
     return [
       ...(space ? [diskRoom(space.full ? 0 : space.freeBytes - reserveBytesFor(this.config.segmentBytes))] : []),
       ...this.memory.uses.map(memoryRoom),
-      ...this.heldPartitions().flatMap(({ id, machine }) => partitionRooms(id, machine.sizes)),
+      ...this.heldPartitions().flatMap(({ id, machine }) => partitionRooms(id, machine)),
     ];
   }
 

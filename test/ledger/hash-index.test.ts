@@ -6,7 +6,7 @@ function numbersWithHash(index: HashIndex, hash: number): number[] {
   const mask = slots.length / 2 - 1;
   const found: number[] = [];
   for (let slot = hash & mask; slots[slot * 2 + 1] !== 0; slot = (slot + 1) & mask) {
-    if (slots[slot * 2] === hash) found.push((slots[slot * 2 + 1] as number) >>> 0);
+    if (slots[slot * 2] === hash) found.push(index.baseOf(hash) + ((slots[slot * 2 + 1] as number) >>> 0));
   }
   return found;
 }
@@ -80,9 +80,9 @@ describe('the hash index', () => {
     expect(segmentsOf(index) * 32_768).toBeLessThan(8 * live);
   });
 
-  test('forgets numbers above 2^31, too', () => {
+  test.each([2 ** 31 - 5_000, 2 ** 32 - 55_000, 2 ** 48 - 70_000])('forgets numbers from %d on, too', (first) => {
     const index = new HashIndex();
-    const first = 2 ** 31 - 5_000;
+    index.forget(first - 1);
     for (let n = first; n < first + 60_000; n++) {
       index.insert(hashWords(n, 0, 0, 0, 1), n);
       if (n - first > 10_000) index.forget(n - 10_000);
@@ -92,6 +92,17 @@ describe('the hash index', () => {
       if (!numbersWithHash(index, hashWords(n, 0, 0, 0, 1)).includes(n)) lost++;
     expect(lost).toBe(0);
     expect(numbersWithHash(index, hashWords(first, 0, 0, 0, 1))).toEqual([]);
+  });
+
+  test('a number that was forgotten long ago is not taken for a later one', () => {
+    const index = new HashIndex();
+    index.insert(5, 7);
+    index.forget(2 ** 32);
+    index.insert(6, 2 ** 32 + 7);
+    expect([numbersWithHash(index, 5), index.find(6, () => true)]).toEqual([[], 2 ** 32 + 7]);
+    index.remove(6, 2 ** 32 + 7);
+    expect(index.find(6, () => true)).toBe(0);
+    expect(() => index.insert(6, 2 ** 33)).toThrow('less than 2^32 apart');
   });
 
   test('holds numbers up to 2^32 - 1', () => {

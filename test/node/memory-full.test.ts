@@ -99,7 +99,7 @@ test('payments, and later refunds, are refused before a partition on another nod
   await client.openAccounts([{ name: 'vault', ledger: 'CHF', minBalance: null }]);
   const payment = { debitAccount: 'vault', creditAccount: 'kiosk', amount: '1', ledger: 'CHF' };
   await client.transfer({ ...payment, id: 'earlier' });
-  growOtherNode({ rows: 4_000_000_000 });
+  growOtherNode({ rows: 250e12 });
   await eventually('the notice', () => portOf(nodes.node('a')).ledger.memoryShortage()?.isExhausted);
 
   expect(await client.transfer(payment)).toMatchObject({

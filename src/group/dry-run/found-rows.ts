@@ -7,7 +7,7 @@ import { TRANSFER_WORDS } from '../../ledger/tables/transfer-row';
  * in full.
  */
 export interface FoundRows {
-  readonly rows: Uint32Array<ArrayBuffer>;
+  readonly rows: Float64Array<ArrayBuffer>;
   readonly words: Uint32Array<ArrayBuffer>;
   /** Size of each row's extras (variable-length fields) in bytes. */
   readonly lengths: Uint32Array<ArrayBuffer>;
@@ -17,7 +17,7 @@ export interface FoundRows {
 export function packFoundRows(found: readonly SpilledRow[]): FoundRows {
   const lengths = Uint32Array.from(found, ({ extras }) => extras?.length ?? 0);
   const packed = {
-    rows: Uint32Array.from(found, ({ row }) => row),
+    rows: Float64Array.from(found, ({ row }) => row),
     words: new Uint32Array(found.length * TRANSFER_WORDS),
     lengths,
     extras: new Uint8Array(lengths.reduce((sum, length) => sum + length, 0)),

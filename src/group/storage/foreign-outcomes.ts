@@ -5,7 +5,7 @@
  */
 import { CommandRange, LogRecordField } from '../../ledger/codecs/command-codec';
 import { lowWord, wordsOf } from '../../ledger/codecs/words';
-import { OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../../ledger/records/outcome-row';
+import { BESIDE_HOLD_MASK, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../../ledger/records/outcome-row';
 import { BatchKind, payloadOf, readHeader } from '../../log/batch';
 import { chunksIfValid, RecordType } from '../../log/chunk';
 
@@ -37,7 +37,7 @@ export function firstForeignOutcome(rows: Buffer, firstOffset: number, batches: 
     if (kind !== BatchKind.Records) continue;
     for (let offset = Math.max(firstOffset, baseOffset); offset < Math.min(endOffset, baseOffset + count); offset++) {
       const at = (offset - firstOffset) * OUTCOME_ROW_WORDS;
-      const delay = (words[at + 13] as number) * 2 ** 32 + (words[at + 12] as number) - time;
+      const delay = ((words[at + 13] as number) & BESIDE_HOLD_MASK) * 2 ** 32 + (words[at + 12] as number) - time;
       if (delay >= 0 && delay <= MAX_DELAY_MICROS) continue;
       if (((words[at] as number) & FLAGS_MASK) !== FIRST_ANSWER || words[at + 6] !== lowWord(offset) >>> 0) continue;
       if (hasOnlyRequests(batch, offset - baseOffset + 1)) return offset - firstOffset;

@@ -23,7 +23,7 @@ export function periodMovements(tables: Tables): Map<string, PeriodMovements> {
   });
   const booksWithClosedPeriods = books.filter(({ ends }) => ends.length > 0);
   const extras = new TransferExtras();
-  for (let row = 0; booksWithClosedPeriods.length > 0 && row < transfers.count; row++) {
+  for (let row = transfers.origin; booksWithClosedPeriods.length > 0 && row < transfers.count; row++) {
     const movedAmount = transfers.moved(row);
     if (movedAmount === 0n) continue;
     const book = books[accounts.ledgerOf(transfers.debit(row)) - 1];

@@ -6,7 +6,7 @@ import { add128, compare128, fromBigInt128, isZero128, toBigInt128, word } from 
 import { type FrozenRows } from '../containers/paged-rows';
 import { reservationsOf } from '../snapshot/state-invariants';
 import { ACCOUNT_IN_TRANSIT, ColdWord, HotWord } from '../tables/account-table';
-import { pendingHoldIn } from '../tables/hold-table';
+import { holdNumberIn, pendingHoldIn } from '../tables/hold-table';
 import { type Tables } from '../tables/tables';
 
 /** Credits minus debits, in minor units. */
@@ -45,9 +45,15 @@ const MAX_MISMATCHES = 10;
 
 export function* scanBooks(tables: Tables): BooksScan {
   const { accounts, holds } = tables;
-  const live = [accounts.hot, accounts.cold, holds.rows, holds.numbers];
+  const live = [accounts.hot, accounts.cold, holds.rows, holds.numbers, holds.uppers];
   const views = live.map((rows) => rows.freeze());
-  const [hot, cold, holdRows, holdNumbers] = views as [FrozenRows, FrozenRows, FrozenRows, FrozenRows];
+  const [hot, cold, holdRows, holdNumbers, holdUppers] = views as [
+    FrozenRows,
+    FrozenRows,
+    FrozenRows,
+    FrozenRows,
+    FrozenRows,
+  ];
   try {
     const books: ScannedBooks = { sums: new Map(), mismatches: [], inTransit: [] };
     const ofHolds = new HeldTotals();
@@ -62,7 +68,10 @@ export function* scanBooks(tables: Tables): BooksScan {
       ofHolds.add(hold);
       const { expiresAt } = hold;
       if (expiresAt === 0 || expiresAt >= (books.firstExpiry?.expiresAt ?? Infinity)) continue;
-      const number = row < holdNumbers.rows ? word(holdNumbers.readRow(row, first), 0) : row + 1;
+      const number =
+        row < holdNumbers.rows
+          ? holdNumberIn(holdNumbers.readRow(row, first), holdUppers.readRow(row, second))
+          : row + 1;
       books.firstExpiry = { hold: number, expiresAt };
     }
     const sums = new Map<number, LedgerSums>();

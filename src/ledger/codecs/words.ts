@@ -5,7 +5,7 @@
  * Words are read as non-negative doubles, so the sum of two words and a carry is exact.
  */
 
-const WORD_RANGE = 0x1_0000_0000;
+export const WORD_RANGE = 0x1_0000_0000;
 /** A number whose upper word is at least this value is not a safe integer. */
 export const SAFE_INTEGER_HIGH_WORD_LIMIT = 1 << 21;
 
@@ -46,6 +46,21 @@ export function joinSigned(low: number, high: number): number {
 
 export function joinWords(low: number, high: number): number {
   return high * WORD_RANGE + low;
+}
+
+/** Packs the upper 16 bits of two 48-bit numbers into one word. The word is 0 if both numbers fit into 32 bits. */
+export function upperHalves(first: number, second: number): number {
+  return highWord(first) + highWord(second) * 0x1_0000;
+}
+
+/** Restores the first number of `upperHalves` from its lower word. */
+export function joinFirst(low: number, halves: number): number {
+  return joinWords(low, halves & 0xffff);
+}
+
+/** Restores the second number of `upperHalves` from its lower word. */
+export function joinSecond(low: number, halves: number): number {
+  return joinWords(low, halves >>> 16);
 }
 
 /** Returns -1, 0 or 1 if the 128-bit integer at `a[ai]` is less than, equal to or greater than the one at `b[bi]`. */

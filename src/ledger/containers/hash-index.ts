@@ -28,19 +28,21 @@ const RESERVED_LOAD_FACTOR = 0.6;
  * sweeps stay rare.
  */
 const MAX_FILL_AFTER_SWEEP = 0.75;
+const MAX_DISTANCE = 0xffff_ffff;
 
 /**
- * A hash table from 32-bit hashes to positive 32-bit numbers. The keys are stored elsewhere, so the caller has to
- * compare the keys. A slot has 8 bytes: the hash, then the number. Hashes are signed, because JavaScript may allocate
- * memory for integers of 2^31 and more.
+ * A hash table from 32-bit hashes to positive numbers. The keys are stored elsewhere, so the caller has to compare the
+ * keys. A slot has 8 bytes: the hash, then the number's distance from the base of its segment. That base follows `forget`,
+ * so numbers can have any size while those in use are less than 2^32 apart. Hashes are signed, because JavaScript may
+ * allocate memory for integers of 2^31 and more.
  *
  * The table grows by extendible hashing (Fagin, Nievergelt, Pippenger and Strong, 1979): the first bits of a hash
  * select a segment, the last bits select the slot where the search starts, and a full segment is split in two. So there
  * is never a long pause to rehash the whole table.
  *
  * Normally, use `find`. Where a callback is too slow, search the slots directly: get `slots = slotsOf(hash)`, start at
- * slot `hash & (slots.length / 2 - 1)` and continue, wrapping around, until the number is 0. Read a number as
- * `slots[2 * slot + 1] >>> 0`, and skip numbers that were forgotten.
+ * slot `hash & (slots.length / 2 - 1)` and continue, wrapping around, until `slots[2 * slot + 1]` is 0. Read a
+ * number as `baseOf(hash) + (slots[2 * slot + 1] >>> 0)`, and skip numbers that were forgotten.
  */
 export class HashIndex {
   private depth = 0;
@@ -70,13 +72,20 @@ export class HashIndex {
     return this.slots[this.entryOf(hash)] as Int32Array;
   }
 
+  /** It is 0 in an index that has forgotten nothing. */
+  baseOf(hash: number): number {
+    return (this.directory[this.entryOf(hash)] as Segment).base;
+  }
+
   /** Returns the first number with this hash for which `matches` is true, or 0. */
   find(hash: number, matches: (number: number) => boolean): number {
     const slots = this.slotsOf(hash);
     const mask = (slots.length >>> 1) - 1;
     for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
-      const number = (slots[slot * 2 + 1] as number) >>> 0;
-      if (number === 0 || (slots[slot * 2] === hash && matches(number))) return number;
+      if (slots[slot * 2 + 1] === 0) return 0;
+      if (slots[slot * 2] !== hash) continue;
+      const number = this.baseOf(hash) + ((slots[slot * 2 + 1] as number) >>> 0);
+      if (matches(number)) return number;
     }
   }
 
@@ -86,6 +95,10 @@ export class HashIndex {
     while (segment.isFull()) {
       if (!segment.sweep(this.evictedUpTo)) this.splitOrGrow(segment, hash);
       segment = this.directory[this.entryOf(hash)] as Segment;
+    }
+    if (number - segment.base > MAX_DISTANCE) {
+      invariant(number - this.evictedUpTo <= MAX_DISTANCE, 'The numbers in an index must be less than 2^32 apart.');
+      segment.moveBase(this.evictedUpTo);
     }
     segment.put(hash, number);
   }
@@ -138,7 +151,8 @@ class Segment {
   slots: Int32Array;
   private usedSlots = 0;
   private fillLimit: number;
-  private lastSweepLimit = 0;
+  /** The slots count from this number. It and all lower ones have been removed. */
+  base = 0;
 
   constructor(
     /** Number of leading bits that all hashes in this segment share. */
@@ -170,22 +184,26 @@ class Segment {
 
   /** Removes all numbers up to `upTo`. Returns whether that freed enough slots. */
   sweep(upTo: number): boolean {
-    if (upTo === this.lastSweepLimit || this.capacity > MAX_SLOTS) return false;
-    this.lastSweepLimit = upTo;
-    const oldSlots = splitCopy.subarray(0, this.slots.length);
-    oldSlots.set(this.slots);
-    this.slots.fill(0);
-    this.usedSlots = moveSlotsAboveLimit(oldSlots, upTo, this.slots);
+    if (upTo === this.base || this.capacity > MAX_SLOTS) return false;
+    this.moveBase(upTo);
     return this.usedSlots <= this.fillLimit * MAX_FILL_AFTER_SWEEP;
   }
 
+  moveBase(base: number): void {
+    const { slots } = this;
+    const oldSlots = this.capacity > MAX_SLOTS ? new Int32Array(slots.length) : splitCopy.subarray(0, slots.length);
+    oldSlots.set(slots);
+    this.usedSlots = moveSlotsAboveLimit(oldSlots, base - this.base, slots.fill(0));
+    this.base = base;
+  }
+
   put(hash: number, number: number): void {
-    putSlot(this.slots, hash, number);
+    putSlot(this.slots, hash, number - this.base);
     this.usedSlots++;
   }
 
   remove(hash: number, number: number): void {
-    removeSlot(this.slots, hash, number);
+    removeSlot(this.slots, hash, number - this.base);
     this.usedSlots--;
   }
 
@@ -211,7 +229,7 @@ class Segment {
     );
     upper.usedSlots = moveSlots(oldSlots, 1 << (31 - this.depth), lower.slots, upper.slots);
     lower.usedSlots = this.usedSlots - upper.usedSlots;
-    lower.lastSweepLimit = upper.lastSweepLimit = this.lastSweepLimit;
+    lower.base = upper.base = this.base;
     return [lower, upper];
   }
 }
@@ -263,14 +281,14 @@ function moveSlots(oldSlots: Int32Array, bit: number, unset: Int32Array, set: In
   return moved;
 }
 
-/** Copies the entries with numbers above `limit`, and returns how many were copied. */
+/** Copies the entries with numbers above `limit`, and subtracts it from them. Returns how many were copied. */
 function moveSlotsAboveLimit(oldSlots: Int32Array, limit: number, to: Int32Array): number {
   let moved = 0;
   for (let i = 0; i < oldSlots.length; i += 2) {
-    const number = oldSlots[i + 1] as number;
-    if (number >>> 0 <= limit) continue;
+    const number = (oldSlots[i + 1] as number) >>> 0;
+    if (number <= limit) continue;
     moved++;
-    putSlot(to, oldSlots[i] as number, number);
+    putSlot(to, oldSlots[i] as number, number - limit);
   }
   return moved;
 }

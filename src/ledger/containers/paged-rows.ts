@@ -1,10 +1,8 @@
 import { rarelyCountedMemory } from '../../platform/tuning/rarely-counted-memory';
 import { invariant } from '../invariant';
 
-/** Row numbers must fit into a 32-bit word, even after adding 1. */
-const MAX_ROWS = 0xffff_fff0;
-/** Placeholder for a page whose rows were dropped. */
-const DROPPED_PAGE = new Uint32Array(0);
+/** Row numbers must fit into 48 bits, even after adding 1. */
+const MAX_ROWS = 2 ** 48 - 16;
 
 function newPage(words: number): Uint32Array {
   return new Uint32Array(rarelyCountedMemory(words * Uint32Array.BYTES_PER_ELEMENT));
@@ -15,7 +13,7 @@ function newPage(words: number): Uint32Array {
  * without gaps. A snapshot can freeze the rows and then read the frozen content, while the table continues to change.
  */
 export class PagedRows {
-  /** The pages, for reading only. To write, get the page from `writablePageOf`. */
+  /** The pages in memory, for reading only. To write, get the page from `writablePageOf`. */
   readonly pages: Uint32Array[] = [];
   /** Frozen rows that are still being read. */
   private frozenViews: readonly FrozenRows[] = [];
@@ -23,6 +21,8 @@ export class PagedRows {
   private sparePage: Uint32Array | undefined;
   private usedRows = 0;
   private firstRow = 0;
+  /** The row at which `pages` begins. It stays 0 unless rows are dropped. */
+  private base = 0;
 
   constructor(
     readonly wordsPerRow: number,
@@ -57,11 +57,8 @@ export class PagedRows {
   /** Appends a row of zeros and returns its number. */
   append(): number {
     const row = this.usedRows;
-    invariant(
-      row < MAX_ROWS,
-      'A table of the ledger is full: it has reached the maximum number of rows for 32-bit row numbers.',
-    );
-    if (row >>> this.pageShift === this.pages.length) {
+    invariant(row < MAX_ROWS, 'A table of the ledger is full: it has used all 48-bit row numbers.');
+    if ((row - this.base) >>> this.pageShift === this.pages.length) {
       this.pages.push(this.sparePage ?? newPage(this.wordsPerRow << this.pageShift));
       this.sparePage = undefined;
     }
@@ -73,7 +70,7 @@ export class PagedRows {
   }
 
   pageOf(row: number): Uint32Array {
-    return this.pages[row >>> this.pageShift] as Uint32Array;
+    return this.pages[(row - this.base) >>> this.pageShift] as Uint32Array;
   }
 
   /** Index of a row's first word in its page. */
@@ -87,13 +84,14 @@ export class PagedRows {
    */
   writablePageOf(row: number): Uint32Array {
     for (let i = 0; i < this.frozenViews.length; i++) (this.frozenViews[i] as FrozenRows).copyBeforeWrite(row);
-    return this.pages[row >>> this.pageShift] as Uint32Array;
+    return this.pages[(row - this.base) >>> this.pageShift] as Uint32Array;
   }
 
   /**
    * Returns a copy-on-write view of the current rows, for tables whose rows change. Call `thaw` after reading the view.
    */
   freeze(): FrozenRows {
+    invariant(this.firstRow === 0, 'A table that drops rows cannot be frozen.');
     const frozen = new FrozenRows(this.pages.slice(), this.usedRows, this.wordsPerRow, this.pageShift);
     this.frozenViews = [...this.frozenViews, frozen];
     return frozen;
@@ -104,25 +102,26 @@ export class PagedRows {
     this.frozenViews = this.frozenViews.filter((other) => other !== frozen);
   }
 
-  /** Drops the rows before `row` from memory. Captured and frozen pages remain readable. */
+  /** Drops the rows before `row` from memory. Captured pages remain readable. */
   dropBefore(row: number): void {
     invariant(row >= this.firstRow && row <= this.usedRows, 'Only rows that are in memory can be dropped.');
-    for (let page = this.firstRow >>> this.pageShift; page < row >>> this.pageShift; page++)
-      this.pages[page] = DROPPED_PAGE;
+    const droppedPages = (row - this.base) >>> this.pageShift;
+    this.pages.splice(0, droppedPages);
+    this.base += droppedPages * (1 << this.pageShift);
     this.firstRow = row;
   }
 
   /** Makes an empty table begin with row `row`, because earlier rows are in a spill store. */
   beginAt(row: number): void {
     invariant(this.usedRows === 0 && row < MAX_ROWS, 'The first row can only be set while the table is empty.');
-    for (let page = 0; page < row >>> this.pageShift; page++) this.pages.push(DROPPED_PAGE);
-    if (row % (1 << this.pageShift) !== 0) this.pages.push(newPage(this.wordsPerRow << this.pageShift));
+    this.base = row - (row % (1 << this.pageShift));
+    if (row !== this.base) this.pages.push(newPage(this.wordsPerRow << this.pageShift));
     this.firstRow = this.usedRows = row;
   }
 
   /** Returns a view of the current rows, for tables whose rows never change. */
   capture(): CapturedRows {
-    return new CapturedPages(this.usedRows, this.pages.slice());
+    return new CapturedPages(this.usedRows, this.pages.slice(), this.base / (1 << this.pageShift));
   }
 
   /** Removes all rows numbered `rows` or higher. Frozen views still contain them. */
@@ -133,13 +132,13 @@ export class PagedRows {
       this.writablePageOf(row).fill(0, start, start + this.wordsPerRow);
     }
     this.usedRows = rows;
-    const [removedPage] = this.pages.splice(Math.ceil(rows / (1 << this.pageShift)));
+    const [removedPage] = this.pages.splice(Math.ceil((rows - this.base) / (1 << this.pageShift)));
     if (!this.isFrozen) this.sparePage ??= removedPage;
   }
 
   /** Removes all rows. This is done before the rows of a snapshot are restored. */
   clear(): void {
-    this.pages.length = this.usedRows = this.firstRow = 0;
+    this.pages.length = this.usedRows = this.firstRow = this.base = 0;
     this.frozenViews = [];
   }
 
@@ -164,7 +163,7 @@ export class PagedRows {
 /** The rows of a table at one moment. */
 export interface CapturedRows {
   readonly rows: number;
-  /** The words of a page, for reading. In the last page, the words after the last row are undefined. */
+  /** The words of a page, counted from row 0, for reading. In the last page, the words after the last row are undefined. */
   page(number: number): Uint32Array;
 }
 
@@ -172,10 +171,11 @@ class CapturedPages implements CapturedRows {
   constructor(
     readonly rows: number,
     private readonly pages: readonly Uint32Array[],
+    private readonly firstPage: number,
   ) {}
 
   page(number: number): Uint32Array {
-    return this.pages[number] as Uint32Array;
+    return this.pages[number - this.firstPage] as Uint32Array;
   }
 }
 

@@ -1,15 +1,13 @@
-import { word } from '../codecs/words';
-
 /** An insertion moves half a block on average. */
 const BLOCK_PAIRS = 256;
 
 interface Block {
   /** Each key is followed by its value. */
-  readonly words: Uint32Array;
+  readonly numbers: Float64Array;
   pairs: number;
 }
 
-/** An ordered set of pairs of 32-bit numbers, which is kept as a list of sorted blocks. No block is empty. */
+/** An ordered set of pairs of safe integers, which is kept as a list of sorted blocks. No block is empty. */
 export class SortedPairs {
   private readonly blocks: Block[] = [];
 
@@ -18,12 +16,12 @@ export class SortedPairs {
     const number = this.blockOf(key, value);
     const block = (this.blocks[number] ??= newBlock());
     const at = 2 * positionIn(block, key, value);
-    block.words.copyWithin(at + 2, at, 2 * block.pairs++);
-    block.words[at] = key;
-    block.words[at + 1] = value;
+    block.numbers.copyWithin(at + 2, at, 2 * block.pairs++);
+    block.numbers[at] = key;
+    block.numbers[at + 1] = value;
     if (block.pairs < BLOCK_PAIRS) return;
     const upper = newBlock();
-    upper.words.set(block.words.subarray(BLOCK_PAIRS));
+    upper.numbers.set(block.numbers.subarray(BLOCK_PAIRS));
     upper.pairs = block.pairs = BLOCK_PAIRS / 2;
     this.blocks.splice(number + 1, 0, upper);
   }
@@ -35,7 +33,7 @@ export class SortedPairs {
     if (block === undefined) return;
     const position = positionIn(block, key, value);
     if (position === block.pairs || compare(block, position, key, value) !== 0) return;
-    block.words.copyWithin(2 * position, 2 * position + 2, 2 * block.pairs--);
+    block.numbers.copyWithin(2 * position, 2 * position + 2, 2 * block.pairs--);
     if (block.pairs === 0) this.blocks.splice(number, 1);
     else this.mergeWithNext(number);
     if (number > 0) this.mergeWithNext(number - 1);
@@ -47,8 +45,8 @@ export class SortedPairs {
     for (let number = this.blockOf(key, after + 1); number < this.blocks.length; number++) {
       const block = this.blocks[number] as Block;
       for (let i = positionIn(block, key, after + 1); i < block.pairs; i++) {
-        if (block.words[2 * i] !== key || values.length === limit) return values;
-        values.push(word(block.words, 2 * i + 1));
+        if (block.numbers[2 * i] !== key || values.length === limit) return values;
+        values.push(block.numbers[2 * i + 1] as number);
       }
     }
     return values;
@@ -58,7 +56,7 @@ export class SortedPairs {
   private mergeWithNext(number: number): void {
     const [block, next] = [this.blocks[number], this.blocks[number + 1]];
     if (!block || !next || block.pairs + next.pairs > BLOCK_PAIRS / 2) return;
-    block.words.set(next.words.subarray(0, 2 * next.pairs), 2 * block.pairs);
+    block.numbers.set(next.numbers.subarray(0, 2 * next.pairs), 2 * block.pairs);
     block.pairs += next.pairs;
     this.blocks.splice(number + 1, 1);
   }
@@ -76,7 +74,7 @@ export class SortedPairs {
 }
 
 function newBlock(): Block {
-  return { words: new Uint32Array(2 * BLOCK_PAIRS), pairs: 0 };
+  return { numbers: new Float64Array(2 * BLOCK_PAIRS), pairs: 0 };
 }
 
 /** Counts the pairs of a block that come before the given one. */
@@ -90,6 +88,6 @@ function positionIn(block: Block, key: number, value: number): number {
   return low;
 }
 
-function compare({ words }: Block, position: number, key: number, value: number): number {
-  return word(words, 2 * position) - key || word(words, 2 * position + 1) - value;
+function compare({ numbers }: Block, position: number, key: number, value: number): number {
+  return (numbers[2 * position] as number) - key || (numbers[2 * position + 1] as number) - value;
 }

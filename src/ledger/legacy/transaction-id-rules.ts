@@ -5,6 +5,7 @@ import { wordsOfDigest } from '../commands/transaction-digest';
 import { NoteKind } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
 import { type ApplyContext } from '../rules/apply-context';
+import { rowOfMember } from '../transaction-views';
 import { type LegacyTransferRules } from './legacy-transfer-rules';
 import { PARTITION_GUARANTEES_VERSION } from '../commands/versions';
 
@@ -138,7 +139,7 @@ export class TransactionIdRules {
     // case.
     if (notes.find(NoteKind.TRANSACTION_REFUSAL, fields.group.words) !== undefined) return undefined;
     const [row, index, size] = [
-      lastMemberNote.readUInt32LE(0),
+      rowOfMember(lastMemberNote),
       lastMemberNote.readUInt16LE(4),
       lastMemberNote.readUInt16LE(6),
     ];

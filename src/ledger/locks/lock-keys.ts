@@ -34,5 +34,6 @@ export function holdLockKey(hold: number): string {
 
 /** Returns the number of the hold that a key locks, or 0. */
 export function holdOfLockKey(key: string): number {
-  return key.startsWith(HOLD_PREFIX) ? Number(key.slice(HOLD_PREFIX.length)) >>> 0 : 0;
+  const hold = key.startsWith(HOLD_PREFIX) ? Number(key.slice(HOLD_PREFIX.length)) : 0;
+  return Number.isSafeInteger(hold) && hold > 0 ? hold : 0;
 }

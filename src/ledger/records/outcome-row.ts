@@ -2,13 +2,14 @@
  * The outcome of one record: 64 bytes, little-endian. Outcomes are stored next to the log, in record order.
  *
  * ```
- *  0 u8 result (ResultCode)   1 u8 hold number, upper bits   2 u16 flags   4 u32 ledger number (0: unknown)
+ *  0 u8 result (ResultCode)   1 u8 hold number, bits 24-31   2 u16 flags
+ *  4 u24 ledger number (0: unknown)   7 u8 hold number, bits 32-39
  *  8 u48 debit handle (0: no such account)    14 u16 for a leg of a split, the selector of its accounts
  * 16 u48 credit handle                        22 u16 bits 0-9: number of legs; bits 10-15: the condition that failed
  * 24 i64 offset of the record (of the original record for a retry); -1 if it has none
  * 32 u128 amount that was moved, held or released (see the flags), in minor units
- * 48 u64 time of the record's batch in µs (of the original record for a retry)
- * 56 u8 scale of the ledger  57 u24 hold number, lower bits (0: none)
+ * 48 u56 time of the record's batch in µs (of the original record for a retry)   55 u8 hold number, bits 40-47
+ * 56 u8 scale of the ledger  57 u24 hold number, bits 0-23 (a number of 0: none)
  * 60 u32 checksum of the row and the record's own offset, see writeOutcomeChecksums
  * ```
  * For OpenAccount, the credit handle is the account's handle. For CreateLedger, the ledger number is the new ledger's
@@ -33,8 +34,8 @@ import { type TransferId } from '../commands/identifiers';
 
 export { OUTCOME_ROW_BYTES };
 export const OUTCOME_ROW_WORDS = 16;
-/** Multiplier for the upper 8 bits of the 32-bit hold number. The lower 24 bits are stored next to the scale. */
-const HOLD_HIGH_BYTE_FACTOR = 1 << 24;
+/** The bits of the ledger's word, and of the upper word of the time, that do not belong to the hold number. */
+export const BESIDE_HOLD_MASK = 0xff_ffff;
 
 export const OutcomeFlag = {
   /** The command is a retry of one that already succeeded or was refused, and this is the original outcome. */
@@ -186,16 +187,16 @@ export function decodeOutcomeRow(rows: Buffer, at = 0): OutcomeRow {
     refusedBefore: (flags & OutcomeFlag.REFUSED_BEFORE) !== 0,
     openedDebit: (flags & OutcomeFlag.OPENED_DEBIT) !== 0,
     openedCredit: (flags & OutcomeFlag.OPENED_CREDIT) !== 0,
-    ledgerNumber: u32(rows, at + 4),
+    ledgerNumber: u32(rows, at + 4) & BESIDE_HOLD_MASK,
     debitHandle: readHandle(rows, at + 8),
     creditHandle: readHandle(rows, at + 16),
     offset: joinSigned(u32(rows, at + 24), u32(rows, at + 28)),
     amount,
     amountMoved: effect === 'held' || effect === 'released' ? 0n : amount,
-    timestamp: readUnsigned(rows, at + 48),
+    timestamp: joinWords(u32(rows, at + 48), u32(rows, at + 52) & BESIDE_HOLD_MASK),
     scale: rows[at + 56] as number,
     effect,
-    hold: (rows[at + 1] as number) * HOLD_HIGH_BYTE_FACTOR + (u32(rows, at + 56) >>> 8),
+    hold: readHoldNumber(rows, at),
     keepsHold: (flags & OutcomeFlag.KEEPS_HOLD) !== 0 || undefined,
     inheritsLabels: (flags & OutcomeFlag.INHERITS_LABELS) !== 0 || undefined,
     hasZeroMinimum: (effect === 'none' && (flags & OutcomeFlag.ZERO_MINIMUM) !== 0) || undefined,
@@ -209,8 +210,17 @@ function readHandle(rows: Buffer, at: number): number {
   return joinWords(u32(rows, at), u16(rows, at + 4));
 }
 
-function readUnsigned(rows: Buffer, at: number): number {
-  return joinWords(u32(rows, at), u32(rows, at + 4));
+export function readHoldNumber(rows: Buffer, at: number): number {
+  const low = (rows[at + 1] as number) * 0x100_0000 + (u32(rows, at + 56) >>> 8);
+  return joinWords(low, (rows[at + 7] as number) | ((rows[at + 55] as number) << 8));
+}
+
+/** Replaces the hold number of a row. The rules use `ApplyContext.setHold`. */
+export function writeHoldNumber(row: Buffer, hold: number): void {
+  row.writeUIntLE(hold & 0xff_ffff, 57, 3);
+  row[1] = hold >>> 24;
+  row[7] = highWord(hold);
+  row[55] = highWord(hold) >>> 8;
 }
 
 /** The methods of Buffer validate their arguments, which makes them too large to be inlined this often. */

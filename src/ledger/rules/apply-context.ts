@@ -1,7 +1,13 @@
 import { rarelyCountedMemory } from '../../platform/tuning/rarely-counted-memory';
-import { CONDITION_SHIFT, OUTCOME_ROW_BYTES, OUTCOME_ROW_WORDS, OutcomeFlag } from '../records/outcome-row';
+import {
+  BESIDE_HOLD_MASK,
+  CONDITION_SHIFT,
+  OUTCOME_ROW_BYTES,
+  OUTCOME_ROW_WORDS,
+  OutcomeFlag,
+} from '../records/outcome-row';
 import { type ResultCode } from '../commands/result-codes';
-import { fromBigInt128, highWord, isZero128, lowWord, word } from '../codecs/words';
+import { fromBigInt128, highWord, isZero128, lowWord, word, WORD_RANGE } from '../codecs/words';
 import { type LedgerEntry } from '../tables/ledger-table';
 
 /** The batch being applied, the current record in it, and the outcome rows written so far. */
@@ -62,6 +68,7 @@ export class ApplyContext {
     rows[at] = result | ((flags | OutcomeFlag.ROW_IS_SET) << 16);
     rows[at + 2] = debit;
     rows[at + 4] = credit;
+    rows[at + 13] = 0;
     if (ledger !== undefined) {
       rows[at + 1] = ledger.number;
       rows[at + 14] = ledger.scale;
@@ -87,6 +94,9 @@ export class ApplyContext {
     const { at, rows } = this;
     rows[at] = (rows[at] as number) | ((hold >>> 24) << 8);
     rows[at + 14] = (rows[at + 14] as number) | (hold << 8);
+    if (hold < WORD_RANGE) return;
+    rows[at + 1] = word(rows, at + 1) | (highWord(hold) << 24);
+    rows[at + 13] = word(rows, at + 13) | ((highWord(hold) >>> 8) << 24);
   }
 
   /** @param number the condition that failed, counted from 1; 0 if none did */
@@ -121,6 +131,6 @@ export class ApplyContext {
     this.rows[this.at + 6] = lowWord(offset);
     this.rows[this.at + 7] = highWord(offset);
     this.rows[this.at + 12] = lowWord(time);
-    this.rows[this.at + 13] = highWord(time);
+    this.rows[this.at + 13] = highWord(time) | (word(this.rows, this.at + 13) & ~BESIDE_HOLD_MASK);
   }
 }

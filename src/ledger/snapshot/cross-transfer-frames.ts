@@ -1,4 +1,5 @@
 import { fixedBytes, FixedLayout, layoutField, u32, u8 } from '../../platform/fixed-layout';
+import { joinFirst, joinSecond, lowWord, upperHalves } from '../codecs/words';
 import { u128FromBytes, u128ToBytes } from '../commands/amounts';
 import { decodeTransferCommand } from '../codecs/command-codec';
 import { formatId } from '../commands/identifiers';
@@ -32,6 +33,7 @@ import { ROUNDS_FRAME, roundFrames } from './round-frames';
  * RESPONSE     u32 the coordinating partition  u64 offset of the proposal  i64 start, or -1  u8 result
  * DEPENDENCY   u32 another partition  u64 the offset in it that steps applied here depend on (rules version 4)
  * ```
+ * REFERENCE and HOLD end with the u16 upper bits of their hold and of their row, unless both are zero.
  */
 export const CrossTransferFrame = {
   OPEN: 30,
@@ -98,6 +100,18 @@ const MULTI_PAYER = new FixedLayout(45, {
 });
 const RESPONSE = new FixedLayout(21, { partition: u32(0), proposal: i64(4), start: i64(12), result: u8(20) });
 
+const UPPER_BYTES = 4;
+
+function encodeUppers(hold: number, row: number): Uint8Array | undefined {
+  const halves = upperHalves(hold, row);
+  return halves === 0 ? undefined : new Uint8Array(Uint32Array.of(halves).buffer);
+}
+
+/** Returns the `upperHalves` that follow the first `size` bytes, or undefined if the frame has the wrong length. */
+function decodeUppers(body: Buffer, size: number): number | undefined {
+  return body.length === size ? 0 : body.length === size + UPPER_BYTES ? body.readUInt32LE(size) : undefined;
+}
+
 /**
  * Yields the kind and body of each frame. Yields nothing if there has never been a cross-partition transfer, so that
  * the hash of such a state is the same as under earlier rules versions.
@@ -115,10 +129,12 @@ export function* crossTransferFrames({
     yield [CrossTransferFrame.INCOMING, INCOMING_TRANSFER_LAYOUT.encode({ ...incoming, status }, incoming.transfer)];
   }
   for (const { start, holdStart, hold, reversed } of crossTransfers.open()) {
-    if (hold !== 0 || reversed >= 0 || holdStart !== 0)
-      yield [CrossTransferFrame.REFERENCE, REFERENCE.encode({ start, holdStart, hold, reversed: reversed + 1 })];
+    if (hold === 0 && reversed < 0 && holdStart === 0) continue;
+    const fields = { start, holdStart, hold: lowWord(hold), reversed: lowWord(reversed + 1) };
+    yield [CrossTransferFrame.REFERENCE, REFERENCE.encode(fields, encodeUppers(hold, reversed + 1))];
   }
-  for (const hold of crossTransfers.pendingHolds()) yield [CrossTransferFrame.HOLD, HOLD.encode(hold)];
+  for (const hold of crossTransfers.pendingHolds())
+    yield [CrossTransferFrame.HOLD, HOLD.encode({ ...hold, hold: lowWord(hold.hold) }, encodeUppers(hold.hold, 0))];
   for (const { multiPayer, start, kind } of crossTransfers.open()) {
     const isProposal = kind === 'proposal';
     if (multiPayer) yield [CrossTransferFrame.MULTI_PAYER, MULTI_PAYER.encode({ start, isProposal, ...multiPayer })];
@@ -147,17 +163,36 @@ export function restoreCrossTransfer({ crossTransfers }: Tables, kind: number, b
   } else if (kind === CrossTransferFrame.DEPENDENCY && length === PARTITION_OFFSET.size) {
     const { partition, offset } = PARTITION_OFFSET.decode(body);
     crossTransfers.addDependency(partition, offset);
-  } else if (kind === CrossTransferFrame.HOLD && length === HOLD.size) crossTransfers.putHold(HOLD.decode(body));
-  else if (kind === CrossTransferFrame.REFERENCE && length === REFERENCE.size) {
-    const { start, holdStart, hold, reversed } = REFERENCE.decode(body);
-    const crossTransfer = crossTransfers.openAt(start);
-    if (crossTransfer === undefined) return false;
-    crossTransfers.putOpen({ ...crossTransfer, holdStart, hold, reversed: reversed - 1 });
-  } else if (kind === CrossTransferFrame.MULTI_PAYER && length === MULTI_PAYER.size)
+  } else if (kind === CrossTransferFrame.HOLD) return restoreHold(crossTransfers, body);
+  else if (kind === CrossTransferFrame.REFERENCE) return restoreReference(crossTransfers, body);
+  else if (kind === CrossTransferFrame.MULTI_PAYER && length === MULTI_PAYER.size)
     return restoreMultiPayer(crossTransfers, body);
   else if (kind === CrossTransferFrame.RESPONSE && length === RESPONSE.size)
     crossTransfers.proposals.putResponse(RESPONSE.decode(body));
   else return false;
+  return true;
+}
+
+function restoreHold(crossTransfers: CrossTransferTable, body: Buffer): boolean {
+  const uppers = decodeUppers(body, HOLD.size);
+  if (uppers === undefined) return false;
+  const stored = HOLD.decode(body);
+  crossTransfers.putHold({ ...stored, hold: joinFirst(stored.hold, uppers) });
+  return true;
+}
+
+function restoreReference(crossTransfers: CrossTransferTable, body: Buffer): boolean {
+  const uppers = decodeUppers(body, REFERENCE.size);
+  if (uppers === undefined) return false;
+  const { start, holdStart, hold, reversed } = REFERENCE.decode(body);
+  const crossTransfer = crossTransfers.openAt(start);
+  if (crossTransfer === undefined) return false;
+  crossTransfers.putOpen({
+    ...crossTransfer,
+    holdStart,
+    hold: joinFirst(hold, uppers),
+    reversed: joinSecond(reversed, uppers) - 1,
+  });
   return true;
 }
 

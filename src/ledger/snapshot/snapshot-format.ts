@@ -28,6 +28,7 @@
  * HOLD_NUMBERS 42   since rules version 5: one frame per page, see hold-table.ts
  * SPENDING 43       since rules version 5: one frame per page, see spending-table.ts
  * CHAINS 44         since rules version 9: one frame per page, see byte-chains.ts
+ * HOLD_UPPERS 45    once numbers need more than 32 bits: one frame per page, see hold-table.ts
  * BOOKS 60          since rules version 4: one frame per chart and closed period, see accounting-frames.ts
  * END 11            empty; a snapshot without this frame is incomplete
  * ```
@@ -37,6 +38,8 @@
  * Frames have no checksums, because the file that contains the snapshot has a checksum over its whole content.
  */
 import { fixedBytes, FixedLayout, u32, u8 } from '../../platform/fixed-layout';
+import { highWord, joinWords, lowWord } from '../codecs/words';
+import { ROW_EXTRAS_VERSION } from '../commands/versions';
 import { type AccessKey } from '../metadata/access-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type SubjectTable } from '../tables/subject-table';
@@ -73,6 +76,7 @@ export const FrameKind = {
   HOLD_NUMBERS: 42,
   SPENDING: 43,
   CHAINS: 44,
+  HOLD_UPPERS: 45,
 } as const;
 
 /** Returns the sort key that determines the order of frames in a snapshot. */
@@ -87,6 +91,8 @@ export const FRAME_HEADER_BYTES = 8;
 export const MAX_FRAME_BYTES = 2 << 20;
 
 const MAGIC = 0x54534e4c;
+/** The format version of a state with `hasWideNumbers`. Its HEAD frame also has the upper bits of the counts. */
+const WIDE_VERSION = 5;
 const VERSION = 4;
 /**
  * The snapshot format version that is written under rules version 1. In this format, all extras are in the arena. The
@@ -99,6 +105,18 @@ const OLDEST_VERSION = 2;
 const HEAD_BYTES = 96;
 /** Size of the HEAD frame, excluding the counts by result, in format versions up to VERSION_WITHOUT_EXTRAS. */
 const OLD_HEAD_BYTES = 88;
+/** The same size in WIDE_VERSION. */
+const WIDE_HEAD_BYTES = 112;
+
+/** The positions of the lower 32 bits of each wide count in the HEAD frame, and of its upper 16 bits in WIDE_VERSION. */
+const WideAt = {
+  transfers: [44, 96],
+  transactions: [68, 98],
+  holds: [80, 100],
+  spilled: [84, 102],
+  lengthsFrom: [88, 104],
+} as const;
+type WideAt = readonly [low: number, high: number];
 
 /** Thrown if the bytes are not a ledger snapshot, or have a format that this version cannot read. */
 export class SnapshotFormatError extends Error {
@@ -127,27 +145,31 @@ export interface SnapshotCounts {
  */
 export function encodeHead(tables: Tables, spilled = 0): Buffer {
   const { lengthsFrom } = tables.transfers.extras;
-  const version = lengthsFrom === Infinity ? VERSION_WITHOUT_EXTRAS : VERSION;
+  const version = tables.hasWideNumbers ? WIDE_VERSION : lengthsFrom === Infinity ? VERSION_WITHOUT_EXTRAS : VERSION;
   const bytes = headBytes(version);
   const head = Buffer.alloc(bytes + 8 * RESULT_CODE_COUNT);
+  const writeWide = (count: number, [low, high]: WideAt): void => {
+    head.writeUInt32LE(lowWord(count), low);
+    if (version === WIDE_VERSION) head.writeUInt16LE(highWord(count), high);
+  };
   head.writeUInt32LE(MAGIC, 0);
   head.writeUInt32LE(version, 4);
-  if (version === VERSION) head.writeUInt32LE(lengthsFrom, OLD_HEAD_BYTES);
+  if (lengthsFrom !== Infinity) writeWide(lengthsFrom, WideAt.lengthsFrom);
   writeInteger(head, tables.nextOffset, 8);
   writeInteger(head, tables.lastTime, 16);
   writeInteger(head, tables.replayed, 24);
   head.writeUInt32LE(tables.ledgers.count, 32);
   head.writeUInt32LE(tables.limits.rows.rows, 36);
   head.writeUInt32LE(tables.accounts.hot.rows, 40);
-  head.writeUInt32LE(tables.transfers.rows.rows, 44);
+  writeWide(tables.transfers.count, WideAt.transfers);
   writeInteger(head, tables.arena.bytes, 48);
   head.writeUInt32LE(RESULT_CODE_COUNT, 56);
   // Rules version 1 is stored as 0, which is the value in snapshots that were written before rules had versions.
   head.writeUInt32LE(tables.rulesVersion - 1, 60);
-  head.writeUInt32LE(tables.holds.count, 80);
-  head.writeUInt32LE(spilled, 84);
+  writeWide(tables.holds.count, WideAt.holds);
+  writeWide(spilled, WideAt.spilled);
   head.writeUInt32LE(tables.reversals.count, 64);
-  head.writeUInt32LE(tables.transactions.count, 68);
+  writeWide(tables.transactions.count, WideAt.transactions);
   writeInteger(head, tables.dedupAge, 72);
   tables.transfersByResult
     .subarray(0, RESULT_CODE_COUNT)
@@ -156,7 +178,7 @@ export function encodeHead(tables: Tables, spilled = 0): Buffer {
 }
 
 function headBytes(version: number): number {
-  return version === VERSION ? HEAD_BYTES : OLD_HEAD_BYTES;
+  return version === WIDE_VERSION ? WIDE_HEAD_BYTES : version === VERSION ? HEAD_BYTES : OLD_HEAD_BYTES;
 }
 
 /** Restores everything that is not in a table, and returns how many rows the tables must have. */
@@ -166,11 +188,11 @@ export function decodeHead(head: Buffer, tables: Tables): SnapshotCounts {
   }
   const version = head.readUInt32LE(4);
   const resultCodeCount = head.readUInt32LE(56);
-  const isKnown = version >= OLDEST_VERSION && version <= VERSION;
+  const isKnown = version >= OLDEST_VERSION && version <= WIDE_VERSION;
   if (!isKnown || resultCodeCount > RESULT_CODE_COUNT || head.length !== headBytes(version) + 8 * resultCodeCount) {
     throw new SnapshotFormatError(
       `The snapshot has format version ${version} with ${resultCodeCount} results; this program reads versions ${OLDEST_VERSION} to ` +
-        `${VERSION} with ${RESULT_CODE_COUNT} or fewer. Run the version that wrote it, or a newer one.`,
+        `${WIDE_VERSION} with ${RESULT_CODE_COUNT} or fewer. Run the version that wrote it, or a newer one.`,
     );
   }
   tables.accountsChangedAt = tables.nextOffset = readInteger(head, 8);
@@ -181,18 +203,21 @@ export function decodeHead(head: Buffer, tables: Tables): SnapshotCounts {
   for (let result = 0; result < resultCodeCount; result++) {
     tables.transfersByResult[result] = readInteger(head, headBytes(version) + 8 * result);
   }
-  if (version === VERSION) tables.transfers.extras.lengthsFrom = head.readUInt32LE(OLD_HEAD_BYTES);
+  const readWide = ([low, high]: WideAt): number =>
+    joinWords(head.readUInt32LE(low), version === WIDE_VERSION ? head.readUInt16LE(high) : 0);
+  if (version >= VERSION && tables.rulesVersion >= ROW_EXTRAS_VERSION)
+    tables.transfers.extras.lengthsFrom = readWide(WideAt.lengthsFrom);
   return {
     version,
-    spilled: head.readUInt32LE(84),
+    spilled: readWide(WideAt.spilled),
     ledgers: head.readUInt32LE(32),
     limits: head.readUInt32LE(36),
     accounts: head.readUInt32LE(40),
-    transfers: head.readUInt32LE(44),
+    transfers: readWide(WideAt.transfers),
     arenaBytes: readInteger(head, 48),
-    holds: head.readUInt32LE(80),
+    holds: readWide(WideAt.holds),
     reversals: head.readUInt32LE(64),
-    transactions: head.readUInt32LE(68),
+    transactions: readWide(WideAt.transactions),
   };
 }
 

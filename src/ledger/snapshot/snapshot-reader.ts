@@ -38,6 +38,7 @@ const ROWS_OF_FRAME: Readonly<Partial<Record<number, (tables: Tables) => PagedRo
   [FrameKind.HOLD_NUMBERS]: (tables) => tables.holds.numbers,
   [FrameKind.SPENDING]: (tables) => tables.spending.rows,
   [FrameKind.CHAINS]: (tables) => tables.chains.rows,
+  [FrameKind.HOLD_UPPERS]: (tables) => tables.holds.uppers,
 };
 
 /**
@@ -61,10 +62,7 @@ export class SnapshotReader {
    * @param hashSeed see Tables
    * @param spillStore contains the transfers that are not in the snapshot
    */
-  constructor(
-    hashSeed: number,
-    private readonly spillStore?: SpillStore,
-  ) {
+  constructor(hashSeed: number, spillStore?: SpillStore) {
     this.tables = new Tables(hashSeed, spillStore);
     this.tables.transfers.continueAfterSpilled();
     this.tables.accounts.hot.clear();
@@ -112,6 +110,7 @@ export class SnapshotReader {
       arena.bytes === counts.arenaBytes &&
       holds.count === counts.holds &&
       holds.numbers.rows === (tables.noteRows.isActive() ? holds.rows.rows : 0) &&
+      holds.uppers.rows === (tables.hasWideNumbers ? holds.rows.rows : 0) &&
       reversals.count === counts.reversals &&
       transactions.count === counts.transactions &&
       counts.accounts > 0;
@@ -129,7 +128,7 @@ export class SnapshotReader {
   }
 
   private checkSpillStore(expected: number): void {
-    const spilledRowCount = this.spillStore?.rows ?? 0;
+    const spilledRowCount = this.tables.transfers.spilled;
     if (expected !== spilledRowCount) throw spillStoreMismatchError(expected, spilledRowCount);
   }
 

@@ -39,6 +39,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const texts = arena.capture();
   const holdRows = frozen.viewOf(holds.rows);
   const holdNumbers = frozen.viewOf(holds.numbers);
+  const holdUppers = tables.hasWideNumbers ? frozen.viewOf(holds.uppers) : undefined;
   const spendingRows = frozen.viewOf(tables.spending.rows);
   const chainRows = frozen.viewOf(tables.chains.rows);
   const cleanup = encodeCleanup(tables);
@@ -85,6 +86,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
     yield* rowFrames(FrameKind.HOLD_NUMBERS, holdNumbers, holds.numbers);
     yield* rowFrames(FrameKind.SPENDING, spendingRows, tables.spending.rows);
     yield* rowFrames(FrameKind.CHAINS, chainRows, tables.chains.rows);
+    if (holdUppers) yield* rowFrames(FrameKind.HOLD_UPPERS, holdUppers, holds.uppers);
     for (const piece of books) yield frame(FrameKind.BOOKS, piece);
     yield frame(FrameKind.END, Buffer.alloc(0));
   }

@@ -113,7 +113,7 @@ function assertPostedTotals(tables: Tables): void {
     addTo(debits, debit, moved);
     addTo(credits, credit, moved);
   });
-  for (let hold = 1; hold <= holds.count; hold++) {
+  for (let hold = transfers.origin + 1; hold <= holds.count; hold++) {
     const row = holds.transfer(hold);
     invariant(transfers.hold(row) === hold, `Hold ${hold} is not the hold of the transfer that created it.`);
     const sameAccounts = transfers.debit(row) === holds.debit(hold) && transfers.credit(row) === holds.credit(hold);

@@ -31,8 +31,8 @@ export class ExtrasTable {
    * of the very first page, counting dropped pages too.
    */
   private readonly addresses: (Float64Array | undefined)[] = [];
-  /** The blocks of `addresses` before this index have been dropped. */
-  private firstBlock = 0;
+  /** The row at which `addresses` begins. The earlier blocks have been dropped. */
+  private firstRow = 0;
   private totalBytes = 0;
 
   /** Total size of all entries in memory. */
@@ -54,7 +54,7 @@ export class ExtrasTable {
       this.sparePage = undefined;
     }
     const address = (this.droppedPages + this.pages.length - 1) * EXTRAS_PAGE_BYTES + page.used;
-    (this.addresses[row >>> BLOCK_SHIFT] ??= new Float64Array(BLOCK_ROWS))[row % BLOCK_ROWS] = address + 1;
+    (this.addresses[this.blockOf(row)] ??= new Float64Array(BLOCK_ROWS))[row & (BLOCK_ROWS - 1)] = address + 1;
     page.used += length;
     page.lastRow = row;
     this.totalBytes += length;
@@ -63,7 +63,7 @@ export class ExtrasTable {
 
   /** Returns the address of a row's entry. The entry must be in memory. */
   addressOf(row: number): number {
-    const address = this.addresses[row >>> BLOCK_SHIFT]?.[row % BLOCK_ROWS] ?? 0;
+    const address = this.addresses[this.blockOf(row)]?.[row & (BLOCK_ROWS - 1)] ?? 0;
     invariant(address > 0, 'The extras of the row must be in memory.');
     return address - 1;
   }
@@ -79,7 +79,7 @@ export class ExtrasTable {
 
   /** A quick test of whether a row may have an entry. Returns false if no row in the same block has an entry. */
   mayHave(row: number): boolean {
-    return this.addresses[row >>> BLOCK_SHIFT] !== undefined;
+    return this.addresses[this.blockOf(row)] !== undefined;
   }
 
   /** Returns `length` bytes of consecutive entries, beginning with the entry of `row`. */
@@ -131,8 +131,9 @@ export class ExtrasTable {
       this.pages.shift();
       this.droppedPages += 1;
     }
-    const end = Math.min(row >>> BLOCK_SHIFT, this.addresses.length);
-    for (; this.firstBlock < end; this.firstBlock++) this.addresses[this.firstBlock] = undefined;
+    const droppedBlocks = Math.max(0, this.blockOf(row));
+    this.addresses.splice(0, droppedBlocks);
+    this.firstRow += droppedBlocks * BLOCK_ROWS;
   }
 
   /** Removes the entries of `row` and later rows. Used when the transfers in those rows are rolled back. */
@@ -149,21 +150,26 @@ export class ExtrasTable {
     page.used = start;
     page.lastRow = row - 1;
     if (start === 0) this.sparePage = this.pages.pop()?.bytes;
-    this.addresses.length = (row >>> BLOCK_SHIFT) + 1;
+    this.addresses.length = this.blockOf(row) + 1;
     this.addresses.at(-1)?.fill(0, row % BLOCK_ROWS, (row % BLOCK_ROWS) + rows);
   }
 
   /** Returns the address of the first entry that belongs to `row` or a later row, or -1 if there is none. */
   private firstAddressFrom(row: number): number {
-    for (let part = row >>> BLOCK_SHIFT; part < this.addresses.length; part++) {
+    for (let part = Math.max(0, this.blockOf(row)); part < this.addresses.length; part++) {
       const addresses = this.addresses[part];
       if (addresses === undefined) continue;
-      for (let i = part === row >>> BLOCK_SHIFT ? row % BLOCK_ROWS : 0; i < BLOCK_ROWS; i++) {
+      for (let i = part === this.blockOf(row) ? row % BLOCK_ROWS : 0; i < BLOCK_ROWS; i++) {
         const address = addresses[i] as number;
         if (address > 0) return address - 1;
       }
     }
     return -1;
+  }
+
+  /** The position in `addresses`. It is negative for a dropped block. */
+  private blockOf(row: number): number {
+    return Math.floor((row - this.firstRow) / BLOCK_ROWS);
   }
 
   private pageContaining(address: number): Page {

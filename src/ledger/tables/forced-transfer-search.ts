@@ -3,13 +3,14 @@
  * transfers even if retention has removed their records.
  */
 import { IdKind, TransferFlag } from '../codecs/transfer-fields';
+import { FIRST_NUMBER } from './first-number';
 import { isUnheldPost, TransferExtras } from './transfer-extras';
 import { isNoteRow } from './transfer-row';
 import { type TransferTable } from './transfer-table';
 
 /** Searches the rows for a forced transfer that rules version 5 may have made. */
 export class ForcedTransferSearch {
-  private row = 0;
+  private row = FIRST_NUMBER;
   private readonly extras = new TransferExtras();
 
   /**

@@ -5,7 +5,7 @@ import { type Journal } from '../containers/journal';
 import { NoteOwner, type NoteRows, noteKey } from './note-rows';
 import { PagedRows } from '../containers/paged-rows';
 import { SortedPairs } from '../containers/sorted-pairs';
-import { copy128, highWord, joinWords, lowWord, toBigInt128, word } from '../codecs/words';
+import { copy128, highWord, joinWords, lowWord, readWord, toBigInt128, word } from '../codecs/words';
 
 export const HOLD_WORDS = 14;
 const HOLD_PAGE_SHIFT = 14;
@@ -41,6 +41,12 @@ const Word = {
   CREDIT: 13,
 } as const;
 
+/** Beside each row are four 16-bit fields with the upper bits of its numbers. */
+const UPPER_WORDS = 2;
+const UPPER_BYTES = 4 * UPPER_WORDS;
+const Upper = { TRANSFER: 0, RESOLVER: 1, LAST_CHANGE: 2, NUMBER: 3 } as const;
+type Upper = (typeof Upper)[keyof typeof Upper];
+
 export const HoldStatus = { PENDING: 0, POSTED: 1, VOIDED: 2, EXPIRED: 3 } as const;
 export type HoldStatus = (typeof HoldStatus)[keyof typeof HoldStatus];
 /** A flag beside the status POSTED or VOIDED; see `isUsedUp`. */
@@ -54,12 +60,15 @@ const END_SCOPE = EndScope.HOLD | EndScope.TRANSACTION;
  * The holds of pending transfers, numbered 1, 2, 3 … in the order of creation. A row no longer changes once its hold
  * has ended.
  * From rules version 5 on, a block of holds moves to NoteRows once all of them have ended, and the last rows fill the gaps.
+ * The upper bits of the block's holds follow their rows, unless they are all zero.
  */
 export class HoldTable {
   readonly rows = new PagedRows(HOLD_WORDS, HOLD_PAGE_SHIFT);
 
   /** From rules version 5 on: the number of the hold in each row. */
   readonly numbers = new PagedRows(1, HOLD_PAGE_SHIFT);
+  /** The upper bits for each of `rows`; see `Tables.hasWideNumbers`. */
+  readonly uppers = new PagedRows(UPPER_WORDS, HOLD_PAGE_SHIFT);
   /** The number of holds that have moved to NoteRows. */
   storedCount = 0;
   /** Finds the holds that are not in the row `hold - 1`. */
@@ -70,7 +79,9 @@ export class HoldTable {
   private readonly pending = { debit: new SortedPairs(), credit: new SortedPairs() };
   private listedCount = 0;
   private readonly storedRow = new Uint32Array(HOLD_WORDS);
-  /** Where the row that `pageOf` returned last begins. */
+  private readonly storedUppers = new Uint32Array(UPPER_WORDS);
+  /** The row that `pageOf` or `writablePageOf` returned last, or -1 for a stored one, and where it begins in its page. */
+  private row = 0;
   private start = 0;
 
   constructor(
@@ -82,8 +93,9 @@ export class HoldTable {
     return this.rows.rows + this.storedCount;
   }
 
+  /** The number of whole blocks in `rows`, while no hold has moved. */
   get fullBlocks(): number {
-    return Math.floor(this.count / BLOCK_HOLDS);
+    return Math.floor(this.rows.rows / BLOCK_HOLDS);
   }
 
   add(transfer: number, debit: number, credit: number, amount: Uint32Array, expiresAt: number): number {
@@ -91,6 +103,7 @@ export class HoldTable {
     const page = this.rows.writablePageOf(row);
     const at = this.rows.startOf(row);
     page[at + Word.TRANSFER] = transfer;
+    this.setUpper(this.uppers.append(), Upper.TRANSFER, transfer);
     page[at + Word.EXPIRES_AT] = lowWord(expiresAt);
     page[at + Word.EXPIRES_AT + 1] = highWord(expiresAt);
     copy128(page, at + Word.AMOUNT, amount, 0);
@@ -106,7 +119,7 @@ export class HoldTable {
     const at = this.start;
     if (this.stored.isActive()) this.endedHolds.add(hold);
     page[at + Word.STATUS] = status;
-    page[at + Word.RESOLVER] = resolver + 1;
+    this.setRow(page, Word.RESOLVER, Upper.RESOLVER, resolver + 1);
     page[at + Word.RESOLVED_AT] = lowWord(offset);
     page[at + Word.RESOLVED_AT + 1] = highWord(offset);
   }
@@ -118,7 +131,7 @@ export class HoldTable {
     copy128(page, at + Word.AMOUNT, amount, 0);
     page[at + Word.EXPIRES_AT] = lowWord(expiresAt);
     page[at + Word.EXPIRES_AT + 1] = highWord(expiresAt);
-    page[at + Word.LAST_CHANGE] = row + 1;
+    this.setRow(page, Word.LAST_CHANGE, Upper.LAST_CHANGE, row + 1);
   }
 
   /** Valid only while the hold is pending. */
@@ -142,11 +155,11 @@ export class HoldTable {
 
   /** Row of the last transfer that changed the hold and left it open, or -1. */
   lastChange(hold: number): number {
-    return this.wordOf(hold, Word.LAST_CHANGE) - 1;
+    return this.rowIn(hold, Word.LAST_CHANGE, Upper.LAST_CHANGE) - 1;
   }
 
   transfer(hold: number): number {
-    return this.wordOf(hold, Word.TRANSFER);
+    return this.rowIn(hold, Word.TRANSFER, Upper.TRANSFER);
   }
 
   debit(hold: number): number {
@@ -201,7 +214,7 @@ export class HoldTable {
 
   /** Row of the transfer that posted or voided the hold, or -1. */
   resolver(hold: number): number {
-    return this.wordOf(hold, Word.RESOLVER) - 1;
+    return this.rowIn(hold, Word.RESOLVER, Upper.RESOLVER) - 1;
   }
 
   amount(hold: number): bigint {
@@ -220,7 +233,9 @@ export class HoldTable {
 
   /** The number of the hold in a row. */
   numberAt(row: number): number {
-    return row < this.numbers.rows ? word(this.numbers.pageOf(row), this.numbers.startOf(row)) : row + 1;
+    const { numbers } = this;
+    if (row >= numbers.rows) return row + 1;
+    return joinWords(word(numbers.pageOf(row), numbers.startOf(row)), this.upperAt(row, Upper.NUMBER));
   }
 
   /** See NoteRows.touch. */
@@ -230,7 +245,8 @@ export class HoldTable {
 
   /** Call this when the rules begin to store notes. */
   beginBlocks(): void {
-    for (let hold = 1; hold <= this.count; hold++) this.assign(this.numbers.append(), hold);
+    for (let hold = 1; hold <= this.rows.rows; hold++) this.assign(this.numbers.append(), hold);
+    this.listedCount = this.storedCount;
     this.listNewHolds();
   }
 
@@ -253,14 +269,24 @@ export class HoldTable {
   storeIfEnded(block: number): void {
     const first = block * BLOCK_HOLDS + 1;
     for (let hold = first; hold < first + BLOCK_HOLDS; hold++) if (this.rowOf(hold) < 0 || this.isPending(hold)) return;
-    const bytes = Buffer.allocUnsafe(BLOCK_HOLDS * HOLD_BYTES);
+    const bytes = Buffer.allocUnsafe(BLOCK_HOLDS * (HOLD_BYTES + UPPER_BYTES));
+    let upperBits = 0;
     for (let i = BLOCK_HOLDS - 1; i >= 0; i--) {
       const row = this.rowOf(first + i);
       bytes.set(bufferOf(this.wordsAt(row)), i * HOLD_BYTES);
+      for (let j = 0; j < UPPER_WORDS; j++) {
+        const upper = word(this.uppers.pageOf(row), this.uppers.startOf(row) + j);
+        bytes.writeUInt32LE(upper, BLOCK_HOLDS * HOLD_BYTES + i * UPPER_BYTES + 4 * j);
+        upperBits |= upper;
+      }
       this.remove(row);
     }
     this.storedCount += BLOCK_HOLDS;
-    this.stored.addBlock(NoteOwner.HOLD_BLOCK, block, bytes);
+    this.stored.addBlock(
+      NoteOwner.HOLD_BLOCK,
+      block,
+      upperBits === 0 ? bytes.subarray(0, BLOCK_HOLDS * HOLD_BYTES) : bytes,
+    );
   }
 
   /** Removes the holds that were added since there were `count`. */
@@ -270,6 +296,7 @@ export class HoldTable {
 
   /** Builds the indexes after the rows were restored. */
   indexAll(): void {
+    while (this.uppers.rows < this.rows.rows) this.uppers.append();
     for (let row = 0; row < this.numbers.rows; row++) {
       this.assign(row, this.numberAt(row));
       this.listIfPending(this.numberAt(row));
@@ -292,6 +319,9 @@ export class HoldTable {
     if (row !== last) {
       this.unindex(row);
       this.rows.writablePageOf(row).set(this.wordsAt(last), this.rows.startOf(row));
+      const [from, to] = [this.uppers.pageOf(last), this.uppers.writablePageOf(row)];
+      for (let i = 0; i < UPPER_WORDS; i++)
+        to[this.uppers.startOf(row) + i] = word(from, this.uppers.startOf(last) + i);
       this.assign(row, this.numberAt(last));
     }
     this.truncateRows(last);
@@ -299,13 +329,14 @@ export class HoldTable {
 
   private truncateRows(rows: number): void {
     this.rows.truncate(rows);
-    if (this.numbers.rows <= rows) return;
     for (let row = rows; row < this.numbers.rows; row++) this.unindex(row);
-    this.numbers.truncate(rows);
+    if (this.numbers.rows > rows) this.numbers.truncate(rows);
+    this.uppers.truncate(rows);
   }
 
   private assign(row: number, hold: number): void {
     this.numbers.writablePageOf(row)[this.numbers.startOf(row)] = hold;
+    this.setUpper(row, Upper.NUMBER, hold);
     if (hold !== row + 1) this.index.insert(hashOf(hold), row + 1);
   }
 
@@ -325,18 +356,19 @@ export class HoldTable {
   }
 
   private pageOf(hold: number): Uint32Array {
-    const row = this.rowOf(hold);
+    const row = (this.row = this.rowOf(hold));
     this.start = row < 0 ? 0 : this.rows.startOf(row);
     if (row >= 0) return this.rows.pageOf(row);
-    const from = ((hold - 1) % BLOCK_HOLDS) * HOLD_BYTES;
-    bufferOf(this.storedRow).set(
-      this.stored.block(NoteOwner.HOLD_BLOCK, blockOf(hold)).subarray(from, from + HOLD_BYTES),
-    );
+    const [block, i] = [this.stored.block(NoteOwner.HOLD_BLOCK, blockOf(hold)), (hold - 1) % BLOCK_HOLDS];
+    bufferOf(this.storedRow).set(block.subarray(i * HOLD_BYTES, (i + 1) * HOLD_BYTES));
+    const from = BLOCK_HOLDS * HOLD_BYTES + i * UPPER_BYTES;
+    for (let j = 0; j < UPPER_WORDS; j++)
+      this.storedUppers[j] = from < block.length ? readWord(block, from + 4 * j) : 0;
     return this.storedRow;
   }
 
   private writablePageOf(hold: number): Uint32Array {
-    const row = this.rowOf(hold);
+    const row = (this.row = this.rowOf(hold));
     invariant(row >= 0, 'A hold that has ended must not change.');
     this.journal.saveRow(this.rows, row);
     this.start = this.rows.startOf(row);
@@ -346,6 +378,40 @@ export class HoldTable {
   private wordOf(hold: number, at: number): number {
     return word(this.pageOf(hold), this.start + at);
   }
+
+  /** Reads a field that refers to a row of the transfer table. */
+  private rowIn(hold: number, at: number, field: Upper): number {
+    const low = this.wordOf(hold, at);
+    return joinWords(low, this.row < 0 ? upperIn(this.storedUppers, 0, field) : this.upperAt(this.row, field));
+  }
+
+  /** @param page the last result of `writablePageOf` */
+  private setRow(page: Uint32Array, at: number, field: Upper, value: number): void {
+    page[this.start + at] = value;
+    if (highWord(value) === this.upperAt(this.row, field)) return;
+    this.journal.saveRow(this.uppers, this.row);
+    this.setUpper(this.row, field, value);
+  }
+
+  private upperAt(row: number, field: Upper): number {
+    return upperIn(this.uppers.pageOf(row), this.uppers.startOf(row), field);
+  }
+
+  private setUpper(row: number, field: Upper, value: number): void {
+    const change = highWord(value) ^ this.upperAt(row, field);
+    if (change === 0) return;
+    const [page, at] = [this.uppers.writablePageOf(row), this.uppers.startOf(row) + (field >> 1)];
+    page[at] = word(page, at) ^ (change << (16 * (field & 1)));
+  }
+}
+
+function upperIn(words: Uint32Array, start: number, field: Upper): number {
+  return (word(words, start + (field >> 1)) >>> (16 * (field & 1))) & 0xffff;
+}
+
+/** Decodes the number of a hold from copies of its rows in `numbers` and `uppers`. */
+export function holdNumberIn(number: Uint32Array, uppers: Uint32Array): number {
+  return joinWords(word(number, 0), upperIn(uppers, 0, Upper.NUMBER));
 }
 
 /** Decodes a copy of a row. Returns undefined if the hold has ended. */
@@ -366,5 +432,5 @@ function blockOf(hold: number): number {
 }
 
 function hashOf(hold: number): number {
-  return hashWords(hold, 0, 0, 0, 0);
+  return hashWords(hold, highWord(hold), 0, 0, 0);
 }

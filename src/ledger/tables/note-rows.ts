@@ -1,4 +1,4 @@
-import { word, copy128 } from '../codecs/words';
+import { copy128, highWord, joinWords, word } from '../codecs/words';
 import { invariant } from '../invariant';
 import { EXTRAS_LENGTH_MASK, NOTE_RESULT, Row, RowFlag, isNoteRow } from './transfer-row';
 import type { TransferTable } from './transfer-table';
@@ -17,7 +17,13 @@ export const NoteOwner = {
 export type NoteOwner = (typeof NoteOwner)[keyof typeof NoteOwner];
 
 /** The words of a note row. LENGTH is the size of all parts together. */
-const Word = { OWNER: Row.CODE, VERSION: Row.USER_DATA, PART: Row.USER_DATA + 1, LENGTH: Row.AMOUNT } as const;
+const Word = {
+  OWNER: Row.CODE,
+  VERSION: Row.USER_DATA,
+  PART: Row.USER_DATA + 1,
+  LENGTH: Row.AMOUNT,
+  VERSION_HIGH: Row.AMOUNT + 1,
+} as const;
 /** A note is stored as a u8 kind, a u32 length and the value. */
 const NOTE_HEADER_BYTES = 5;
 const PART_BYTES = EXTRAS_LENGTH_MASK;
@@ -52,6 +58,7 @@ export function noteKey(number: number): Uint32Array {
   // This is several times faster than `Uint32Array.of`.
   const key = new Uint32Array(4);
   key[0] = number;
+  key[1] = highWord(number);
   return key;
 }
 
@@ -109,7 +116,7 @@ export class NoteRows {
     const set = emptySet(owner, key);
     this.newestRows(set);
     let found: NotesByKind | undefined;
-    for (let low = 0, high = set.versions, version = high - 1; low < high; version = (low + high) >>> 1) {
+    for (let low = 0, high = set.versions, version = high - 1; low < high; version = Math.floor((low + high) / 2)) {
       const rows = this.partsOf(set, version, this.rowOf(set, version, 0, 0));
       const notes = new Map(this.notesIn(rows).map(({ kind, value }) => [kind, Buffer.from(value)]));
       if (isOldEnough(notes)) [found, low] = [notes, version + 1];
@@ -143,9 +150,9 @@ export class NoteRows {
   forEachTransfer(visit: (row: number) => void): void {
     if (this.count === 0) return;
     this.transfers.forEachRow((words, at) => {
-      const isFirst = word(words, at + Word.VERSION) + word(words, at + Word.PART) === 0;
+      const isFirst = versionIn(words, at) + word(words, at + Word.PART) === 0;
       if (isNoteRow(words, at) && isFirst && word(words, at + Word.OWNER) === NoteOwner.TRANSFER)
-        visit(word(words, at + Row.ID + 2));
+        visit(numberInKey(word(words, at + Row.ID + 1), word(words, at + Row.ID + 2)));
     });
   }
 
@@ -231,7 +238,7 @@ export class NoteRows {
   }
 
   private firstRowOf(set: NoteSet): number {
-    if (set.owner === NoteOwner.TRANSFER) return this.rowOf(set, 0, 0, set.key[2]);
+    if (set.owner === NoteOwner.TRANSFER) return this.rowOf(set, 0, 0, numberInKey(set.key[1], set.key[2]));
     if (set.owner === NoteOwner.TRANSACTION) return this.rowOf(set, 0, 0, 0);
     // A block that is still in memory is not prefetched, so the spill store must not be asked for its second copy.
     const inMemory = this.rowOf(set, 0, 0, this.transfers.rows.first);
@@ -243,7 +250,7 @@ export class NoteRows {
     const { transfers } = this;
     for (const row of transfers.rowsWithKey(this.keyOf(set, version, part), from)) {
       const [words, at] = [transfers.pageOf(row), transfers.startOf(row)];
-      const isSamePart = words[at + Word.VERSION] === version && words[at + Word.PART] === part;
+      const isSamePart = versionIn(words, at) === version && words[at + Word.PART] === part;
       if (isNoteRow(words, at) && isSamePart && words[at + Word.OWNER] === set.owner) return row;
     }
     return -1;
@@ -260,6 +267,7 @@ export class NoteRows {
       copy128(words, at + Row.ID, key, 0);
       words[at + Word.OWNER] = set.owner;
       words[at + Word.VERSION] = set.versions;
+      words[at + Word.VERSION_HIGH] = highWord(set.versions);
       words[at + Word.PART] = part;
       words[at + Word.LENGTH] = length;
       // The flag keeps a lookup of a UUID from finding the row.
@@ -286,18 +294,30 @@ export class NoteRows {
   }
 }
 
-/** A numbered key begins with six zero bytes, so that a new UUIDv7 can still skip the filters of older runs. */
+function versionIn(words: Uint32Array, at: number): number {
+  return joinWords(word(words, at + Word.VERSION), word(words, at + Word.VERSION_HIGH));
+}
+
+/** Takes the second and the third word of a numbered key. */
+function numberInKey(second: number, third: number): number {
+  return joinWords(third, second & 0xffff);
+}
+
+/**
+ * A numbered key begins with four zero bytes and the upper 16 bits of its number. As the time of a UUIDv7, that is in the
+ * first minutes of 1970, so a new UUIDv7 can still skip the filters of older runs.
+ */
 function emptySet(owner: NoteOwner, id: Uint32Array): NoteSet {
   const key: NoteSet['key'] =
     owner === NoteOwner.TRANSACTION
       ? [word(id, 0), word(id, 1), word(id, 2), word(id, 3)]
-      : [0, owner << 24, word(id, 0), 0];
+      : [0, (owner << 24) | (word(id, 1) & 0xffff), word(id, 0), 0];
   return { owner, key, versions: 0, notes: [], unwritten: 0, next: undefined };
 }
 
 function belongsTo({ owner: actual, key }: NoteSet, owner: NoteOwner, id: Uint32Array): boolean {
   if (actual !== owner) return false;
-  if (owner !== NoteOwner.TRANSACTION) return key[2] === id[0];
+  if (owner !== NoteOwner.TRANSACTION) return key[2] === id[0] && (key[1] & 0xffff) === id[1];
   return key[0] === id[0] && key[1] === id[1] && key[2] === id[2] && key[3] === id[3];
 }
 

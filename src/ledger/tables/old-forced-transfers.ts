@@ -54,7 +54,7 @@ export class OldForcedTransfers {
   private readBackTo(time: number): boolean {
     const { rounds, transfers } = this.tables;
     const end = (this.firstRow ??= firstRowFromOffset(transfers, rounds.unheldPostsFrom));
-    for (let row = end - 1; row >= 0 && this.firstTime >= time; row--) {
+    for (let row = end - 1; row >= transfers.origin && this.firstTime >= time; row--) {
       if (row < end - ROWS_PER_STEP) return false;
       if (!isNoteRow(transfers.pageOf(row), transfers.startOf(row))) this.read(row);
       this.firstRow = row;

@@ -3,7 +3,7 @@ import { type Journal } from '../containers/journal';
 import { NoteOwner, type NoteRows, noteKey } from './note-rows';
 import { NoteKind } from './note-table';
 import { PagedRows } from '../containers/paged-rows';
-import { add128, toBigInt128, word } from '../codecs/words';
+import { add128, joinSecond, toBigInt128, upperHalves, word } from '../codecs/words';
 
 const REVERSAL_WORDS = 8;
 const REVERSAL_PAGE_SHIFT = 12;
@@ -14,7 +14,10 @@ const Word = {
   NEWEST: 1,
   /** Total of all reversals, in minor units. */
   SUM: 2,
+  /** The number of reversals, up to the largest word. */
   COUNT: 6,
+  /** The upper bits of TRANSFER and NEWEST. They are zero in `rows`, which only older rules use. */
+  UPPER: 7,
 } as const;
 
 /** The transfers that were reversed. Each entry has the total reversed amount and the transfer's latest reversal. */
@@ -39,7 +42,7 @@ export class ReversalTable {
   /** The row of a transfer's latest reversal, or -1. */
   newest(transfer: number): number {
     const entry = this.read(transfer);
-    return entry[Word.COUNT] === 0 ? -1 : word(entry, Word.NEWEST);
+    return entry[Word.COUNT] === 0 ? -1 : joinSecond(word(entry, Word.NEWEST), word(entry, Word.UPPER));
   }
 
   /** The total of a transfer's reversals, in minor units. */
@@ -52,8 +55,9 @@ export class ReversalTable {
     const entry = this.read(transfer);
     entry[Word.TRANSFER] = transfer;
     entry[Word.NEWEST] = reversal;
+    entry[Word.UPPER] = upperHalves(transfer, reversal);
     add128(entry, Word.SUM, amount, 0);
-    entry[Word.COUNT] = word(entry, Word.COUNT) + 1;
+    entry[Word.COUNT] = Math.min(word(entry, Word.COUNT) + 1, 0xffff_ffff);
     if (this.stored.isActive()) return this.store(transfer);
     let row = this.rowOf(transfer);
     if (row < 0) {

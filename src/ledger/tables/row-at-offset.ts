@@ -2,7 +2,7 @@ import { type TransferTable } from './transfer-table';
 
 /** Returns the row of the transfer that the record at this offset has stored, or -1. It may read spilled rows. */
 export function findRowAtOffset(transfers: TransferTable, offset: number): number {
-  for (let low = 0, high = transfers.count; ;) {
+  for (let low = transfers.origin, high = transfers.count; ;) {
     const row = centralTransfer(transfers, low, high);
     if (row < 0 || transfers.offset(row) === offset) return row;
     if (transfers.offset(row) < offset) low = row + 1;
@@ -12,7 +12,7 @@ export function findRowAtOffset(transfers: TransferTable, offset: number): numbe
 
 /** Returns the row of the first transfer from this offset on, or the number of rows. It may read spilled rows. */
 export function firstRowFromOffset(transfers: TransferTable, offset: number): number {
-  for (let low = 0, high = transfers.count; ;) {
+  for (let low = transfers.origin, high = transfers.count; ;) {
     const row = centralTransfer(transfers, low, high);
     if (row < 0) return high;
     if (transfers.offset(row) < offset) low = row + 1;

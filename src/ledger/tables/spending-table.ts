@@ -66,6 +66,10 @@ export class SpendingTable {
     return row < 0 ? NO_USAGE : this.usageAt(row);
   }
 
+  has(account: number, payment: number): boolean {
+    return this.rowOf(account, payment, 0) >= 0;
+  }
+
   /** Returns the rows of a payment, or those of the account itself for payment 0, in the order of their keys. */
   all(account: number, payment: number): KeyedUsage[] {
     return this.rowsOf(account, payment)

@@ -9,7 +9,7 @@ export interface TableSizes {
   readonly textBytes: number;
   /** The open holds that have one side in another partition. */
   readonly crossHolds: number;
-  /** The rows of the largest table that stays in memory. */
+  /** The most rows that one table has in memory. */
   readonly tableRows: number;
 }
 
@@ -20,6 +20,9 @@ export function sizesOf(tables: Tables): TableSizes {
     offsets: tables.nextOffset,
     textBytes: arena.bytes,
     crossHolds: crossTransfers.holdCount,
-    tableRows: Math.max(accounts.count, ...[chains, holds, limits, notes, spending].map(({ rows }) => rows.rows)),
+    tableRows: Math.max(
+      accounts.count,
+      ...[chains, holds, limits, notes, spending, transfers].map(({ rows }) => rows.rows - rows.first),
+    ),
   };
 }

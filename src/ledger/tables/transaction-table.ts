@@ -7,7 +7,18 @@ import { NoteOwner, type NoteRows } from './note-rows';
 import { NoteKind } from './note-table';
 import { PagedRows } from '../containers/paged-rows';
 import { IdKind, type IdFields } from '../codecs/transfer-fields';
-import { highWord, joinSigned, joinWords, lowWord, word, compare128, copy128 } from '../codecs/words';
+import {
+  compare128,
+  copy128,
+  highWord,
+  joinFirst,
+  joinSecond,
+  joinSigned,
+  joinWords,
+  lowWord,
+  upperHalves,
+  word,
+} from '../codecs/words';
 
 const TRANSACTION_WORDS = 22;
 const TRANSACTION_PAGE_SHIFT = 12;
@@ -25,6 +36,8 @@ const Word = {
   RESULT: 19,
   /** Reference to a text id in the arena; 0 if the id is a UUID. */
   TEXT: 20,
+  /** In a note, that word has the upper bits of FIRST and NUMBER instead. */
+  UPPER: 20,
   /** Only in a note: the transaction's number. */
   NUMBER: 21,
 } as const;
@@ -83,7 +96,7 @@ export class TransactionTable {
     const note = row < 0 && this.stored.find(NoteOwner.TRANSACTION, id.words, noteKindOf(id.kind === IdKind.TEXT));
     if (!note) return row;
     this.currentNote.set(note);
-    return word(this.current, Word.NUMBER);
+    return this.currentNumber;
   }
 
   add(transaction: NewTransaction): number {
@@ -104,7 +117,7 @@ export class TransactionTable {
     page[at + Word.RESULT] = transaction.result;
     const isText = id.kind === IdKind.TEXT;
     if (isNote) {
-      this.storeCurrent(row, isText);
+      this.storeCurrent(row, transaction.firstRow, isText);
       this.storedCount++;
       this.newestIds.push(isText ? textOf(source, id.textStart, id.textStart + id.textLength) : uuidText(id.words));
     } else {
@@ -164,7 +177,7 @@ export class TransactionTable {
   migrate(row: number): void {
     const start = this.rows.startOf(row);
     this.current.set(this.rows.pageOf(row).subarray(start, start + TRANSACTION_WORDS));
-    this.storeCurrent(row, this.wordOf(row, Word.TEXT) !== 0);
+    this.storeCurrent(row, this.firstRow(row), this.wordOf(row, Word.TEXT) !== 0);
     if (row % BLOCK_IDS === 0 && row + BLOCK_IDS <= this.rows.rows)
       this.storeBlock(
         row,
@@ -193,7 +206,7 @@ export class TransactionTable {
   }
 
   firstRow(row: number): number {
-    return this.wordOf(row, Word.FIRST);
+    return joinFirst(this.wordOf(row, Word.FIRST), row < this.rows.rows ? 0 : this.wordOf(row, Word.UPPER));
   }
 
   /** Returns the index of the transfer that failed, or -1 if the transaction succeeded. */
@@ -251,7 +264,7 @@ export class TransactionTable {
 
   private pageOf(row: number): Uint32Array {
     if (row < this.rows.rows) return this.rows.pageOf(row);
-    invariant(this.current[Word.NUMBER] === row, 'Only the transaction that was found last can be read.');
+    invariant(this.currentNumber === row, 'Only the transaction that was found last can be read.');
     return this.current;
   }
 
@@ -259,8 +272,12 @@ export class TransactionTable {
     return row < this.rows.rows ? this.rows.startOf(row) : 0;
   }
 
-  private storeCurrent(number: number, isText: boolean): void {
-    this.current[Word.TEXT] = 0;
+  private get currentNumber(): number {
+    return joinSecond(word(this.current, Word.NUMBER), word(this.current, Word.UPPER));
+  }
+
+  private storeCurrent(number: number, firstRow: number, isText: boolean): void {
+    this.current[Word.UPPER] = upperHalves(firstRow, number);
     this.current[Word.NUMBER] = number;
     this.stored.add(NoteOwner.TRANSACTION, this.current, noteKindOf(isText), Buffer.from(this.currentNote));
   }

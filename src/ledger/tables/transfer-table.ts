@@ -1,8 +1,10 @@
 import { type ByteArena } from '../containers/byte-arena';
 import { HashIndex, hashWords } from '../containers/hash-index';
 import { PagedRows } from '../containers/paged-rows';
+import { invariant } from '../invariant';
+import { FIRST_NUMBER } from './first-number';
 import { SpilledRowCache, type SpillStore } from './spill-store';
-import { RowChain } from './row-chain';
+import { chainStart, RowChain } from './row-chain';
 import { RowExtras } from './row-extras';
 import { TransferExtras } from './transfer-extras';
 import { type TransferId } from '../commands/identifiers';
@@ -69,10 +71,13 @@ export class TransferTable {
     arena: ByteArena,
     private readonly seed: number,
     private readonly spillStore?: SpillStore,
+    /** The first row of the history; see FIRST_NUMBER. */
+    readonly origin = FIRST_NUMBER,
   ) {
     this.spillCache = new SpilledRowCache(spillStore, (words, at) => this.hashOf(words, at));
     this.extras = new RowExtras(arena, this.rows, this.spillCache);
     this.chain = new RowChain(this.rows, (row, rows) => this.extras.entriesOf(row, rows));
+    this.beginAt(origin, chainStart());
   }
 
   get count(): number {
@@ -87,7 +92,7 @@ export class TransferTable {
 
   /** Number of rows in the spill store. Some of them may still be in memory as well. */
   get spilled(): number {
-    return this.spillStore?.rows ?? 0;
+    return this.spillStore?.rows ?? this.origin;
   }
 
   /** The hash of an id, given as four words at `at`. */
@@ -109,13 +114,20 @@ export class TransferTable {
     const mask = (slots.length >>> 1) - 1;
     let notFoundResult = -1;
     for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
-      const number = (slots[slot * 2 + 1] as number) >>> 0;
-      if (number === 0)
+      if (slots[slot * 2 + 1] === 0)
         return this.rows.first === 0 ? notFoundResult : this.findSpilledUuid(hash, words, from, notFoundResult);
-      if (slots[slot * 2] !== hash || number <= this.rows.first) continue;
-      if (this.hasUuid(number - 1, words, from)) return number - 1;
+      const row = this.rowInSlot(slots, slot, hash);
+      if (row < 0) continue;
+      if (this.hasUuid(row, words, from)) return row;
       notFoundResult = MAY_BE_CLAIMED;
     }
+  }
+
+  /** Returns -1 if the slot has another hash, or a row that has left memory. */
+  private rowInSlot(slots: Int32Array, slot: number, hash: number): number {
+    if (slots[slot * 2] !== hash) return -1;
+    const row = this.index.baseOf(hash) + ((slots[slot * 2 + 1] as number) >>> 0) - 1;
+    return row < this.rows.first ? -1 : row;
   }
 
   private findSpilledUuid(hash: number, words: Uint32Array, from: number, notFoundResult: number): number {
@@ -135,9 +147,8 @@ export class TransferTable {
     let rows = this.rows.first <= from ? NO_ROWS : this.candidates(hash, words, 0);
     if (rows.length > 0) rows = rows.filter((row) => this.hasKey(row, words));
     for (let slot = hash & mask; slots[slot * 2 + 1] !== 0; slot = (slot + 1) & mask) {
-      const row = ((slots[slot * 2 + 1] as number) >>> 0) - 1;
-      if (slots[slot * 2] === hash && row >= this.rows.first && this.hasKey(row, words))
-        rows = rows.length === 0 ? [row] : [...rows, row];
+      const row = this.rowInSlot(slots, slot, hash);
+      if (row >= 0 && this.hasKey(row, words)) rows = rows.length === 0 ? [row] : [...rows, row];
     }
     return rows;
   }
@@ -172,11 +183,9 @@ export class TransferTable {
     if (id.kind === IdKind.UUID) return Math.max(-1, this.findUuid(hash, id.words, 0));
     const slots = this.ids.slotsOf(hash);
     const mask = (slots.length >>> 1) - 1;
-    for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
-      const number = (slots[slot * 2 + 1] as number) >>> 0;
-      if (number === 0) break;
-      if (slots[slot * 2] !== hash || number <= this.rows.first) continue;
-      if (this.hasText(number - 1, source, id)) return number - 1;
+    for (let slot = hash & mask; slots[slot * 2 + 1] !== 0; slot = (slot + 1) & mask) {
+      const row = this.rowInSlot(slots, slot, hash);
+      if (row >= 0 && this.hasText(row, source, id)) return row;
     }
     if (this.rows.first === 0) return -1;
     for (const row of this.candidates(hash, id.words, 0)) if (this.hasText(row, source, id)) return row;
@@ -295,7 +304,7 @@ export class TransferTable {
 
   /** Calls `visit` for every row, including the spilled rows. The row begins at `words[at]`. */
   forEachRow(visit: (words: Uint32Array, at: number, row: number) => void): void {
-    let row = 0;
+    let row = this.origin;
     for (const words of this.spillStore?.scan?.() ?? [])
       for (let at = 0; at < words.length; at += TRANSFER_WORDS) visit(words, at, row++);
     for (; row < this.count; row++) visit(this.pageOf(row), this.startOf(row), row);
@@ -360,9 +369,16 @@ export class TransferTable {
 
   /** Makes an empty table continue after the rows of the spill store. */
   continueAfterSpilled(): void {
-    if (!this.spillStore || this.spillStore.rows === 0) return;
-    this.rows.beginAt(this.spillStore.rows);
-    this.chain.resumeFrom(this.spillStore.rows, this.spillStore.chain);
+    if (this.spillStore) this.beginAt(this.spillStore.rows, this.spillStore.chain);
+  }
+
+  private beginAt(row: number, chain: Uint8Array): void {
+    invariant(this.count === this.rows.first, 'The first row can only be set while the table is empty.');
+    this.rows.clear();
+    this.rows.beginAt(row);
+    this.chain.resumeFrom(row, chain);
+    this.index.forget(row);
+    this.extras.table.dropBefore(row);
   }
 
   /** Builds the index after the rows were restored. */

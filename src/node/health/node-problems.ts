@@ -71,7 +71,7 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
     ],
     memory: [
       ...checkMemory(node.memory()),
-      ...groups.flatMap(({ id, machine }) => [...checkSizes(id, machine.sizes)]),
+      ...groups.flatMap(({ id, machine }) => [...checkSizes(id, machine)]),
       ...checkTimeLeft(forecasts, 'memory', 'rows'),
     ],
     projection: checkProjection(status.projection, status.projectionLagRecords, node.projectionStalledMs()),

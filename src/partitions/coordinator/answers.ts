@@ -17,7 +17,7 @@ export const Verdict = {
 export type Verdict = (typeof Verdict)[keyof typeof Verdict];
 
 /** Byte positions in an outcome row; see outcome-row.ts. */
-export const OutcomeAt = { HOLD_HIGH: 1, FLAGS: 2, DEBIT: 8, CREDIT: 16, OFFSET: 24, TIME: 48, HOLD_LOW: 57 } as const;
+export const OutcomeAt = { FLAGS: 2, DEBIT: 8, CREDIT: 16, OFFSET: 24, TIME: 48 } as const;
 
 /** Returns the answer to a request that has no records in any log. */
 export function uniformAnswer(result: ResultCode | Verdict, count: number, time = 0): Buffer {

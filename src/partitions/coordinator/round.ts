@@ -1,7 +1,7 @@
 /** Decides a round: a series of requests whose rows are locked. This file does no I/O. */
 import { MAX_MINOR } from '../../ledger/commands/amounts';
 import { type Command } from '../../ledger/commands/commands';
-import { type OutcomeRow, decodeOutcomeRow } from '../../ledger/records/outcome-row';
+import { decodeOutcomeRow, type OutcomeRow, writeHoldNumber } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
 import { globalHandle } from '../../placement/account-placement';
@@ -134,8 +134,7 @@ function translateRow(
   if (debit === undefined || credit === undefined || hold === undefined || (place && !record)) return false;
   row.writeUIntLE(debit, OutcomeAt.DEBIT, 6);
   row.writeUIntLE(credit, OutcomeAt.CREDIT, 6);
-  row.writeUInt8(hold >>> 24, OutcomeAt.HOLD_HIGH);
-  row.writeUIntLE(hold & 0xff_ffff, OutcomeAt.HOLD_LOW, 3);
+  writeHoldNumber(row, hold);
   if (outcome.offset >= SCRATCH_OFFSET)
     row.writeBigInt64LE(record?.readBigInt64LE(OutcomeAt.OFFSET) ?? -1n, OutcomeAt.OFFSET);
   return true;

@@ -8,6 +8,7 @@ import {
   OUTCOME_ROW_BYTES,
   OutcomeFlag,
   type OutcomeRow,
+  readHoldNumber,
 } from '../../ledger/records/outcome-row';
 import { PACKED_ROW_BYTES, packedCommand } from '../../ledger/codecs/packed-rows';
 import { ResultCode, burnsId } from '../../ledger/commands/result-codes';
@@ -413,7 +414,6 @@ export class ChangeSet {
 }
 
 const TWO_TO_32 = 2 ** 32;
-const TWO_TO_24 = 2 ** 24;
 
 /** The accounts and holds that must be loaded before outcomes can be turned into rows. */
 interface RequiredRows {
@@ -438,10 +438,8 @@ function findRequiredRows(outcomes: readonly Buffer[], isCached: (handle: number
       const credit = rows.readUInt16LE(position + 20) * TWO_TO_32 + rows.readUInt32LE(position + 16);
       if (debit !== 0 && !isCached(debit)) handles.add(debit);
       if (credit !== 0 && !isCached(credit)) handles.add(credit);
-      if ((flags & OutcomeFlag.POSTS) !== 0 && (flags & OutcomeFlag.POSTS_PART) !== 0) {
-        // The upper 8 bits and the lower 24 bits of the hold number are stored in separate fields.
-        holds.push(rows.readUInt8(position + 1) * TWO_TO_24 + rows.readUIntLE(position + 57, 3));
-      }
+      if ((flags & OutcomeFlag.POSTS) !== 0 && (flags & OutcomeFlag.POSTS_PART) !== 0)
+        holds.push(readHoldNumber(rows, position));
     }
   }
   return { handles, holds };
