@@ -2,7 +2,7 @@
 
 package ledger
 
-const newestRequiredRules = 8
+const newestRequiredRules = 9
 
 var fieldRules = []fieldRule{
 	{"ledger.v1.AccountSpec.grant", 8, ""},
@@ -19,6 +19,8 @@ var fieldRules = []fieldRule{
 	{"ledger.v1.FollowUpRequest.return_balances", 5, ""},
 	{"ledger.v1.FollowUpRequest.share", 6, ""},
 	{"ledger.v1.GetBalanceRequest.grants", 8, ""},
+	{"ledger.v1.ListAccountsRequest.by_balance", 9, ""},
+	{"ledger.v1.ListAccountsRequest.name_pattern", 9, ""},
 	{"ledger.v1.ListAccountsRequest.overdrawn", 5, ""},
 	{"ledger.v1.ListAccountsRequest.unswept", 8, ""},
 	{"ledger.v1.SendDestination.max", 5, ""},

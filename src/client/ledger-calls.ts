@@ -1,4 +1,5 @@
 /** The unary calls of ledger.v1.Ledger. LedgerClient validates the arguments before calling these methods. */
+import { definedFields } from '../platform/values';
 import { type MethodDefinition } from '@grpc/grpc-js';
 import { type Continuation } from '../proof/consistency-proof';
 import { type SignedHead } from '../proof/signed-head';
@@ -336,25 +337,36 @@ export class LedgerCalls {
   }
 
   async listAccounts(options: Timed<ListOptions>): Promise<AccountPage> {
-    const { ledger = '', pageSize = 0, pageToken = '', prefix = '' } = options;
+    const { ledger = '', pageSize = 0, pageToken = '', prefix = '', pattern: namePattern } = options;
     const consistency = this.consistency(options);
+    const filter = definedFields({
+      min_posted: options.minPosted,
+      max_posted: options.maxPosted,
+      min_available: options.minAvailable,
+      max_available: options.maxAvailable,
+      order: options.order,
+      grants: options.grants || undefined,
+    });
+    const byBalance = Object.keys(filter).length > 0 ? filter : undefined;
     const request = {
       ledger,
       page_size: pageSize,
       page_token: pageToken,
       name_prefix: prefix,
+      ...definedFields({ name_pattern: namePattern, by_balance: byBalance }),
       overdrawn: options.overdrawn ?? false,
       ...(options.unswept && { unswept: true }),
       labels: labelsToWire(options.labels),
       consistency,
     };
-    const response = await this.caller.ifSupported(options, request, () =>
+    const response = await this.caller.ifSupported(options, { ...request, namePattern, byBalance }, () =>
       this.read(options, LEDGER_SERVICE.ListAccounts, request),
     );
     return {
-      accounts: response.accounts.map(({ account, balance }) => ({
+      accounts: response.accounts.map(({ account, balance, funds }) => ({
         account: accountView(account),
         balance: balanceView(balance),
+        ...(funds && { funds: { posted: funds.posted, available: funds.available } }),
       })),
       nextPageToken: response.next_page_token,
       position: this.recordPosition(response.position),

@@ -605,6 +605,20 @@ export interface ListOptions extends ReadOptions {
    * follow.
    */
   readonly prefix?: string;
+  /** Only accounts whose names match. A `*` stands for one segment, as in `sellers:*:payable`. */
+  readonly pattern?: string;
+  /** Inclusive bounds on the `funds` of an account. These, `order` and `grants` need `ledger`. */
+  readonly minPosted?: string;
+  readonly maxPosted?: string;
+  readonly minAvailable?: string;
+  readonly maxAvailable?: string;
+  /**
+   * A leading `-` puts the largest first. The first page decides which accounts each page has, so an account that keeps
+   * matching is listed exactly once, however its balance changes. A page leaves out those that no longer match.
+   */
+  readonly order?: 'posted' | '-posted' | 'available' | '-available';
+  /** Adds grants to their owners' `funds`, instead of listing them. */
+  readonly grants?: boolean;
   /** Only accounts that currently have all of these labels. */
   readonly labels?: Labels;
   /** Only accounts whose available amount is negative. */
@@ -676,8 +690,20 @@ export interface Saga {
   readonly subject: string;
 }
 
+/** An account's own money. Unlike `BalanceView.available`, it includes no overdraft, and every account has it. */
+export interface Funds {
+  readonly posted: string;
+  /** The posted balance less the debits on hold. */
+  readonly available: string;
+}
+
 export interface AccountPage {
-  readonly accounts: readonly { readonly account: AccountView; readonly balance: BalanceView }[];
+  /** They have `funds` if the list has a threshold, an order or `grants`. */
+  readonly accounts: readonly {
+    readonly account: AccountView;
+    readonly balance: BalanceView;
+    readonly funds?: Funds;
+  }[];
   /** The `pageToken` for the next page. Empty on the last page. */
   readonly nextPageToken: string;
   readonly position: ReadPosition;

@@ -1,4 +1,6 @@
-/** Finds accounts by name prefix and by label, with a bounded amount of work per step. */
+/** Finds accounts by name, label and balance, with a bounded amount of work per step. */
+import { type FundsField, type FundsFilter, storedFundsOf, testOfBounds } from './account-funds';
+import { matchesBytes } from './accounting/name-pattern';
 import { freeBalanceOf, needsSweep } from './grants/grant-floor';
 import { termsOfGrant } from './grants/stored-grants';
 import { invariant } from './invariant';
@@ -11,16 +13,26 @@ import { BLOCK_SIZE, blockOf, firstWhere } from './tables/account-index';
 import { ACCOUNT_WAS_FORCED } from './tables/account-table';
 import { type Tables } from './tables/tables';
 
-/** A filter must have a prefix, a label, a scope, `overdrawn` or `unsweptAt`. */
 export interface AccountFilter {
   readonly ledger: string | undefined;
   readonly prefix: string;
+  /** See name-pattern.ts. It is not indexed, so `prefix` should be its beginning. */
+  readonly pattern?: string | undefined;
   readonly labels: Labels;
   readonly scope?: ReadScope | undefined;
   /** Finds only the accounts whose available amount is negative. */
   readonly overdrawn?: boolean | undefined;
   /** Finds only the grants that have expired by this time, in µs, and have money beyond their holds, or a debt. */
   readonly unsweptAt?: number | undefined;
+  /** Finds only the accounts whose funds are within bounds, and no in-transit accounts. */
+  readonly funds?: FundsFilter | undefined;
+}
+
+/** Like `SearchStep`, with one amount in minor units for each candidate. */
+export interface AmountStep {
+  readonly handles: readonly number[];
+  readonly amounts: readonly bigint[];
+  readonly next: number | undefined;
 }
 
 export interface SearchStep<Account> {
@@ -54,42 +66,91 @@ function indexLabels(tables: Tables, block: number, size: number): number {
 
 /** Returns at most `limit` handles from `from` on. */
 export function searchAccounts(tables: Tables, from: number, limit: number, filter: AccountFilter): SearchStep<number> {
+  const candidates: number[] = [];
+  const [{ funds }, isWithinBounds] = [filter, testOfBounds(filter.funds?.bounds ?? [])];
+  let isFull = false;
+  const next = visitAccounts(tables, from, filter, (handle) => {
+    if (funds && !isWithinBounds(storedFundsOf(tables, handle, funds.grantsAt))) return true;
+    isFull = candidates.length === limit;
+    if (!isFull) candidates.push(handle);
+    return !isFull;
+  });
+  return { candidates, next, isFull };
+}
+
+/** Like `searchAccounts`, but returns all candidates of the step, each with one amount of its funds. */
+export function searchAmounts(tables: Tables, from: number, filter: AccountFilter, field: FundsField): AmountStep {
+  const handles: number[] = [];
+  const amounts: bigint[] = [];
+  const isWithinBounds = testOfBounds(filter.funds?.bounds ?? []);
+  const next = visitAccounts(tables, from, filter, (handle) => {
+    const funds = storedFundsOf(tables, handle, filter.funds?.grantsAt);
+    if (!isWithinBounds(funds)) return true;
+    handles.push(handle);
+    amounts.push(funds[field]);
+    return true;
+  });
+  return { handles, amounts, next };
+}
+
+/**
+ * Visits the candidates of one step, whatever their funds, until `visit` returns false. Returns the handle at which the
+ * search continues.
+ */
+function visitAccounts(
+  tables: Tables,
+  from: number,
+  filter: AccountFilter,
+  visit: (handle: number) => boolean,
+): number | undefined {
   invariant(!tables.isDryRun, 'The accounts of a dry run must not be indexed.');
-  const { accounts, ledgers } = tables;
+  const { accounts } = tables;
   const { nameIndex, labelIndex } = accounts;
-  const ledger = filter.ledger === undefined ? undefined : (ledgers.find(filter.ledger)?.number ?? -1);
+  const isCandidate = testOfRows(tables, filter);
   const [prefix, hashes] = [Buffer.from(filter.prefix), labelIndex.hashesOf(encodeLabels(filter.labels))];
   const scope = filter.scope && new ScopeSearch(tables, filter.scope);
-  const candidates: number[] = [];
-  let [sorts, rowWork] = [0, 0];
+  const workPerRow = filter.funds?.grantsAt === undefined ? Number((filter.funds ?? filter.pattern) !== undefined) : 4;
+  // A search by balance usually reads all blocks, and sorting them would take longer than the search.
+  let [sorts, rowWork] = [filter.funds ? SORTS_PER_STEP : 0, 0];
   for (let block = blockOf(Math.max(1, from)); block * BLOCK_SIZE < accounts.count; block++) {
     const first = block * BLOCK_SIZE + 1;
     const hasDoneEnough = rowWork >= ROW_WORK_PER_STEP || (scope?.work ?? 0) >= SCOPE_WORK_PER_STEP;
-    if (first > Math.max(1, from) && (block % BLOCKS_PER_STEP === 0 || hasDoneEnough))
-      return { candidates, next: first, isFull: false };
+    if (first > Math.max(1, from) && (block % BLOCKS_PER_STEP === 0 || hasDoneEnough)) return first;
     const size = Math.min(BLOCK_SIZE, accounts.count - first + 1);
     if (hashes.length > 0) rowWork += indexLabels(tables, block, size);
     if ((prefix.length > 0 || scope) && size === BLOCK_SIZE && sorts < SORTS_PER_STEP && nameIndex.sort(block)) sorts++;
     const lists: Positions[] = hashes.map((hash) => labelIndex.find(block, hash));
     if (prefix.length > 0) lists.push(nameIndex.find(block, size, prefix));
+    if (filter.funds && prefix.length > 0 && !nameIndex.isSorted(block)) rowWork += size / 4;
     if (scope) lists.push(scope.find(block, size));
     const forced = filter.overdrawn ? forcedIn(tables, first, size) : undefined;
     if (forced) lists.push(overdrawnAmong(tables, first, forced));
     if (filter.unsweptAt !== undefined) lists.push(unsweptIn(tables, first, size, filter.unsweptAt));
     rowWork += filter.unsweptAt === undefined ? (forced?.length ?? 0) : size;
-    for (const position of intersectionOf(lists)) {
+    const positions = intersectionOf(lists, size);
+    rowWork += workPerRow * positions.length;
+    for (const position of positions) {
       const handle = first + position;
-      if (
-        handle < from ||
-        accounts.isAbandoned(handle) ||
-        (ledger !== undefined && accounts.ledgerOf(handle) !== ledger)
-      )
-        continue;
-      if (candidates.length === limit) return { candidates, next: handle, isFull: true };
-      candidates.push(handle);
+      if (handle >= from && isCandidate(handle) && !visit(handle)) return handle;
     }
   }
-  return { candidates, next: undefined, isFull: false };
+  return undefined;
+}
+
+/** Returns a test of the conditions that have no index. */
+function testOfRows(tables: Tables, { ledger: code, pattern, funds }: AccountFilter): (handle: number) => boolean {
+  const { accounts, arena, ledgers } = tables;
+  const ledger = code === undefined ? undefined : (ledgers.find(code)?.number ?? -1);
+  const patternBytes = pattern === undefined ? undefined : Buffer.from(pattern);
+  return (handle) => {
+    if (accounts.isAbandoned(handle) || (ledger !== undefined && accounts.ledgerOf(handle) !== ledger)) return false;
+    if (patternBytes) {
+      const name = accounts.nameRef(handle);
+      if (!matchesBytes(patternBytes, arena.pageOf(name), arena.startOf(name), arena.lengthOf(name))) return false;
+    }
+    if (!funds) return true;
+    return !accounts.isInTransit(handle) && (funds.grantsAt === undefined || !termsOfGrant(tables, handle));
+  };
 }
 
 type Positions = Uint16Array | Uint32Array;
@@ -115,13 +176,16 @@ function unsweptIn(tables: Tables, first: number, size: number, time: number): P
   return Uint32Array.from(positions);
 }
 
-function* intersectionOf(lists: Positions[]): Iterable<number> {
-  const [shortest, ...others] = lists.sort((a, b) => a.length - b.length);
-  invariant(shortest !== undefined, 'A search for accounts needs a filter.');
-  let previous = -1;
+const ALL_POSITIONS = Uint16Array.from({ length: BLOCK_SIZE }, (_, position) => position);
+
+function intersectionOf(lists: Positions[], size: number): Positions {
+  const [shortest = ALL_POSITIONS.subarray(0, size), ...others] = lists.sort((a, b) => a.length - b.length);
+  const found = new Uint16Array(shortest.length);
+  let count = 0;
   for (const position of shortest) {
-    if (position !== previous && others.every((list) => list[firstWhere(list, (one) => one >= position)] === position))
-      yield position;
-    previous = position;
+    const isRepeated = count > 0 && position === found[count - 1];
+    if (!isRepeated && others.every((list) => list[firstWhere(list, (one) => one >= position)] === position))
+      found[count++] = position;
   }
+  return found.subarray(0, count);
 }

@@ -191,6 +191,8 @@ export interface SumsQuery extends CallerQuery {
   readonly onlyOpen?: boolean;
   /** Leaves out the accounts without a posting before the end of the range. */
   readonly withPostings?: boolean;
+  /** Adds `held` to the row. Requires a depth of 0 and no range. */
+  readonly withHeld?: boolean;
   /** Accounts with this prefix are never grouped, and never match `pattern` or `prefix`. */
   readonly inTransitPrefix?: string;
   readonly by: TimeBasis;
@@ -217,6 +219,8 @@ export interface SumRow {
   /** Index of the first pattern of the chart that matches, or -1. */
   readonly entry: number;
   readonly accounts: number;
+  /** The current amounts on hold, if the query has asked for them. */
+  readonly held?: { readonly debits: string; readonly credits: string };
   /** Credits minus debits before the range. */
   readonly opening: string;
   readonly debits: string;

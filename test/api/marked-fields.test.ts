@@ -43,6 +43,8 @@ const EXAMPLES: Readonly<Record<string, () => Promise<unknown>>> = {
   'FollowUpRequest.return_balances': () => refund({ amount: '1', returnBalances: true }),
   'FollowUpRequest.share': () => refund({ share: '10%' }),
   'GetBalanceRequest.grants': () => client.balance('b', { grants: true }),
+  'ListAccountsRequest.by_balance': () => client.listAccounts({ ledger: 'USD', minPosted: '0' }),
+  'ListAccountsRequest.name_pattern': () => client.listAccounts({ pattern: '*' }),
   'ListAccountsRequest.unswept': () => client.listAccounts({ unswept: true }),
   'ListAccountsRequest.overdrawn': () => client.listAccounts({ overdrawn: true }),
   'SendDestination.max': () => client.send({ ...SEND, to: [...SEND.to, { account: 'c', max: '1' }] }),
@@ -98,7 +100,7 @@ describe.each([...new Set(FIELD_RULES.map(({ version }) => version))].sort((a, b
     });
 
     // A node serves nothing under older rules, but a client may meet an older node.
-    if (version < OLDEST_SERVED_VERSION) return;
+    if (version < OLDEST_SERVED_VERSION || writes.length === 0) return;
 
     test.each(writes)('the server refuses %s before it', async (name) => {
       jest.spyOn(Caller.prototype, 'ifSupported').mockImplementation((_limits, _input, send) => send());
@@ -112,3 +114,9 @@ describe.each([...new Set(FIELD_RULES.map(({ version }) => version))].sort((a, b
     });
   },
 );
+
+test('the server refuses a list by balance while a node of an older version may hold a partition', async () => {
+  port.switchRules(8);
+  jest.spyOn(Caller.prototype, 'ifSupported').mockImplementation((_limits, _input, send) => send());
+  await expect(EXAMPLES['ListAccountsRequest.by_balance']!()).rejects.toMatchObject({ reason: 'RULES_TOO_OLD' });
+});

@@ -634,8 +634,13 @@ type GetTotalsResponse struct {
 	DebitsPosted  string `protobuf:"bytes,2,opt,name=debits_posted,json=debitsPosted,proto3" json:"debits_posted,omitempty"`
 	CreditsPosted string `protobuf:"bytes,3,opt,name=credits_posted,json=creditsPosted,proto3" json:"credits_posted,omitempty"`
 	// Credits minus debits.
-	Posted        string        `protobuf:"bytes,4,opt,name=posted,proto3" json:"posted,omitempty"`
-	Position      *ReadPosition `protobuf:"bytes,5,opt,name=position,proto3" json:"position,omitempty"`
+	Posted   string        `protobuf:"bytes,4,opt,name=posted,proto3" json:"posted,omitempty"`
+	Position *ReadPosition `protobuf:"bytes,5,opt,name=position,proto3" json:"position,omitempty"`
+	// The amounts on hold. These and `available` are set only in the current totals.
+	DebitsPending  *string `protobuf:"bytes,6,opt,name=debits_pending,json=debitsPending,proto3,oneof" json:"debits_pending,omitempty"`
+	CreditsPending *string `protobuf:"bytes,7,opt,name=credits_pending,json=creditsPending,proto3,oneof" json:"credits_pending,omitempty"`
+	// `posted` less `debits_pending`. It includes no overdrafts.
+	Available     *string `protobuf:"bytes,8,opt,name=available,proto3,oneof" json:"available,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -703,6 +708,27 @@ func (x *GetTotalsResponse) GetPosition() *ReadPosition {
 		return x.Position
 	}
 	return nil
+}
+
+func (x *GetTotalsResponse) GetDebitsPending() string {
+	if x != nil && x.DebitsPending != nil {
+		return *x.DebitsPending
+	}
+	return ""
+}
+
+func (x *GetTotalsResponse) GetCreditsPending() string {
+	if x != nil && x.CreditsPending != nil {
+		return *x.CreditsPending
+	}
+	return ""
+}
+
+func (x *GetTotalsResponse) GetAvailable() string {
+	if x != nil && x.Available != nil {
+		return *x.Available
+	}
+	return ""
 }
 
 type GetStatementRequest struct {
@@ -3818,13 +3844,20 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x02at\x18\x03 \x01(\v2\x16.ledger.v1.PointInTimeR\x02at\x128\n" +
 	"\vconsistency\x18\x04 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12*\n" +
 	"\x0eparent_account\x18\x05 \x01(\tH\x00R\rparentAccount\x88\x01\x01B\x11\n" +
-	"\x0f_parent_account\"\xc8\x01\n" +
+	"\x0f_parent_account\"\xfa\x02\n" +
 	"\x11GetTotalsResponse\x12\x1a\n" +
 	"\baccounts\x18\x01 \x01(\x04R\baccounts\x12#\n" +
 	"\rdebits_posted\x18\x02 \x01(\tR\fdebitsPosted\x12%\n" +
 	"\x0ecredits_posted\x18\x03 \x01(\tR\rcreditsPosted\x12\x16\n" +
 	"\x06posted\x18\x04 \x01(\tR\x06posted\x123\n" +
-	"\bposition\x18\x05 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xd5\x04\n" +
+	"\bposition\x18\x05 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12*\n" +
+	"\x0edebits_pending\x18\x06 \x01(\tH\x00R\rdebitsPending\x88\x01\x01\x12,\n" +
+	"\x0fcredits_pending\x18\a \x01(\tH\x01R\x0ecreditsPending\x88\x01\x01\x12!\n" +
+	"\tavailable\x18\b \x01(\tH\x02R\tavailable\x88\x01\x01B\x11\n" +
+	"\x0f_debits_pendingB\x12\n" +
+	"\x10_credits_pendingB\f\n" +
+	"\n" +
+	"_available\"\xd5\x04\n" +
 	"\x13GetStatementRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12$\n" +
@@ -4324,6 +4357,7 @@ func file_ledger_v1_accounting_proto_init() {
 	file_ledger_v1_accounting_proto_msgTypes[1].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[3].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[7].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[8].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[9].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[11].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[15].OneofWrappers = []any{}

@@ -2589,10 +2589,12 @@ func (x *GetAccountRequest) GetConsistency() *Consistency {
 }
 
 type GetAccountResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Account       *Account               `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
-	Balance       *Balance               `protobuf:"bytes,2,opt,name=balance,proto3" json:"balance,omitempty"`
-	Position      *ReadPosition          `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Account  *Account               `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
+	Balance  *Balance               `protobuf:"bytes,2,opt,name=balance,proto3" json:"balance,omitempty"`
+	Position *ReadPosition          `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
+	// Set only in a list with `by_balance`.
+	Funds         *Funds `protobuf:"bytes,4,opt,name=funds,proto3" json:"funds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2644,6 +2646,13 @@ func (x *GetAccountResponse) GetBalance() *Balance {
 func (x *GetAccountResponse) GetPosition() *ReadPosition {
 	if x != nil {
 		return x.Position
+	}
+	return nil
+}
+
+func (x *GetAccountResponse) GetFunds() *Funds {
+	if x != nil {
+		return x.Funds
 	}
 	return nil
 }
@@ -3981,7 +3990,11 @@ type ListAccountsRequest struct {
 	// Lists only the accounts whose available amount is negative.
 	Overdrawn bool `protobuf:"varint,41,opt,name=overdrawn,proto3" json:"overdrawn,omitempty"` // rules: 5
 	// Lists only the expired grants that have money beyond their holds, and the grants that are below zero.
-	Unswept       *bool `protobuf:"varint,42,opt,name=unswept,proto3,oneof" json:"unswept,omitempty"` // rules: 8
+	Unswept *bool `protobuf:"varint,42,opt,name=unswept,proto3,oneof" json:"unswept,omitempty"` // rules: 8
+	// Lists only the accounts whose names match. A `*` stands for one segment, as in `sellers:*:payable`.
+	NamePattern *string `protobuf:"bytes,43,opt,name=name_pattern,json=namePattern,proto3,oneof" json:"name_pattern,omitempty"` // rules: 9
+	// Filters and orders the accounts by their funds. This needs `ledger`.
+	ByBalance     *BalanceFilter `protobuf:"bytes,44,opt,name=by_balance,json=byBalance,proto3" json:"by_balance,omitempty"` // rules: 9
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4072,6 +4085,163 @@ func (x *ListAccountsRequest) GetUnswept() bool {
 	return false
 }
 
+func (x *ListAccountsRequest) GetNamePattern() string {
+	if x != nil && x.NamePattern != nil {
+		return *x.NamePattern
+	}
+	return ""
+}
+
+func (x *ListAccountsRequest) GetByBalance() *BalanceFilter {
+	if x != nil {
+		return x.ByBalance
+	}
+	return nil
+}
+
+// An account that matches from the first page to the last is listed exactly once, however its balance changes.
+type BalanceFilter struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Inclusive bounds on the fields of Funds, as decimals.
+	MinPosted    *string `protobuf:"bytes,1,opt,name=min_posted,json=minPosted,proto3,oneof" json:"min_posted,omitempty"`          // rules: any
+	MaxPosted    *string `protobuf:"bytes,2,opt,name=max_posted,json=maxPosted,proto3,oneof" json:"max_posted,omitempty"`          // rules: any
+	MinAvailable *string `protobuf:"bytes,3,opt,name=min_available,json=minAvailable,proto3,oneof" json:"min_available,omitempty"` // rules: any
+	MaxAvailable *string `protobuf:"bytes,4,opt,name=max_available,json=maxAvailable,proto3,oneof" json:"max_available,omitempty"` // rules: any
+	// `posted` or `available`, with a leading `-` for the largest first. The first page decides which accounts each page
+	// has, and a page leaves out those that no longer match. At most 2,000,000 accounts can be ordered.
+	Order *string `protobuf:"bytes,5,opt,name=order,proto3,oneof" json:"order,omitempty"` // rules: any
+	// Adds the grants that can pay, and those with a debt, to their owners' funds, instead of listing them.
+	Grants        bool `protobuf:"varint,6,opt,name=grants,proto3" json:"grants,omitempty"` // rules: any
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BalanceFilter) Reset() {
+	*x = BalanceFilter{}
+	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BalanceFilter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BalanceFilter) ProtoMessage() {}
+
+func (x *BalanceFilter) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BalanceFilter.ProtoReflect.Descriptor instead.
+func (*BalanceFilter) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{47}
+}
+
+func (x *BalanceFilter) GetMinPosted() string {
+	if x != nil && x.MinPosted != nil {
+		return *x.MinPosted
+	}
+	return ""
+}
+
+func (x *BalanceFilter) GetMaxPosted() string {
+	if x != nil && x.MaxPosted != nil {
+		return *x.MaxPosted
+	}
+	return ""
+}
+
+func (x *BalanceFilter) GetMinAvailable() string {
+	if x != nil && x.MinAvailable != nil {
+		return *x.MinAvailable
+	}
+	return ""
+}
+
+func (x *BalanceFilter) GetMaxAvailable() string {
+	if x != nil && x.MaxAvailable != nil {
+		return *x.MaxAvailable
+	}
+	return ""
+}
+
+func (x *BalanceFilter) GetOrder() string {
+	if x != nil && x.Order != nil {
+		return *x.Order
+	}
+	return ""
+}
+
+func (x *BalanceFilter) GetGrants() bool {
+	if x != nil {
+		return x.Grants
+	}
+	return false
+}
+
+// An account's own money. Unlike Balance.available, it includes no overdraft, and every account has it.
+type Funds struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Posted string                 `protobuf:"bytes,1,opt,name=posted,proto3" json:"posted,omitempty"`
+	// The posted balance less the debits on hold.
+	Available     string `protobuf:"bytes,2,opt,name=available,proto3" json:"available,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Funds) Reset() {
+	*x = Funds{}
+	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Funds) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Funds) ProtoMessage() {}
+
+func (x *Funds) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Funds.ProtoReflect.Descriptor instead.
+func (*Funds) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{48}
+}
+
+func (x *Funds) GetPosted() string {
+	if x != nil {
+		return x.Posted
+	}
+	return ""
+}
+
+func (x *Funds) GetAvailable() string {
+	if x != nil {
+		return x.Available
+	}
+	return ""
+}
+
 type ListAccountsResponse struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Accounts []*GetAccountResponse  `protobuf:"bytes,1,rep,name=accounts,proto3" json:"accounts,omitempty"`
@@ -4084,7 +4254,7 @@ type ListAccountsResponse struct {
 
 func (x *ListAccountsResponse) Reset() {
 	*x = ListAccountsResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4096,7 +4266,7 @@ func (x *ListAccountsResponse) String() string {
 func (*ListAccountsResponse) ProtoMessage() {}
 
 func (x *ListAccountsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4109,7 +4279,7 @@ func (x *ListAccountsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsResponse.ProtoReflect.Descriptor instead.
 func (*ListAccountsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{47}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ListAccountsResponse) GetAccounts() []*GetAccountResponse {
@@ -4178,7 +4348,7 @@ type ListTransfersRequest struct {
 
 func (x *ListTransfersRequest) Reset() {
 	*x = ListTransfersRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4190,7 +4360,7 @@ func (x *ListTransfersRequest) String() string {
 func (*ListTransfersRequest) ProtoMessage() {}
 
 func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4203,7 +4373,7 @@ func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersRequest.ProtoReflect.Descriptor instead.
 func (*ListTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{48}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ListTransfersRequest) GetAccount() string {
@@ -4365,7 +4535,7 @@ type ListTransfersResponse struct {
 
 func (x *ListTransfersResponse) Reset() {
 	*x = ListTransfersResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4377,7 +4547,7 @@ func (x *ListTransfersResponse) String() string {
 func (*ListTransfersResponse) ProtoMessage() {}
 
 func (x *ListTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4390,7 +4560,7 @@ func (x *ListTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersResponse.ProtoReflect.Descriptor instead.
 func (*ListTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{49}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ListTransfersResponse) GetTransfers() []*ListedTransfer {
@@ -4456,7 +4626,7 @@ type ListedTransfer struct {
 
 func (x *ListedTransfer) Reset() {
 	*x = ListedTransfer{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4468,7 +4638,7 @@ func (x *ListedTransfer) String() string {
 func (*ListedTransfer) ProtoMessage() {}
 
 func (x *ListedTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4481,7 +4651,7 @@ func (x *ListedTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedTransfer.ProtoReflect.Descriptor instead.
 func (*ListedTransfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{50}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ListedTransfer) GetTransfer() *TransferView {
@@ -4555,7 +4725,7 @@ type StatementEntry struct {
 
 func (x *StatementEntry) Reset() {
 	*x = StatementEntry{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4567,7 +4737,7 @@ func (x *StatementEntry) String() string {
 func (*StatementEntry) ProtoMessage() {}
 
 func (x *StatementEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4580,7 +4750,7 @@ func (x *StatementEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementEntry.ProtoReflect.Descriptor instead.
 func (*StatementEntry) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{51}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *StatementEntry) GetSide() Side {
@@ -4647,7 +4817,7 @@ type GetTransferRequest struct {
 
 func (x *GetTransferRequest) Reset() {
 	*x = GetTransferRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4659,7 +4829,7 @@ func (x *GetTransferRequest) String() string {
 func (*GetTransferRequest) ProtoMessage() {}
 
 func (x *GetTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4672,7 +4842,7 @@ func (x *GetTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransferRequest.ProtoReflect.Descriptor instead.
 func (*GetTransferRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{52}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *GetTransferRequest) GetId() string {
@@ -4746,7 +4916,7 @@ type TransferView struct {
 
 func (x *TransferView) Reset() {
 	*x = TransferView{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4758,7 +4928,7 @@ func (x *TransferView) String() string {
 func (*TransferView) ProtoMessage() {}
 
 func (x *TransferView) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4771,7 +4941,7 @@ func (x *TransferView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferView.ProtoReflect.Descriptor instead.
 func (*TransferView) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{53}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *TransferView) GetId() string {
@@ -4975,7 +5145,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4987,7 +5157,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5000,7 +5170,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{54}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *Hold) GetNumber() uint64 {
@@ -5055,7 +5225,7 @@ type GetTransferResponse struct {
 
 func (x *GetTransferResponse) Reset() {
 	*x = GetTransferResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5067,7 +5237,7 @@ func (x *GetTransferResponse) String() string {
 func (*GetTransferResponse) ProtoMessage() {}
 
 func (x *GetTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5080,7 +5250,7 @@ func (x *GetTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransferResponse.ProtoReflect.Descriptor instead.
 func (*GetTransferResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{55}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *GetTransferResponse) GetTransfer() *TransferView {
@@ -5116,7 +5286,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5128,7 +5298,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5141,7 +5311,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{56}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *SubmitBatchRequest) GetSequence() uint64 {
@@ -5203,7 +5373,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5215,7 +5385,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5228,7 +5398,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{57}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SubmitBatchResponse) GetSequence() uint64 {
@@ -5313,7 +5483,7 @@ type RowAmount struct {
 
 func (x *RowAmount) Reset() {
 	*x = RowAmount{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5325,7 +5495,7 @@ func (x *RowAmount) String() string {
 func (*RowAmount) ProtoMessage() {}
 
 func (x *RowAmount) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5338,7 +5508,7 @@ func (x *RowAmount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowAmount.ProtoReflect.Descriptor instead.
 func (*RowAmount) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{58}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *RowAmount) GetRow() uint32 {
@@ -5371,7 +5541,7 @@ type RowResult struct {
 
 func (x *RowResult) Reset() {
 	*x = RowResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5383,7 +5553,7 @@ func (x *RowResult) String() string {
 func (*RowResult) ProtoMessage() {}
 
 func (x *RowResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5396,7 +5566,7 @@ func (x *RowResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowResult.ProtoReflect.Descriptor instead.
 func (*RowResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{59}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *RowResult) GetRow() uint32 {
@@ -5437,7 +5607,7 @@ type BatchCallsRequest struct {
 
 func (x *BatchCallsRequest) Reset() {
 	*x = BatchCallsRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5449,7 +5619,7 @@ func (x *BatchCallsRequest) String() string {
 func (*BatchCallsRequest) ProtoMessage() {}
 
 func (x *BatchCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5462,7 +5632,7 @@ func (x *BatchCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchCallsRequest.ProtoReflect.Descriptor instead.
 func (*BatchCallsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{60}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *BatchCallsRequest) GetCalls() []*BatchedCall {
@@ -5493,7 +5663,7 @@ type BatchedCall struct {
 
 func (x *BatchedCall) Reset() {
 	*x = BatchedCall{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5505,7 +5675,7 @@ func (x *BatchedCall) String() string {
 func (*BatchedCall) ProtoMessage() {}
 
 func (x *BatchedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5518,7 +5688,7 @@ func (x *BatchedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchedCall.ProtoReflect.Descriptor instead.
 func (*BatchedCall) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{61}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *BatchedCall) GetId() uint32 {
@@ -5571,7 +5741,7 @@ type BatchCallsResponse struct {
 
 func (x *BatchCallsResponse) Reset() {
 	*x = BatchCallsResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5583,7 +5753,7 @@ func (x *BatchCallsResponse) String() string {
 func (*BatchCallsResponse) ProtoMessage() {}
 
 func (x *BatchCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5596,7 +5766,7 @@ func (x *BatchCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchCallsResponse.ProtoReflect.Descriptor instead.
 func (*BatchCallsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{62}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *BatchCallsResponse) GetResults() []*BatchedResult {
@@ -5633,7 +5803,7 @@ type BatchedResult struct {
 
 func (x *BatchedResult) Reset() {
 	*x = BatchedResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5645,7 +5815,7 @@ func (x *BatchedResult) String() string {
 func (*BatchedResult) ProtoMessage() {}
 
 func (x *BatchedResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5658,7 +5828,7 @@ func (x *BatchedResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchedResult.ProtoReflect.Descriptor instead.
 func (*BatchedResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{63}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *BatchedResult) GetId() uint32 {
@@ -5697,7 +5867,7 @@ type BatchError struct {
 
 func (x *BatchError) Reset() {
 	*x = BatchError{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5709,7 +5879,7 @@ func (x *BatchError) String() string {
 func (*BatchError) ProtoMessage() {}
 
 func (x *BatchError) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5722,7 +5892,7 @@ func (x *BatchError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchError.ProtoReflect.Descriptor instead.
 func (*BatchError) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{64}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *BatchError) GetCode() uint32 {
@@ -5772,7 +5942,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5784,7 +5954,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5797,7 +5967,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{65}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *Condition) GetAccount() string {
@@ -5877,7 +6047,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5889,7 +6059,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5902,7 +6072,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{66}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *SendRequest) GetId() string {
@@ -6033,7 +6203,7 @@ type SendSource struct {
 
 func (x *SendSource) Reset() {
 	*x = SendSource{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6045,7 +6215,7 @@ func (x *SendSource) String() string {
 func (*SendSource) ProtoMessage() {}
 
 func (x *SendSource) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6058,7 +6228,7 @@ func (x *SendSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSource.ProtoReflect.Descriptor instead.
 func (*SendSource) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{67}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *SendSource) GetAccount() string {
@@ -6110,7 +6280,7 @@ type SendDestination struct {
 
 func (x *SendDestination) Reset() {
 	*x = SendDestination{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6122,7 +6292,7 @@ func (x *SendDestination) String() string {
 func (*SendDestination) ProtoMessage() {}
 
 func (x *SendDestination) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6135,7 +6305,7 @@ func (x *SendDestination) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendDestination.ProtoReflect.Descriptor instead.
 func (*SendDestination) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{68}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SendDestination) GetAccount() string {
@@ -6213,7 +6383,7 @@ type FollowUpRequest struct {
 
 func (x *FollowUpRequest) Reset() {
 	*x = FollowUpRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6225,7 +6395,7 @@ func (x *FollowUpRequest) String() string {
 func (*FollowUpRequest) ProtoMessage() {}
 
 func (x *FollowUpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6238,7 +6408,7 @@ func (x *FollowUpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUpRequest.ProtoReflect.Descriptor instead.
 func (*FollowUpRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{69}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *FollowUpRequest) GetTransaction() string {
@@ -6368,7 +6538,7 @@ type TransactionResponse struct {
 
 func (x *TransactionResponse) Reset() {
 	*x = TransactionResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6380,7 +6550,7 @@ func (x *TransactionResponse) String() string {
 func (*TransactionResponse) ProtoMessage() {}
 
 func (x *TransactionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6393,7 +6563,7 @@ func (x *TransactionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionResponse.ProtoReflect.Descriptor instead.
 func (*TransactionResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{70}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *TransactionResponse) GetId() string {
@@ -6457,7 +6627,7 @@ type SettleRequest struct {
 
 func (x *SettleRequest) Reset() {
 	*x = SettleRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6469,7 +6639,7 @@ func (x *SettleRequest) String() string {
 func (*SettleRequest) ProtoMessage() {}
 
 func (x *SettleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6482,7 +6652,7 @@ func (x *SettleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRequest.ProtoReflect.Descriptor instead.
 func (*SettleRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{71}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *SettleRequest) GetReservation() string {
@@ -6578,7 +6748,7 @@ type SettleResponse struct {
 
 func (x *SettleResponse) Reset() {
 	*x = SettleResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6590,7 +6760,7 @@ func (x *SettleResponse) String() string {
 func (*SettleResponse) ProtoMessage() {}
 
 func (x *SettleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6603,7 +6773,7 @@ func (x *SettleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleResponse.ProtoReflect.Descriptor instead.
 func (*SettleResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{72}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *SettleResponse) GetResult() *ItemResult {
@@ -6653,7 +6823,7 @@ type TransactionLeg struct {
 
 func (x *TransactionLeg) Reset() {
 	*x = TransactionLeg{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[73]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6665,7 +6835,7 @@ func (x *TransactionLeg) String() string {
 func (*TransactionLeg) ProtoMessage() {}
 
 func (x *TransactionLeg) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[73]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6678,7 +6848,7 @@ func (x *TransactionLeg) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionLeg.ProtoReflect.Descriptor instead.
 func (*TransactionLeg) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{73}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *TransactionLeg) GetId() string {
@@ -6721,7 +6891,7 @@ type GetTransactionRequest struct {
 
 func (x *GetTransactionRequest) Reset() {
 	*x = GetTransactionRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[74]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6733,7 +6903,7 @@ func (x *GetTransactionRequest) String() string {
 func (*GetTransactionRequest) ProtoMessage() {}
 
 func (x *GetTransactionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[74]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6746,7 +6916,7 @@ func (x *GetTransactionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransactionRequest.ProtoReflect.Descriptor instead.
 func (*GetTransactionRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{74}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *GetTransactionRequest) GetId() string {
@@ -6791,7 +6961,7 @@ type GetTransactionResponse struct {
 
 func (x *GetTransactionResponse) Reset() {
 	*x = GetTransactionResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[75]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6803,7 +6973,7 @@ func (x *GetTransactionResponse) String() string {
 func (*GetTransactionResponse) ProtoMessage() {}
 
 func (x *GetTransactionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[75]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6816,7 +6986,7 @@ func (x *GetTransactionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransactionResponse.ProtoReflect.Descriptor instead.
 func (*GetTransactionResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{75}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *GetTransactionResponse) GetId() string {
@@ -6892,7 +7062,7 @@ type TransactionMember struct {
 
 func (x *TransactionMember) Reset() {
 	*x = TransactionMember{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[76]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6904,7 +7074,7 @@ func (x *TransactionMember) String() string {
 func (*TransactionMember) ProtoMessage() {}
 
 func (x *TransactionMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[76]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6917,7 +7087,7 @@ func (x *TransactionMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionMember.ProtoReflect.Descriptor instead.
 func (*TransactionMember) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{76}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *TransactionMember) GetTransfer() *TransferView {
@@ -6947,7 +7117,7 @@ type TransactionTotals struct {
 
 func (x *TransactionTotals) Reset() {
 	*x = TransactionTotals{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[77]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6959,7 +7129,7 @@ func (x *TransactionTotals) String() string {
 func (*TransactionTotals) ProtoMessage() {}
 
 func (x *TransactionTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[77]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6972,7 +7142,7 @@ func (x *TransactionTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionTotals.ProtoReflect.Descriptor instead.
 func (*TransactionTotals) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{77}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *TransactionTotals) GetHeld() string {
@@ -7015,7 +7185,7 @@ type ListHoldsRequest struct {
 
 func (x *ListHoldsRequest) Reset() {
 	*x = ListHoldsRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[78]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7027,7 +7197,7 @@ func (x *ListHoldsRequest) String() string {
 func (*ListHoldsRequest) ProtoMessage() {}
 
 func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[78]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7040,7 +7210,7 @@ func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsRequest.ProtoReflect.Descriptor instead.
 func (*ListHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{78}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *ListHoldsRequest) GetAccount() string {
@@ -7105,7 +7275,7 @@ type ListHoldsResponse struct {
 
 func (x *ListHoldsResponse) Reset() {
 	*x = ListHoldsResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[79]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7117,7 +7287,7 @@ func (x *ListHoldsResponse) String() string {
 func (*ListHoldsResponse) ProtoMessage() {}
 
 func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[79]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7130,7 +7300,7 @@ func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsResponse.ProtoReflect.Descriptor instead.
 func (*ListHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{79}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *ListHoldsResponse) GetTransfers() []*TransferView {
@@ -7167,7 +7337,7 @@ type LabelTransferRequest struct {
 
 func (x *LabelTransferRequest) Reset() {
 	*x = LabelTransferRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[80]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7179,7 +7349,7 @@ func (x *LabelTransferRequest) String() string {
 func (*LabelTransferRequest) ProtoMessage() {}
 
 func (x *LabelTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[80]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7192,7 +7362,7 @@ func (x *LabelTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabelTransferRequest.ProtoReflect.Descriptor instead.
 func (*LabelTransferRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{80}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *LabelTransferRequest) GetId() string {
@@ -7439,11 +7609,12 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"_spendable\"a\n" +
 	"\x11GetAccountRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x128\n" +
-	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"\xa5\x01\n" +
+	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"\xcd\x01\n" +
 	"\x12GetAccountResponse\x12,\n" +
 	"\aaccount\x18\x01 \x01(\v2\x12.ledger.v1.AccountR\aaccount\x12,\n" +
 	"\abalance\x18\x02 \x01(\v2\x12.ledger.v1.BalanceR\abalance\x123\n" +
-	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xa5\x01\n" +
+	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12&\n" +
+	"\x05funds\x18\x04 \x01(\v2\x10.ledger.v1.FundsR\x05funds\"\xa5\x01\n" +
 	"\vPointInTime\x12\x1b\n" +
 	"\x06offset\x18\x01 \x01(\x03H\x00R\x06offset\x88\x01\x01\x12\x17\n" +
 	"\x04time\x18\x02 \x01(\x04H\x01R\x04time\x88\x01\x01\x12$\n" +
@@ -7549,7 +7720,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x02to\x18\f \x01(\rR\x02to\x12\x1d\n" +
 	"\n" +
 	"started_at\x18\r \x01(\x04R\tstartedAt\x12\x18\n" +
-	"\asubject\x18\x0e \x01(\tR\asubject\"\xb7\x02\n" +
+	"\asubject\x18\x0e \x01(\tR\asubject\"\xa9\x03\n" +
 	"\x13ListAccountsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -7560,9 +7731,30 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"namePrefix\x12(\n" +
 	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12\x1c\n" +
 	"\toverdrawn\x18) \x01(\bR\toverdrawn\x12\x1d\n" +
-	"\aunswept\x18* \x01(\bH\x00R\aunswept\x88\x01\x01B\n" +
+	"\aunswept\x18* \x01(\bH\x00R\aunswept\x88\x01\x01\x12&\n" +
+	"\fname_pattern\x18+ \x01(\tH\x01R\vnamePattern\x88\x01\x01\x127\n" +
 	"\n" +
-	"\b_unswept\"\xae\x01\n" +
+	"by_balance\x18, \x01(\v2\x18.ledger.v1.BalanceFilterR\tbyBalanceB\n" +
+	"\n" +
+	"\b_unsweptB\x0f\n" +
+	"\r_name_pattern\"\xaa\x02\n" +
+	"\rBalanceFilter\x12\"\n" +
+	"\n" +
+	"min_posted\x18\x01 \x01(\tH\x00R\tminPosted\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"max_posted\x18\x02 \x01(\tH\x01R\tmaxPosted\x88\x01\x01\x12(\n" +
+	"\rmin_available\x18\x03 \x01(\tH\x02R\fminAvailable\x88\x01\x01\x12(\n" +
+	"\rmax_available\x18\x04 \x01(\tH\x03R\fmaxAvailable\x88\x01\x01\x12\x19\n" +
+	"\x05order\x18\x05 \x01(\tH\x04R\x05order\x88\x01\x01\x12\x16\n" +
+	"\x06grants\x18\x06 \x01(\bR\x06grantsB\r\n" +
+	"\v_min_postedB\r\n" +
+	"\v_max_postedB\x10\n" +
+	"\x0e_min_availableB\x10\n" +
+	"\x0e_max_availableB\b\n" +
+	"\x06_order\"=\n" +
+	"\x05Funds\x12\x16\n" +
+	"\x06posted\x18\x01 \x01(\tR\x06posted\x12\x1c\n" +
+	"\tavailable\x18\x02 \x01(\tR\tavailable\"\xae\x01\n" +
 	"\x14ListAccountsResponse\x129\n" +
 	"\baccounts\x18\x01 \x03(\v2\x1d.ledger.v1.GetAccountResponseR\baccounts\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
@@ -7970,7 +8162,7 @@ func file_ledger_v1_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_ledger_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 81)
+var file_ledger_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 83)
 var file_ledger_v1_ledger_proto_goTypes = []any{
 	(Rounding)(0),                       // 0: ledger.v1.Rounding
 	(ConsistencyLevel)(0),               // 1: ledger.v1.ConsistencyLevel
@@ -8026,42 +8218,44 @@ var file_ledger_v1_ledger_proto_goTypes = []any{
 	(*ListSagasResponse)(nil),           // 51: ledger.v1.ListSagasResponse
 	(*Saga)(nil),                        // 52: ledger.v1.Saga
 	(*ListAccountsRequest)(nil),         // 53: ledger.v1.ListAccountsRequest
-	(*ListAccountsResponse)(nil),        // 54: ledger.v1.ListAccountsResponse
-	(*ListTransfersRequest)(nil),        // 55: ledger.v1.ListTransfersRequest
-	(*ListTransfersResponse)(nil),       // 56: ledger.v1.ListTransfersResponse
-	(*ListedTransfer)(nil),              // 57: ledger.v1.ListedTransfer
-	(*StatementEntry)(nil),              // 58: ledger.v1.StatementEntry
-	(*GetTransferRequest)(nil),          // 59: ledger.v1.GetTransferRequest
-	(*TransferView)(nil),                // 60: ledger.v1.TransferView
-	(*Hold)(nil),                        // 61: ledger.v1.Hold
-	(*GetTransferResponse)(nil),         // 62: ledger.v1.GetTransferResponse
-	(*SubmitBatchRequest)(nil),          // 63: ledger.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),         // 64: ledger.v1.SubmitBatchResponse
-	(*RowAmount)(nil),                   // 65: ledger.v1.RowAmount
-	(*RowResult)(nil),                   // 66: ledger.v1.RowResult
-	(*BatchCallsRequest)(nil),           // 67: ledger.v1.BatchCallsRequest
-	(*BatchedCall)(nil),                 // 68: ledger.v1.BatchedCall
-	(*BatchCallsResponse)(nil),          // 69: ledger.v1.BatchCallsResponse
-	(*BatchedResult)(nil),               // 70: ledger.v1.BatchedResult
-	(*BatchError)(nil),                  // 71: ledger.v1.BatchError
-	(*Condition)(nil),                   // 72: ledger.v1.Condition
-	(*SendRequest)(nil),                 // 73: ledger.v1.SendRequest
-	(*SendSource)(nil),                  // 74: ledger.v1.SendSource
-	(*SendDestination)(nil),             // 75: ledger.v1.SendDestination
-	(*FollowUpRequest)(nil),             // 76: ledger.v1.FollowUpRequest
-	(*TransactionResponse)(nil),         // 77: ledger.v1.TransactionResponse
-	(*SettleRequest)(nil),               // 78: ledger.v1.SettleRequest
-	(*SettleResponse)(nil),              // 79: ledger.v1.SettleResponse
-	(*TransactionLeg)(nil),              // 80: ledger.v1.TransactionLeg
-	(*GetTransactionRequest)(nil),       // 81: ledger.v1.GetTransactionRequest
-	(*GetTransactionResponse)(nil),      // 82: ledger.v1.GetTransactionResponse
-	(*TransactionMember)(nil),           // 83: ledger.v1.TransactionMember
-	(*TransactionTotals)(nil),           // 84: ledger.v1.TransactionTotals
-	(*ListHoldsRequest)(nil),            // 85: ledger.v1.ListHoldsRequest
-	(*ListHoldsResponse)(nil),           // 86: ledger.v1.ListHoldsResponse
-	(*LabelTransferRequest)(nil),        // 87: ledger.v1.LabelTransferRequest
-	(*Label)(nil),                       // 88: ledger.v1.Label
-	(ResultCode)(0),                     // 89: ledger.v1.ResultCode
+	(*BalanceFilter)(nil),               // 54: ledger.v1.BalanceFilter
+	(*Funds)(nil),                       // 55: ledger.v1.Funds
+	(*ListAccountsResponse)(nil),        // 56: ledger.v1.ListAccountsResponse
+	(*ListTransfersRequest)(nil),        // 57: ledger.v1.ListTransfersRequest
+	(*ListTransfersResponse)(nil),       // 58: ledger.v1.ListTransfersResponse
+	(*ListedTransfer)(nil),              // 59: ledger.v1.ListedTransfer
+	(*StatementEntry)(nil),              // 60: ledger.v1.StatementEntry
+	(*GetTransferRequest)(nil),          // 61: ledger.v1.GetTransferRequest
+	(*TransferView)(nil),                // 62: ledger.v1.TransferView
+	(*Hold)(nil),                        // 63: ledger.v1.Hold
+	(*GetTransferResponse)(nil),         // 64: ledger.v1.GetTransferResponse
+	(*SubmitBatchRequest)(nil),          // 65: ledger.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),         // 66: ledger.v1.SubmitBatchResponse
+	(*RowAmount)(nil),                   // 67: ledger.v1.RowAmount
+	(*RowResult)(nil),                   // 68: ledger.v1.RowResult
+	(*BatchCallsRequest)(nil),           // 69: ledger.v1.BatchCallsRequest
+	(*BatchedCall)(nil),                 // 70: ledger.v1.BatchedCall
+	(*BatchCallsResponse)(nil),          // 71: ledger.v1.BatchCallsResponse
+	(*BatchedResult)(nil),               // 72: ledger.v1.BatchedResult
+	(*BatchError)(nil),                  // 73: ledger.v1.BatchError
+	(*Condition)(nil),                   // 74: ledger.v1.Condition
+	(*SendRequest)(nil),                 // 75: ledger.v1.SendRequest
+	(*SendSource)(nil),                  // 76: ledger.v1.SendSource
+	(*SendDestination)(nil),             // 77: ledger.v1.SendDestination
+	(*FollowUpRequest)(nil),             // 78: ledger.v1.FollowUpRequest
+	(*TransactionResponse)(nil),         // 79: ledger.v1.TransactionResponse
+	(*SettleRequest)(nil),               // 80: ledger.v1.SettleRequest
+	(*SettleResponse)(nil),              // 81: ledger.v1.SettleResponse
+	(*TransactionLeg)(nil),              // 82: ledger.v1.TransactionLeg
+	(*GetTransactionRequest)(nil),       // 83: ledger.v1.GetTransactionRequest
+	(*GetTransactionResponse)(nil),      // 84: ledger.v1.GetTransactionResponse
+	(*TransactionMember)(nil),           // 85: ledger.v1.TransactionMember
+	(*TransactionTotals)(nil),           // 86: ledger.v1.TransactionTotals
+	(*ListHoldsRequest)(nil),            // 87: ledger.v1.ListHoldsRequest
+	(*ListHoldsResponse)(nil),           // 88: ledger.v1.ListHoldsResponse
+	(*LabelTransferRequest)(nil),        // 89: ledger.v1.LabelTransferRequest
+	(*Label)(nil),                       // 90: ledger.v1.Label
+	(ResultCode)(0),                     // 91: ledger.v1.ResultCode
 }
 var file_ledger_v1_ledger_proto_depIdxs = []int32{
 	1,   // 0: ledger.v1.Consistency.level:type_name -> ledger.v1.ConsistencyLevel
@@ -8069,7 +8263,7 @@ var file_ledger_v1_ledger_proto_depIdxs = []int32{
 	9,   // 2: ledger.v1.CreateLedgersRequest.ledgers:type_name -> ledger.v1.LedgerSpec
 	22,  // 3: ledger.v1.CreateLedgersResponse.results:type_name -> ledger.v1.ItemResult
 	8,   // 4: ledger.v1.CreateLedgersResponse.position:type_name -> ledger.v1.ReadPosition
-	88,  // 5: ledger.v1.AccountSpec.labels:type_name -> ledger.v1.Label
+	90,  // 5: ledger.v1.AccountSpec.labels:type_name -> ledger.v1.Label
 	14,  // 6: ledger.v1.AccountSpec.spending_limits:type_name -> ledger.v1.SpendingLimits
 	13,  // 7: ledger.v1.AccountSpec.grant:type_name -> ledger.v1.GrantTerms
 	15,  // 8: ledger.v1.SpendingLimits.limits:type_name -> ledger.v1.SpendingLimit
@@ -8079,15 +8273,15 @@ var file_ledger_v1_ledger_proto_depIdxs = []int32{
 	22,  // 12: ledger.v1.OpenAccountResult.result:type_name -> ledger.v1.ItemResult
 	2,   // 13: ledger.v1.AccountUpdate.min_change:type_name -> ledger.v1.LimitChange
 	2,   // 14: ledger.v1.AccountUpdate.max_change:type_name -> ledger.v1.LimitChange
-	88,  // 15: ledger.v1.AccountUpdate.labels:type_name -> ledger.v1.Label
+	90,  // 15: ledger.v1.AccountUpdate.labels:type_name -> ledger.v1.Label
 	14,  // 16: ledger.v1.AccountUpdate.spending_limits:type_name -> ledger.v1.SpendingLimits
 	19,  // 17: ledger.v1.UpdateAccountsRequest.accounts:type_name -> ledger.v1.AccountUpdate
 	22,  // 18: ledger.v1.UpdateAccountsResponse.results:type_name -> ledger.v1.ItemResult
 	8,   // 19: ledger.v1.UpdateAccountsResponse.position:type_name -> ledger.v1.ReadPosition
 	3,   // 20: ledger.v1.Transfer.kind:type_name -> ledger.v1.TransferKind
-	88,  // 21: ledger.v1.Transfer.labels:type_name -> ledger.v1.Label
-	72,  // 22: ledger.v1.Transfer.conditions:type_name -> ledger.v1.Condition
-	72,  // 23: ledger.v1.Transfer.group_conditions:type_name -> ledger.v1.Condition
+	90,  // 21: ledger.v1.Transfer.labels:type_name -> ledger.v1.Label
+	74,  // 22: ledger.v1.Transfer.conditions:type_name -> ledger.v1.Condition
+	74,  // 23: ledger.v1.Transfer.group_conditions:type_name -> ledger.v1.Condition
 	23,  // 24: ledger.v1.CreateTransfersRequest.transfers:type_name -> ledger.v1.Transfer
 	22,  // 25: ledger.v1.TransferResult.result:type_name -> ledger.v1.ItemResult
 	31,  // 26: ledger.v1.TransferResult.balances:type_name -> ledger.v1.Balance
@@ -8103,160 +8297,162 @@ var file_ledger_v1_ledger_proto_depIdxs = []int32{
 	26,  // 36: ledger.v1.DryRunResponse.groups:type_name -> ledger.v1.GroupResult
 	31,  // 37: ledger.v1.DryRunResponse.balances:type_name -> ledger.v1.Balance
 	8,   // 38: ledger.v1.DryRunResponse.position:type_name -> ledger.v1.ReadPosition
-	71,  // 39: ledger.v1.DryRunResponse.error:type_name -> ledger.v1.BatchError
-	88,  // 40: ledger.v1.Account.labels:type_name -> ledger.v1.Label
+	73,  // 39: ledger.v1.DryRunResponse.error:type_name -> ledger.v1.BatchError
+	90,  // 40: ledger.v1.Account.labels:type_name -> ledger.v1.Label
 	14,  // 41: ledger.v1.Account.spending_limits:type_name -> ledger.v1.SpendingLimits
 	13,  // 42: ledger.v1.Account.grant:type_name -> ledger.v1.GrantTerms
 	7,   // 43: ledger.v1.GetAccountRequest.consistency:type_name -> ledger.v1.Consistency
 	30,  // 44: ledger.v1.GetAccountResponse.account:type_name -> ledger.v1.Account
 	31,  // 45: ledger.v1.GetAccountResponse.balance:type_name -> ledger.v1.Balance
 	8,   // 46: ledger.v1.GetAccountResponse.position:type_name -> ledger.v1.ReadPosition
-	4,   // 47: ledger.v1.PointInTime.by:type_name -> ledger.v1.TimeBasis
-	7,   // 48: ledger.v1.GetBalanceRequest.consistency:type_name -> ledger.v1.Consistency
-	34,  // 49: ledger.v1.GetBalanceRequest.at:type_name -> ledger.v1.PointInTime
-	31,  // 50: ledger.v1.GetBalanceResponse.balance:type_name -> ledger.v1.Balance
-	8,   // 51: ledger.v1.GetBalanceResponse.position:type_name -> ledger.v1.ReadPosition
-	37,  // 52: ledger.v1.GetBalanceResponse.grants:type_name -> ledger.v1.GrantBalance
-	7,   // 53: ledger.v1.GetBalancesRequest.consistency:type_name -> ledger.v1.Consistency
-	31,  // 54: ledger.v1.GetBalancesResponse.balances:type_name -> ledger.v1.Balance
-	8,   // 55: ledger.v1.GetBalancesResponse.position:type_name -> ledger.v1.ReadPosition
-	7,   // 56: ledger.v1.GetProofRequest.consistency:type_name -> ledger.v1.Consistency
-	43,  // 57: ledger.v1.GetProofResponse.head:type_name -> ledger.v1.SignedHead
-	7,   // 58: ledger.v1.GetConsistencyProofRequest.consistency:type_name -> ledger.v1.Consistency
-	43,  // 59: ledger.v1.GetConsistencyProofResponse.head:type_name -> ledger.v1.SignedHead
-	7,   // 60: ledger.v1.WatchBalancesRequest.consistency:type_name -> ledger.v1.Consistency
-	31,  // 61: ledger.v1.WatchBalancesResponse.balances:type_name -> ledger.v1.Balance
-	8,   // 62: ledger.v1.WatchBalancesResponse.position:type_name -> ledger.v1.ReadPosition
-	7,   // 63: ledger.v1.ListSagasRequest.consistency:type_name -> ledger.v1.Consistency
-	52,  // 64: ledger.v1.ListSagasResponse.sagas:type_name -> ledger.v1.Saga
-	8,   // 65: ledger.v1.ListSagasResponse.position:type_name -> ledger.v1.ReadPosition
-	7,   // 66: ledger.v1.ListAccountsRequest.consistency:type_name -> ledger.v1.Consistency
-	88,  // 67: ledger.v1.ListAccountsRequest.labels:type_name -> ledger.v1.Label
-	33,  // 68: ledger.v1.ListAccountsResponse.accounts:type_name -> ledger.v1.GetAccountResponse
-	8,   // 69: ledger.v1.ListAccountsResponse.position:type_name -> ledger.v1.ReadPosition
-	5,   // 70: ledger.v1.ListTransfersRequest.side:type_name -> ledger.v1.Side
-	4,   // 71: ledger.v1.ListTransfersRequest.by:type_name -> ledger.v1.TimeBasis
-	7,   // 72: ledger.v1.ListTransfersRequest.consistency:type_name -> ledger.v1.Consistency
-	88,  // 73: ledger.v1.ListTransfersRequest.labels:type_name -> ledger.v1.Label
-	57,  // 74: ledger.v1.ListTransfersResponse.transfers:type_name -> ledger.v1.ListedTransfer
-	8,   // 75: ledger.v1.ListTransfersResponse.position:type_name -> ledger.v1.ReadPosition
-	31,  // 76: ledger.v1.ListTransfersResponse.opening:type_name -> ledger.v1.Balance
-	31,  // 77: ledger.v1.ListTransfersResponse.closing:type_name -> ledger.v1.Balance
-	60,  // 78: ledger.v1.ListedTransfer.transfer:type_name -> ledger.v1.TransferView
-	58,  // 79: ledger.v1.ListedTransfer.entry:type_name -> ledger.v1.StatementEntry
-	61,  // 80: ledger.v1.ListedTransfer.changed_hold:type_name -> ledger.v1.Hold
-	5,   // 81: ledger.v1.StatementEntry.side:type_name -> ledger.v1.Side
-	7,   // 82: ledger.v1.GetTransferRequest.consistency:type_name -> ledger.v1.Consistency
-	3,   // 83: ledger.v1.TransferView.kind:type_name -> ledger.v1.TransferKind
-	61,  // 84: ledger.v1.TransferView.hold:type_name -> ledger.v1.Hold
-	88,  // 85: ledger.v1.TransferView.labels:type_name -> ledger.v1.Label
-	6,   // 86: ledger.v1.Hold.status:type_name -> ledger.v1.HoldStatus
-	60,  // 87: ledger.v1.GetTransferResponse.transfer:type_name -> ledger.v1.TransferView
-	8,   // 88: ledger.v1.GetTransferResponse.position:type_name -> ledger.v1.ReadPosition
-	23,  // 89: ledger.v1.SubmitBatchRequest.transfers:type_name -> ledger.v1.Transfer
-	66,  // 90: ledger.v1.SubmitBatchResponse.refused:type_name -> ledger.v1.RowResult
-	25,  // 91: ledger.v1.SubmitBatchResponse.results:type_name -> ledger.v1.TransferResult
-	71,  // 92: ledger.v1.SubmitBatchResponse.error:type_name -> ledger.v1.BatchError
-	66,  // 93: ledger.v1.SubmitBatchResponse.repeats:type_name -> ledger.v1.RowResult
-	65,  // 94: ledger.v1.SubmitBatchResponse.amounts:type_name -> ledger.v1.RowAmount
-	89,  // 95: ledger.v1.RowResult.result:type_name -> ledger.v1.ResultCode
-	68,  // 96: ledger.v1.BatchCallsRequest.calls:type_name -> ledger.v1.BatchedCall
-	70,  // 97: ledger.v1.BatchCallsResponse.results:type_name -> ledger.v1.BatchedResult
-	74,  // 98: ledger.v1.SendRequest.from:type_name -> ledger.v1.SendSource
-	75,  // 99: ledger.v1.SendRequest.to:type_name -> ledger.v1.SendDestination
-	88,  // 100: ledger.v1.SendRequest.labels:type_name -> ledger.v1.Label
-	72,  // 101: ledger.v1.SendRequest.conditions:type_name -> ledger.v1.Condition
-	88,  // 102: ledger.v1.FollowUpRequest.labels:type_name -> ledger.v1.Label
-	72,  // 103: ledger.v1.FollowUpRequest.conditions:type_name -> ledger.v1.Condition
-	22,  // 104: ledger.v1.TransactionResponse.result:type_name -> ledger.v1.ItemResult
-	80,  // 105: ledger.v1.TransactionResponse.transfers:type_name -> ledger.v1.TransactionLeg
-	31,  // 106: ledger.v1.TransactionResponse.balances:type_name -> ledger.v1.Balance
-	8,   // 107: ledger.v1.TransactionResponse.position:type_name -> ledger.v1.ReadPosition
-	74,  // 108: ledger.v1.SettleRequest.from:type_name -> ledger.v1.SendSource
-	75,  // 109: ledger.v1.SettleRequest.to:type_name -> ledger.v1.SendDestination
-	88,  // 110: ledger.v1.SettleRequest.labels:type_name -> ledger.v1.Label
-	22,  // 111: ledger.v1.SettleResponse.result:type_name -> ledger.v1.ItemResult
-	77,  // 112: ledger.v1.SettleResponse.transactions:type_name -> ledger.v1.TransactionResponse
-	8,   // 113: ledger.v1.SettleResponse.position:type_name -> ledger.v1.ReadPosition
-	25,  // 114: ledger.v1.TransactionLeg.result:type_name -> ledger.v1.TransferResult
-	7,   // 115: ledger.v1.GetTransactionRequest.consistency:type_name -> ledger.v1.Consistency
-	88,  // 116: ledger.v1.GetTransactionResponse.labels:type_name -> ledger.v1.Label
-	83,  // 117: ledger.v1.GetTransactionResponse.transfers:type_name -> ledger.v1.TransactionMember
-	84,  // 118: ledger.v1.GetTransactionResponse.totals:type_name -> ledger.v1.TransactionTotals
-	8,   // 119: ledger.v1.GetTransactionResponse.position:type_name -> ledger.v1.ReadPosition
-	84,  // 120: ledger.v1.GetTransactionResponse.net_totals:type_name -> ledger.v1.TransactionTotals
-	60,  // 121: ledger.v1.TransactionMember.transfer:type_name -> ledger.v1.TransferView
-	84,  // 122: ledger.v1.TransactionMember.totals:type_name -> ledger.v1.TransactionTotals
-	5,   // 123: ledger.v1.ListHoldsRequest.side:type_name -> ledger.v1.Side
-	7,   // 124: ledger.v1.ListHoldsRequest.consistency:type_name -> ledger.v1.Consistency
-	60,  // 125: ledger.v1.ListHoldsResponse.transfers:type_name -> ledger.v1.TransferView
-	8,   // 126: ledger.v1.ListHoldsResponse.position:type_name -> ledger.v1.ReadPosition
-	88,  // 127: ledger.v1.LabelTransferRequest.labels:type_name -> ledger.v1.Label
-	10,  // 128: ledger.v1.Ledger.CreateLedgers:input_type -> ledger.v1.CreateLedgersRequest
-	16,  // 129: ledger.v1.Ledger.OpenAccounts:input_type -> ledger.v1.OpenAccountsRequest
-	20,  // 130: ledger.v1.Ledger.UpdateAccounts:input_type -> ledger.v1.UpdateAccountsRequest
-	24,  // 131: ledger.v1.Ledger.CreateTransfers:input_type -> ledger.v1.CreateTransfersRequest
-	28,  // 132: ledger.v1.Ledger.DryRun:input_type -> ledger.v1.DryRunRequest
-	28,  // 133: ledger.v1.Ledger.DryRunStream:input_type -> ledger.v1.DryRunRequest
-	32,  // 134: ledger.v1.Ledger.GetAccount:input_type -> ledger.v1.GetAccountRequest
-	35,  // 135: ledger.v1.Ledger.GetBalance:input_type -> ledger.v1.GetBalanceRequest
-	38,  // 136: ledger.v1.Ledger.GetBalances:input_type -> ledger.v1.GetBalancesRequest
-	59,  // 137: ledger.v1.Ledger.GetTransfer:input_type -> ledger.v1.GetTransferRequest
-	53,  // 138: ledger.v1.Ledger.ListAccounts:input_type -> ledger.v1.ListAccountsRequest
-	40,  // 139: ledger.v1.Ledger.GetProof:input_type -> ledger.v1.GetProofRequest
-	42,  // 140: ledger.v1.Ledger.GetHead:input_type -> ledger.v1.GetHeadRequest
-	44,  // 141: ledger.v1.Ledger.GetCheckpoint:input_type -> ledger.v1.GetCheckpointRequest
-	46,  // 142: ledger.v1.Ledger.GetConsistencyProof:input_type -> ledger.v1.GetConsistencyProofRequest
-	55,  // 143: ledger.v1.Ledger.ListTransfers:input_type -> ledger.v1.ListTransfersRequest
-	55,  // 144: ledger.v1.Ledger.ListTransfersWithSubaccounts:input_type -> ledger.v1.ListTransfersRequest
-	50,  // 145: ledger.v1.Ledger.ListSagas:input_type -> ledger.v1.ListSagasRequest
-	48,  // 146: ledger.v1.Ledger.WatchBalances:input_type -> ledger.v1.WatchBalancesRequest
-	63,  // 147: ledger.v1.Ledger.SubmitBatches:input_type -> ledger.v1.SubmitBatchRequest
-	67,  // 148: ledger.v1.Ledger.BatchCalls:input_type -> ledger.v1.BatchCallsRequest
-	73,  // 149: ledger.v1.Ledger.Send:input_type -> ledger.v1.SendRequest
-	76,  // 150: ledger.v1.Ledger.PostTransaction:input_type -> ledger.v1.FollowUpRequest
-	76,  // 151: ledger.v1.Ledger.VoidTransaction:input_type -> ledger.v1.FollowUpRequest
-	76,  // 152: ledger.v1.Ledger.ReverseTransaction:input_type -> ledger.v1.FollowUpRequest
-	78,  // 153: ledger.v1.Ledger.Settle:input_type -> ledger.v1.SettleRequest
-	81,  // 154: ledger.v1.Ledger.GetTransaction:input_type -> ledger.v1.GetTransactionRequest
-	87,  // 155: ledger.v1.Ledger.LabelTransfer:input_type -> ledger.v1.LabelTransferRequest
-	87,  // 156: ledger.v1.Ledger.LabelTransaction:input_type -> ledger.v1.LabelTransferRequest
-	85,  // 157: ledger.v1.Ledger.ListHolds:input_type -> ledger.v1.ListHoldsRequest
-	11,  // 158: ledger.v1.Ledger.CreateLedgers:output_type -> ledger.v1.CreateLedgersResponse
-	17,  // 159: ledger.v1.Ledger.OpenAccounts:output_type -> ledger.v1.OpenAccountsResponse
-	21,  // 160: ledger.v1.Ledger.UpdateAccounts:output_type -> ledger.v1.UpdateAccountsResponse
-	27,  // 161: ledger.v1.Ledger.CreateTransfers:output_type -> ledger.v1.CreateTransfersResponse
-	29,  // 162: ledger.v1.Ledger.DryRun:output_type -> ledger.v1.DryRunResponse
-	29,  // 163: ledger.v1.Ledger.DryRunStream:output_type -> ledger.v1.DryRunResponse
-	33,  // 164: ledger.v1.Ledger.GetAccount:output_type -> ledger.v1.GetAccountResponse
-	36,  // 165: ledger.v1.Ledger.GetBalance:output_type -> ledger.v1.GetBalanceResponse
-	39,  // 166: ledger.v1.Ledger.GetBalances:output_type -> ledger.v1.GetBalancesResponse
-	62,  // 167: ledger.v1.Ledger.GetTransfer:output_type -> ledger.v1.GetTransferResponse
-	54,  // 168: ledger.v1.Ledger.ListAccounts:output_type -> ledger.v1.ListAccountsResponse
-	41,  // 169: ledger.v1.Ledger.GetProof:output_type -> ledger.v1.GetProofResponse
-	43,  // 170: ledger.v1.Ledger.GetHead:output_type -> ledger.v1.SignedHead
-	45,  // 171: ledger.v1.Ledger.GetCheckpoint:output_type -> ledger.v1.GetCheckpointResponse
-	47,  // 172: ledger.v1.Ledger.GetConsistencyProof:output_type -> ledger.v1.GetConsistencyProofResponse
-	56,  // 173: ledger.v1.Ledger.ListTransfers:output_type -> ledger.v1.ListTransfersResponse
-	56,  // 174: ledger.v1.Ledger.ListTransfersWithSubaccounts:output_type -> ledger.v1.ListTransfersResponse
-	51,  // 175: ledger.v1.Ledger.ListSagas:output_type -> ledger.v1.ListSagasResponse
-	49,  // 176: ledger.v1.Ledger.WatchBalances:output_type -> ledger.v1.WatchBalancesResponse
-	64,  // 177: ledger.v1.Ledger.SubmitBatches:output_type -> ledger.v1.SubmitBatchResponse
-	69,  // 178: ledger.v1.Ledger.BatchCalls:output_type -> ledger.v1.BatchCallsResponse
-	77,  // 179: ledger.v1.Ledger.Send:output_type -> ledger.v1.TransactionResponse
-	77,  // 180: ledger.v1.Ledger.PostTransaction:output_type -> ledger.v1.TransactionResponse
-	77,  // 181: ledger.v1.Ledger.VoidTransaction:output_type -> ledger.v1.TransactionResponse
-	77,  // 182: ledger.v1.Ledger.ReverseTransaction:output_type -> ledger.v1.TransactionResponse
-	79,  // 183: ledger.v1.Ledger.Settle:output_type -> ledger.v1.SettleResponse
-	82,  // 184: ledger.v1.Ledger.GetTransaction:output_type -> ledger.v1.GetTransactionResponse
-	62,  // 185: ledger.v1.Ledger.LabelTransfer:output_type -> ledger.v1.GetTransferResponse
-	82,  // 186: ledger.v1.Ledger.LabelTransaction:output_type -> ledger.v1.GetTransactionResponse
-	86,  // 187: ledger.v1.Ledger.ListHolds:output_type -> ledger.v1.ListHoldsResponse
-	158, // [158:188] is the sub-list for method output_type
-	128, // [128:158] is the sub-list for method input_type
-	128, // [128:128] is the sub-list for extension type_name
-	128, // [128:128] is the sub-list for extension extendee
-	0,   // [0:128] is the sub-list for field type_name
+	55,  // 47: ledger.v1.GetAccountResponse.funds:type_name -> ledger.v1.Funds
+	4,   // 48: ledger.v1.PointInTime.by:type_name -> ledger.v1.TimeBasis
+	7,   // 49: ledger.v1.GetBalanceRequest.consistency:type_name -> ledger.v1.Consistency
+	34,  // 50: ledger.v1.GetBalanceRequest.at:type_name -> ledger.v1.PointInTime
+	31,  // 51: ledger.v1.GetBalanceResponse.balance:type_name -> ledger.v1.Balance
+	8,   // 52: ledger.v1.GetBalanceResponse.position:type_name -> ledger.v1.ReadPosition
+	37,  // 53: ledger.v1.GetBalanceResponse.grants:type_name -> ledger.v1.GrantBalance
+	7,   // 54: ledger.v1.GetBalancesRequest.consistency:type_name -> ledger.v1.Consistency
+	31,  // 55: ledger.v1.GetBalancesResponse.balances:type_name -> ledger.v1.Balance
+	8,   // 56: ledger.v1.GetBalancesResponse.position:type_name -> ledger.v1.ReadPosition
+	7,   // 57: ledger.v1.GetProofRequest.consistency:type_name -> ledger.v1.Consistency
+	43,  // 58: ledger.v1.GetProofResponse.head:type_name -> ledger.v1.SignedHead
+	7,   // 59: ledger.v1.GetConsistencyProofRequest.consistency:type_name -> ledger.v1.Consistency
+	43,  // 60: ledger.v1.GetConsistencyProofResponse.head:type_name -> ledger.v1.SignedHead
+	7,   // 61: ledger.v1.WatchBalancesRequest.consistency:type_name -> ledger.v1.Consistency
+	31,  // 62: ledger.v1.WatchBalancesResponse.balances:type_name -> ledger.v1.Balance
+	8,   // 63: ledger.v1.WatchBalancesResponse.position:type_name -> ledger.v1.ReadPosition
+	7,   // 64: ledger.v1.ListSagasRequest.consistency:type_name -> ledger.v1.Consistency
+	52,  // 65: ledger.v1.ListSagasResponse.sagas:type_name -> ledger.v1.Saga
+	8,   // 66: ledger.v1.ListSagasResponse.position:type_name -> ledger.v1.ReadPosition
+	7,   // 67: ledger.v1.ListAccountsRequest.consistency:type_name -> ledger.v1.Consistency
+	90,  // 68: ledger.v1.ListAccountsRequest.labels:type_name -> ledger.v1.Label
+	54,  // 69: ledger.v1.ListAccountsRequest.by_balance:type_name -> ledger.v1.BalanceFilter
+	33,  // 70: ledger.v1.ListAccountsResponse.accounts:type_name -> ledger.v1.GetAccountResponse
+	8,   // 71: ledger.v1.ListAccountsResponse.position:type_name -> ledger.v1.ReadPosition
+	5,   // 72: ledger.v1.ListTransfersRequest.side:type_name -> ledger.v1.Side
+	4,   // 73: ledger.v1.ListTransfersRequest.by:type_name -> ledger.v1.TimeBasis
+	7,   // 74: ledger.v1.ListTransfersRequest.consistency:type_name -> ledger.v1.Consistency
+	90,  // 75: ledger.v1.ListTransfersRequest.labels:type_name -> ledger.v1.Label
+	59,  // 76: ledger.v1.ListTransfersResponse.transfers:type_name -> ledger.v1.ListedTransfer
+	8,   // 77: ledger.v1.ListTransfersResponse.position:type_name -> ledger.v1.ReadPosition
+	31,  // 78: ledger.v1.ListTransfersResponse.opening:type_name -> ledger.v1.Balance
+	31,  // 79: ledger.v1.ListTransfersResponse.closing:type_name -> ledger.v1.Balance
+	62,  // 80: ledger.v1.ListedTransfer.transfer:type_name -> ledger.v1.TransferView
+	60,  // 81: ledger.v1.ListedTransfer.entry:type_name -> ledger.v1.StatementEntry
+	63,  // 82: ledger.v1.ListedTransfer.changed_hold:type_name -> ledger.v1.Hold
+	5,   // 83: ledger.v1.StatementEntry.side:type_name -> ledger.v1.Side
+	7,   // 84: ledger.v1.GetTransferRequest.consistency:type_name -> ledger.v1.Consistency
+	3,   // 85: ledger.v1.TransferView.kind:type_name -> ledger.v1.TransferKind
+	63,  // 86: ledger.v1.TransferView.hold:type_name -> ledger.v1.Hold
+	90,  // 87: ledger.v1.TransferView.labels:type_name -> ledger.v1.Label
+	6,   // 88: ledger.v1.Hold.status:type_name -> ledger.v1.HoldStatus
+	62,  // 89: ledger.v1.GetTransferResponse.transfer:type_name -> ledger.v1.TransferView
+	8,   // 90: ledger.v1.GetTransferResponse.position:type_name -> ledger.v1.ReadPosition
+	23,  // 91: ledger.v1.SubmitBatchRequest.transfers:type_name -> ledger.v1.Transfer
+	68,  // 92: ledger.v1.SubmitBatchResponse.refused:type_name -> ledger.v1.RowResult
+	25,  // 93: ledger.v1.SubmitBatchResponse.results:type_name -> ledger.v1.TransferResult
+	73,  // 94: ledger.v1.SubmitBatchResponse.error:type_name -> ledger.v1.BatchError
+	68,  // 95: ledger.v1.SubmitBatchResponse.repeats:type_name -> ledger.v1.RowResult
+	67,  // 96: ledger.v1.SubmitBatchResponse.amounts:type_name -> ledger.v1.RowAmount
+	91,  // 97: ledger.v1.RowResult.result:type_name -> ledger.v1.ResultCode
+	70,  // 98: ledger.v1.BatchCallsRequest.calls:type_name -> ledger.v1.BatchedCall
+	72,  // 99: ledger.v1.BatchCallsResponse.results:type_name -> ledger.v1.BatchedResult
+	76,  // 100: ledger.v1.SendRequest.from:type_name -> ledger.v1.SendSource
+	77,  // 101: ledger.v1.SendRequest.to:type_name -> ledger.v1.SendDestination
+	90,  // 102: ledger.v1.SendRequest.labels:type_name -> ledger.v1.Label
+	74,  // 103: ledger.v1.SendRequest.conditions:type_name -> ledger.v1.Condition
+	90,  // 104: ledger.v1.FollowUpRequest.labels:type_name -> ledger.v1.Label
+	74,  // 105: ledger.v1.FollowUpRequest.conditions:type_name -> ledger.v1.Condition
+	22,  // 106: ledger.v1.TransactionResponse.result:type_name -> ledger.v1.ItemResult
+	82,  // 107: ledger.v1.TransactionResponse.transfers:type_name -> ledger.v1.TransactionLeg
+	31,  // 108: ledger.v1.TransactionResponse.balances:type_name -> ledger.v1.Balance
+	8,   // 109: ledger.v1.TransactionResponse.position:type_name -> ledger.v1.ReadPosition
+	76,  // 110: ledger.v1.SettleRequest.from:type_name -> ledger.v1.SendSource
+	77,  // 111: ledger.v1.SettleRequest.to:type_name -> ledger.v1.SendDestination
+	90,  // 112: ledger.v1.SettleRequest.labels:type_name -> ledger.v1.Label
+	22,  // 113: ledger.v1.SettleResponse.result:type_name -> ledger.v1.ItemResult
+	79,  // 114: ledger.v1.SettleResponse.transactions:type_name -> ledger.v1.TransactionResponse
+	8,   // 115: ledger.v1.SettleResponse.position:type_name -> ledger.v1.ReadPosition
+	25,  // 116: ledger.v1.TransactionLeg.result:type_name -> ledger.v1.TransferResult
+	7,   // 117: ledger.v1.GetTransactionRequest.consistency:type_name -> ledger.v1.Consistency
+	90,  // 118: ledger.v1.GetTransactionResponse.labels:type_name -> ledger.v1.Label
+	85,  // 119: ledger.v1.GetTransactionResponse.transfers:type_name -> ledger.v1.TransactionMember
+	86,  // 120: ledger.v1.GetTransactionResponse.totals:type_name -> ledger.v1.TransactionTotals
+	8,   // 121: ledger.v1.GetTransactionResponse.position:type_name -> ledger.v1.ReadPosition
+	86,  // 122: ledger.v1.GetTransactionResponse.net_totals:type_name -> ledger.v1.TransactionTotals
+	62,  // 123: ledger.v1.TransactionMember.transfer:type_name -> ledger.v1.TransferView
+	86,  // 124: ledger.v1.TransactionMember.totals:type_name -> ledger.v1.TransactionTotals
+	5,   // 125: ledger.v1.ListHoldsRequest.side:type_name -> ledger.v1.Side
+	7,   // 126: ledger.v1.ListHoldsRequest.consistency:type_name -> ledger.v1.Consistency
+	62,  // 127: ledger.v1.ListHoldsResponse.transfers:type_name -> ledger.v1.TransferView
+	8,   // 128: ledger.v1.ListHoldsResponse.position:type_name -> ledger.v1.ReadPosition
+	90,  // 129: ledger.v1.LabelTransferRequest.labels:type_name -> ledger.v1.Label
+	10,  // 130: ledger.v1.Ledger.CreateLedgers:input_type -> ledger.v1.CreateLedgersRequest
+	16,  // 131: ledger.v1.Ledger.OpenAccounts:input_type -> ledger.v1.OpenAccountsRequest
+	20,  // 132: ledger.v1.Ledger.UpdateAccounts:input_type -> ledger.v1.UpdateAccountsRequest
+	24,  // 133: ledger.v1.Ledger.CreateTransfers:input_type -> ledger.v1.CreateTransfersRequest
+	28,  // 134: ledger.v1.Ledger.DryRun:input_type -> ledger.v1.DryRunRequest
+	28,  // 135: ledger.v1.Ledger.DryRunStream:input_type -> ledger.v1.DryRunRequest
+	32,  // 136: ledger.v1.Ledger.GetAccount:input_type -> ledger.v1.GetAccountRequest
+	35,  // 137: ledger.v1.Ledger.GetBalance:input_type -> ledger.v1.GetBalanceRequest
+	38,  // 138: ledger.v1.Ledger.GetBalances:input_type -> ledger.v1.GetBalancesRequest
+	61,  // 139: ledger.v1.Ledger.GetTransfer:input_type -> ledger.v1.GetTransferRequest
+	53,  // 140: ledger.v1.Ledger.ListAccounts:input_type -> ledger.v1.ListAccountsRequest
+	40,  // 141: ledger.v1.Ledger.GetProof:input_type -> ledger.v1.GetProofRequest
+	42,  // 142: ledger.v1.Ledger.GetHead:input_type -> ledger.v1.GetHeadRequest
+	44,  // 143: ledger.v1.Ledger.GetCheckpoint:input_type -> ledger.v1.GetCheckpointRequest
+	46,  // 144: ledger.v1.Ledger.GetConsistencyProof:input_type -> ledger.v1.GetConsistencyProofRequest
+	57,  // 145: ledger.v1.Ledger.ListTransfers:input_type -> ledger.v1.ListTransfersRequest
+	57,  // 146: ledger.v1.Ledger.ListTransfersWithSubaccounts:input_type -> ledger.v1.ListTransfersRequest
+	50,  // 147: ledger.v1.Ledger.ListSagas:input_type -> ledger.v1.ListSagasRequest
+	48,  // 148: ledger.v1.Ledger.WatchBalances:input_type -> ledger.v1.WatchBalancesRequest
+	65,  // 149: ledger.v1.Ledger.SubmitBatches:input_type -> ledger.v1.SubmitBatchRequest
+	69,  // 150: ledger.v1.Ledger.BatchCalls:input_type -> ledger.v1.BatchCallsRequest
+	75,  // 151: ledger.v1.Ledger.Send:input_type -> ledger.v1.SendRequest
+	78,  // 152: ledger.v1.Ledger.PostTransaction:input_type -> ledger.v1.FollowUpRequest
+	78,  // 153: ledger.v1.Ledger.VoidTransaction:input_type -> ledger.v1.FollowUpRequest
+	78,  // 154: ledger.v1.Ledger.ReverseTransaction:input_type -> ledger.v1.FollowUpRequest
+	80,  // 155: ledger.v1.Ledger.Settle:input_type -> ledger.v1.SettleRequest
+	83,  // 156: ledger.v1.Ledger.GetTransaction:input_type -> ledger.v1.GetTransactionRequest
+	89,  // 157: ledger.v1.Ledger.LabelTransfer:input_type -> ledger.v1.LabelTransferRequest
+	89,  // 158: ledger.v1.Ledger.LabelTransaction:input_type -> ledger.v1.LabelTransferRequest
+	87,  // 159: ledger.v1.Ledger.ListHolds:input_type -> ledger.v1.ListHoldsRequest
+	11,  // 160: ledger.v1.Ledger.CreateLedgers:output_type -> ledger.v1.CreateLedgersResponse
+	17,  // 161: ledger.v1.Ledger.OpenAccounts:output_type -> ledger.v1.OpenAccountsResponse
+	21,  // 162: ledger.v1.Ledger.UpdateAccounts:output_type -> ledger.v1.UpdateAccountsResponse
+	27,  // 163: ledger.v1.Ledger.CreateTransfers:output_type -> ledger.v1.CreateTransfersResponse
+	29,  // 164: ledger.v1.Ledger.DryRun:output_type -> ledger.v1.DryRunResponse
+	29,  // 165: ledger.v1.Ledger.DryRunStream:output_type -> ledger.v1.DryRunResponse
+	33,  // 166: ledger.v1.Ledger.GetAccount:output_type -> ledger.v1.GetAccountResponse
+	36,  // 167: ledger.v1.Ledger.GetBalance:output_type -> ledger.v1.GetBalanceResponse
+	39,  // 168: ledger.v1.Ledger.GetBalances:output_type -> ledger.v1.GetBalancesResponse
+	64,  // 169: ledger.v1.Ledger.GetTransfer:output_type -> ledger.v1.GetTransferResponse
+	56,  // 170: ledger.v1.Ledger.ListAccounts:output_type -> ledger.v1.ListAccountsResponse
+	41,  // 171: ledger.v1.Ledger.GetProof:output_type -> ledger.v1.GetProofResponse
+	43,  // 172: ledger.v1.Ledger.GetHead:output_type -> ledger.v1.SignedHead
+	45,  // 173: ledger.v1.Ledger.GetCheckpoint:output_type -> ledger.v1.GetCheckpointResponse
+	47,  // 174: ledger.v1.Ledger.GetConsistencyProof:output_type -> ledger.v1.GetConsistencyProofResponse
+	58,  // 175: ledger.v1.Ledger.ListTransfers:output_type -> ledger.v1.ListTransfersResponse
+	58,  // 176: ledger.v1.Ledger.ListTransfersWithSubaccounts:output_type -> ledger.v1.ListTransfersResponse
+	51,  // 177: ledger.v1.Ledger.ListSagas:output_type -> ledger.v1.ListSagasResponse
+	49,  // 178: ledger.v1.Ledger.WatchBalances:output_type -> ledger.v1.WatchBalancesResponse
+	66,  // 179: ledger.v1.Ledger.SubmitBatches:output_type -> ledger.v1.SubmitBatchResponse
+	71,  // 180: ledger.v1.Ledger.BatchCalls:output_type -> ledger.v1.BatchCallsResponse
+	79,  // 181: ledger.v1.Ledger.Send:output_type -> ledger.v1.TransactionResponse
+	79,  // 182: ledger.v1.Ledger.PostTransaction:output_type -> ledger.v1.TransactionResponse
+	79,  // 183: ledger.v1.Ledger.VoidTransaction:output_type -> ledger.v1.TransactionResponse
+	79,  // 184: ledger.v1.Ledger.ReverseTransaction:output_type -> ledger.v1.TransactionResponse
+	81,  // 185: ledger.v1.Ledger.Settle:output_type -> ledger.v1.SettleResponse
+	84,  // 186: ledger.v1.Ledger.GetTransaction:output_type -> ledger.v1.GetTransactionResponse
+	64,  // 187: ledger.v1.Ledger.LabelTransfer:output_type -> ledger.v1.GetTransferResponse
+	84,  // 188: ledger.v1.Ledger.LabelTransaction:output_type -> ledger.v1.GetTransactionResponse
+	88,  // 189: ledger.v1.Ledger.ListHolds:output_type -> ledger.v1.ListHoldsResponse
+	160, // [160:190] is the sub-list for method output_type
+	130, // [130:160] is the sub-list for method input_type
+	130, // [130:130] is the sub-list for extension type_name
+	130, // [130:130] is the sub-list for extension extendee
+	0,   // [0:130] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_ledger_proto_init() }
@@ -8277,22 +8473,23 @@ func file_ledger_v1_ledger_proto_init() {
 	file_ledger_v1_ledger_proto_msgTypes[27].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[28].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[46].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[48].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[49].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[47].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[50].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[51].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[65].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[52].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[53].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[67].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[68].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[69].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[78].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[70].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[71].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[80].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_ledger_proto_rawDesc), len(file_ledger_v1_ledger_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   81,
+			NumMessages:   83,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

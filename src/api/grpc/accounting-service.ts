@@ -49,6 +49,7 @@ function accountingCalls(api: GrpcApi): UnaryHandlers<'partial'> {
         ledger: request.ledger,
         pattern,
         subaccounts,
+        withHeld: true,
         at: request.at ? parsePoint(request.at) : undefined,
       };
       const { value, position } = await readTotals(node.ledger, query, decodeConsistency(request.consistency), context);

@@ -5,7 +5,8 @@ import { systemClock } from '../../platform/environment';
 import { type CreateTransfersResponse } from '../../proto/generated/ledger-v1';
 import { type Int64 } from '../../proto/generated/log-v1';
 import { createLedgerCommand } from '../../service/ledger/account-item';
-import { readAccountPage } from '../../service/ledger/account-pages';
+import { formatFunds } from '../../service/ledger/account-selection';
+import { listAccounts } from '../../service/ledger/account-pages';
 import { type CallContext } from '../../service/call-context';
 import { dryRun } from '../../service/ledger/dry-run';
 import { invalid } from '../../service/errors';
@@ -64,6 +65,7 @@ export function unaryLedgerMethods(api: GrpcApi): UntypedServiceImplementation {
   return {
     ...api.unaryMethods(writeHandlers(api)),
     ...api.unaryMethods(accountReadHandlers(api)),
+    ...api.unaryMethods(accountListHandlers(api)),
     ...api.unaryMethods(transferReadHandlers(api)),
     ...api.unaryMethods(proofCalls(api)),
     ...api.unaryMethods(transactionCalls(api)),
@@ -131,7 +133,7 @@ function accountReadHandlers(api: GrpcApi): UnaryHandlers {
       const { value, position } = await readAt(node, decodeConsistency(request.consistency), context.budget, (reader) =>
         readableAccount(reader, context.access, request.name, 'name'),
       );
-      return { account: accountToWire(value), balance: balanceToWire(value), position };
+      return { account: accountToWire(value), balance: balanceToWire(value), funds: null, position };
     },
 
     async GetBalance(request, context) {
@@ -168,7 +170,11 @@ function accountReadHandlers(api: GrpcApi): UnaryHandlers {
       );
       return { balances: value, position };
     },
+  };
+}
 
+function accountListHandlers({ node, limits }: GrpcApi): UnaryHandlers {
+  return {
     async ListAccounts(request, context) {
       const page = {
         size: request.page_size,
@@ -176,14 +182,17 @@ function accountReadHandlers(api: GrpcApi): UnaryHandlers {
         ledger: request.ledger,
         prefix: request.name_prefix,
         labels: labelFilterOf(request.labels),
+        pattern: request.name_pattern,
+        byBalance: request.by_balance ?? undefined,
         overdrawn: request.overdrawn,
         unsweptAt: request.unswept ? systemClock.wallMicros() : undefined,
       };
       const consistency = decodeConsistency(request.consistency);
-      const { value, position } = await readAccountPage(ledger, limits, page, consistency, context);
+      const { value, position } = await listAccounts(node, limits, page, consistency, context);
       const accounts = value.accounts.map((state) => ({
         account: accountToWire(state),
         balance: balanceToWire(state),
+        funds: formatFunds(state) ?? null,
         position: null,
       }));
       return { accounts, next_page_token: value.nextToken, position };

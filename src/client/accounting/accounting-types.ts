@@ -167,6 +167,11 @@ export interface Totals {
   readonly creditsPosted: string;
   /** Credits minus debits. */
   readonly posted: string;
+  /** The amounts on hold. These and `available` are absent from the totals of a point in the past. */
+  readonly debitsPending?: string;
+  readonly creditsPending?: string;
+  /** `posted` less `debitsPending`. It includes no overdrafts. */
+  readonly available?: string;
 }
 
 export interface ReportOptions extends ReadOptions {

@@ -4,6 +4,7 @@
  * a script are answered from the same state.
  */
 import { type GrantSelection } from '../../ledger/grants/grant-terms';
+import { type FundsField } from '../../ledger/account-funds';
 import { type AccountFilter } from '../../ledger/account-search';
 import { type StoredChart } from '../../ledger/accounting/accounting-table';
 import { type AccountRef } from '../../ledger/commands/commands';
@@ -20,6 +21,8 @@ const QUERIES = {
     reader.accountsFrom(handle, limit, code ?? undefined),
   searchAccounts: (reader, handle: number, limit: number, filter: AccountFilter) =>
     reader.searchAccounts(handle, limit, filter),
+  searchAmounts: (reader, handle: number, filter: AccountFilter, field: FundsField) =>
+    reader.searchAmounts(handle, filter, field),
   balance: (reader, handle: number) => reader.balance(handle),
   grantsOf: (reader, owner: string, time?: number | null, selection?: GrantSelection | null) =>
     reader.grantsOf(owner, time ?? undefined, selection ?? undefined),

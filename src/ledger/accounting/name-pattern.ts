@@ -23,6 +23,22 @@ export function mayOverlap(a: readonly string[], b: readonly string[]): boolean 
   );
 }
 
+const [SEPARATOR_BYTE, WILDCARD_BYTE] = [SEPARATOR.charCodeAt(0), WILDCARD.charCodeAt(0)];
+
+/** Matches a stored name without decoding it. Both the pattern and the name are in UTF-8. */
+export function matchesBytes(pattern: Uint8Array, bytes: Uint8Array, start: number, length: number): boolean {
+  const end = start + length;
+  let at = start;
+  for (let i = 0; i < pattern.length; i++) {
+    if (at === end) return false;
+    if (pattern[i] !== WILDCARD_BYTE) {
+      if (bytes[at++] !== pattern[i]) return false;
+    } else if (bytes[at] === SEPARATOR_BYTE) return false;
+    else while (at < end && bytes[at] !== SEPARATOR_BYTE) at++;
+  }
+  return at === end;
+}
+
 /** Finds the first of several patterns that matches a name. */
 export class PatternList {
   private readonly patterns: readonly (readonly string[])[];

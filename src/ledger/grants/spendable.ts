@@ -57,6 +57,10 @@ function balanceOf(reader: LedgerReader, { handle }: AccountView): BalanceView {
   return balance;
 }
 
-function fundsOf({ closed, frozen }: AccountView, balance: BalanceView): Funds {
-  return { ...balance, mayPay: !closed && frozen !== 'debits' && frozen !== 'all' };
+export function isOpenToDebits({ closed, frozen }: AccountView): boolean {
+  return !closed && frozen !== 'debits' && frozen !== 'all';
+}
+
+function fundsOf(account: AccountView, balance: BalanceView): Funds {
+  return { ...balance, mayPay: isOpenToDebits(account) };
 }

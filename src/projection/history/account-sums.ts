@@ -13,6 +13,8 @@ import { SEPARATOR_COUNT_SQL, type Parameters } from './sql-parameters';
  */
 export type PastBalanceMethod = 'lookup' | 'scan';
 
+const MAX_LOOKED_UP_HOLDS = 1_000;
+
 /**
  * Returns SQL for the accounts that the query selects, with their current totals.
  * @param groups undefined if the groups are not used
@@ -38,7 +40,7 @@ export function selectedAccountsSql(
       `(name_group = ANY (${integersSql(groups.mixedGroups)}) OR name_group > ${values.integer(groups.lastKnown)})`,
     );
   }
-  return `SELECT handle, name, debits_posted, credits_posted, as_of_offset
+  return `SELECT handle, name, debits_posted, credits_posted, debits_pending, credits_pending, as_of_offset
             FROM ledger.accounts JOIN ledger.balances ON account = handle WHERE ${conditions.join(' AND ')}`;
 }
 
@@ -83,6 +85,23 @@ export function cancelledSumsSql(query: SumsQuery, partition: number, ends: Rang
               FROM (${postingsSql(conditions.join(' AND '))}) t GROUP BY 1) late
      CROSS JOIN LATERAL (${selectedAccountsSql(query, undefined, ends, values)} AND handle = late.account OFFSET 0) a
            ${endTotals.join}`;
+}
+
+/**
+ * Returns SQL for one row with the columns debits and credits: the amounts that the selected accounts have on hold. No
+ * total is stored for them, so this reads the accounts of the open holds if those are few, and otherwise all selected ones.
+ */
+export function heldSumsSql(query: SumsQuery, ends: RangeEnds, values: Parameters): string {
+  const selectedSql = selectedAccountsSql(query, undefined, ends, values);
+  const areFewSql = `(SELECT count(*) <= ${MAX_LOOKED_UP_HOLDS} FROM open_holds)`;
+  return `
+    WITH open_holds AS (SELECT debit_account, credit_account FROM ledger.holds
+                         WHERE status = 'pending' ORDER BY log_offset LIMIT ${MAX_LOOKED_UP_HOLDS + 1})
+    SELECT coalesce(sum(debits_pending), 0) AS debits, coalesce(sum(credits_pending), 0) AS credits
+      FROM (SELECT a.* FROM (SELECT debit_account AS party FROM open_holds UNION SELECT credit_account FROM open_holds) p
+             CROSS JOIN LATERAL (${selectedSql} AND handle = p.party OFFSET 0) a WHERE ${areFewSql}
+            UNION ALL
+            ${selectedSql} AND (debits_pending > 0 OR credits_pending > 0) AND NOT ${areFewSql}) held`;
 }
 
 /** Returns SQL for the row of the result that an account belongs to. */

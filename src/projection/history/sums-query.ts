@@ -6,7 +6,13 @@
 import { type SumRow, type SumsQuery, type SumsResult } from '../../partitions/history';
 import { type TextRow } from '../database';
 import { GROUPS_ARE_CURRENT_SQL } from '../schema/migrations/name-groups';
-import { accountSumsSql, cancelledSumsSql, type PastBalanceMethod, selectedAccountsSql } from './account-sums';
+import {
+  accountSumsSql,
+  cancelledSumsSql,
+  heldSumsSql,
+  type PastBalanceMethod,
+  selectedAccountsSql,
+} from './account-sums';
 import { type GroupSelection, selectGroups } from './group-selection';
 import { groupSumsSql } from './group-sums';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
@@ -77,6 +83,7 @@ function sumRowOf(row: TextRow): SumRow {
     opening: columnText('opening'),
     debits: columnText('debits'),
     credits: columnText('credits'),
+    ...('held_debits' in row && { held: { debits: columnText('held_debits'), credits: columnText('held_credits') } }),
   };
 }
 
@@ -104,7 +111,8 @@ WITH selected AS (${selectedAccountsSql(query, groups, ends, values)} ${mayBeTru
 SELECT c.raft_index::text, c.log_offset::text, ${GROUPS_ARE_CURRENT_SQL}::text AS groups_are_current,
        ${mayBeTruncated ? `(SELECT count(*) > ${maxLookups} FROM selected)` : 'false'}::text AS is_cut,
        s.node, s.entry::text, s.accounts::text, s.opening::text, s.debits::text, s.credits::text
-  FROM ledger.checkpoint c
+       ${query.withHeld ? ', h.debits::text AS held_debits, h.credits::text AS held_credits' : ''}
+  FROM ledger.checkpoint c ${query.withHeld ? `CROSS JOIN (${heldSumsSql(query, ends, values)}) h` : ''}
   LEFT JOIN (
     SELECT node, entry, sum(accounts) AS accounts, sum(opening) AS opening, sum(debits) AS debits, sum(credits) AS credits
       FROM (${parts.join(' UNION ALL ')}) parts

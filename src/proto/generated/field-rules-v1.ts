@@ -28,6 +28,8 @@ export const FIELD_RULES: readonly FieldRule[] = [
   {"message":"FollowUpRequest","field":"return_balances","version":5,"hasPresence":false},
   {"message":"FollowUpRequest","field":"share","version":6,"hasPresence":true},
   {"message":"GetBalanceRequest","field":"grants","version":8,"hasPresence":true},
+  {"message":"ListAccountsRequest","field":"by_balance","version":9,"hasPresence":false},
+  {"message":"ListAccountsRequest","field":"name_pattern","version":9,"hasPresence":true},
   {"message":"ListAccountsRequest","field":"overdrawn","version":5,"hasPresence":false},
   {"message":"ListAccountsRequest","field":"unswept","version":8,"hasPresence":true},
   {"message":"SendDestination","field":"max","version":5,"hasPresence":true},

@@ -299,6 +299,24 @@ export interface BalanceOut {
   spendable?: string;
 }
 
+export interface BalanceFilter {
+  min_posted?: string;
+  max_posted?: string;
+  min_available?: string;
+  max_available?: string;
+  order?: string;
+  grants: boolean;
+}
+
+export interface BalanceFilterOut {
+  min_posted?: string;
+  max_posted?: string;
+  min_available?: string;
+  max_available?: string;
+  order?: string;
+  grants?: boolean;
+}
+
 export interface BatchCallsRequest {
   calls: BatchedCall[];
 }
@@ -1153,6 +1171,16 @@ export interface FollowUpRequestOut {
   return_balances?: boolean;
 }
 
+export interface Funds {
+  posted: string;
+  available: string;
+}
+
+export interface FundsOut {
+  posted?: string;
+  available?: string;
+}
+
 export interface GetAccountRequest<N = string> {
   name: string;
   consistency: Consistency<N> | null;
@@ -1167,12 +1195,14 @@ export interface GetAccountResponse<N = string> {
   account: Account<N> | null;
   balance: Balance<N> | null;
   position: ReadPosition<N> | null;
+  funds: Funds | null;
 }
 
 export interface GetAccountResponseOut {
   account?: AccountOut | null;
   balance?: BalanceOut | null;
   position?: ReadPositionOut | null;
+  funds?: FundsOut | null;
 }
 
 export interface GetBalanceProofRequest<N = string> {
@@ -1509,6 +1539,9 @@ export interface GetTotalsResponse<N = string> {
   credits_posted: string;
   posted: string;
   position: ReadPosition<N> | null;
+  debits_pending?: string;
+  credits_pending?: string;
+  available?: string;
 }
 
 export interface GetTotalsResponseOut {
@@ -1517,6 +1550,9 @@ export interface GetTotalsResponseOut {
   credits_posted?: string;
   posted?: string;
   position?: ReadPositionOut | null;
+  debits_pending?: string;
+  credits_pending?: string;
+  available?: string;
 }
 
 export interface GetTransactionRequest<N = string> {
@@ -1788,6 +1824,8 @@ export interface ListAccountsRequest<N = string> {
   labels: Label[];
   overdrawn: boolean;
   unswept?: boolean;
+  name_pattern?: string;
+  by_balance: BalanceFilter | null;
 }
 
 export interface ListAccountsRequestOut {
@@ -1799,6 +1837,8 @@ export interface ListAccountsRequestOut {
   labels?: LabelOut[];
   overdrawn?: boolean;
   unswept?: boolean;
+  name_pattern?: string;
+  by_balance?: BalanceFilterOut | null;
 }
 
 export interface ListAccountsResponse<N = string> {
@@ -3771,6 +3811,7 @@ export interface Messages {
   'ledger.v1.AppliedCounts': MessageTypeDefinition<AppliedCountsOut, AppliedCounts>;
   'ledger.v1.ApplyRound': MessageTypeDefinition<ApplyRoundOut, ApplyRound>;
   'ledger.v1.Balance': MessageTypeDefinition<BalanceOut, Balance>;
+  'ledger.v1.BalanceFilter': MessageTypeDefinition<BalanceFilterOut, BalanceFilter>;
   'ledger.v1.BatchCallsRequest': MessageTypeDefinition<BatchCallsRequestOut, BatchCallsRequest>;
   'ledger.v1.BatchCallsResponse': MessageTypeDefinition<BatchCallsResponseOut, BatchCallsResponse>;
   'ledger.v1.BatchError': MessageTypeDefinition<BatchErrorOut, BatchError>;
@@ -3826,6 +3867,7 @@ export interface Messages {
   'ledger.v1.ExportJournalRequest': MessageTypeDefinition<ExportJournalRequestOut, ExportJournalRequest>;
   'ledger.v1.FinishCrossings': MessageTypeDefinition<FinishCrossingsOut, FinishCrossings>;
   'ledger.v1.FollowUpRequest': MessageTypeDefinition<FollowUpRequestOut, FollowUpRequest>;
+  'ledger.v1.Funds': MessageTypeDefinition<FundsOut, Funds>;
   'ledger.v1.GetAccountRequest': MessageTypeDefinition<GetAccountRequestOut, GetAccountRequest>;
   'ledger.v1.GetAccountResponse': MessageTypeDefinition<GetAccountResponseOut, GetAccountResponse>;
   'ledger.v1.GetBalanceProofRequest': MessageTypeDefinition<GetBalanceProofRequestOut, GetBalanceProofRequest>;

@@ -825,6 +825,7 @@ export const SCHEMA: object = {
                 account: {"type":"Account","id":1},
                 balance: {"type":"Balance","id":2},
                 position: {"type":"ReadPosition","id":3},
+                funds: {"type":"Funds","id":4},
               },
             },
             TimeBasis: {
@@ -1002,6 +1003,9 @@ export const SCHEMA: object = {
                 _unswept: {
                   oneof: ["unswept"],
                 },
+                _name_pattern: {
+                  oneof: ["name_pattern"],
+                },
               },
               fields: {
                 page_size: {"type":"uint32","id":1},
@@ -1012,6 +1016,41 @@ export const SCHEMA: object = {
                 labels: {"rule":"repeated","type":"Label","id":40},
                 overdrawn: {"type":"bool","id":41},
                 unswept: {"type":"bool","id":42,"options":{"proto3_optional":true}},
+                name_pattern: {"type":"string","id":43,"options":{"proto3_optional":true}},
+                by_balance: {"type":"BalanceFilter","id":44},
+              },
+            },
+            BalanceFilter: {
+              oneofs: {
+                _min_posted: {
+                  oneof: ["min_posted"],
+                },
+                _max_posted: {
+                  oneof: ["max_posted"],
+                },
+                _min_available: {
+                  oneof: ["min_available"],
+                },
+                _max_available: {
+                  oneof: ["max_available"],
+                },
+                _order: {
+                  oneof: ["order"],
+                },
+              },
+              fields: {
+                min_posted: {"type":"string","id":1,"options":{"proto3_optional":true}},
+                max_posted: {"type":"string","id":2,"options":{"proto3_optional":true}},
+                min_available: {"type":"string","id":3,"options":{"proto3_optional":true}},
+                max_available: {"type":"string","id":4,"options":{"proto3_optional":true}},
+                order: {"type":"string","id":5,"options":{"proto3_optional":true}},
+                grants: {"type":"bool","id":6},
+              },
+            },
+            Funds: {
+              fields: {
+                posted: {"type":"string","id":1},
+                available: {"type":"string","id":2},
               },
             },
             ListAccountsResponse: {
@@ -2414,12 +2453,26 @@ export const SCHEMA: object = {
               },
             },
             GetTotalsResponse: {
+              oneofs: {
+                _debits_pending: {
+                  oneof: ["debits_pending"],
+                },
+                _credits_pending: {
+                  oneof: ["credits_pending"],
+                },
+                _available: {
+                  oneof: ["available"],
+                },
+              },
               fields: {
                 accounts: {"type":"uint64","id":1},
                 debits_posted: {"type":"string","id":2},
                 credits_posted: {"type":"string","id":3},
                 posted: {"type":"string","id":4},
                 position: {"type":"ReadPosition","id":5},
+                debits_pending: {"type":"string","id":6,"options":{"proto3_optional":true}},
+                credits_pending: {"type":"string","id":7,"options":{"proto3_optional":true}},
+                available: {"type":"string","id":8,"options":{"proto3_optional":true}},
               },
             },
             GetStatementRequest: {
@@ -3481,6 +3534,8 @@ export const FILES = [
       "ListSagasResponse",
       "Saga",
       "ListAccountsRequest",
+      "BalanceFilter",
+      "Funds",
       "ListAccountsResponse",
       "Side",
       "ListTransfersRequest",

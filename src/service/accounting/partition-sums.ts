@@ -1,5 +1,5 @@
 /** Runs the same sums query on the projection of every partition. */
-import { type SumsQuery } from '../../partitions/history';
+import { type SumRow, type SumsQuery } from '../../partitions/history';
 import { IN_TRANSIT_PREFIX } from '../../placement/account-placement';
 import { type Ledger } from '../../partitions/ledger';
 import { definedFields } from '../../platform/values';
@@ -14,7 +14,7 @@ export interface Sums {
   readonly credits: bigint;
 }
 
-export interface AccountSums extends Sums {
+export interface AccountSums extends Sums, Pick<SumRow, 'held'> {
   readonly name: string;
   /** Index of the matching entry in the chart of accounts, or -1 if there is none. */
   readonly entry: number;

@@ -4,6 +4,7 @@ import { WILDCARD } from '../../ledger/accounting/name-pattern';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type HistoryPoint, type SumsQuery } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
+import { parseMinorUnits } from '../../projection/history/number-parsing';
 import { accountObject } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
 import { remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
@@ -22,6 +23,8 @@ export interface TotalsRequest {
   readonly subaccounts?: boolean;
   /** The point in the past to report. Undefined for the current totals. */
   readonly at: HistoryPoint | undefined;
+  /** Whether the current totals include the amounts on hold, which takes longer. */
+  readonly withHeld?: boolean;
 }
 
 export interface Totals {
@@ -30,6 +33,10 @@ export interface Totals {
   readonly debits_posted: string;
   readonly credits_posted: string;
   readonly posted: string;
+  readonly debits_pending?: string;
+  readonly credits_pending?: string;
+  /** `posted` less `debits_pending`. */
+  readonly available?: string;
 }
 
 export async function readTotals(
@@ -41,7 +48,8 @@ export async function readTotals(
   const { budget, quotaOwner } = context;
   const select = request.subaccounts ? selectTree : selectPattern;
   const { accounts, scale, position } = await select(ledger, request, consistency, context);
-  const query = { ...queryEndOf(request.at, ledger), ...accounts, depth: 0, limit: 1 };
+  const withHeld = request.withHeld === true && request.at === undefined;
+  const query = { ...queryEndOf(request.at, ledger), ...accounts, withHeld, depth: 0, limit: 1 };
   const partitionResults = await withTimeout(
     partitionSums(ledger, { ...query, caller: quotaOwner }, scale, remainingWorkMs(budget)),
     remainingTimeoutMs(budget),
@@ -49,12 +57,19 @@ export async function readTotals(
   );
   const sums = partitionResults.flat().reduce(addSums, NO_SUMS);
   const formatAmount = (minor: bigint): string => formatMinor(minor, scale);
+  const heldOn = (side: 'debits' | 'credits'): bigint =>
+    partitionResults.flat().reduce((sum, { held }) => sum + parseMinorUnits(held?.[side] ?? '0', scale), 0n);
   const value = {
     ledger: accounts.ledger,
     accounts: sums.accounts,
     debits_posted: formatAmount(sums.debits),
     credits_posted: formatAmount(sums.credits),
     posted: formatAmount(closingOf(sums)),
+    ...(withHeld && {
+      debits_pending: formatAmount(heldOn('debits')),
+      credits_pending: formatAmount(heldOn('credits')),
+      available: formatAmount(closingOf(sums) - heldOn('debits')),
+    }),
   };
   return { value, position };
 }

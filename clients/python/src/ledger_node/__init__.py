@@ -22,6 +22,7 @@ from ._values import OMITTED, Amount, Time
 from ._views import (
     Account,
     Balance,
+    Funds,
     GrantBalance,
     GrantStatus,
     Hold,
@@ -60,6 +61,7 @@ __all__ = [
     "EventPage",
     "EventRequest",
     "EventTransfer",
+    "Funds",
     "Grant",
     "GrantBalance",
     "GrantStatus",

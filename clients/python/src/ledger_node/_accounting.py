@@ -24,6 +24,11 @@ class Totals:
     """Credits minus debits."""
     debits_posted: Decimal
     credits_posted: Decimal
+    debits_pending: Decimal | None = None
+    """The debits on hold. This and the next two are None for a time in the past."""
+    credits_pending: Decimal | None = None
+    available: Decimal | None = None
+    """`posted` less `debits_pending`. It includes no overdrafts."""
 
 
 @dataclass(slots=True)
@@ -174,7 +179,8 @@ class AccountingCalls:
             consistency=consistency,
         )
         m = await self._caller.call(ACCOUNTING + "GetTotals", request, pb.GetTotalsResponse, "read", timeout)
-        return Totals(m.accounts, Decimal(m.posted), Decimal(m.debits_posted), Decimal(m.credits_posted))
+        held = map(optional_decimal, (m.debits_pending, m.credits_pending, m.available))
+        return Totals(m.accounts, Decimal(m.posted), Decimal(m.debits_posted), Decimal(m.credits_posted), *held)
 
     async def statement(
         self,

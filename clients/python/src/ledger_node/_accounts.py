@@ -145,6 +145,13 @@ class AccountCalls:
         *,
         ledger: str = "",
         prefix: str = "",
+        pattern: str | None = None,
+        min_posted: Amount | None = None,
+        max_posted: Amount | None = None,
+        min_available: Amount | None = None,
+        max_available: Amount | None = None,
+        order: Literal["posted", "-posted", "available", "-available"] | None = None,
+        grants: bool = False,
         overdrawn: bool = False,
         unswept: bool = False,
         labels: Mapping[str, str] | None = None,
@@ -152,8 +159,22 @@ class AccountCalls:
         consistency: pb.Consistency | None = None,
         timeout: float | None = None,
     ) -> AsyncGenerator[Account]:
-        """Yields the matching accounts of all pages. `unswept` selects the expired grants that still have money."""
+        """Yields the matching accounts of all pages. `unswept` selects the expired grants that still have money.
+
+        The thresholds and the order refer to each account's `funds`, and need a ledger. With `grants`, the funds
+        include the account's grants. An account that keeps matching is yielded exactly once, however it changes.
+        """
+        by_balance = pb.BalanceFilter(
+            min_posted=optional_amount(min_posted),
+            max_posted=optional_amount(max_posted),
+            min_available=optional_amount(min_available),
+            max_available=optional_amount(max_available),
+            order=order,
+            grants=grants,
+        )
         request = pb.ListAccountsRequest(
+            name_pattern=pattern,
+            by_balance=by_balance if by_balance.ListFields() else None,
             ledger=ledger,
             name_prefix=prefix,
             overdrawn=overdrawn,

@@ -16,6 +16,8 @@ FIELD_RULES: dict[str, tuple[int, str | None]] = {
     "ledger.v1.FollowUpRequest.return_balances": (5, None),
     "ledger.v1.FollowUpRequest.share": (6, None),
     "ledger.v1.GetBalanceRequest.grants": (8, None),
+    "ledger.v1.ListAccountsRequest.by_balance": (9, None),
+    "ledger.v1.ListAccountsRequest.name_pattern": (9, None),
     "ledger.v1.ListAccountsRequest.overdrawn": (5, None),
     "ledger.v1.ListAccountsRequest.unswept": (8, None),
     "ledger.v1.SendDestination.max": (5, None),

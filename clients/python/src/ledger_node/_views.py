@@ -107,6 +107,15 @@ def _spending_of(m: pb.SpendingLimit) -> SpendingStatus:
 
 
 @dataclass(slots=True)
+class Funds:
+    """An account's own money. Unlike `Balance.available`, it includes no overdraft, and every account has it."""
+
+    posted: Decimal
+    available: Decimal
+    """The posted balance less the debits on hold."""
+
+
+@dataclass(slots=True)
 class Account:
     name: str
     ledger: str
@@ -120,6 +129,8 @@ class Account:
     balance: Balance
     message: pb.Account = field(repr=False)
     """The generated message, which has the remaining fields."""
+    funds: Funds | None = None
+    """Set in a list with a threshold, an order or `grants`."""
 
     @property
     def freeze_locked(self) -> bool:
@@ -146,8 +157,10 @@ def account_of(response: pb.GetAccountResponse) -> Account:
     limits = optional_decimal(m.min_balance), optional_decimal(m.max_balance)
     balance = balance_of(response.balance)
     controls = cast(Freeze, m.frozen or "none"), [_spending_of(limit) for limit in m.spending_limits.limits]
+    listed = response.funds
+    funds = Funds(Decimal(listed.posted), Decimal(listed.available)) if response.HasField("funds") else None
     return Account(
-        m.name, m.ledger, *limits, m.closed, *controls, label_dict(m.labels), time_of(m.opened_at), balance, m
+        m.name, m.ledger, *limits, m.closed, *controls, label_dict(m.labels), time_of(m.opened_at), balance, m, funds
     )
 
 

@@ -10,7 +10,8 @@ import { type Ledger } from '../../../partitions/ledger';
 import { systemClock } from '../../../platform/environment';
 import { LimitChange } from '../../../proto/generated/ledger-v1';
 import { OPEN_ACCOUNTS, READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
-import { readAccountPage } from '../../../service/ledger/account-pages';
+import { formatFunds } from '../../../service/ledger/account-selection';
+import { listAccounts } from '../../../service/ledger/account-pages';
 import { type CallContext } from '../../../service/call-context';
 import { errorForResult, invalid, notFound } from '../../../service/errors';
 import { readHoldPage } from '../../../service/ledger/hold-pages';
@@ -21,6 +22,7 @@ import { accountOpeningItems } from '../../../service/ledger/account-openings';
 import { spendingLimitSpec } from '../../../service/ledger/spending-items';
 import { refuseItem, submitItems } from '../../../service/ledger/submit-items';
 import { ACCOUNT_VIEW } from '../json/account-json';
+import { BALANCE_PARAMETERS, FundsSchema, parseBalanceFilter } from '../balance-query';
 import * as field from '../fields';
 import { parseSubaccounts, SUBACCOUNTS_PARAMETERS } from '../history-query';
 import { DEFAULT_LEDGER } from '../payment-ledger';
@@ -158,7 +160,11 @@ const AccountSchema = namedSchema(
 
 export const AccountPageSchema = namedSchema(
   'AccountPage',
-  z.object({ accounts: z.array(z.object(ACCOUNT_VIEW.shape)), next_page_token: NextPageToken, ...POSITION_FIELDS }),
+  z.object({
+    accounts: z.array(z.object({ ...ACCOUNT_VIEW.shape, funds: FundsSchema.optional() })),
+    next_page_token: NextPageToken,
+    ...POSITION_FIELDS,
+  }),
 );
 
 export const HoldPageSchema = namedSchema(
@@ -240,12 +246,14 @@ export const ACCOUNT_ROUTES = [
   }),
   route('GET /api/v1/accounts', {
     id: 'listAccounts',
-    summary: 'List accounts in the order in which they were opened',
+    summary: 'List accounts in the order in which they were opened, or by balance',
     permission: READ_LIST,
     query: {
       ...PAGE_PARAMETERS,
       ledger: optionalText('Only accounts of this ledger.'),
       prefix: optionalText('Only names with this prefix. Pages may then be short.'),
+      pattern: optionalText('Only names that match. A `*` stands for one segment, as in `sellers:*:payable`.'),
+      ...BALANCE_PARAMETERS,
       overdrawn: z.boolean().optional().describe('If true, only accounts whose available amount is negative.'),
       unswept: z
         .boolean()
@@ -263,11 +271,14 @@ export const ACCOUNT_ROUTES = [
         ledger: query.get('ledger') ?? '',
         prefix: query.get('prefix') ?? '',
         labels: labelFilterOf(labelsInQuery(query)),
+        pattern: query.get('pattern') ?? undefined,
+        byBalance: parseBalanceFilter(query),
         overdrawn: enumParameter(query, 'overdrawn', ['true', 'false']) === 'true',
         unsweptAt: enumParameter(query, 'unswept', ['true', 'false']) === 'true' ? systemClock.wallMicros() : undefined,
       };
-      const { value, position } = await readAccountPage(node.ledger, limits, page, consistencyOf(query), request);
-      return ok({ accounts: value.accounts.map(ACCOUNT_VIEW.json), next_page_token: value.nextToken, ...position });
+      const { value, position } = await listAccounts(node, limits, page, consistencyOf(query), request);
+      const accounts = value.accounts.map((state) => ({ ...ACCOUNT_VIEW.json(state), funds: formatFunds(state) }));
+      return ok({ accounts, next_page_token: value.nextToken, ...position });
     },
   }),
   route('GET /api/v1/accounts/{name}', {

@@ -32,6 +32,9 @@ export const TotalsSchema = namedSchema(
     debits_posted: Decimal,
     credits_posted: Decimal,
     posted: Decimal.describe('Credits minus debits.'),
+    debits_pending: Decimal.optional().describe('The debits on hold. Only current totals have this and the next two.'),
+    credits_pending: Decimal.optional(),
+    available: Decimal.optional().describe('`posted` less `debits_pending`. It includes no overdrafts.'),
     ...POSITION_FIELDS,
   }),
 );
@@ -165,7 +168,7 @@ export const REPORT_ROUTES = [
       const at = parsePointInTime(query);
       const { value, position } = await readTotals(
         node.ledger,
-        { ...selection, at, subaccounts: parseSubaccounts(query) },
+        { ...selection, at, subaccounts: parseSubaccounts(query), withHeld: true },
         consistencyOf(query),
         request,
       );

@@ -120,12 +120,20 @@ async function printTotals(session: Session, pattern: string, flags: TotalsFlags
     await noteEffectiveBalance(session, flags, totals.posted, read);
     return [code, totals] as const;
   });
+  const hasHolds = [sums.debitsPending, sums.creditsPending].some((held = '0') => /[1-9]/.test(held));
   session.output.record({ ledger, pattern, ...sums }, [
     ['ledger', ledger],
     ['accounts', sums.accounts],
     ['debits', sums.debitsPosted],
     ['credits', sums.creditsPosted],
     ['posted', sums.posted],
+    ...(!hasHolds
+      ? []
+      : ([
+          ['debits on hold', sums.debitsPending],
+          ['credits on hold', sums.creditsPending],
+          ['available', sums.available],
+        ] as const)),
   ]);
 }
 

@@ -113,18 +113,24 @@ class GetTotalsRequest(_message.Message):
     def __init__(self, ledger: _Optional[str] = ..., pattern: _Optional[str] = ..., at: _Optional[_Union[_ledger_pb2.PointInTime, _Mapping]] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ..., parent_account: _Optional[str] = ...) -> None: ...
 
 class GetTotalsResponse(_message.Message):
-    __slots__ = ("accounts", "debits_posted", "credits_posted", "posted", "position")
+    __slots__ = ("accounts", "debits_posted", "credits_posted", "posted", "position", "debits_pending", "credits_pending", "available")
     ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
     DEBITS_POSTED_FIELD_NUMBER: _ClassVar[int]
     CREDITS_POSTED_FIELD_NUMBER: _ClassVar[int]
     POSTED_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
+    DEBITS_PENDING_FIELD_NUMBER: _ClassVar[int]
+    CREDITS_PENDING_FIELD_NUMBER: _ClassVar[int]
+    AVAILABLE_FIELD_NUMBER: _ClassVar[int]
     accounts: int
     debits_posted: str
     credits_posted: str
     posted: str
     position: _ledger_pb2.ReadPosition
-    def __init__(self, accounts: _Optional[int] = ..., debits_posted: _Optional[str] = ..., credits_posted: _Optional[str] = ..., posted: _Optional[str] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
+    debits_pending: str
+    credits_pending: str
+    available: str
+    def __init__(self, accounts: _Optional[int] = ..., debits_posted: _Optional[str] = ..., credits_posted: _Optional[str] = ..., posted: _Optional[str] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ..., debits_pending: _Optional[str] = ..., credits_pending: _Optional[str] = ..., available: _Optional[str] = ...) -> None: ...
 
 class GetStatementRequest(_message.Message):
     __slots__ = ("account", "group", "by", "from_offset", "to_offset", "from_time", "to_time", "newest_first", "labels", "page_size", "page_token", "consistency", "parent_account", "ledger")

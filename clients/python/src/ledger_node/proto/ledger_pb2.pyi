@@ -464,14 +464,16 @@ class GetAccountRequest(_message.Message):
     def __init__(self, name: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ...) -> None: ...
 
 class GetAccountResponse(_message.Message):
-    __slots__ = ("account", "balance", "position")
+    __slots__ = ("account", "balance", "position", "funds")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     BALANCE_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
+    FUNDS_FIELD_NUMBER: _ClassVar[int]
     account: Account
     balance: Balance
     position: ReadPosition
-    def __init__(self, account: _Optional[_Union[Account, _Mapping]] = ..., balance: _Optional[_Union[Balance, _Mapping]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ...) -> None: ...
+    funds: Funds
+    def __init__(self, account: _Optional[_Union[Account, _Mapping]] = ..., balance: _Optional[_Union[Balance, _Mapping]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ..., funds: _Optional[_Union[Funds, _Mapping]] = ...) -> None: ...
 
 class PointInTime(_message.Message):
     __slots__ = ("offset", "time", "by", "before")
@@ -693,7 +695,7 @@ class Saga(_message.Message):
     def __init__(self, side: _Optional[str] = ..., start: _Optional[int] = ..., status: _Optional[str] = ..., reason: _Optional[str] = ..., out_of_order: _Optional[bool] = ..., id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., ledger: _Optional[str] = ..., amount: _Optional[str] = ..., to: _Optional[int] = ..., started_at: _Optional[int] = ..., subject: _Optional[str] = ..., **kwargs) -> None: ...
 
 class ListAccountsRequest(_message.Message):
-    __slots__ = ("page_size", "page_token", "ledger", "consistency", "name_prefix", "labels", "overdrawn", "unswept")
+    __slots__ = ("page_size", "page_token", "ledger", "consistency", "name_prefix", "labels", "overdrawn", "unswept", "name_pattern", "by_balance")
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
@@ -702,6 +704,8 @@ class ListAccountsRequest(_message.Message):
     LABELS_FIELD_NUMBER: _ClassVar[int]
     OVERDRAWN_FIELD_NUMBER: _ClassVar[int]
     UNSWEPT_FIELD_NUMBER: _ClassVar[int]
+    NAME_PATTERN_FIELD_NUMBER: _ClassVar[int]
+    BY_BALANCE_FIELD_NUMBER: _ClassVar[int]
     page_size: int
     page_token: str
     ledger: str
@@ -710,7 +714,33 @@ class ListAccountsRequest(_message.Message):
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
     overdrawn: bool
     unswept: bool
-    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., ledger: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., name_prefix: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., overdrawn: _Optional[bool] = ..., unswept: _Optional[bool] = ...) -> None: ...
+    name_pattern: str
+    by_balance: BalanceFilter
+    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., ledger: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., name_prefix: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., overdrawn: _Optional[bool] = ..., unswept: _Optional[bool] = ..., name_pattern: _Optional[str] = ..., by_balance: _Optional[_Union[BalanceFilter, _Mapping]] = ...) -> None: ...
+
+class BalanceFilter(_message.Message):
+    __slots__ = ("min_posted", "max_posted", "min_available", "max_available", "order", "grants")
+    MIN_POSTED_FIELD_NUMBER: _ClassVar[int]
+    MAX_POSTED_FIELD_NUMBER: _ClassVar[int]
+    MIN_AVAILABLE_FIELD_NUMBER: _ClassVar[int]
+    MAX_AVAILABLE_FIELD_NUMBER: _ClassVar[int]
+    ORDER_FIELD_NUMBER: _ClassVar[int]
+    GRANTS_FIELD_NUMBER: _ClassVar[int]
+    min_posted: str
+    max_posted: str
+    min_available: str
+    max_available: str
+    order: str
+    grants: bool
+    def __init__(self, min_posted: _Optional[str] = ..., max_posted: _Optional[str] = ..., min_available: _Optional[str] = ..., max_available: _Optional[str] = ..., order: _Optional[str] = ..., grants: _Optional[bool] = ...) -> None: ...
+
+class Funds(_message.Message):
+    __slots__ = ("posted", "available")
+    POSTED_FIELD_NUMBER: _ClassVar[int]
+    AVAILABLE_FIELD_NUMBER: _ClassVar[int]
+    posted: str
+    available: str
+    def __init__(self, posted: _Optional[str] = ..., available: _Optional[str] = ...) -> None: ...
 
 class ListAccountsResponse(_message.Message):
     __slots__ = ("accounts", "next_page_token", "position")
