@@ -42,6 +42,8 @@ export class Progress {
   awaitsCommits = false;
   /** The number of ticks since the last heartbeat, or since the last append that replaced a heartbeat. */
   heartbeatElapsed = 0;
+  /** The read round of the last heartbeat. */
+  askedRound = 0;
   /** The newest read round that this peer has confirmed. */
   readRound = 0;
   /** True if the peer is quiescent. The peer stays quiescent until it receives another message. */

@@ -1,5 +1,5 @@
 import { hasCommittedInTerm } from './commit';
-import { broadcastReadRound } from './heartbeat';
+import { askForReadRound } from './heartbeat';
 import type { ReadIndex, ReadIndexResp } from './messages';
 import { quorumIndex } from './membership/quorum';
 import type { RaftState } from './raft-state';
@@ -41,7 +41,7 @@ export function handleReadIndexResp(r: RaftState, m: ReadIndexResp): void {
 export function startReadRound(r: RaftState): void {
   if (!r.reads.startRound(r.log.commit)) return;
   confirmReads(r);
-  if (r.reads.newestRound > 0) broadcastReadRound(r);
+  if (r.reads.newestRound > 0) askForReadRound(r);
 }
 
 /** Answers the reads of all rounds that a quorum has confirmed. A single voter is its own quorum. */

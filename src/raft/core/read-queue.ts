@@ -42,6 +42,11 @@ export class ReadQueue {
     return this.rounds.at(-1)?.round ?? 0;
   }
 
+  /** Whether the newest unconfirmed round has a read of this node. */
+  isInNewestRound(node: NodeId): boolean {
+    return this.rounds.at(-1)?.reads.some(({ from }) => from === node) ?? false;
+  }
+
   /** Queues a read. Returns false if too many reads are waiting. */
   add(read: PendingRead): boolean {
     if (this.waitingCount >= MAX_PENDING_READS) return false;

@@ -55,22 +55,59 @@ test('the lost heartbeats of a read are repeated although appends keep coming', 
   expect(solo.sent('heartbeat')).toContainEqual(lost);
 });
 
-test('reads send no heartbeats to a learner that is up to date, and do not delay its regular ones', () => {
+test('a read asks a majority, and the other voters once that has been silent for a tick', () => {
+  const solo = leader();
+  read(solo);
+  expect(recipients(solo)).toEqual([id(2)]);
+  solo.tick();
+  expect(recipients(solo)).toEqual([id(3)]);
+  solo.hear(3, 'heartbeatResp', { term: 1, context: 1 });
+  expect(solo.readies.at(-1)?.readStates).toHaveLength(1);
+  solo.hear(2, 'heartbeatResp', { term: 1, context: 1 });
+  read(solo);
+  expect(recipients(solo)).toEqual([id(3)]);
+});
+
+test('a read does not begin with a voter whose connection was lost', () => {
+  const solo = leader();
+  solo.core.unreachable(id(2));
+  read(solo);
+  expect(recipients(solo)).toEqual([id(3)]);
+});
+
+test('a read asks a majority of both halves of a joint configuration', () => {
+  const servers = configuration([1, 2, 3], [4, 5]);
+  const solo = new Solo([1, 2, 3], { snapshotMeta: { index: 0, term: 0, configuration: servers } });
+  solo.lead();
+  for (const learner of [4, 5]) solo.hearAccept(learner, solo.log.lastIndex);
+  expect(solo.core.proposeConfiguration({ type: 'setVoters', voters: [1, 4, 5].map(id) })).toHaveProperty('index');
+  solo.sync();
+  solo.forget();
+  read(solo);
+  const asked = recipients(solo);
+  for (const peer of asked) solo.hear(Number.parseInt(peer, 16), 'heartbeatResp', { term: 1, context: 1 });
+  expect(solo.readies.flatMap(({ readStates }) => readStates)).toHaveLength(1);
+});
+
+test('reads do not delay the regular heartbeats of a learner', () => {
   const solo = leader();
   solo.tick();
   read(solo);
-  expect(recipients(solo)).toEqual([2, 3].map(id));
+  expect(recipients(solo)).toEqual([id(2)]);
   solo.tick();
-  expect(recipients(solo)).toEqual([id(4)]);
+  expect(recipients(solo)).toContain(id(4));
 });
 
-test('a read gives a learner the commit index that it lacks', () => {
+test.each([3, 4])('node %i gets the commit index that it lacks when it reads, and not before', (reader) => {
   const solo = leader();
   solo.propose('a');
   solo.sync();
-  for (const peer of [4, 2]) solo.hearAccept(peer, solo.log.lastIndex);
+  for (const peer of [2, 3, 4]) solo.hearAccept(peer, solo.log.lastIndex);
   read(solo);
-  expect(solo.sent('heartbeat')).toContainEqual(expect.objectContaining({ to: id(4), commit: solo.log.lastIndex }));
+  expect(recipients(solo)).toEqual([id(2)]);
+  solo.hear(reader, 'readIndex', { term: 1, context: 8 });
+  const commit = solo.log.lastIndex;
+  expect(solo.sent('heartbeat')).toContainEqual(expect.objectContaining({ to: id(reader), commit }));
 });
 
 test('a commit is announced without a response, and a heartbeat recovers an acknowledgement that was lost', () => {

@@ -32,7 +32,7 @@ describe('8 client interaction, 6.4 reads', () => {
     for (const context of [1, 2, 3]) solo.core.readIndex(context);
     solo.turn();
     const first = solo.sent('heartbeat');
-    expect(first).toHaveLength(2);
+    expect(first).toHaveLength(1);
     solo.core.readIndex(4);
     solo.turn();
     const second = solo.sent('heartbeat');
