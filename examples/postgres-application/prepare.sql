@@ -1,5 +1,6 @@
 -- What the move adds to the shop's database.
-ALTER TABLE entries ADD COLUMN moved boolean NOT NULL DEFAULT false;
+-- An entry is chosen before its import, and moved after it.
+ALTER TABLE entries ADD COLUMN chosen boolean NOT NULL DEFAULT false, ADD COLUMN moved boolean NOT NULL DEFAULT false;
 CREATE INDEX ON entries (id) WHERE NOT moved;
 CREATE INDEX ON entries (txn) WHERE NOT moved;
 

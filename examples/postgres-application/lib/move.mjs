@@ -1,6 +1,7 @@
 // Moves the table `entries` into the ledger while the shop runs. After any failure, run it again.
 import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
+import { rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -11,32 +12,40 @@ const LEDGER = fileURLToPath(new URL('../../../dist/cli/ledger.js', import.meta.
 const ENTRIES_PER_IMPORT = Number(process.env.ENTRIES_PER_IMPORT ?? 100_000);
 const ZONE = process.env.LEDGER_TIME_ZONE ?? 'UTC';
 
-/** Runs a `ledger` command with the result of a query as its input. */
-function ledger(command, { fields, rows }, ...options) {
+function csvOf({ fields, rows }) {
   const line = (cells) => cells.map((cell) => `"${String(cell ?? '').replaceAll('"', '""')}"`).join();
-  const csv = [fields.map(({ name }) => name), ...rows.map(Object.values)].map(line).join('\n');
+  return [fields.map(({ name }) => name), ...rows.map(Object.values)].map(line).join('\n');
+}
+
+/** Runs a `ledger` command with the result of a query as its input. */
+function ledger(command, result, ...options) {
   const args = [LEDGER, command, '-', '--ledger', 'EUR', '--minor-units', '2', '--timeout', '2m', ...options];
   return new Promise((resolve, reject) => {
     const done = (error, stdout) => (error ? reject(new Error(`${error.message}\n${stdout}`)) : resolve());
-    execFile(process.execPath, args, done).stdin.on('error', reject).end(csv);
+    execFile(process.execPath, args, done).stdin.on('error', reject).end(csvOf(result));
   });
 }
 
 /** Imports whole transactions, until an import is no longer full. */
 async function catchUp(database) {
   for (let count = ENTRIES_PER_IMPORT; count >= ENTRIES_PER_IMPORT;) {
-    const entries = await database.query(
-      `SELECT id, txn, order_id, account, cents, created_at::text FROM entries
-        WHERE NOT moved AND txn IN (SELECT txn FROM entries WHERE NOT moved ORDER BY id LIMIT $1) ORDER BY id`,
+    await database.query(
+      `UPDATE entries SET chosen = true
+        WHERE NOT moved AND txn IN (SELECT txn FROM entries WHERE NOT moved ORDER BY id LIMIT $1)`,
       [ENTRIES_PER_IMPORT],
+    );
+    const entries = await database.query(
+      'SELECT id, txn, order_id, account, cents, created_at::text FROM entries WHERE chosen AND NOT moved ORDER BY id',
     );
     count = entries.rowCount;
     if (count === 0) return;
     console.log(`importing ${count} entries`);
-    const refused = join(tmpdir(), `entries-${randomUUID()}.refused`);
-    // The ids never change, so two equal orders of one day are no overlap.
-    const options = ['--force', '--label', 'order={order_id}', '--overlap', 'take', '--refused', refused];
-    await ledger('import', entries, '--credits', 'plus', ...options);
+    const [refused, balances] = ['refused', 'csv'].map((suffix) => join(tmpdir(), `entries-${randomUUID()}.${suffix}`));
+    const sums = 'SELECT account, sum(cents) AS balance FROM entries WHERE chosen GROUP BY account';
+    await writeFile(balances, csvOf(await database.query(sums)));
+    // The ids never change, so equal orders are further payments. The balances prove that.
+    const options = ['--force', '--label', 'order={order_id}', '--overlap', 'take', '--trial-balance', balances];
+    await ledger('import', entries, '--credits', 'plus', '--refused', refused, ...options).finally(() => rm(balances));
     // After a crash at this point, the same entries are imported again, which moves no money.
     await database.query('UPDATE entries SET moved = true WHERE id = ANY ($1)', [entries.rows.map(({ id }) => id)]);
   }
@@ -69,7 +78,7 @@ await main('move', async () => {
     await catchUp(database);
     // This waits for the payments in progress. The constraint also stops any writer that does not ask `bookkeeper`.
     await database.query(`UPDATE bookkeeper SET name = 'nobody';
-                          ALTER TABLE entries ADD CONSTRAINT closed CHECK (moved) NOT VALID`);
+                          ALTER TABLE entries ADD CONSTRAINT closed CHECK (chosen) NOT VALID`);
   }
   await catchUp(database);
   console.log('comparing the current balances');

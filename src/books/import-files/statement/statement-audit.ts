@@ -24,6 +24,8 @@ export interface AccountFigures {
   readonly opening: Decimal | undefined;
   /** Undefined if the file has no closing balance, or if options exclude rows that the closing balance includes. */
   readonly closing: Decimal | undefined;
+  /** Whether the user has supplied the closing balance. No option accepts a difference from that. */
+  readonly isClosingGiven?: boolean;
   readonly checks: readonly string[];
   /** Line of an opening balance that is formatted like a payment. */
   readonly openingRow: number | undefined;

@@ -6,7 +6,8 @@ import { type CheckContext, type CheckedFile } from './checked-file';
 import { checkedExport } from './export-import';
 import { LateBookings } from './journal/late-entries';
 import { haveThreeDecimals } from './ledger-scales';
-import { requireUnshiftedLines } from './line-ids';
+import { requireNoConflicts } from './id-conflicts';
+import { withClosingBalances } from './statement/closing-balances';
 import { heldBalances } from './statement/opening-balance';
 import { CheckedStatement } from './statement/statement-import';
 import { VerbatimRows } from './verbatim-rows';
@@ -28,6 +29,7 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
     requiresDates: !options.yes,
     statementFlags: {
       'opening-balance': options.openingBalance,
+      'closing-balance': options.closingBalance,
       'check-balance': options.checkBalance || undefined,
       'money-in': options.moneyIn,
       overlap: hasJournalOptions || options.deriveIds !== undefined ? undefined : options.overlap,
@@ -38,7 +40,8 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
   const { passes, skipped, check, errors, notes, figures: accountFigures } = scannedFile;
   if (options.force && !passes.file.omissions && (accountFigures || check.hasAccountRows))
     throw new UsageError('import --force: the file must have transfers or journal entries');
-  if (accountFigures) return new CheckedStatement(scannedFile, accountFigures, context);
+  if (accountFigures)
+    return new CheckedStatement(scannedFile, withClosingBalances(accountFigures, options.closingBalance), context);
   if (passes.file.omissions) return checkedExport(scannedFile, passes.file.omissions, context);
   // Columns that all have the names of their fields need no explanation.
   const isMapped = check.columnUses.some(({ column, usedAs }) => usedAs.join() !== columnName(column));
@@ -47,20 +50,13 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
     skipped,
     accounts: check.allAccounts,
     throwIfInvalid: () => errors.throwIfAny(),
-    prepare: async (client, isResumed) => {
-      if (isResumed) return;
+    // A resumed import checks again, because the ledger and the rest of the input may have changed.
+    prepare: async (client) => {
       if (!options.controls) await requireLedger(client, check);
       if (!options.rowByRow) await checkAccounts(client, check, errors, context.profile.encoding);
-      const { deriveIds: namespace, overlap } = options;
-      if (namespace === undefined || isJournal || check.lastLine === 0) return;
-      const file = {
-        passes,
-        namespace,
-        lastLine: check.lastLine,
-        overlap,
-        wrap: checked.wrapSink.bind(checked, client),
-      };
-      await requireUnshiftedLines(client, file, session.terminal.signal);
+      if (isJournal) return;
+      const file = { passes, lastLine: check.lastLine, options, wrap: checked.wrapSink.bind(checked, client) };
+      await requireNoConflicts(client, file, session.terminal.signal);
     },
     wrapSink: (client, sink) => {
       const verbatim = new VerbatimRows(client, options.force ? withForcedRows(sink) : sink);

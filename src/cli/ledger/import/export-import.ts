@@ -1,6 +1,4 @@
 /** The checks and notes of an import that copies another ledger's export. */
-import { type LedgerClient } from '../../../client';
-import { type FilePasses } from '../../../books/import-files/file-passes';
 import { type ScannedFile } from '../../../books/import-files/scanned-file';
 import { type ExportOmissions } from '../../../books/import-files/sources/export-reader';
 import { ValidationErrors } from '../../../books/import-files/validation-errors';
@@ -11,8 +9,13 @@ import { CopiedExpiries } from './copied-expiries';
 import { CopiedHolds } from './copied-holds';
 import { CopiedRows } from './copied-rows';
 import { checkSpending, CopiedSpending } from './copied-spending';
-import { checkWithDryRun, LIMIT_RESULT } from './dry-run-check';
+import { LIMIT_RESULT } from './dry-run-check';
+import { requireNoConflicts } from './id-conflicts';
 import { type ImportOptions } from './import-options';
+import { type RowResult, type RowSink } from './row-sender';
+
+const FORCE_HINT =
+  'if the export is complete and a limit was tightened or a hold has expired since, --force copies all rows';
 
 export function checkedExport(
   { passes, skipped, check, errors }: ScannedFile,
@@ -37,12 +40,21 @@ export function checkedExport(
     skipped,
     throwIfInvalid: () => errors.throwIfAny(),
     prepare: async (client, isResumed) => {
-      if (isResumed || options.rowByRow) return;
+      if (options.rowByRow) return;
       await checkAccounts(client, check, errors);
-      notes.push(...(await checkSpending(client, spending)));
-      const hasTransfers = check.lastLine > 0;
-      if (hasTransfers && !options.dryRun && !options.force && !options.controls)
-        notes.push(...(await checkLimits(client, passes, session.terminal.signal)));
+      if (!isResumed) notes.push(...(await checkSpending(client, spending)));
+      // A dry run lists its refusals itself.
+      if (options.dryRun) return;
+      const refusals = new ValidationErrors();
+      refusals.hint = FORCE_HINT;
+      const onResult = ({ row, result, message }: RowResult): void => {
+        const isLatePost = result === 'pending_transfer_expired' && row.transfer?.kind === 'post';
+        if (isLatePost || LIMIT_RESULT.test(result)) refusals.add(row.line, `${result}: ${message}`);
+      };
+      const wrap = (sink: RowSink): RowSink => new CopiedRows(client, sink, { ...options, dryRun: true });
+      const file = { passes, lastLine: check.lastLine, options, wrap, onResult };
+      await requireNoConflicts(client, file, session.terminal.signal);
+      if (!options.force && !isResumed) refusals.throwIfAny();
     },
     wrapSink: (client, sender) => {
       const sink = options.dryRun ? sender : new CopiedExpiries(client, sender);
@@ -52,17 +64,4 @@ export function checkedExport(
     },
     report: () => Promise.resolve({ notes }),
   };
-}
-
-/** Throws Refused if an account's present limits would refuse its history. Returns a note if that cannot be checked. */
-async function checkLimits(client: LedgerClient, passes: FilePasses, signal: AbortSignal): Promise<string[]> {
-  const refusals = new ValidationErrors();
-  refusals.hint =
-    'if the export is complete and a limit was tightened or a hold has expired since, --force copies all rows';
-  const note = await checkWithDryRun(client, passes, signal, ({ row, result, message, replayed }) => {
-    const isLatePost = result === 'pending_transfer_expired' && row.transfer?.kind === 'post';
-    if (!replayed && (isLatePost || LIMIT_RESULT.test(result))) refusals.add(row.line, `${result}: ${message}`);
-  });
-  refusals.throwIfAny();
-  return note === undefined ? [] : [note];
 }

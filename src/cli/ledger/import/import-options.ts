@@ -10,6 +10,7 @@ import { collectLastPairs, collectWordMeanings, collectPairs } from './repeated-
 import { SIGNS } from '../../../books/import-files/statement/column-sign';
 import { DIRECTIONS, STATUS_CHOICES } from '../../../books/import-files/statement/words';
 import { type Side, SIDES } from '../../../books/import-files/statement/money-in';
+import { type ClosingBalances, collectClosingBalance } from './statement/closing-balances';
 import { collectOverlap, type OverlapAnswers } from './overlap-answers';
 import { COPIES_CHOICES, MINOR_UNITS_PATTERN, ROW_ORDERS } from '../../../books/import-files/profiles/import-profile';
 
@@ -22,6 +23,7 @@ export interface ImportOptions {
   readonly listProfiles: boolean;
   readonly rowByRow: boolean;
   readonly openingBalance?: string;
+  readonly closingBalance?: ClosingBalances;
   readonly checkBalance: boolean;
   readonly moneyIn?: Side;
   readonly overlap?: OverlapAnswers;
@@ -112,6 +114,11 @@ function addComparisonOptions(command: Command): Command {
     .option(
       '--opening-balance <account|none>',
       'transfer the opening balance from this account, unless --own-account already has earlier transfers',
+    )
+    .option(
+      '--closing-balance <[account=]amount>',
+      "the bank's balance after the last row, if the statement has none; negative for a debt; repeatable",
+      collectClosingBalance,
     )
     .option('--check-balance', 'import only if the account would end at the closing balance of the statement', false)
     .option(

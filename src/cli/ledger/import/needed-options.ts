@@ -19,7 +19,18 @@ const OPEN_VALUE_PATTERN = /(?<=^|=)(?:NAME|NAMESPACE|ACCOUNT|CODE|DATE|ZONE)$/;
 const OPEN_COLUMN_PATTERN = /(?<==)COLUMN$/;
 /** The values of these options are texts of the file, which may be in capitals too. */
 const FILE_TEXT_OPTIONS = ['--unused', '--only', '--skip', '--status', '--direction', '--sheet'];
-const GAP_PATTERN = /<(?:NAME|NAMESPACE|ACCOUNT|CODE|DATE|ZONE|COLUMN|CHOICE \d+|[\w-]+(?:\|[\w-]+)+)>/;
+const GAP_PATTERN = /<(?:NAME|NAMESPACE|ACCOUNT|CODE|DATE|ZONE|COLUMN|FILE|AMOUNT|CHOICE \d+|[\w-]+(?:\|[\w-]+)+)>/;
+
+/** Thrown before anything is sent, if only the source's balances or the user can tell whether rows are new. */
+export class DoubtfulRows extends CommandRefusedError {
+  /** @param words the options that name those balances, with gaps for their values */
+  constructor(
+    message: string,
+    readonly words: readonly string[],
+  ) {
+    super('file_has_mistakes', message);
+  }
+}
 
 /** Throws if an advised command was run with a gap in it, which could otherwise become the name of an account. */
 export function rejectGaps(args: readonly string[]): void {
@@ -38,6 +49,8 @@ export async function withAllNeeds(
   options: ImportOptions,
   check: (options: ImportOptions) => Promise<void>,
 ): Promise<unknown> {
+  if (error instanceof DoubtfulRows)
+    return new CommandRefusedError(error.reason, `${error.message}.\n${commandOf(args, error.words)}`);
   const needs = [...needsOf(error)];
   if (needs.length === 0) return error;
   let isComplete = false;
@@ -113,13 +126,16 @@ function advisedWordsOf({ choices }: Need, index: number): string[] {
 }
 
 function messageOf(needs: readonly Need[], args: readonly string[], isComplete: boolean): string {
-  const given = args.map((arg, i) => (args[i - 1] === '--access-token' ? REDACTED : arg));
-  const added = needs.flatMap(advisedWordsOf);
-  const gaps = added.some((word) => GAP_PATTERN.test(word)) ? 'Replace each <…> with your choice, and run' : 'Run';
   return [
     'nothing was sent, because the file needs more options:',
     ...needs.map((need, i) => `  ${i + 1}. ${describeNeed(need)}`),
-    `${isComplete ? '' : 'Further checks follow once these are settled. '}${gaps}:`,
-    `  ledger ${[...given, ...added].map(quoted).join(' ')}`,
+    (isComplete ? '' : 'Further checks follow once these are settled. ') +
+      commandOf(args, needs.flatMap(advisedWordsOf)),
   ].join('\n');
+}
+
+function commandOf(args: readonly string[], added: readonly string[]): string {
+  const given = args.map((arg, i) => (args[i - 1] === '--access-token' ? REDACTED : arg));
+  const gaps = added.some((word) => GAP_PATTERN.test(word)) ? 'Replace each <…> with your choice, and run' : 'Run';
+  return `${gaps}:\n  ledger ${[...given, ...added].map(quoted).join(' ')}`;
 }

@@ -96,6 +96,9 @@ const withoutPair = (accountsOf: (drawer: BookDrawer) => readonly BookAccount[])
 
 const deleted: Change = (target) => (target.isVoided ? undefined : []);
 
+export const enteredAgain: Change = (target, drawer) =>
+  target.day < drawer.days.at(-1)! ? [{ ...drawer.twinOf(target), day: drawer.days.at(-1)! }] : undefined;
+
 const ofTwin =
   (change: Change): Change =>
   (target, drawer, books) => {

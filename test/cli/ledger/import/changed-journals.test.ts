@@ -152,8 +152,24 @@ describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions
     await undo(await stops('1@20=1', /line 2: similar: [^]*--overlap take=2/, ...namespace));
     await books('1@20=1', 19, ...namespace);
     expect(await posted('2021-05-12')).toBe(18);
-    await books('2@21=16', 35, ...namespace);
+    await stops('2@21=16', /line 2: similar: .*:2 /, ...namespace);
+    await books('2@21=16', 35, ...namespace, ...trialBalance(35));
     await books('1@22=2', 37, '--derive-ids', `${name}-3`, '--overlap', 'take=2');
+  });
+
+  test('a new id on a later day may be an earlier transaction that was entered again', async () => {
+    const { books, stops, trialBalance } = newBooks();
+    await books('1@01=900 2@02=16', 916);
+    await books('3@10=5', 921);
+    const later = '4@20=900 5@21=7 6@22=900';
+    const message = /line 2: similar: .*:1 .*\n.*line 6: similar: [^]*take=2,6[^]*--trial-balance '<FILE>'\n$/;
+    await stops(later, message);
+    await stops(later, message, '--overlap', 'take');
+    await stops(later, /line 6: similar/, '--overlap', 'take=2');
+    await undo(await stops('4@20=900', /would hold 1821.00[^]*to undo it/, ...trialBalance(921)));
+    await books('4@20=900', 921);
+    await books(later, 1828, ...trialBalance(1828));
+    await books('7@25=900', 2728, '--overlap', 'take=2');
   });
 
   test('recent days without ids are checked against the trial balance', async () => {

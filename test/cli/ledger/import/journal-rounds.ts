@@ -9,7 +9,7 @@ import { SeededRandom } from '../../../support/seeded-random';
 import { testSeed } from '../../../support/test-seed';
 import { testSize } from '../../../support/test-size';
 import { type CommandResult } from '../run-command';
-import { BookDrawer, type Books, byDay, type Change, CHANGES } from './book-changes';
+import { BookDrawer, type Books, byDay, type Change, CHANGES, enteredAgain } from './book-changes';
 import { type BookAccount, decimal, JOURNAL_LAYOUTS, type JournalLayout } from './journal-exports';
 import { JournalNode } from './journal-node';
 import { writeWorkbook } from './workbook-file';
@@ -79,13 +79,17 @@ class Round {
     expect(await this.bringUpToDate('')).toEqual([]);
     this.step = 'later days';
     this.books = all;
-    expect(['', 'unseen', 'outside']).toContain((await this.bringUpToDate(lastDay))[0] ?? '');
+    const earlier = new Set(all.filter(({ day }) => day < lastDay).map((one) => this.signatureOf(one)));
+    const recurs = this.moving(all).some((one) => one.day > lastDay && earlier.has(this.signatureOf(one)));
+    const doubts = ['', 'outside', ...(this.layout.withoutIds ? ['unseen'] : recurs ? ['similar'] : [])];
+    expect(doubts).toContain((await this.bringUpToDate(lastDay))[0] ?? '');
     const changes = Object.entries(CHANGES);
     const steps = Array.from({ length: CHANGES_PER_ROUND }, (_, i): [string, () => Promise<void> | void] => {
       const [name, change] = changes[(seed * CHANGES_PER_ROUND + i) % changes.length]!;
       return [name, () => this.change(change)];
     });
     steps.push(['reversed in the ledger', () => this.reverseOne()]);
+    steps.push(['entered again', () => this.enterAgain()]);
     if (seed % 2 === 0) steps.push(['another namespace', () => void (this.namespace = `${seed}-new`)]);
     else steps.push(['renumbered', () => this.renumber(random.pick([1, 1000]))]);
     for (const [name, step] of drawer.shuffled(steps)) {
@@ -122,6 +126,12 @@ class Round {
     }
   }
 
+  /** The export of the last day cannot show that the transaction has left its old day. */
+  private async enterAgain(): Promise<void> {
+    this.change(enteredAgain);
+    await this.bringUpToDate(this.drawer.days.at(-1)!);
+  }
+
   private renumber(firstId: number): void {
     this.insert(this.drawer.sale());
     this.books = this.books.map((transaction, i) => ({ ...transaction, id: firstId + i }));
@@ -155,6 +165,8 @@ class Round {
       const after = await this.transfers();
       const findings = [...stderr.matchAll(/^ {2}(?:line \d+: )?([a-z]+): /gm)].map(([, finding]) => finding!);
       if (exitCode === 0) {
+        // Without ids, all totals are checked instead.
+        if (!this.layout.withoutIds) this.expectNothingTwice(after, before);
         const hasAllTotals = trialBalance.length > 0 || (!!this.layout.withoutIds && after.length > before.length);
         if (this.expectBooks(after, file, isWhole, hasAllTotals)) return found;
       } else {
@@ -191,6 +203,25 @@ class Round {
     expect(covered(inLedger)).toEqual(covered(inBooks));
     if (hasAllTotals) expect(totalsOf(inLedger)).toEqual(totalsOf(inBooks));
     return JSON.stringify(inLedger) === JSON.stringify(inBooks);
+  }
+
+  /** Whatever days a file has, the ledger must not end with more of a transaction that it sends than the books have. */
+  private expectNothingTwice(after: Transfers, before: Transfers): void {
+    const inForce = after.filter(({ reverses, reversedBy }) => reverses === '' && reversedBy.length === 0);
+    const inLedger = [...Map.groupBy(inForce, ({ transaction }) => transaction)].map(([id, views]) => ({
+      isNew: !before.some(({ transaction }) => transaction === id),
+      signature: JSON.stringify(totalsOf(this.effectOfTransfers(views))),
+    }));
+    const inBooks = this.books.map((one) => this.signatureOf(one));
+    for (const { signature } of inLedger.filter(({ isNew }) => isNew))
+      expect(inLedger.filter((one) => one.signature === signature).length).toBeLessThanOrEqual(
+        inBooks.filter((other) => other === signature).length,
+      );
+  }
+
+  /** Equal for transactions with the same accounts and amounts. */
+  private signatureOf(transaction: Books[number]): string {
+    return JSON.stringify(totalsOf(this.effectOf([transaction])));
   }
 
   private writeTrialBalance(): string {
@@ -329,7 +360,7 @@ export function testRounds(partitions: 1 | 4): void {
         });
       }
       if (partitions === 1 && ROUNDS >= LAYOUTS.length)
-        expect([...findings]).toEqual(expect.arrayContaining(['changed', 'duplicate', 'reversed']));
+        expect([...findings]).toEqual(expect.arrayContaining(['changed', 'duplicate', 'reversed', 'similar']));
     },
     240_000 + ROUNDS * 20_000,
   );

@@ -23,7 +23,7 @@ import { sourceTimeOf } from './late-entries';
 /** The number of transfers that are read on the days of the file, in addition to twice as many as it has. */
 const MAX_EXTRA_TRANSFERS = 200_000;
 /** The number of transfers that are read before those days, and after them. */
-const MAX_OUTSIDE_TRANSFERS = 10_000;
+const MAX_OUTSIDE_TRANSFERS = 100_000;
 /** The number of transactions in memory. Those that the file has unchanged under their ids do not count. */
 const MAX_KEPT = 1_000_000;
 const PAGE_SIZE = 1000;

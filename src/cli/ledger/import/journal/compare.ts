@@ -7,11 +7,6 @@ import { type Effect, mirrored } from './fingerprints';
 /** With more transactions beyond one of its ends, a file is clearly an export of only some days. */
 const MAX_OUTSIDE = 20;
 
-const SIMILARITIES: readonly ((one: Readonly<Effect> & { readonly day: number }) => number | string)[] = [
-  ({ sums }) => sums,
-  ({ day, total }) => `${day} ${total}`,
-];
-
 export interface BookedTransaction extends Readonly<Effect> {
   readonly id: string;
   /** The transaction of the file that has its id. */
@@ -113,7 +108,7 @@ class Matching {
     this.pairReversed(reversed, corrections);
     if (file.hasIds) for (const one of unclaimed) if (one.index !== undefined) this.compareById(one.index, one);
     const lacking = this.lacking();
-    if (file.hasIds) this.pairSimilar(new Set(lacking.map(({ booked }) => booked)));
+    if (file.hasIds) this.findSimilar(lacking);
     return { same: this.same, differences: [...this.ofRows.values(), ...lacking] };
   }
 
@@ -202,26 +197,30 @@ class Matching {
   }
 
   /**
-   * After a renumbering, or in a new namespace, the ids cannot tell a moved transaction from a recurring one, nor one
-   * with a renamed account from another payment of that day.
+   * A new id cannot tell a recurring transaction from one that the source has deleted and entered again on another day.
+   * After a renumbering, or in a new namespace, it cannot tell a renamed account from another payment of that day either.
    */
-  private pairSimilar(listed: ReadonlySet<BookedTransaction | undefined>): void {
-    const isRenumbered = [...this.ofRows.values()].some(
+  private findSimilar(lacking: readonly Difference[]): void {
+    const { file, ofRows } = this;
+    const isRenumbered = [...ofRows.values()].some(
       ({ finding, index, booked }) =>
-        finding === 'duplicate' && booked!.origin !== 'other' && !this.options.isAnother(this.file.at(index!).line),
+        finding === 'duplicate' && booked!.origin !== 'other' && !this.options.isAnother(file.at(index!).line),
     );
     const isKnown = this.same.includes(1) || this.booked.transactions.some(({ origin }) => origin === 'books');
-    if (isKnown && !isRenumbered) return;
+    // That a file is a batch explains why it lacks a transaction, but not why it has one like it.
+    const named = [...ofRows.values(), ...lacking.filter(({ finding }) => finding !== 'divided')];
+    const listed = new Set(named.map(({ booked }) => booked));
     const candidates = [...this.unclaimed].filter((one) => one.origin !== 'other' && !listed.has(one));
-    const left = new Set(candidates.sort((a, b) => a.time - b.time));
-    for (const keyOf of SIMILARITIES) {
-      const byKey = Map.groupBy(left, keyOf);
-      for (let index = 0; index < this.file.count && left.size > 0; index++) {
-        const booked = this.isOpen(index) ? byKey.get(keyOf(this.file.at(index)))?.pop() : undefined;
-        if (!booked) continue;
-        left.delete(booked);
-        this.ofRows.set(index, { finding: 'similar', index, booked });
-      }
+    if (candidates.length === 0 && this.booked.hasAllDays) return;
+    candidates.sort((a, b) => a.time - b.time);
+    const latest = new Map(candidates.map((one) => [one.sums, one]));
+    const ofDays = new Map((isKnown && !isRenumbered ? [] : candidates).map((one) => [`${one.day} ${one.total}`, one]));
+    for (let index = 0; index < file.count; index++) {
+      const { sums, daily, day, total } = file.at(index);
+      if (!this.isOpen(index) || daily === 0) continue;
+      const booked = latest.get(sums) ?? (ofDays.size > 0 ? ofDays.get(`${day} ${total}`) : undefined);
+      if (booked || !this.booked.hasAllDays)
+        ofRows.set(index, { finding: 'similar', index, ...(booked && { booked }) });
     }
   }
 

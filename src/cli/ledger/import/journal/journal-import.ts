@@ -13,6 +13,7 @@ import { checkWithDryRun, LIMIT_RESULT } from '../dry-run-check';
 import { type RowUnit } from '../input-chunks';
 import { canonicalId, inGroups } from '../known-ids';
 import { scalesOfLedgers } from '../ledger-scales';
+import { DoubtfulRows } from '../needed-options';
 import { type RowResult, type RowSink } from '../row-sender';
 import { type ImportReport } from '../statement/statement-report';
 import { transfersWithId } from './booked-transactions';
@@ -81,13 +82,17 @@ class CheckedJournal implements CheckedFile {
     const describe = (listed: readonly Step[]): Promise<string> =>
       describeStops(client, listed, passes.calendar, planner.gap, trialBalance !== undefined);
     const stops = steps.filter(({ action }) => action === 'stop');
+    if (stops.some(({ finding }) => finding === 'similar' || finding === 'unseen'))
+      throw new DoubtfulRows(await describe(stops), ['--trial-balance', '<FILE>']);
     if (stops.length > 0) throw new CommandRefusedError('file_has_mistakes', await describe(stops));
     // A dry run lists the refusals itself.
     if (!dryRun && !rowByRow) refusals.throwIfAny();
     const differences = await trialBalance?.differences(client, [...(accounts ?? []), ...planner.accounts]);
     if (!differences) return;
     const missing = steps.filter(({ finding }) => finding === 'missing');
-    const cause = missing.length > 0 ? await describe(missing) : TRIAL_BALANCE_ADVICE;
+    const similar = steps.filter(({ finding, booked }) => finding === 'similar' && booked);
+    const suspects = missing.length > 0 ? missing : similar;
+    const cause = suspects.length > 0 ? await describe(suspects) : TRIAL_BALANCE_ADVICE;
     throw new CommandRefusedError('file_has_mistakes', differences + cause);
   }
 

@@ -8,8 +8,10 @@ import { sourceTimeOf } from './late-entries';
 import { type Action, type Plan, type Step } from './plan';
 
 const MAX_LISTED = 20;
+const MAX_ANSWERED = 1000;
 const MAX_DESCRIBED_TRANSFERS = 3;
 
+const UNREAD = 'a transaction that lies too far back in the history to be compared';
 const UNDO = 'undo it with the command in its line, and import the file again';
 const TRIAL_BALANCE = "add --trial-balance FILE with the source's present balances";
 const DELETED = `If the source has deleted, changed or moved such a transaction, ${UNDO}`;
@@ -27,8 +29,8 @@ const TEXTS: Readonly<Record<Exclude<Finding, 'new' | 'same' | 'late'>, { proble
       'payments, add --overlap take#',
   },
   similar: {
-    problem: 'the ids have changed, and the ledger has the same amounts on another day or in other accounts as @',
-    advice: `If the source has moved or changed such a transaction, ${UNDO}. If these are further payments, ${TRIAL_BALANCE}, or --overlap take#`,
+    problem: 'the source may have entered this again in place of @',
+    advice: `If the source has deleted or changed that one, ${UNDO}. If these are further payments, as with a monthly rent, ${TRIAL_BALANCE}, or --overlap take#`,
   },
   reversed: {
     problem: 'this was imported as @, and then reversed',
@@ -102,14 +104,23 @@ export async function describeStops(
     const isOfRows = finding === 'duplicate' || finding === 'reversed';
     for (const { line, booked } of steps.slice(0, MAX_LISTED)) {
       const views = (booked && (await transfersWithId(client, booked.id))) ?? [];
-      const name = booked ? `transaction ${booked.id} (${describeTransfers(views, calendar)})` : '';
+      const name = booked ? `transaction ${booked.id} (${describeTransfers(views, calendar)})` : UNREAD;
       const undo = booked && !isOfRows ? `; to undo it: ${commands.ofTransaction(booked.id, views)}` : '';
       const cause = booked || gap === undefined ? '' : `, because ${gap}`;
       lines.push(`${line ? `line ${line}: ` : ''}${finding}: ${texts.problem.replace('@', () => name)}${cause}${undo}`);
     }
     if (steps.length > MAX_LISTED) lines.push(`and ${steps.length - MAX_LISTED} more`);
-    const answered = steps.length > MAX_LISTED ? '' : `=${steps.map(({ line }) => line).join()}`;
-    advice.add(hasTrialBalance && finding === 'missing' ? DELETED : texts.advice.replaceAll('#', answered));
+    const answered =
+      steps.length <= (isOfRows ? MAX_LISTED : MAX_ANSWERED)
+        ? `=${steps.map(({ line }) => line).join()}`
+        : isOfRows
+          ? ''
+          : '=LINES';
+    advice.add(
+      hasTrialBalance && (finding === 'missing' || finding === 'similar')
+        ? DELETED
+        : texts.advice.replaceAll('#', answered),
+    );
   }
   return `\n  ${lines.join('\n  ')}\nNothing was done and no id was used. ${[...advice].join('.\n')}`;
 }

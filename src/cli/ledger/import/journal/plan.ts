@@ -27,7 +27,8 @@ const RULES: Readonly<Record<Finding, Rule>> = {
   same: () => 'skip',
   late: () => 'skip',
   duplicate: asAnswered,
-  similar: ({ overlap, isVouchedFor }, line) => (isVouchedFor || answerAt(overlap, line) === 'take' ? 'send' : 'stop'),
+  similar: ({ overlap, isVouchedFor }, line) =>
+    isVouchedFor || overlap?.lines?.get(line) === 'take' ? 'send' : 'stop',
   reversed: asAnswered,
   changed: () => 'stop',
   moved: () => 'stop',

@@ -18,7 +18,17 @@ import { identicalRows } from './identical-rows';
 import { openingRow } from './opening-balance';
 import { rowsOfOtherParties } from './other-parties';
 import { type Calendar, DAY_MICROS, midnightOf } from '../../../../text/calendar';
-import { type FileRow, findOverlap, MARGIN, netOf, type OtherTransfer, type Period, type Problem } from './overlap';
+import {
+  describePayment,
+  type FileRow,
+  findOverlap,
+  MARGIN,
+  movedRows,
+  netOf,
+  type OtherTransfer,
+  type Period,
+  type Problem,
+} from './overlap';
 import { RowChanges } from './planned-rows';
 import { restoringRow, reversalsInForce } from './undone-rows';
 
@@ -43,6 +53,8 @@ export class AccountPlan {
   private readonly name: string;
   private readonly rows: readonly FileRow[];
   private readonly period: Period;
+  /** Whether the account may end at another balance than the statement. */
+  private readonly acceptsDifference: boolean;
   /** The changes of the balance that restored rows and a replaced opening balance will cause. */
   private readonly adjustments: { readonly time: number; readonly amount: Decimal }[] = [];
 
@@ -52,6 +64,7 @@ export class AccountPlan {
     private readonly options: ImportOptions,
   ) {
     this.name = account.balance.account;
+    this.acceptsDifference = options.openingBalance === 'none' && !account.figures.isClosingGiven;
     this.rows = [...account.rows.values()].sort((a, b) => a.time - b.time);
     this.period = { start: midnightOf(this.rows[0]!.time), end: midnightOf(this.rows.at(-1)!.time) + DAY_MICROS };
   }
@@ -80,7 +93,7 @@ export class AccountPlan {
       underOtherReferences: figures.closing ? rowsOfOtherParties(rows, history, REFERENCE_LABEL) : [],
       closing: figures.closing,
       acceptsDifference:
-        (options.openingBalance === 'none' && options.overlap !== undefined) ||
+        (this.acceptsDifference && options.overlap !== undefined) ||
         // The rows that the interrupted run has sent would look like an overlap.
         (options.resume && !figures.closing),
       balanceAtEnd: adjusted(new ExactDecimal(atEnd.posted).times(sign), period.end),
@@ -93,10 +106,45 @@ export class AccountPlan {
     const hasNewRows = rows.some(({ id, isPaid }) => !isPaid && !this.changes.skipped.has(id));
     await this.renumber(figures.closing ? repeated : this.checkIdenticalRows(history, hasNewRows));
     this.noteLines(repeated, 'the balance shows that these rows are new, although identical rows were imported before');
+    const matched = [...openings.ids, ...skipped.map(({ transfer }) => transfer.id)];
+    if (!this.difference?.isZero()) await this.checkMovedRows(new Set(matched));
     if (this.problems.length > 0) return;
     const isFirst = hasNewRows && !/[1-9]/.test(atEnd.debitsPosted + atEnd.creditsPosted) && !openings.current;
     if (isFirst && options.overlap?.rest !== 'take') await this.checkManualOpening();
-    if (this.problems.length === 0 && options.openingBalance !== 'none') this.checkClosingBalance();
+    if (this.problems.length === 0) this.checkClosingBalance();
+  }
+
+  /**
+   * Unless the balance proves them new, rows may be earlier ones to which the bank has given another day.
+   * @param matched the ids of further transfers that the file accounts for
+   */
+  private async checkMovedRows(matched: ReadonlySet<string>): Promise<void> {
+    const { paidIds } = this.account;
+    const doubted = new Set(this.problems.map(({ line }) => line));
+    const rows = this.rows.filter(
+      ({ id, line, isPaid, isEvent }) => !isPaid && !isEvent && !this.changes.skipped.has(id) && !doubted.has(line),
+    );
+    if (rows.length === 0) return;
+    const amounts = new Set(rows.map(({ amount }) => amount.toFixed()));
+    const history = await listHistory(this.client, { account: this.name }, MAX_COMPARED);
+    const others = history?.filter(
+      (view) => amounts.has(this.amountOf(view).toFixed()) && !paidIds.has(view.id) && !matched.has(view.id),
+    );
+    const twins = others
+      ? movedRows(rows, await this.describe(others), this.period)
+      : rows.map((row) => ({ row, transfer: undefined }));
+    const answerFor = ({ line }: FileRow): string | undefined => this.options.overlap?.lines?.get(line);
+    const skipped = twins.map(({ row }) => row).filter((row) => answerFor(row) === 'skip');
+    this.skip(skipped);
+    this.difference = this.difference?.plus(netOf(skipped));
+    if (this.difference?.isZero()) return;
+    const open = twins.filter(({ row }) => !answerFor(row));
+    if (open.length > 0) this.checkClosingBalance();
+    for (const { row, transfer } of open) {
+      const earlier = transfer ? describePayment(transfer) : 'a transfer of a history that is too long to compare';
+      const message = `the bank may have moved this from another day, as ${earlier}`;
+      this.problems.push({ line: row.line, message, needsClosing: !this.difference });
+    }
   }
 
   /** Only the account's present balance and turnover can show that a row without a known id is new. */
@@ -114,7 +162,7 @@ export class AccountPlan {
       if (this.difference.isZero()) return;
       const overlapping = rowsThatAddUpTo(newRows, this.difference.negated());
       if (overlapping.length > 0) return this.checkOverlappingRows(overlapping);
-      if (options.openingBalance !== 'none') return this.checkClosingBalance();
+      if (!this.acceptsDifference) return this.checkClosingBalance();
     }
     const paid = rows.filter(({ isPaid }) => isPaid);
     const unexplained = (turnover: string, sign: number): Decimal =>
@@ -131,13 +179,13 @@ export class AccountPlan {
   }
 
   private checkOverlappingRows(rows: readonly FileRow[]): void {
-    const { overlap, openingBalance } = this.options;
+    const { overlap } = this.options;
     const message = `the closing balance is right only if ${this.name} already has this payment`;
     const skipped = rows.filter(({ line }) => answerAt(overlap, line) === 'skip');
     for (const { line } of rows) if (!answerAt(overlap, line)) this.problems.push({ line, message });
     this.skip(skipped);
     this.difference = this.difference?.plus(netOf(skipped));
-    if (this.problems.length === 0 && openingBalance !== 'none') this.checkClosingBalance();
+    if (this.problems.length === 0) this.checkClosingBalance();
   }
 
   private skip(rows: readonly FileRow[]): void {
@@ -272,10 +320,10 @@ export class AccountPlan {
   }
 
   private checkClosingBalance(): void {
-    const { closing } = this.account.figures;
+    const { closing, isClosingGiven } = this.account.figures;
     const { difference = ZERO } = this;
-    if (!closing || difference.isZero()) return;
-    const message = `${this.name} would hold ${formatDecimal(closing.minus(difference))}, but the statement closes at ${formatDecimal(closing)}; a row is wrong, or an earlier statement or the opening balance is missing (--opening-balance none accepts that)`;
+    if (!closing || difference.isZero() || this.acceptsDifference) return;
+    const message = `${this.name} would hold ${formatDecimal(closing.minus(difference))}, but the statement closes at ${formatDecimal(closing)}; a row is wrong, or an earlier statement or the opening balance is missing${isClosingGiven ? '' : ' (--opening-balance none accepts that)'}`;
     this.problems.push({ line: this.rows.at(-1)!.line, message, hasOwnAdvice: true });
   }
 

@@ -97,6 +97,7 @@ export async function readFileRows(
         net,
         text,
         isPaid: replayed,
+        isEvent: eventId !== undefined,
         contentKey,
         labels: transfer.labels,
       });

@@ -12,6 +12,8 @@ import { answerAt, type OverlapAnswers, type OverlapChoice } from '../overlap-an
 /** The differences in days at which a transfer can be the same payment as a row, most likely first. */
 const DAY_SHIFTS = [0, -1, 1, -2, 2, -3, 3, -4, 4];
 export const MARGIN = 4 * DAY_MICROS;
+/** A card payment stays pending for up to a month, and usually gets another text when it is booked. */
+const MAX_PENDING_TIME = 35 * DAY_MICROS;
 
 interface Payment {
   readonly id: string;
@@ -26,6 +28,8 @@ export interface FileRow extends Payment {
   readonly net: Decimal;
   /** Whether the ledger has the row under the row's own id. */
   readonly isPaid: boolean;
+  /** Whether it is a provider's event, which keeps its id. */
+  readonly isEvent: boolean;
   readonly contentKey: string | undefined;
   readonly labels: Labels | undefined;
 }
@@ -71,6 +75,8 @@ export interface Problem {
   readonly message: string;
   /** Set if `--overlap` does not settle it. */
   readonly hasOwnAdvice?: boolean;
+  /** Set if the account's closing balance would settle it. */
+  readonly needsClosing?: boolean;
 }
 
 export interface Overlap {
@@ -124,11 +130,39 @@ export function findOverlap(comparison: Comparison, answers: OverlapAnswers | un
   const skipped = likely.filter((twin) => choiceOf(twin) === 'skip');
   const problems = likely
     .filter((twin) => choiceOf(twin) === undefined)
-    .map(({ row, transfer }) => ({ line: row.line, message: `this may be the same payment as ${describe(transfer)}` }));
+    .map(({ row, transfer }) => ({
+      line: row.line,
+      message: `this may be the same payment as ${describePayment(transfer)}`,
+    }));
   const remaining = differenceOf(comparison, skipped);
   if (problems.length > 0 || comparison.acceptsDifference) return { skipped, difference: remaining, problems };
   const lacking = remaining ? unlistedTransfers(comparison, skipped, remaining) : vanishedRows(comparison, skipped);
   return { skipped, difference: remaining, problems: lackingProblems(rows, lacking) };
+}
+
+/**
+ * Returns the new rows that the bank may have moved from days that the file lacks, each with the latest such transfer.
+ * @param transfers those that no row stands for, oldest first
+ */
+export function movedRows(rows: readonly FileRow[], transfers: readonly OtherTransfer[], period: Period): Twin[] {
+  const candidates = transfers.filter((one) => !isInside(one, period) && !one.isUndone && one.isLikeRow());
+  const byAmount = Map.groupBy(candidates, ({ amount }) => amount.toFixed());
+  const byText = Map.groupBy(candidates, ({ amount, text }) => `${amount.toFixed()} ${text}`);
+  const near = new Map(
+    [...byAmount].map(([amount, list]) => [
+      amount,
+      list.filter(({ time }) => time >= period.start - MAX_PENDING_TIME && time < period.end + MAX_PENDING_TIME),
+    ]),
+  );
+  return rows.flatMap((row) => {
+    // `findOverlap` has already decided about the transfers of the row's own day.
+    const isOfOtherDay = ({ time }: Payment): boolean => midnightOf(time) !== midnightOf(row.time);
+    const amount = row.amount.toFixed();
+    const transfer =
+      byText.get(`${amount} ${row.text}`)?.findLast(isOfOtherDay) ??
+      near.get(amount)?.findLast((one) => isOfOtherDay(one) && Math.abs(one.time - row.time) <= MAX_PENDING_TIME);
+    return transfer ? { row, transfer } : [];
+  });
 }
 
 /** Whether the file must list a payment of this date. An export can start or end in the middle of a day. */
@@ -234,12 +268,12 @@ function lackingProblems(rows: readonly FileRow[], transfers: readonly OtherTran
     while (next < rows.length - 1 && rows[next]!.time < transfer.time) next++;
     return {
       line: rows[next]!.line,
-      message: `the statement lacks ${describe(transfer)}, so the balances would differ; keep it with --overlap take --opening-balance none, or undo it: ${transfer.undoCommand()}`,
+      message: `the statement lacks ${describePayment(transfer)}, so the balances would differ; keep it with --overlap take --opening-balance none, or undo it: ${transfer.undoCommand()}`,
       hasOwnAdvice: true,
     };
   });
 }
 
-function describe({ id, amount, time, text }: Payment): string {
+export function describePayment({ id, amount, time, text }: Payment): string {
   return `transfer ${id} (${formatDecimal(amount)} on ${dateText(time)}, ${JSON.stringify(text.slice(0, 60))})`;
 }

@@ -6,7 +6,8 @@ import { ValidationErrors } from '../../../../books/import-files/validation-erro
 import { checkWithDryRun } from '../dry-run-check';
 import { describeStops } from '../journal/plan-text';
 import { Planner } from '../journal/planner';
-import { SHIFTED_ADVICE } from '../line-ids';
+import { SHIFTED_ADVICE } from '../id-conflicts';
+import { DoubtfulRows } from '../needed-options';
 import { type RowResult, type RowSink } from '../row-sender';
 import { EarlierImport } from './earlier-import';
 import { ImportedRows } from './imported-rows';
@@ -32,7 +33,9 @@ const CONCURRENT_ACCOUNTS = 8;
 const MAX_SHOWN_PROBLEMS = 20;
 const OVERLAP_ADVICE =
   '. --overlap take=LINES pays those that are new, and --overlap skip=LINES leaves out those that the account has. ' +
-  'Without lines, the answer applies to all rows that resemble a transfer';
+  'Without lines, the answer applies to all rows that resemble a transfer of their own days';
+const CLOSING_ADVICE =
+  ". Or let the balance decide: add --closing-balance with the bank's balance after the last row, negative for a debt";
 const UNCOMPARED_ADVICE =
   'The rows cannot be compared with the history, because they are too many or have no dates. If they are all new, add ' +
   '--overlap take, and also --opening-balance none if an earlier statement is missing';
@@ -68,8 +71,7 @@ export class CheckedStatement implements CheckedFile {
   async prepare(client: LedgerClient, isResumed: boolean): Promise<void> {
     const { options } = this.context;
     const { check, errors } = this.scanned;
-    const validatesWholeFile = !isResumed && !options.rowByRow;
-    if (validatesWholeFile) await checkAccounts(client, check, errors, this.context.profile.encoding);
+    if (!options.rowByRow) await checkAccounts(client, check, errors, this.context.profile.encoding);
     const mismatch = errors.firstMismatch;
     if (mismatch !== undefined) this.notes.push(`the file does not add up: ${mismatch}`);
     await this.findEarlierImport(client);
@@ -79,7 +81,7 @@ export class CheckedStatement implements CheckedFile {
     this.openingBalanceRows = await openingRows(client, this.sides, this.figures, firstTransferOf, options);
     await this.planAccounts(client, statements);
     if (this.isJournal && !isResumed) await this.requireNoDuplicates(client);
-    if (!isResumed || options.checkBalance) await this.checkClosingBalances(client, await this.dryRunAllRows(client));
+    await this.checkClosingBalances(client, await this.dryRunAllRows(client), isResumed);
     if (!options.dryRun) await this.sides.record(client);
   }
 
@@ -161,6 +163,7 @@ export class CheckedStatement implements CheckedFile {
     const rowsByAccount = await readFileRows(client, passes, sides, [...this.plans.keys()]);
     const problems = new ValidationErrors();
     let needsAnswer = false;
+    const closingWords: string[] = [];
     for (const figures of used) {
       const { account } = figures;
       const rows = rowsByAccount.get(account);
@@ -177,11 +180,14 @@ export class CheckedStatement implements CheckedFile {
       this.notes.push(...plan.notes);
       for (const { line, message } of plan.problems) problems.add(line, message);
       needsAnswer ||= plan.problems.some(({ hasOwnAdvice }) => !hasOwnAdvice);
+      if (plan.problems.some(({ needsClosing }) => needsClosing))
+        closingWords.push('--closing-balance', `${this.figures.length > 1 ? `${account}=` : ''}<AMOUNT>`);
     }
     const list = problems.list(MAX_SHOWN_PROBLEMS);
     if (list === '') return;
-    const advice = needsAnswer ? OVERLAP_ADVICE : '';
-    throw new CommandRefusedError('file_has_mistakes', `${list}\nNothing was done and no id was used${advice}`);
+    const message = `${list}\nNothing was done and no id was used${needsAnswer ? OVERLAP_ADVICE : ''}`;
+    if (closingWords.length > 0) throw new DoubtfulRows(message + CLOSING_ADVICE, closingWords);
+    throw new CommandRefusedError('file_has_mistakes', message);
   }
 
   private async findEarlierImport(client: LedgerClient): Promise<void> {
@@ -232,7 +238,7 @@ export class CheckedStatement implements CheckedFile {
     // A dry run lists the refusals itself.
     if (!options.rowByRow && !options.dryRun) refusals.throwIfAny();
     if (note === undefined) return additions;
-    if (options.checkBalance || options.overlap?.rest !== 'take')
+    if (options.checkBalance || options.closingBalance || options.overlap?.rest !== 'take')
       throw new UsageError(
         `import: ${note} Nothing was sent. If the ledger has none of the rows under other ids, add --overlap take`,
       );
@@ -241,26 +247,32 @@ export class CheckedStatement implements CheckedFile {
   }
 
   /** Checks the accounts whose rows could not be compared one by one, or all accounts with `--check-balance`. */
-  private async checkClosingBalances(client: LedgerClient, additions: Additions): Promise<void> {
-    const { checkBalance, overlap, openingBalance } = this.context.options;
+  private async checkClosingBalances(client: LedgerClient, additions: Additions, isResumed: boolean): Promise<void> {
+    const { checkBalance, closingBalance, overlap, openingBalance } = this.context.options;
     const isUncompared = (account: string): boolean => this.plans.has(account) && !this.plans.get(account);
     const figures = this.figures.filter(
-      ({ account }) => checkBalance || (isUncompared(account) && additions.has(account)),
+      ({ account, isClosingGiven }) =>
+        checkBalance ||
+        (isClosingGiven && !this.plans.get(account)) ||
+        (!isResumed && isUncompared(account) && additions.has(account)),
     );
     const balances = await ifReadable(this.sides.balances(client, figures));
     const errors = new ValidationErrors(
-      checkBalance ? '--check-balance requires the closing balance' : UNCOMPARED_ADVICE,
+      checkBalance || closingBalance
+        ? `--${checkBalance ? 'check' : 'closing'}-balance requires the closing balance`
+        : UNCOMPARED_ADVICE,
     );
-    for (const { account, closing } of figures) {
+    for (const { account, closing, isClosingGiven } of figures) {
+      const isRequired = checkBalance || isClosingGiven;
       const { line = 1, amount = ZERO } = additions.get(account) ?? {};
       const posted = amount.plus(balances?.get(account)?.posted || 0);
       if (balances && closing?.equals(posted)) continue;
-      if (balances && closing && (checkBalance || openingBalance !== 'none' || overlap?.rest !== 'take'))
+      if (balances && closing && (isRequired || openingBalance !== 'none' || overlap?.rest !== 'take'))
         errors.add(
           line,
           `${account} would hold ${formatDecimal(posted)}, but the statement closes at ${formatDecimal(closing)}`,
         );
-      else if (checkBalance || overlap?.rest !== 'take')
+      else if (isRequired || overlap?.rest !== 'take')
         errors.add(line, `no closing balance shows whether the rows of ${account} are new`);
     }
     errors.throwIfAny();
