@@ -1,4 +1,6 @@
+import { buffer } from 'node:stream/consumers';
 import { z } from 'zod';
+import { decodeList, parsePageFile } from '../group/pages/page-format';
 import { type Attachment } from '../raft/snapshot';
 import { type ArchiveError, isObjectError } from './archive-error';
 import { BOUNDARY_SCHEMA } from '../raft/backup';
@@ -9,7 +11,7 @@ const FILE_SCHEMA = z.object({ name: z.string().regex(/^[0-9a-z][0-9a-z.-]{0,199
 const MANIFEST_SCHEMA = z.object({
   last: BOUNDARY_SCHEMA,
   file: FILE_SCHEMA,
-  attachments: z.array(FILE_SCHEMA),
+  attachments: z.array(FILE_SCHEMA.extend({ listedBytes: COUNT_SCHEMA.optional() })),
   /** The index of the previous archived snapshot. It lets a reader notice if that snapshot's manifest is lost. */
   previous: COUNT_SCHEMA.default(0),
 });
@@ -160,6 +162,30 @@ export class ArchivedSnapshots {
     }
   }
 
+  /** Returns the attachments that an attachment lists, which are none unless it is a list. */
+  async listedIn(attachment: Attachment): Promise<readonly Attachment[]> {
+    if (attachment.listedBytes === undefined) return [];
+    const listed = decodeList(attachment.name, await buffer(this.readFile(attachment)));
+    if (!listed) throw this.log.archive.error(this.partKey(attachment.name, 0), 'is not the list that its name says');
+    return listed;
+  }
+
+  /** Returns the names of some attachments of the newest snapshot, among which is any run that has the row. */
+  async filesNearRow(row: number): Promise<string[]> {
+    const attachments = (await this.newest())?.attachments ?? [];
+    const list = attachments.find(({ name }) => {
+      const page = parsePageFile(name);
+      return page?.kind === 'runs' && page.first <= row && row < page.first + page.count;
+    });
+    return (list ? await this.listedIn(list) : attachments).map(({ name }) => name);
+  }
+
+  /** Yields the parts of all files of a snapshot, in the order of a backup. */
+  async *readFiles({ file, attachments }: SnapshotManifest): AsyncGenerator<Buffer, void, undefined> {
+    for (const attachment of [file, ...attachments])
+      for (const next of [attachment, ...(await this.listedIn(attachment))]) yield* this.readFile(next);
+  }
+
   /** Reads a file from `position` to the end of the last part that the range touches, or up to a missing part. */
   async readRange(name: string, position: number, length: number): Promise<Buffer> {
     const parts: Buffer[] = [];
@@ -173,10 +199,10 @@ export class ArchivedSnapshots {
 
   /** Stores a file in parts, and yields the size of each part after it was stored. */
   async *writeFile({ name, bytes }: Attachment, read: PartReader): AsyncGenerator<number, void, undefined> {
-    const buffer = Buffer.allocUnsafe(Math.min(PART_BYTES, bytes));
+    const part = Buffer.allocUnsafe(Math.min(PART_BYTES, bytes));
     for (let at = 0; at < bytes; at += PART_BYTES) {
       yield await this.log.archive.write(this.partKey(name, at), [
-        await read(at, Math.min(PART_BYTES, bytes - at), buffer),
+        await read(at, Math.min(PART_BYTES, bytes - at), part),
       ]);
     }
   }

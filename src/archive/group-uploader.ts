@@ -1,3 +1,4 @@
+import { listedIn } from '../group/pages/group-attachments';
 import { type StoredEntry } from '../group/storage/stored-entries';
 import { type SeenOffset } from '../ledger/codecs/seen-offsets';
 import { type BatchHeader, readHeader } from '../log/batch';
@@ -52,6 +53,7 @@ export class GroupUploader {
   private snapshotIndex = 0;
   /** Index of an archived snapshot that has lost an object. */
   private brokenIndex: number | undefined;
+  /** A list stands for the attachments that it lists, which are therefore uploaded before it. */
   private readonly archivedAttachments = new Set<string>();
 
   constructor(
@@ -137,9 +139,7 @@ export class GroupUploader {
     const reader = await snapshots.read(newest.meta.index);
     try {
       const { index, term, nextOffset, time, hash, attachments: needed = [] } = reader.meta;
-      for (const attachment of needed) {
-        if (!this.archivedAttachments.has(attachment.name)) await this.uploadAttachment(attachment);
-      }
+      for (const attachment of needed) await this.uploadIfNew(attachment);
       // The name includes the node's id, so that parts are never mixed if two nodes upload a snapshot with the same
       // index.
       const file = { name: `${index}-${this.uploader.nodeId}.snap`, bytes: reader.bytes };
@@ -161,7 +161,15 @@ export class GroupUploader {
     this.brokenIndex = index;
   }
 
-  /** Rejects with SnapshotError if this node has no intact copy. */
+  private async uploadIfNew(attachment: Attachment): Promise<void> {
+    if (this.archivedAttachments.has(attachment.name)) return;
+    const listed = await listedIn(this.source.attachments, attachment);
+    for (const next of listed) await this.uploadIfNew(next);
+    await this.uploadAttachment(attachment);
+    for (const { name } of listed) this.archivedAttachments.delete(name);
+  }
+
+  /** Uploads one file, without those that it lists. Rejects with SnapshotError if this node has no intact copy. */
   async uploadAttachment(attachment: Attachment): Promise<void> {
     const { attachments } = this.source;
     // Later snapshots reuse this upload, so the file is verified first.

@@ -180,7 +180,7 @@ export class RestoreSource implements BackupSource {
   async *snapshot(): AsyncGenerator<Buffer, void, undefined> {
     const { log, snapshot } = this.group;
     if (!snapshot) return;
-    for (const file of [snapshot.file, ...snapshot.attachments]) yield* new ArchivedSnapshots(log).readFile(file);
+    yield* new ArchivedSnapshots(log).readFiles(snapshot);
   }
 
   async *entries(): AsyncGenerator<BackedUpEntries, void, undefined> {

@@ -1,6 +1,6 @@
 /**
- * Deletes old snapshots. The log is kept, so every restore point stays available and only takes longer to reach. Runs of
- * ids are kept too, because later snapshots share them. All functions reject with ArchiveError.
+ * Deletes old snapshots. The log is kept, so every restore point stays available and only takes longer to reach. Runs and
+ * pages are kept too, because later snapshots share them. All functions reject with ArchiveError.
  */
 import { type ArchivedLog } from './archived-log';
 import { ArchivedSnapshots, type ExpiredRange, isInRange, type SnapshotManifest } from './archived-snapshots';
@@ -24,7 +24,7 @@ export async function planExpiry(log: ArchivedLog, before: number): Promise<Expi
   const leftovers: SnapshotManifest[] = [];
   const old: SnapshotManifest[] = [];
   for await (const index of store.storedIndexes()) {
-    // Thousands of manifests that each list every run would not fit into memory.
+    // Before rules version 9, each manifest lists every run. Thousands of them would not fit into memory.
     const manifest = { ...(await store.manifest(index)), attachments: [] };
     if (isInRange(index, earlierRange)) leftovers.push(manifest);
     // A snapshot can be uploaded before the log that leads to it, and a restore cannot use it until then.
@@ -36,8 +36,7 @@ export async function planExpiry(log: ArchivedLog, before: number): Promise<Expi
   const successor = old.pop();
   if (!successor || old.length === 0) return { log, before, range: undefined, snapshots: leftovers };
   // The older snapshots are the fallback for a damaged one, so they are deleted only if their successor is intact.
-  const { attachments } = await store.manifest(successor.last.index);
-  for (const file of [successor.file, ...attachments]) for await (const part of store.readFile(file)) void part;
+  for await (const part of store.readFiles(await store.manifest(successor.last.index))) void part;
   await assertNoGap(log, head.first.index, successor.last.index);
   const range = { after: earlierRange?.after ?? base?.last.index ?? 0, before: successor.last.index };
   // If the original base is lost, the range would cover the snapshot that has taken its place.

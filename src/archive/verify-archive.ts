@@ -2,6 +2,7 @@
 import { type BatchHeader, BatchKind } from '../log/batch';
 import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { type LogBoundary } from '../log/log-store';
+import { type Attachment } from '../raft/snapshot';
 import { type Archive } from './archive';
 import {
   type ArchiveError,
@@ -151,18 +152,23 @@ class GroupVerifier {
         const { last, file, attachments, previous } = await this.snapshots.manifest(index);
         expectedIndexes.add(previous);
         this.snapshotEnds.set(index, last);
-        for (const next of [file, ...attachments].filter(({ name }) => !checkedFileNames.has(name))) {
-          checkedFileNames.add(next.name);
-          await this.check(async () => {
-            for await (const part of this.snapshots.readFile(next)) void part;
-          });
-        }
+        await this.verifyFiles([file, ...attachments], checkedFileNames);
       });
     }
     const expired = await this.snapshots.expiredRange();
     if (expired) expectedIndexes.add(expired.after).add(expired.before);
     for (const index of expectedIndexes)
       if (!listedIndexes.has(index) && !isInRange(index, expired)) this.report(this.snapshots.missing(index));
+  }
+
+  private async verifyFiles(files: readonly Attachment[], checkedNames: Set<string>): Promise<void> {
+    for (const file of files.filter(({ name }) => !checkedNames.has(name))) {
+      checkedNames.add(file.name);
+      await this.check(async () => {
+        for await (const part of this.snapshots.readFile(file)) void part;
+        await this.verifyFiles(await this.snapshots.listedIn(file), checkedNames);
+      });
+    }
   }
 
   /**

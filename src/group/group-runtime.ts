@@ -1,7 +1,6 @@
 import type { StreamRetention } from '../ledger/metadata/stream-retention';
 import type { KeyObject } from 'node:crypto';
 import { join } from 'node:path';
-import type { RunCopies } from '../row-store/run-copies';
 import type { FileRepairs } from '../log/repair/file-repairs';
 import { SCRUB_PROGRESS_FILE, ScrubProgressFile } from '../log/repair/scrub-progress';
 import { DiskSpace, reserveBytesFor, type WatchedDisk } from '../platform/disk-space';
@@ -28,7 +27,7 @@ import { throwArchiveUnavailable, type GroupArchive } from './storage/group-arch
 import { GroupBackup, type GroupBackupOptions, startOf } from './storage/group-backup';
 import { type GroupEnvironment, systemEnvironment } from './group-environment';
 import type { GroupDirectory } from './storage/group-recovery';
-import { GroupStorage, type GroupStorageOptions } from './storage/group-storage';
+import { type FileCopies, GroupStorage, type GroupStorageOptions } from './storage/group-storage';
 import { HoldExpiry } from './hold-expiry';
 import { RunThread } from '../row-store/run-thread';
 import { Leadership } from './leadership';
@@ -97,7 +96,7 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
    */
   readonly openArchive?: ((localStart: () => LogBoundary) => GroupArchive) | undefined;
   /** The group's runs in the archive, if there is one. */
-  readonly archivedRuns?: RunCopies | undefined;
+  readonly archivedRuns?: FileCopies | undefined;
   /** Replaces the timer of the scrub. Tests use a faster one, and the benchmark uses one that never fires. */
   readonly scrubScheduler?: Pick<Scheduler, 'every'> | undefined;
   /** Resumes the traces of a forwarded write. Undefined if tracing is off. */
@@ -253,7 +252,7 @@ export class GroupRuntime {
   }
 
   get attachments(): AttachmentStore {
-    return this.storage.ids.receiver;
+    return this.storage.attachments;
   }
 
   get repairs(): FileRepairs {
@@ -667,7 +666,7 @@ export class GroupRuntime {
         partitions: data.partitions,
       }),
       snapshots: storage.snapshots,
-      attachments: storage.ids.receiver,
+      attachments: storage.attachments,
       snapshotter: storage.snapshotter,
     });
   }
@@ -687,6 +686,7 @@ export class GroupRuntime {
       nodeId: data.nodeId,
       clusterId: () => data.clusterId,
       tree: () => machine.logTree.tree,
+      readTreePage: (page) => this.storage.pages.readTreePage(page),
       nextOffset: () => machine.nextOffset,
       load: async (fromIndex, maxBytes) => (await projectionFeed.fetch(fromIndex, maxBytes)).batches,
       nowMicros: () => this.environment.clock.wallMicros(),

@@ -47,7 +47,7 @@ export class BoundedState {
     private readonly permanentFiles: ReadonlySet<string>,
   ) {
     this.ids = IdStore.offline(options);
-    this.machine = machineWith(this.ids, options.seed, group);
+    this.machine = machineWith(this.ids, options, group);
   }
 
   /** Opens the state. Resolves to undefined if the group has no state from which its log can be replayed. */

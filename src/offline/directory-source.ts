@@ -5,7 +5,6 @@ import { type FileSystem, fileSize } from '../platform/files';
 import type { LogBoundary } from '../log/log-store';
 import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
 import { FIRST_GROUP } from '../node/data/data-directory';
-import { IDS_DIRECTORY } from '../row-store/id-store';
 import { plainView } from '../row-store/plain-view';
 import { parseRunFileName, type RunName } from '../row-store/run-format';
 import { StartupError } from '../platform/startup-error';
@@ -20,6 +19,7 @@ import { OutcomeFileReader } from './outcome-file-reader';
 import { ReadOnlyFiles } from './read-only-files';
 import { auditSnapshot, type VerifiedSnapshot, listSnapshotFiles } from './snapshot-audit';
 import { chooseLogs, type LogChoice } from './partition-directories';
+import { storedAttachments } from './stored-attachments';
 import { findUsableLogs } from './usable-logs';
 import { auditStable, firstConfiguration, type StableRecords } from './stable-audit';
 
@@ -127,8 +127,9 @@ export class DirectorySource implements BackupSource {
   async *snapshot(): AsyncGenerator<Buffer, void, undefined> {
     if (!this.latestSnapshot) return;
     yield* this.readFileChunks(this.latestSnapshot.path);
-    for (const { name } of this.header.snapshot?.attachments ?? [])
-      yield* this.readFileChunks(join(this.folder, IDS_DIRECTORY, name), parseRunFileName(name));
+    const { attachments = [] } = this.latestSnapshot.meta;
+    for await (const { name, path } of storedAttachments(this.files, this.folder, attachments))
+      yield* this.readFileChunks(path, parseRunFileName(name));
   }
 
   private async *readFileChunks(path: string, run?: RunName): AsyncGenerator<Buffer, void, undefined> {

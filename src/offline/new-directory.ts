@@ -18,7 +18,6 @@ import { SegmentedLog } from '../log/segmented-log';
 import { encodeCommand } from '../ledger/codecs/command-codec';
 import type { Command } from '../ledger/commands/commands';
 import { OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
-import { IDS_DIRECTORY } from '../row-store/id-store';
 import type { BackupSource } from '../raft/backup';
 import { EMPTY_CONFIGURATION, encodeConfiguration, type Server } from '../raft/core';
 import { COPY_ID_SUFFIX } from '../platform/cluster-identity';
@@ -26,6 +25,7 @@ import { systemClock } from '../platform/environment';
 import { SnapshotReader, SnapshotStore, type StoredSnapshot } from '../raft/snapshot';
 import { LevelStableStore, type StableStore } from '../raft/stable';
 import { groupFolder } from '../raft/stable/group-folders';
+import { storedAttachments } from './stored-attachments';
 import { splitIntoFiles } from './split-into-files';
 
 const NODE_ID_BYTES = 8;
@@ -176,11 +176,12 @@ class GroupWriter {
   private async receiveSnapshotFiles(path: string): Promise<void> {
     const { files, source, onBytes } = this.options;
     const { bytes = 0, attachments = [] } = source.header.snapshot ?? {};
-    const attachmentFiles = attachments.map(({ name, bytes }) => ({
-      path: join(this.folder, IDS_DIRECTORY, name),
-      bytes,
-    }));
-    await splitIntoFiles(files, [{ path, bytes }, ...attachmentFiles], source.snapshot(), onBytes);
+    const { folder } = this;
+    async function* parts(): AsyncGenerator<{ path: string; bytes: number }, void, undefined> {
+      yield { path, bytes };
+      yield* storedAttachments(files, folder, attachments);
+    }
+    await splitIntoFiles(files, parts(), source.snapshot(), onBytes);
   }
 
   /**

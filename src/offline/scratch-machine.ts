@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import type { FileSystem } from '../platform/files';
 import { IDS_DIRECTORY, IdStore, type IdStoreOptions } from '../row-store/id-store';
 import { WantedIds } from '../row-store/wanted-ids';
+import { SnapshotPages } from '../group/pages/snapshot-pages';
 import { firstRulesOf, LedgerMachine } from '../group/ledger-machine';
 
 const SEED_RANGE = 2 ** 32;
@@ -16,7 +17,7 @@ const SILENT_LOGGER = { debug: () => undefined, info: () => undefined, warn: () 
  */
 export function scratchMachine(files: FileSystem, snapshots: string, group = 0): LedgerMachine {
   const options = idStoreOptions(files, snapshots);
-  return machineWith(IdStore.readOnly(options), options.seed, group);
+  return machineWith(IdStore.readOnly(options), options, group);
 }
 
 /**
@@ -25,7 +26,7 @@ export function scratchMachine(files: FileSystem, snapshots: string, group = 0):
  */
 export function inspectionMachine(files: FileSystem, snapshots: string): LedgerMachine {
   const options = idStoreOptions(files, snapshots);
-  return machineWith(IdStore.readOnly({ ...options, wanted: new WantedIds(options.seed) }), options.seed, 0);
+  return machineWith(IdStore.readOnly({ ...options, wanted: new WantedIds(options.seed) }), options, 0);
 }
 
 export function idStoreOptions(files: FileSystem, snapshots: string): IdStoreOptions {
@@ -33,7 +34,12 @@ export function idStoreOptions(files: FileSystem, snapshots: string): IdStoreOpt
   return { files, directory, seed: randomInt(SEED_RANGE), events: SILENT_LOGGER };
 }
 
-export function machineWith(ids: IdStore, seed: number, group: number): LedgerMachine {
+export function machineWith(
+  ids: IdStore,
+  { files, directory, events, seed }: IdStoreOptions,
+  group: number,
+): LedgerMachine {
   const discardingSink = { write: () => undefined, sync: () => Promise.resolve() };
-  return new LedgerMachine(discardingSink, seed, undefined, ids, firstRulesOf(group));
+  const pages = new SnapshotPages({ files, folder: dirname(directory), events });
+  return new LedgerMachine(discardingSink, seed, undefined, ids, firstRulesOf(group), pages);
 }

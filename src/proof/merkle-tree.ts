@@ -3,9 +3,13 @@
  * grows. Leaves are grouped into blocks of 128. The tree stores the leaves of the last block, the root of each complete
  * block, and the roots of all complete subtrees above the blocks. This takes half a byte per entry. If a proof needs
  * the leaves of an earlier block, those leaves are calculated again from the log.
+ *
+ * The owner of a tree can store the roots of older blocks elsewhere, in pages of equal size. The tree then keeps only the
+ * root of each page and what lies above it, and a proof needs the page of its leaf back.
  */
 import { hash as digest } from 'node:crypto';
 import { BatchKind, type BatchHeader } from '../log/batch';
+import { setRecent } from '../platform/values';
 
 export const LEAVES_PER_BLOCK = 128;
 
@@ -69,7 +73,23 @@ type LeavesOfBlocks = ReadonlyMap<number, readonly Buffer[]>;
 
 const NO_BLOCKS: LeavesOfBlocks = new Map();
 
+/** A proof needs at most two pages. */
+const MAX_LOADED_PAGES = 4;
+
+/** The pages that a tree had dropped when it was captured. */
+export interface TreePages {
+  readonly blocksPerPage: number;
+  readonly count: number;
+  readonly rootOf: (page: number) => Buffer;
+}
+
 export class MerkleTree {
+  /** The number of blocks in the pages that were dropped. */
+  pagedBlocks = 0;
+  /** A power of two. Undefined until the first page is dropped. */
+  blocksPerPage: number | undefined;
+  /** Dropped pages that were loaded again, each as a tree of its own. */
+  private readonly loadedPages = new Map<number, MerkleTree>();
   /** Level 0 has the roots of complete blocks, and level n has the roots of subtrees with 2^n blocks. */
   private readonly levels: HashList[] = [new HashList()];
   /** Leaves of the last, incomplete block. */
@@ -94,7 +114,7 @@ export class MerkleTree {
     if (this.unfinishedBlock.length < LEAVES_PER_BLOCK) return;
     const root = rootOf(this.unfinishedBlock);
     this.unfinishedBlock = [];
-    this.addBlock(root);
+    this.addNode(0, root);
   }
 
   root(): Buffer {
@@ -176,54 +196,111 @@ export class MerkleTree {
   /** Whether `leaves` are the leaves of the block with this number. */
   isBlock(number: number, leaves: readonly Buffer[]): boolean {
     if (number === this.blocks) return Buffer.concat(leaves).equals(Buffer.concat(this.unfinishedBlock));
-    return leaves.length === LEAVES_PER_BLOCK && rootOf(leaves).equals((this.levels[0] as HashList).at(number));
+    return leaves.length === LEAVES_PER_BLOCK && rootOf(leaves).equals(this.nodeAt(0, number));
+  }
+
+  /** Returns the root and the content of the oldest page that is still in memory. Its blocks must be complete. */
+  nextPage(blocks: number): { readonly root: Buffer; readonly content: Buffer } {
+    const { pagedBlocks, blocksPerPage = blocks } = this;
+    if (blocks !== blocksPerPage || !Number.isInteger(Math.log2(blocks)))
+      throw new RangeError(`A page of this tree cannot have ${blocks} blocks.`);
+    return {
+      root: this.nodeAt(Math.log2(blocks), pagedBlocks / blocks),
+      content: Buffer.concat((this.levels[0] as HashList).read(pagedBlocks, pagedBlocks + blocks)),
+    };
+  }
+
+  /** Frees the hashes below the root of the page that `nextPage` has returned. */
+  dropPage(blocks: number): void {
+    this.blocksPerPage = blocks;
+    this.pagedBlocks += blocks;
+    for (let level = 0; 2 ** level < blocks; level++) this.levels[level]!.dropBefore(this.pagedBlocks / 2 ** level);
+  }
+
+  /** Returns the page that must be loaded before a proof about this block, or undefined if there is none. */
+  pageNeeded(block: number): number | undefined {
+    if (block >= this.pagedBlocks) return undefined;
+    const page = Math.floor(block / this.blocksPerPage!);
+    return this.loadedPages.has(page) ? undefined : page;
+  }
+
+  /** Keeps a dropped page for the next proofs. Throws RangeError if the content is not that of the page. */
+  loadPage(page: number, content: Buffer): void {
+    const blocks = this.blocksPerPage ?? 0;
+    const tree = MerkleTree.restore(blocks * LEAVES_PER_BLOCK, [content]);
+    if (!tree.root().equals(this.nodeAt(Math.log2(blocks), page)))
+      throw new RangeError(`The hashes are not those of page ${page} of the tree.`);
+    setRecent(this.loadedPages, page, tree, MAX_LOADED_PAGES);
+  }
+
+  /** Computes the root of a page from its content, which has at least one hash. */
+  static rootOfPage(content: Buffer): Buffer {
+    const length = content.length / HASH_BYTES;
+    return rootOf(Array.from({ length }, (_, i) => content.subarray(i * HASH_BYTES, (i + 1) * HASH_BYTES)));
   }
 
   /**
-   * Returns the data for `restore`: the roots of the complete blocks, then the leaves of the last block. Later appends
-   * do not affect the result.
+   * Returns the data for `restore`: the roots of the complete blocks that are not in dropped pages, then the leaves of the
+   * last block. Later changes of the tree do not affect the result.
    */
   capture(): { readonly size: number; readonly hashes: Iterable<Buffer> } {
-    const { size, blocks } = this;
-    const levelHashes = this.levels[0] as HashList;
-    const unfinishedBlock = this.unfinishedBlock.slice();
-    function* hashes(): Generator<Buffer> {
-      yield* levelHashes.read(blocks);
-      yield* unfinishedBlock;
-    }
-    return { size, hashes: hashes() };
+    const blockRoots = (this.levels[0] as HashList).read(this.pagedBlocks, this.blocks);
+    return { size: this.size, hashes: [...blockRoots, ...this.unfinishedBlock] };
   }
 
   /** The number of hashes that `capture` returns for a tree of this size. */
-  static capturedHashCount(size: number): number {
-    return Math.floor(size / LEAVES_PER_BLOCK) + (size % LEAVES_PER_BLOCK);
+  static capturedHashCount(size: number, pages?: TreePages): number {
+    const pagedBlocks = pages ? pages.count * pages.blocksPerPage : 0;
+    return Math.floor(size / LEAVES_PER_BLOCK) - pagedBlocks + (size % LEAVES_PER_BLOCK);
   }
 
   /**
    * Restores a tree.
    * @param pieces the hashes from `capture`, cut anywhere. Together they may be too large for one buffer.
    */
-  static restore(size: number, pieces: readonly Buffer[]): MerkleTree {
+  static restore(size: number, pieces: readonly Buffer[], pages?: TreePages): MerkleTree {
     const bytes = pieces.reduce((sum, { length }) => sum + length, 0);
-    if (bytes !== MerkleTree.capturedHashCount(size) * HASH_BYTES) {
+    const tree = pages ? MerkleTree.ofPages(pages) : new MerkleTree();
+    if (size < tree.size || bytes !== MerkleTree.capturedHashCount(size, pages) * HASH_BYTES) {
       throw new RangeError(`A tree of ${size} leaves cannot be restored from ${bytes} bytes.`);
     }
-    const tree = new MerkleTree();
-    let blocksLeft = Math.floor(size / LEAVES_PER_BLOCK);
+    let blocksLeft = Math.floor(size / LEAVES_PER_BLOCK) - tree.blocks;
     let rest: Buffer = Buffer.alloc(0);
     for (const piece of pieces) {
       for (rest = Buffer.concat([rest, piece]); rest.length >= HASH_BYTES; rest = rest.subarray(HASH_BYTES)) {
         const hash = Buffer.from(rest.subarray(0, HASH_BYTES));
-        if (blocksLeft-- > 0) tree.addBlock(hash);
+        if (blocksLeft-- > 0) tree.addNode(0, hash);
         else tree.unfinishedBlock.push(hash);
       }
     }
     return tree;
   }
 
-  private addBlock(root: Buffer): void {
+  private static ofPages({ blocksPerPage, count, rootOf: rootOfPage }: TreePages): MerkleTree {
+    const pageLevel = Math.log2(blocksPerPage);
+    if (!Number.isInteger(pageLevel)) throw new RangeError(`A page of a tree cannot have ${blocksPerPage} blocks.`);
+    const tree = new MerkleTree();
+    tree.blocksPerPage = blocksPerPage;
+    tree.pagedBlocks = count * blocksPerPage;
+    for (let level = 0; level < pageLevel; level++) tree.levels[level] = new HashList(tree.pagedBlocks / 2 ** level);
+    for (let page = 0; page < count; page++) tree.addNode(pageLevel, rootOfPage(page));
+    return tree;
+  }
+
+  /** Returns the root of subtree `number` among those with 2^level blocks. */
+  private nodeAt(level: number, number: number): Buffer {
+    const nodesPerPage = (this.blocksPerPage ?? 0) / 2 ** level;
+    if (nodesPerPage <= 1 || number * 2 ** level >= this.pagedBlocks)
+      return (this.levels[level] as HashList).at(number);
+    const page = Math.floor(number / nodesPerPage);
+    const loaded = this.loadedPages.get(page);
+    if (!loaded) throw new RangeError(`Page ${page} of the tree is needed for a proof.`);
+    return loaded.nodeAt(level, number % nodesPerPage);
+  }
+
+  private addNode(firstLevel: number, root: Buffer): void {
     let hash = root;
-    for (let level = 0; ; level++) {
+    for (let level = firstLevel; ; level++) {
       const levelHashes = (this.levels[level] ??= new HashList());
       levelHashes.push(hash);
       // A hash that completes a pair also determines the pair's parent, which is added on the next level.
@@ -244,7 +321,7 @@ export class MerkleTree {
       return rootOf(this.leavesOf(block, blocks).slice(lo - from, hi - from));
     }
     const level = Math.log2(size / LEAVES_PER_BLOCK);
-    if (Number.isInteger(level)) return (this.levels[level] as HashList).at(lo / size);
+    if (Number.isInteger(level)) return this.nodeAt(level, lo / size);
     const middle = lo + splitPoint(size);
     return nodeHash(this.rangeRoot(lo, middle), this.rangeRoot(middle, hi, blocks));
   }
@@ -263,43 +340,56 @@ function rootOf(leaves: readonly Buffer[]): Buffer {
   return nodeHash(rootOf(leaves.slice(0, split)), rootOf(leaves.slice(split)));
 }
 
-const HASHES_PER_PAGE = 2048;
-
-const PAGE_BYTES = HASHES_PER_PAGE * HASH_BYTES;
+const HASHES_PER_BUFFER = 2048;
 
 /**
- * An append-only list of hashes. The hashes are stored in pages, so that growing the list never copies or changes
- * existing hashes.
+ * An append-only list of hashes, whose oldest ones can be dropped. The hashes are stored in several buffers, so that growing
+ * the list never copies or changes existing hashes.
  */
 class HashList {
-  private readonly pages: Buffer[] = [];
-  private usedHashCount = 0;
+  private readonly buffers: Buffer[] = [];
+  /** Includes the dropped hashes. */
+  length: number;
 
-  get length(): number {
-    return this.usedHashCount;
+  /** @param first the number of the first hash in the first buffer. Those before it are dropped. */
+  constructor(private first = 0) {
+    this.length = first;
   }
 
   push(hash: Buffer): void {
-    const at = this.usedHashCount % HASHES_PER_PAGE;
-    if (at === 0) this.pages.push(Buffer.allocUnsafeSlow(PAGE_BYTES));
-    hash.copy(this.pages[this.pages.length - 1] as Buffer, at * HASH_BYTES);
-    this.usedHashCount++;
+    const at = (this.length - this.first) % HASHES_PER_BUFFER;
+    if (at === 0) this.buffers.push(Buffer.allocUnsafeSlow(HASHES_PER_BUFFER * HASH_BYTES));
+    hash.copy(this.buffers.at(-1) as Buffer, at * HASH_BYTES);
+    this.length++;
   }
 
   /** Returns a view of the hash, not a copy. */
   at(number: number): Buffer {
-    if (number < 0 || number >= this.usedHashCount)
-      throw new RangeError(`There is no hash ${number} among ${this.usedHashCount}.`);
-    const from = (number % HASHES_PER_PAGE) * HASH_BYTES;
-    return (this.pages[Math.floor(number / HASHES_PER_PAGE)] as Buffer).subarray(from, from + HASH_BYTES);
+    if (!(number >= this.first && number < this.length))
+      throw new RangeError(`There is no hash ${number} among ${this.length}.`);
+    return this.view(number, 1);
   }
 
-  /** Returns the first `length` hashes as views, page by page. */
-  *read(length = this.usedHashCount): Generator<Buffer> {
-    for (let page = 0; page * HASHES_PER_PAGE < length; page++) {
-      const hashes = Math.min(HASHES_PER_PAGE, length - page * HASHES_PER_PAGE);
-      yield (this.pages[page] as Buffer).subarray(0, hashes * HASH_BYTES);
-    }
+  /** Returns the hashes [from, to) as one view for each buffer. */
+  read(from: number, to: number): Buffer[] {
+    const views: Buffer[] = [];
+    for (let number = from; number < to; number += views.at(-1)!.length / HASH_BYTES)
+      views.push(this.view(number, to - number));
+    return views;
+  }
+
+  /** Frees the buffers that have only hashes before this one. */
+  dropBefore(number: number): void {
+    const count = Math.floor((number - this.first) / HASHES_PER_BUFFER);
+    this.buffers.splice(0, count);
+    this.first += count * HASHES_PER_BUFFER;
+  }
+
+  /** The view ends early at the end of a buffer. */
+  private view(number: number, count: number): Buffer {
+    const from = ((number - this.first) % HASHES_PER_BUFFER) * HASH_BYTES;
+    const buffer = this.buffers[Math.floor((number - this.first) / HASHES_PER_BUFFER)] as Buffer;
+    return buffer.subarray(from, from + count * HASH_BYTES);
   }
 }
 

@@ -28,7 +28,7 @@ describe('a peer that is sent a snapshot', () => {
       snapshots: group.store,
       snapshotter: group.snapshotter,
       unread,
-      ids: { receiver: new RunReceiver(new NodeFiles(), folder) },
+      attachments: new RunReceiver(new NodeFiles(), folder),
     } as unknown as Parameters<typeof snapshotTransfer>[0];
     const replica = { receive: () => undefined, status: () => status, snapshotArriving: () => undefined };
     const transfer = snapshotTransfer(storage, () => replica, {
@@ -56,7 +56,7 @@ describe('a peer that is sent a snapshot', () => {
 test('the replica is told of each chunk of a snapshot that arrives', async () => {
   const end = await TransferEnd.open(PEER, new Map());
   const snapshotArriving = jest.fn();
-  const storage = { snapshots: end.store, ids: {} } as unknown as Parameters<typeof snapshotTransfer>[0];
+  const storage = { snapshots: end.store } as unknown as Parameters<typeof snapshotTransfer>[0];
   const replica = { snapshotArriving } as unknown as Replica;
   const transfer = snapshotTransfer(storage, () => replica, {
     id: '00000000000000a1',

@@ -1,11 +1,10 @@
 import type { Rules } from '../../src/ledger/rules-versions';
 import { readHeader } from '../../src/log/batch';
 import { DiskSpace } from '../../src/platform/disk-space';
-import { GroupStorage } from '../../src/group/storage/group-storage';
+import { GroupStorage, type GroupStorageOptions } from '../../src/group/storage/group-storage';
 import type { RepairPeers } from '../../src/group/storage/log-repair';
 import type { Configuration, SnapshotMeta } from '../../src/raft/core';
 import { LevelStableStore } from '../../src/raft/stable';
-import type { IdStoreOptions } from '../../src/row-store/id-store';
 import { FileKeyValues } from '../raft/stable/file-key-values';
 import { BatchChain, boundaryAfter, type NextBatch } from '../support/batch-chain';
 import { FaultyFiles } from '../support/faulty-files';
@@ -24,8 +23,8 @@ export interface StorageFlags {
   readonly retentionBytes?: number;
   /** Milliseconds. */
   readonly retentionAge?: number;
-  /** Run sizes of the id store. Defaults to the production values. */
-  readonly ids?: Pick<IdStoreOptions, 'runRows' | 'keptRows' | 'maker'>;
+  /** The sizes of runs and pages. Defaults to the production values. */
+  readonly ids?: GroupStorageOptions['ids'];
   /** Enables the disk space monitor with this reserve. It checks only when the test tells it to. */
   readonly reserveBytes?: number;
 }

@@ -22,6 +22,8 @@ export class ProofFixture {
   /** Entries before this index cannot be read. */
   firstIndex = 1;
   loads = 0;
+  /** The pages that the tree has dropped. */
+  readonly treePages: Buffer[] = [];
   /** Awaited whenever batches are read. */
   beforeLoad: () => Promise<void> | void = () => undefined;
   private readonly chain = new BatchChain();
@@ -36,6 +38,7 @@ export class ProofFixture {
       nodeId: NODE,
       log: { indexOfOffset: async (offset) => this.indexOf(offset) },
       tree: () => this.machine.logTree.tree,
+      readTreePage: async (page) => this.treePages[page]!,
       nextOffset: () => this.machine.nextOffset,
       load: async (fromIndex) => this.load(fromIndex),
       nowMicros: () => 1_700_000_000_000_000,
@@ -71,6 +74,15 @@ export class ProofFixture {
   /** Appends Raft no-op entries. */
   addNoOps(entries: number): void {
     for (let i = 0; i < entries; i++) this.take(this.chain.next({ kind: BatchKind.NoOp, payload: EMPTY }));
+  }
+
+  /** Moves all full pages of this many blocks out of the tree. */
+  dropPages(blocks: number): void {
+    const { tree } = this.machine.logTree;
+    while (tree.blocks - tree.pagedBlocks >= blocks) {
+      this.treePages.push(tree.nextPage(blocks).content);
+      tree.dropPage(blocks);
+    }
   }
 
   private take(batch: Buffer): number {

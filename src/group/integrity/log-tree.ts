@@ -3,13 +3,22 @@
  * also records a state check, which is a digest that nodes compare to detect divergence.
  *
  * In a snapshot, the tree comes before the ledger and has this format: u32 magic "LNHT", u32 version 1, u64 number of
- * entries, and the hashes of the tree.
+ * entries, and the hashes of the tree. In version 2, the older hashes are in the snapshot's tree pages instead. The root
+ * of the tree then follows the hashes, which binds the pages to the snapshot.
  */
 import { createHash } from 'node:crypto';
 import type { BatchHeader } from '../../log/batch';
 import { SnapshotFormatError } from '../../ledger/snapshot/snapshot-format';
 import type { PendingDigest, ThreadHasher } from '../../platform/thread-hasher';
-import { HASH_BYTES, hasOutcomesInLeaf, MerkleTree, leafHash, leafOf } from '../../proof/merkle-tree';
+import {
+  HASH_BYTES,
+  hasOutcomesInLeaf,
+  LEAVES_PER_BLOCK,
+  MerkleTree,
+  leafHash,
+  leafOf,
+  type TreePages,
+} from '../../proof/merkle-tree';
 
 /** A state check is recorded at every entry whose index is a multiple of this. */
 export const CHECK_INTERVAL_ENTRIES = 256;
@@ -19,7 +28,8 @@ export const CHECK_INTERVAL_ENTRIES = 256;
 export const CHECKS_KEPT = 64;
 
 const MAGIC = 0x5448_4e4c;
-const VERSION = 1;
+const VERSION = 2;
+const VERSION_WITHOUT_PAGES = 1;
 const HEAD_BYTES = 16;
 const MAX_ENTRIES = 2 ** 48;
 
@@ -40,7 +50,8 @@ export class LogTree {
   /** The leaves that are not in the tree yet, because the first of them is unfinished. Each state check empties it. */
   private readonly queuedLeaves: (Buffer | UnfinishedLeaf)[] = [];
 
-  constructor(private readonly merkleTree: MerkleTree = new MerkleTree()) {}
+  /** @param merkleTree lacks the newest entries while their outcomes are being hashed; see `tree` */
+  constructor(readonly merkleTree: MerkleTree = new MerkleTree()) {}
 
   /** The tree of all entries that were added. Don't cache it, because later entries may be queued. */
   get tree(): MerkleTree {
@@ -78,15 +89,14 @@ export class LogTree {
 
   /** Serializes the current tree for a snapshot. Entries that are added later don't affect the result. */
   capture(): Iterable<Buffer> {
-    const { size, hashes } = this.tree.capture();
+    const { tree } = this;
+    const { size, hashes } = tree.capture();
+    const hasPages = tree.pagedBlocks > 0;
     const head = Buffer.alloc(HEAD_BYTES);
     head.writeUInt32LE(MAGIC, 0);
-    head.writeUInt32LE(VERSION, 4);
+    head.writeUInt32LE(hasPages ? VERSION : VERSION_WITHOUT_PAGES, 4);
     head.writeBigUInt64LE(BigInt(size), 8);
-    return (function* () {
-      yield head;
-      yield* hashes;
-    })();
+    return [head, ...hashes, ...(hasPages ? [tree.root()] : [])];
   }
 
   private addQueuedLeaf(): void {
@@ -106,6 +116,9 @@ export class LogTreeReader {
   private missingBytes = 0;
   private entryCount: number | undefined;
 
+  /** @param pages the tree pages among the snapshot's attachments, if there are any */
+  constructor(private readonly pages?: TreePages) {}
+
   /**
    * Consumes the tree's bytes and returns the rest of the chunk, which belongs to the ledger. Throws
    * SnapshotFormatError if the snapshot has no log tree.
@@ -117,8 +130,9 @@ export class LogTreeReader {
       this.head = Buffer.concat([this.head, rest.subarray(0, missingBytes)]);
       rest = rest.subarray(missingBytes);
       if (this.head.length < HEAD_BYTES) return rest;
-      this.entryCount = readEntryCount(this.head);
-      this.missingBytes = MerkleTree.capturedHashCount(this.entryCount) * HASH_BYTES;
+      this.entryCount = readEntryCount(this.head, this.pages);
+      this.missingBytes =
+        (MerkleTree.capturedHashCount(this.entryCount, this.pages) + (this.pages ? 1 : 0)) * HASH_BYTES;
     }
     // Copy the bytes, since the caller may reuse the chunk.
     const treeBytes = Buffer.from(rest.subarray(0, this.missingBytes));
@@ -131,19 +145,29 @@ export class LogTreeReader {
     if (this.entryCount === undefined || this.missingBytes > 0) {
       throw new SnapshotFormatError('The snapshot is incomplete: it ends within the log tree.');
     }
-    return new LogTree(MerkleTree.restore(this.entryCount, this.body));
+    if (!this.pages) return new LogTree(MerkleTree.restore(this.entryCount, this.body));
+    const body = Buffer.concat(this.body);
+    const tree = MerkleTree.restore(this.entryCount, [body.subarray(0, -HASH_BYTES)], this.pages);
+    if (!tree.root().equals(body.subarray(-HASH_BYTES))) throw foreignPagesError();
+    return new LogTree(tree);
   }
 }
 
-function readEntryCount(head: Buffer): number {
+function foreignPagesError(): SnapshotFormatError {
+  return new SnapshotFormatError('The attachments of the snapshot are not the pages of its log tree.');
+}
+
+function readEntryCount(head: Buffer, pages: TreePages | undefined): number {
   const version = head.readUInt32LE(4);
-  if (head.readUInt32LE(0) !== MAGIC || version !== VERSION) {
+  if (head.readUInt32LE(0) !== MAGIC || (version !== VERSION && version !== VERSION_WITHOUT_PAGES)) {
     throw new SnapshotFormatError(
-      `The snapshot does not begin with a log tree of version ${VERSION}. Another version of this program wrote it; run that one.`,
+      `The snapshot does not begin with a log tree of version ${VERSION_WITHOUT_PAGES} or ${VERSION}. Another version of this program wrote it; run that one.`,
     );
   }
   const entryCount = Number(head.readBigUInt64LE(8));
   if (entryCount > MAX_ENTRIES)
     throw new SnapshotFormatError(`The snapshot claims to have a log of ${entryCount} entries, which is impossible.`);
+  const pagedEntries = pages ? pages.count * pages.blocksPerPage * LEAVES_PER_BLOCK : 0;
+  if ((version === VERSION) !== (pages !== undefined) || entryCount < pagedEntries) throw foreignPagesError();
   return entryCount;
 }

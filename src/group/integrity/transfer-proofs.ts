@@ -7,6 +7,7 @@ import type { LogStore } from '../../log/log-store';
 import { setRecent } from '../../platform/values';
 import type { FetchedBatch } from '../../log/fetched-batches';
 import { LEAVES_PER_BLOCK, type MerkleTree, leafOf } from '../../proof/merkle-tree';
+import { IdFileDamageError } from '../../row-store/run-format';
 import { signCheckpoint } from '../../proof/checkpoint';
 import type { Continuation } from '../../proof/consistency-proof';
 import { signExcerpt } from '../../proof/excerpt';
@@ -23,6 +24,8 @@ interface TransferProofsOptions {
   readonly log: Pick<LogStore, 'indexOfOffset'>;
   /** Returns the current tree. This is a function because a snapshot may replace the tree. */
   readonly tree: () => MerkleTree;
+  /** Reads a page that the current tree has dropped. Rejects with IdFileDamageError. */
+  readonly readTreePage: (page: number) => Promise<Buffer>;
   readonly nextOffset: () => number;
   /** Reads one or more batches and their outcomes, from this node's log or from a peer. Rejects if no node has them. */
   readonly load: (fromIndex: number, maxBytes: number) => Promise<readonly FetchedBatch[]>;
@@ -112,14 +115,14 @@ export class TransferProofs {
   /** Returns one proof per record, all with the same head. */
   private async buildProofs(id: string, records: readonly LocatedRecord[]): Promise<TransferProof[]> {
     const { tree } = this.options;
-    const blockOf = (index: number): number => Math.floor((index - 1) / LEAVES_PER_BLOCK);
     const blocks = new Map<number, Buffer[]>();
     // This is a loop because the tree's last block may become complete during a read. The leaves of that block must
     // then be read too.
     for (;;) {
       const missingItem = records.find(({ index }) => tree().leavesNeeded(index - 1) && !blocks.has(blockOf(index)));
-      if (missingItem === undefined) break;
-      blocks.set(blockOf(missingItem.index), await this.leavesOf(blockOf(missingItem.index)));
+      if (missingItem) blocks.set(blockOf(missingItem.index), await this.leavesOf(blockOf(missingItem.index)));
+      else if (this.missingPage(blocks.keys()) === undefined) break;
+      else await this.loadMissingPage(blocks.keys());
     }
     // There is no await between computing the paths and the head, so they all describe the same tree.
     const head = this.head();
@@ -146,14 +149,16 @@ export class TransferProofs {
 
   private async buildConsistencyProof(from: number, to: number): Promise<Continuation> {
     const { tree } = this.options;
+    const lastBlocks = [from, to].filter((size) => size > 0).map(blockOf);
     if (Math.max(from, to) > tree().size) throw headBeyondLogError(Math.max(from, to), tree().size);
     const blocks = new Map<number, Buffer[]>();
     // This is a loop because the tree's last block may become complete during a read. The leaves of that block must
     // then be read too.
     for (;;) {
       const missingItem = [...tree().blocksSplitBy(from, to)].find((block) => !blocks.has(block));
-      if (missingItem === undefined) break;
-      blocks.set(missingItem, await this.leavesOf(missingItem));
+      if (missingItem !== undefined) blocks.set(missingItem, await this.leavesOf(missingItem));
+      else if (this.missingPage(lastBlocks) === undefined) break;
+      else await this.loadMissingPage(lastBlocks);
     }
     if (to > 0) return { path: tree().consistency(from, to, blocks) };
     return { path: tree().consistency(from, tree().size, blocks), newer: this.head() };
@@ -161,9 +166,32 @@ export class TransferProofs {
 
   private async leavesOf(block: number): Promise<Buffer[]> {
     const cached = this.leafCache.get(block);
-    const leaves = cached && this.options.tree().isBlock(block, cached) ? cached : await this.readLeaves(block);
+    const leaves = cached && (await this.isBlock(block, cached)) ? cached : await this.readLeaves(block);
     setRecent(this.leafCache, block, leaves, MAX_CACHED_BLOCKS);
     return leaves;
+  }
+
+  private async isBlock(block: number, leaves: readonly Buffer[]): Promise<boolean> {
+    while (this.missingPage([block]) !== undefined) await this.loadMissingPage([block]);
+    return this.options.tree().isBlock(block, leaves);
+  }
+
+  /** Ask again after every wait, because the tree may have dropped another page or been replaced meanwhile. */
+  private missingPage(blocks: Iterable<number>): number | undefined {
+    const tree = this.options.tree();
+    return [...blocks].map((block) => tree.pageNeeded(block)).find((page) => page !== undefined);
+  }
+
+  private async loadMissingPage(blocks: Iterable<number>): Promise<void> {
+    const [tree, page] = [this.options.tree(), this.missingPage(blocks)!];
+    try {
+      tree.loadPage(page, await this.options.readTreePage(page));
+    } catch (cause) {
+      if (!(cause instanceof IdFileDamageError)) throw cause;
+      const message =
+        'A file of hashes that the proof needs is damaged. This node repairs it; ask another node meanwhile.';
+      throw new NodeError('PROOF_NOT_AVAILABLE', message, { cause });
+    }
   }
 
   /** Reads the leaves of a complete block from the log. */
@@ -175,7 +203,7 @@ export class TransferProofs {
         if (first + leaves.length <= last) leaves.push(leafOf(readHeader(batch), outcomes));
       }
     }
-    if (!this.options.tree().isBlock(block, leaves)) {
+    if (!(await this.isBlock(block, leaves))) {
       throw new Error(`The log from entry ${first} on does not match this node's state.`);
     }
     return leaves;
@@ -192,6 +220,11 @@ export class TransferProofs {
     if (!first) throw proofUnavailableError(fromIndex);
     return [first, ...rest];
   }
+}
+
+/** Returns the block that has the leaf of an entry. */
+function blockOf(index: number): number {
+  return Math.floor((index - 1) / LEAVES_PER_BLOCK);
 }
 
 /**

@@ -1,5 +1,5 @@
 /**
- * Lets a peer read this node's runs and snapshots to repair its own. The bytes come from the disk unverified, so a node
+ * Lets a peer read this node's runs, pages and snapshots to repair its own. The bytes come from the disk unverified, so a node
  * can answer while its own files are damaged, while it has no leader, and before it has opened the group.
  */
 import { join } from 'node:path';
@@ -11,6 +11,8 @@ import { type FileSystem, fileSize, listIfExists } from '../../platform/files';
 import { readSalvaged } from '../../platform/salvaged-file';
 import type { NodeId } from '../../raft/core';
 import { parseSnapshotName } from '../../raft/snapshot';
+import type { PageCopies } from '../pages/page-files';
+import { MAX_PAGE_BYTES, PAGES_DIRECTORY, parsePageFile } from '../pages/page-format';
 import { type CallMember, decodeBody, encodeJson, PEER_CALLS, PeerBodyError } from './peer-calls';
 
 /** This is more than the extras of the largest block of a run. */
@@ -45,7 +47,8 @@ export async function serveFiles(files: FileSystem, folder: string, body: Buffer
   const run = parseRunFileName(file);
   if (run) return runs.read(run, position, length);
   if (parseSnapshotName(file)) return readSalvaged(files, join(snapshotFolder, file), position, length);
-  throw new PeerBodyError('A peer asked for a file that is neither a run nor a snapshot.');
+  if (parsePageFile(file)) return readSalvaged(files, join(folder, PAGES_DIRECTORY, file), position, length);
+  throw new PeerBodyError('A peer asked for a file that is neither a run nor a snapshot nor a page.');
 }
 
 async function snapshotsIn(files: FileSystem, folder: string): Promise<PeerSnapshot[]> {
@@ -58,7 +61,7 @@ async function snapshotsIn(files: FileSystem, folder: string): Promise<PeerSnaps
 }
 
 /** The files of one peer. All methods reject with CallError or PeerBodyError. */
-export class PeerFiles implements RunCopies {
+export class PeerFiles implements RunCopies, PageCopies {
   constructor(
     private readonly call: CallMember,
     private readonly peer: NodeId,
@@ -78,6 +81,10 @@ export class PeerFiles implements RunCopies {
 
   read(name: RunName | PeerSnapshot, position: number, length: number): Promise<Buffer> {
     return this.ask({ kind: 'read', file: 'file' in name ? name.file : runFile(name), position, length });
+  }
+
+  readPage(file: string): Promise<Buffer> {
+    return this.ask({ kind: 'read', file, position: 0, length: MAX_PAGE_BYTES });
   }
 
   private ask(request: z.infer<typeof REQUEST_SCHEMA>): Promise<Buffer> {

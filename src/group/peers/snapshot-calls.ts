@@ -2,6 +2,7 @@ import type { Replica } from '../../raft/replica/replica';
 import { SnapshotTransfer, type SnapshotTransferOptions } from '../../raft/replica/snapshot-transfer';
 import type { CoreStatus, NodeId } from '../../raft/core';
 import type { IncomingCall } from '../../raft/transport';
+import { listedIn } from '../pages/group-attachments';
 import type { GroupStorage } from '../storage/group-storage';
 import { PEER_CALLS } from './peer-calls';
 
@@ -19,14 +20,20 @@ type TransferContext = Pick<SnapshotTransferOptions, 'id' | 'group' | 'call' | '
 
 /** Creates the SnapshotTransfer that sends this group's snapshots to peers and receives snapshots from them. */
 export function snapshotTransfer(
-  { snapshots, ids, snapshotter, unread }: Pick<GroupStorage, 'snapshots' | 'ids' | 'snapshotter' | 'unread'>,
+  {
+    snapshots,
+    attachments,
+    snapshotter,
+    unread,
+  }: Pick<GroupStorage, 'snapshots' | 'attachments' | 'snapshotter' | 'unread'>,
   replica: () => Pick<Replica, 'receive' | 'status' | 'snapshotArriving'>,
   context: TransferContext,
 ): SnapshotTransfer {
   return new SnapshotTransfer({
     ...context,
     store: snapshots,
-    attachments: ids.receiver,
+    attachments,
+    listedIn: (attachment) => listedIn(attachments, attachment),
     calls: SNAPSHOT_CALLS,
     step: (message) => replica().receive(message),
     onSending: (to, index) => unread.setReader(`peer ${to}`, () => firstIndexNeededBy(replica().status(), to, index)),

@@ -15,7 +15,14 @@ import { systemClock } from '../../platform/environment';
 import { OutcomeDamageError, type OutcomeManager } from './outcome-manager';
 import type { Replica } from '../../raft/replica/replica';
 import type { Snapshotter } from '../../raft/replica/snapshotter';
-import { SnapshotError, type AttachmentStore, type SnapshotReader, type SnapshotStore } from '../../raft/snapshot';
+import { listedIn } from '../pages/group-attachments';
+import {
+  SnapshotError,
+  type Attachment,
+  type AttachmentStore,
+  type SnapshotReader,
+  type SnapshotStore,
+} from '../../raft/snapshot';
 
 export interface GroupBackupOptions {
   readonly group: number;
@@ -25,7 +32,7 @@ export interface GroupBackupOptions {
   /** Resolves when this node has applied every write that was acknowledged before the call. Rejects with NodeError. */
   readonly caughtUp: (timeoutMs: number) => Promise<void>;
   readonly snapshots: Pick<SnapshotStore, 'newestValid' | 'read'>;
-  readonly attachments: Pick<AttachmentStore, 'check' | 'read'>;
+  readonly attachments: Pick<AttachmentStore, 'check' | 'checkChecksums' | 'read'>;
   readonly snapshotter: Pick<Snapshotter, 'holdLog'>;
   /** Reads outcome rows. See `RecordReaderOptions.readOutcomes`. */
   readonly readOutcomes: OutcomeManager['read'];
@@ -135,9 +142,26 @@ export class GroupBackup {
   }
 }
 
-async function checkAttachment(attachments: GroupBackupOptions['attachments'], name: string): Promise<void> {
+/** Yields the bytes of an attachment, and then those of the attachments that it lists. */
+async function* readAttachment(
+  store: GroupBackupOptions['attachments'],
+  attachment: Attachment,
+): AsyncGenerator<Buffer, void, undefined> {
+  const { name, bytes } = attachment;
+  // Checking all files before the backup begins would take longer than any caller waits.
+  const listed = await checkAttachment(store, attachment);
+  for (let at = 0; at < bytes; at += PART_BYTES) yield await store.read(name, at, Math.min(PART_BYTES, bytes - at));
+  for (const next of listed) yield* readAttachment(store, next);
+}
+
+/** Returns the attachments that it lists. */
+async function checkAttachment(
+  store: GroupBackupOptions['attachments'],
+  attachment: Attachment,
+): Promise<readonly Attachment[]> {
   try {
-    await attachments.check(name);
+    await store.check(attachment.name);
+    return await listedIn(store, attachment);
   } catch (cause) {
     if (!(cause instanceof SnapshotError)) throw cause;
     const message = `${cause.message} Make the backup on another node, or after this one has repaired the file.`;
@@ -177,14 +201,8 @@ class LiveBackupSource implements BackupSource {
     for (let at = 0; this.reader && at < this.reader.bytes; at += PART_BYTES) {
       yield await this.reader.read(at, PART_BYTES);
     }
-    const { attachments } = this.options;
-    for (const { name, bytes } of this.header.snapshot?.attachments ?? []) {
-      // Checking all files before the backup begins would take longer than any caller waits.
-      await checkAttachment(attachments, name);
-      for (let at = 0; at < bytes; at += PART_BYTES) {
-        yield await attachments.read(name, at, Math.min(PART_BYTES, bytes - at));
-      }
-    }
+    for (const attachment of this.header.snapshot?.attachments ?? [])
+      yield* readAttachment(this.options.attachments, attachment);
   }
 
   async *entries(): AsyncGenerator<BackedUpEntries, void, undefined> {

@@ -31,7 +31,7 @@ export class GroupScrub {
   }
 
   passes(): ScrubPass[] {
-    const { log, ids, snapshots } = this.options.storage;
+    const { log, ids, pages, snapshots } = this.options.storage;
     return [
       (pace) => log.scrubPass(pace),
       ...ids.scrubPasses(),
@@ -40,6 +40,7 @@ export class GroupScrub {
       (pace) =>
         log.segmentViews().map((segment) => checkAt(segment.firstIndex, () => this.checkOutcomes(segment, pace))),
       () => [() => this.checkOpenFiles(), () => this.replaceLostSnapshot()],
+      ...pages.scrubPasses(),
     ];
   }
 

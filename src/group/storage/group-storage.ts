@@ -12,16 +12,23 @@ import type { HardState, LogPosition, SnapshotMeta } from '../../raft/core';
 import { configurationsAbove, type IndexedConfiguration } from '../../raft/replica/entries';
 import { NoUsableSnapshotError, Snapshotter } from '../../raft/replica/snapshotter';
 import { UnreadLog } from '../../raft/replica/unread-log';
-import { SnapshotError, SnapshotStore } from '../../raft/snapshot';
+import { type AttachmentStore, SnapshotError, SnapshotStore } from '../../raft/snapshot';
 import { StableStoreError, retryOnFullDisk } from '../../raft/stable';
 import { GroupRecovery, type GroupRecoveryOptions } from './group-recovery';
 import { NodeError } from '../../errors/node-error';
 import { IdFileDamageError } from '../../row-store/run-format';
 import { IDS_DIRECTORY, IdStore, type IdStoreOptions } from '../../row-store/id-store';
+import type { RunCopies } from '../../row-store/run-copies';
+import { GroupAttachments } from '../pages/group-attachments';
+import type { PageCopies } from '../pages/page-files';
+import { type PageSizes, SnapshotPages } from '../pages/snapshot-pages';
 import { firstRulesOf, LedgerMachine } from '../ledger-machine';
 import type { Scheduler } from '../../platform/environment';
 import type { ReplayBudget } from '../../raft/replica/replay-budget';
 import { StartupError } from '../../platform/startup-error';
+
+/** A peer or the archive, from which damaged attachments are repaired. */
+export type FileCopies = RunCopies & PageCopies;
 
 export interface GroupStorageOptions extends GroupRecoveryOptions {
   readonly config: GroupRecoveryOptions['config'] & {
@@ -33,16 +40,16 @@ export interface GroupStorageOptions extends GroupRecoveryOptions {
   readonly replayBudget?: ReplayBudget | undefined;
   /** The versions of the ledger rules that this program can apply. Only tests replace the default. */
   readonly rules?: Rules | undefined;
-  /** Options of the id store. Tests use smaller runs. Tests on a simulated disk also use no worker thread. */
+  /** Options of the id store. Tests use smaller runs and pages. Tests on a simulated disk also use no worker thread. */
   readonly ids?:
-    | Pick<
+    | ({ readonly pageSizes?: PageSizes | undefined } & Pick<
         IdStoreOptions,
         'runRows' | 'keptRows' | 'runExtras' | 'keptExtras' | 'maker' | 'compressor' | 'isPrefetchStrict'
-      >
+      >)
     | undefined;
   /** Schedules the retries of repairs. */
   readonly after?: ScheduleOnce | undefined;
-  readonly runCopies?: IdStoreOptions['copies'];
+  readonly runCopies?: (() => readonly FileCopies[]) | undefined;
   /** Schedules the outcome store's periodic work. See OutcomeStoreOptions. */
   readonly scheduler?: Pick<Scheduler, 'every'> | undefined;
 }
@@ -53,6 +60,7 @@ const HASH_SEED_DIGITS = 8;
 export class GroupStorage {
   readonly space: WatchedDisk | undefined;
   readonly repairs: FileRepairs;
+  readonly attachments: AttachmentStore;
 
   private constructor(
     private readonly options: GroupStorageOptions,
@@ -60,6 +68,7 @@ export class GroupStorage {
     readonly outcomes: OutcomeStore,
     readonly machine: LedgerMachine,
     readonly ids: IdStore,
+    readonly pages: SnapshotPages,
     readonly snapshots: SnapshotStore,
     readonly snapshotter: Snapshotter,
     /** Tracks the parts of the log that retention must keep because a reader still needs them. */
@@ -74,6 +83,7 @@ export class GroupStorage {
   ) {
     this.space = options.space;
     this.repairs = ids.repairs;
+    this.attachments = new GroupAttachments(ids.receiver, pages.files);
   }
 
   /**
@@ -109,7 +119,8 @@ export class GroupStorage {
     // nodes.
     const hashSeed = Number.parseInt(data.nodeId.slice(0, HASH_SEED_DIGITS), 16);
     const ids = await openIds(options, hashSeed);
-    const machine = new LedgerMachine(outcomes, hashSeed, rules, ids, firstRulesOf(group));
+    const pages = openPages(options, ids.repairs);
+    const machine = new LedgerMachine(outcomes, hashSeed, rules, ids, firstRulesOf(group), pages);
     machine.syncLog = () => log.sync();
     const snapshots = await openSnapshots(options);
     const unread = new UnreadLog();
@@ -141,8 +152,7 @@ export class GroupStorage {
       throw new StartupError(`${config.dataDir}: ${snapshotMeta.message}`, 1);
     }
     events.debug({ index: snapshotMeta.index, offset: machine.nextOffset }, 'the state is restored');
-    // A partly received snapshot is not listed yet, so its attachments would be mistaken for orphans.
-    if (!(await snapshots.isReceiving())) await ids.removeOrphans(attachmentsOf(snapshots));
+    await removeOrphans(snapshots, ids, pages);
     ids.beginMerging();
     const configurations = await readConfigurations(log, snapshotMeta.index, rules, config.dataDir);
     const mayHaveLost = await recovery.possibleLoss(log);
@@ -153,6 +163,7 @@ export class GroupStorage {
       outcomes,
       machine,
       ids,
+      pages,
       snapshots,
       snapshotter,
       unread,
@@ -188,6 +199,7 @@ export class GroupStorage {
   async close(): Promise<void> {
     await this.snapshotter.stop();
     await this.ids.stop();
+    await this.pages.stop();
     await this.outcomes.close();
     try {
       await this.log.close();
@@ -247,8 +259,18 @@ function openSnapshots({ group, data, space }: GroupStorageOptions): Promise<Sna
   return SnapshotStore.open({ directory, files: data.files, clusterId: data.clusterId, group, space });
 }
 
-function attachmentsOf(store: SnapshotStore): ReadonlySet<string> {
-  return new Set(store.list().flatMap(({ meta }) => (meta.attachments ?? []).map(({ name }) => name)));
+function openPages(options: GroupStorageOptions, repairs: FileRepairs): SnapshotPages {
+  const { group, data, events, runCopies: copies, ids } = options;
+  const sizes = ids?.pageSizes;
+  return new SnapshotPages({ folder: data.groupFolder(group), files: data.files, events, repairs, copies, sizes });
+}
+
+async function removeOrphans(snapshots: SnapshotStore, ids: IdStore, pages: SnapshotPages): Promise<void> {
+  // A partly received snapshot is not listed yet, so its attachments would be mistaken for orphans.
+  if (await snapshots.isReceiving()) return;
+  const needed = snapshots.list().flatMap(({ meta }) => meta.attachments ?? []);
+  await ids.removeOrphans(await pages.runsNeededBy(needed));
+  await pages.removeOrphans(needed);
 }
 
 function isOutOfSpace(error: unknown): boolean {

@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import type { RunCopies } from '../../row-store/run-copies';
 import type { LogStore } from '../../log/log-store';
 import { salvageEntries } from '../../log/repair/segment-salvage';
 import type { NodeId } from '../../raft/core';
@@ -9,12 +8,13 @@ import { type CallMember, PEER_CALLS } from '../peers/peer-calls';
 import { type Salvage, serveEntries } from '../peers/peer-entries';
 import { PeerFiles, serveFiles } from '../peers/peer-files';
 import type { GroupRecoveryOptions } from './group-recovery';
+import type { FileCopies } from './group-storage';
 
 export interface RepairCallsOptions extends Pick<GroupRecoveryOptions, 'group' | 'data' | 'peers'> {
   readonly transport: Pick<PeerTransport, 'call' | 'handleInGroup'>;
   readonly livePeers: () => readonly NodeId[];
   readonly nameOf: (id: NodeId) => string;
-  readonly archivedRuns?: RunCopies | undefined;
+  readonly archivedRuns?: FileCopies | undefined;
 }
 
 interface OpenGroup {
@@ -50,7 +50,7 @@ export class RepairCalls {
   readonly call: CallMember = (to, method, body, timeoutMs) =>
     this.options.transport.call(to, this.options.group, method, body, { timeoutMs });
 
-  readonly runCopies = (): readonly RunCopies[] => {
+  readonly runCopies = (): readonly FileCopies[] => {
     const { archivedRuns, nameOf } = this.options;
     const peers = this.peers().map((peer) => new PeerFiles(this.call, peer, this.group ? nameOf(peer) : peer));
     return archivedRuns ? [...peers, archivedRuns] : peers;

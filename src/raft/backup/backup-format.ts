@@ -2,7 +2,7 @@
  * A backup of one group is a single stream of bytes, in a file or over the network. All numbers are little-endian. It
  * begins with
  *
- *   0 u32 magic "LNBK"   4 u16 format version = 1, or 2 if the snapshot has attachments   6 u16 = 0
+ *   0 u32 magic "LNBK"   4 u16 format version = 1, 2 if the snapshot has attachments, or 4 if some are lists   6 u16 = 0
  *
  * followed by frames:
  *
@@ -10,7 +10,8 @@
  *
  * in this order:
  * - one HEADER frame with JSON
- * - SNAPSHOT frames with the snapshot file followed by its attachments, if there is a snapshot
+ * - SNAPSHOT frames with the snapshot file followed by its attachments, if there is a snapshot. A list is followed by
+ *   the attachments that it lists
  * - LOG frames with whole batches as in the segments. If a LOG frame holds records, an OUTCOMES frame follows it: u64
  *   offset of the first row, then 64-byte rows
  * - one END frame: u64 number of frames before it, u64 bytes before it, SHA-256 over those bytes
@@ -47,6 +48,7 @@ const MAGIC = 0x4b424e4c;
 const VERSION = 2;
 const VERSION_WITHOUT_ATTACHMENTS = 1;
 const HISTORY_VERSION = 3;
+const VERSION_WITH_LISTS = 4;
 
 /** Describes a backup and the node that it comes from. */
 export interface BackupHeader {
@@ -83,7 +85,10 @@ interface BackedUpSnapshot {
 /** Total length of the snapshot file and its attachments. */
 export function snapshotBytes({ snapshot }: Pick<BackupHeader, 'snapshot'>): number {
   if (!snapshot) return 0;
-  return (snapshot.attachments ?? []).reduce((sum, { bytes }) => sum + bytes, snapshot.bytes);
+  return (snapshot.attachments ?? []).reduce(
+    (sum, { bytes, listedBytes = 0 }) => sum + bytes + listedBytes,
+    snapshot.bytes,
+  );
 }
 
 /** Thrown if the input is a corrupt backup or not a backup at all. */
@@ -101,7 +106,9 @@ export class BackupError extends Error {
 }
 
 export function encodePreface({ snapshot }: Pick<BackupHeader, 'snapshot'>): Buffer {
-  return prefaceOf((snapshot?.attachments ?? []).length === 0 ? VERSION_WITHOUT_ATTACHMENTS : VERSION);
+  const attachments = snapshot?.attachments ?? [];
+  if (attachments.some(({ listedBytes }) => listedBytes !== undefined)) return prefaceOf(VERSION_WITH_LISTS);
+  return prefaceOf(attachments.length === 0 ? VERSION_WITHOUT_ATTACHMENTS : VERSION);
 }
 
 export const HISTORY_PREFACE = prefaceOf(HISTORY_VERSION);
@@ -123,10 +130,10 @@ export function checkPreface(preface: Buffer): void {
     throw new BackupError(0, 'it does not begin with the header of a backup');
   }
   const version = preface.readUInt16LE(4);
-  if (version < VERSION_WITHOUT_ATTACHMENTS || version > VERSION) {
+  if (![VERSION_WITHOUT_ATTACHMENTS, VERSION, VERSION_WITH_LISTS].includes(version)) {
     throw new BackupError(
       4,
-      `it has format ${version}, but this program knows formats up to ${VERSION}; use a newer program`,
+      `it has format ${version}, but this program knows formats up to ${VERSION_WITH_LISTS}; use a newer program`,
     );
   }
   if (preface.readUInt16LE(6) !== 0) throw new BackupError(6, 'a reserved field is not zero');
@@ -206,7 +213,11 @@ const headerSchema = z.object({
       index: countSchema,
       term: countSchema,
       bytes: countSchema,
-      attachments: z.array(z.object({ name: z.string(), bytes: countSchema }).refine(isAttachment)).optional(),
+      attachments: z
+        .array(
+          z.object({ name: z.string(), bytes: countSchema, listedBytes: countSchema.optional() }).refine(isAttachment),
+        )
+        .optional(),
     })
     .optional(),
 });

@@ -29,6 +29,8 @@ export interface SnapshotTransferOptions {
   readonly group: number;
   readonly store: SnapshotStore;
   readonly attachments: AttachmentStore;
+  /** Returns the attachments that an attachment lists. Rejects with SnapshotError. */
+  readonly listedIn: (attachment: Attachment) => Promise<readonly Attachment[]>;
   readonly calls: SnapshotCalls;
   readonly call: (to: NodeId, group: number, method: number, body: Buffer, timeoutMs: number) => Promise<Buffer>;
   /** Passes the completed snapshot to the core, as a message from the node that sent it. */
@@ -87,10 +89,13 @@ export class SnapshotTransfer {
           await this.sendChunk(to, this.options.calls.chunk, at, bytes);
           at += bytes.length;
         }
-        const { attachments = [] } = newest.meta;
-        for (const attachment of attachments) await this.sendAttachment(to, attachment);
+        let attachmentCount = 0;
+        for await (const attachment of this.withListed(newest.meta)) {
+          await this.sendAttachment(to, attachment);
+          attachmentCount += 1;
+        }
         // The peer also looks for each attachment, which is given a millisecond.
-        const bytesToVerify = newest.bytes + attachments.length * VERIFIED_BYTES_PER_MS;
+        const bytesToVerify = newest.bytes + attachmentCount * VERIFIED_BYTES_PER_MS;
         await this.callPeer(to, this.options.calls.finish, encodeU64s(term), bytesToVerify);
       } finally {
         await reader.close();
@@ -120,6 +125,13 @@ export class SnapshotTransfer {
       'the newest snapshot is damaged; quarantined it and will take another',
     );
     onDamaged();
+  }
+
+  private async *withListed({ attachments = [] }: SnapshotFileMeta): AsyncGenerator<Attachment, void, undefined> {
+    for (const attachment of attachments) {
+      yield attachment;
+      if (attachment.listedBytes !== undefined) yield* await this.options.listedIn(attachment);
+    }
   }
 
   /** Sends only the part of the attachment that the peer does not have yet. */
@@ -215,8 +227,8 @@ export class SnapshotTransfer {
    * Checks that all attachments have arrived. A delayed call from an earlier attempt may have made the sender skip an
    * attachment.
    */
-  private async requireAttachments({ attachments = [] }: SnapshotFileMeta): Promise<void> {
-    for (const { name } of attachments) {
+  private async requireAttachments(meta: SnapshotFileMeta): Promise<void> {
+    for await (const { name } of this.withListed(meta)) {
       if (await this.options.attachments.has(name)) continue;
       throw new SnapshotError('MISSING', `The attachment ${name} of the snapshot has not arrived; send it again.`);
     }

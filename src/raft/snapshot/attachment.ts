@@ -10,6 +10,8 @@ export interface Attachment {
   readonly name: string;
   /** Length of the file. */
   readonly bytes: number;
+  /** Set if the file is a list of further attachments, which the snapshot needs too: their total length. */
+  readonly listedBytes?: number | undefined;
 }
 
 /** Stores attachments and receives them from peers. */
@@ -45,14 +47,19 @@ export interface AttachmentStore {
 }
 
 const LENGTH_BYTES = 4;
-const ATTACHMENT_LIST_SCHEMA = z.array(z.tuple([z.string(), z.number()], z.unknown()));
+const ATTACHMENT_LIST_SCHEMA = z.array(z.tuple([z.string(), z.number(), z.number().optional()], z.unknown()));
 /** Valid attachment names. The pattern excludes paths and hidden files. */
 const NAME_PATTERN = /^[0-9a-z][0-9a-z.-]{0,199}$/;
 
 /** Encodes a list of attachments. An empty list becomes an empty buffer. */
 export function encodeAttachments(attachments: readonly Attachment[]): Buffer {
   if (attachments.length === 0) return Buffer.alloc(0);
-  const json = Buffer.from(JSON.stringify(attachments.map(({ name, bytes }) => [name, bytes])));
+  const tuples = attachments.map(({ name, bytes, listedBytes }) => [
+    name,
+    bytes,
+    ...(listedBytes ? [listedBytes] : []),
+  ]);
+  const json = Buffer.from(JSON.stringify(tuples));
   const length = Buffer.alloc(LENGTH_BYTES);
   length.writeUInt32LE(json.length);
   return Buffer.concat([length, json]);
@@ -64,10 +71,14 @@ export function decodeAttachments(bytes: Buffer): readonly Attachment[] | undefi
   const end = LENGTH_BYTES + bytes.readUInt32LE(0);
   if (end > bytes.length) return undefined;
   const list = ATTACHMENT_LIST_SCHEMA.safeParse(tryParseJson(bytes.toString('utf8', LENGTH_BYTES, end))).data;
-  const attachments = list?.map(([name, length]) => ({ name, bytes: length }));
+  const attachments = list?.map(([name, length, listedBytes]) => ({
+    name,
+    bytes: length,
+    ...(listedBytes !== undefined && { listedBytes }),
+  }));
   return attachments?.every(isAttachment) ? attachments : undefined;
 }
 
-export function isAttachment({ name, bytes }: Attachment): boolean {
-  return NAME_PATTERN.test(name) && Number.isSafeInteger(bytes) && bytes > 0;
+export function isAttachment({ name, bytes, listedBytes = 1 }: Attachment): boolean {
+  return NAME_PATTERN.test(name) && [bytes, listedBytes].every((length) => Number.isSafeInteger(length) && length > 0);
 }

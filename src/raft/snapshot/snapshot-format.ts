@@ -27,7 +27,8 @@ import { SnapshotError } from './snapshot-error';
  *    88       hash of the batch at the index: 32 bytes
  *   120       configuration
  *
- * In format 2, the configuration is followed by a u32 length and a JSON list of attachments: [[name, bytes], …].
+ * In format 2, the configuration is followed by a u32 length and a JSON list of attachments: [[name, bytes], …]. An
+ * attachment that lists further attachments has their total length as a third element.
  *
  * Chunk: u32 length (not 0), u32 CRC-32 over length and data, data.
  *
@@ -49,7 +50,7 @@ export const TRAILER_BYTES = 56;
  * field from causing a huge allocation.
  */
 export const MAX_CHUNK_BYTES = 16 * 1024 * 1024;
-/** The list of attachments makes a header long. This is twice what the 290,000 runs of the largest partition need. */
+/** Before rules version 9, a header lists every run. This is twice what the 290,000 runs of such a partition need. */
 export const MAX_HEADER_BYTES = 64 * 1024 * 1024;
 
 const MAGIC = 0x53534e4c;

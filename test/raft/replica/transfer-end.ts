@@ -48,6 +48,7 @@ export class TransferEnd {
       group: 0,
       store,
       calls: CALLS,
+      listedIn: () => Promise.resolve([]),
       attachments: new RunReceiver(new NodeFiles(), this.runs),
       call: async (to, group, method, body, timeoutMs) => {
         this.deadlines.set(method, timeoutMs);
