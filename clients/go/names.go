@@ -170,6 +170,7 @@ const (
 	ReasonHeadBeyondLog              Reason = "HEAD_BEYOND_LOG"
 	ReasonHeadSizeInvalid            Reason = "HEAD_SIZE_INVALID"
 	ReasonHistoryBusy                Reason = "HISTORY_BUSY"
+	ReasonHistoryRetired             Reason = "HISTORY_RETIRED"
 	ReasonHostNotAllowed             Reason = "HOST_NOT_ALLOWED"
 	ReasonHTTPVersionTooOld          Reason = "HTTP_VERSION_TOO_OLD"
 	ReasonIdempotencyKeyInvalid      Reason = "IDEMPOTENCY_KEY_INVALID"

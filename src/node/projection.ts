@@ -26,12 +26,14 @@ import type { DataDirectory } from './data/data-directory';
 import type { GroupRuntime } from '../group/group-runtime';
 import type { RemotePartition } from '../group/peers/remote-partition';
 import { type Reason } from '../errors/catalogue';
+import { horizonText } from '../projection/retirement/horizon';
 
 const HISTORY_ERRORS: Record<HistoryRefusalReason, Reason> = {
   BEHIND: 'PROJECTION_BEHIND',
   PAUSED: 'PROJECTION_PAUSED',
   FAILED: 'PROJECTION_FAILED',
   BUSY: 'HISTORY_BUSY',
+  RETIRED: 'HISTORY_RETIRED',
 };
 /** How long a backup waits for the embedded Postgres to have the rows of all trimmed entries. */
 const BACKUP_WAIT_MS = 30_000;
@@ -332,6 +334,10 @@ export class NodeProjection {
   }
 
   private toNodeError(refusal: HistoryRefusal, query: HistoryQuery, needs: AsOf, partition: number): NodeError {
+    if (refusal.retiredBefore !== undefined) {
+      const details = { retired_before: horizonText(refusal.retiredBefore) };
+      return new NodeError(HISTORY_ERRORS[refusal.reason], refusal.message, { details, cause: refusal });
+    }
     const lag = refusal.reason === 'BEHIND' ? this.describeLag([{ group: partition, index: needs.index }]) : '';
     const advice = lag && canBeStale(query) ? lag + STALE_HINT : lag;
     const waitMs = lag ? Math.ceil(this.forecastMs(needs.index, partition)) : 0;

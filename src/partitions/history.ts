@@ -163,6 +163,8 @@ export interface PastTransfersQuery extends CallerQuery {
   readonly toOffset?: number;
   readonly fromTime?: number;
   readonly toTime?: number;
+  /** Set if `fromTime` only leaves out retired history, so that the opening balance is still that before all transfers. */
+  readonly opensAtZero?: boolean;
   readonly limit: number;
   /** Set for every page after the first: the `asOf` of the first page, and where the previous page ended. */
   readonly after?: { readonly asOf: AsOf; readonly place: ListCursor };

@@ -9,6 +9,7 @@ import { type FetchResult, type FetchSource, TrimmedLogError } from '../log/fetc
 import { type ProjectionStatus, STANDBY_REASON } from './source';
 import { type ChangeSet } from './rows/change-set';
 import { messageOf } from '../platform/error-text';
+import { type RetirementStatus } from './retirement/retirer';
 
 interface ProjectorOptions extends SessionOptions {
   readonly identity: ProjectorIdentity;
@@ -78,9 +79,8 @@ export class Projector {
 
   private async runSession(signal: AbortSignal): Promise<void> {
     const { identity, openDatabase, ...options } = this.options;
-    const onStandby = (checkpoint: StoredCheckpoint | undefined): void => this.standBy(checkpoint);
     const database = await openDatabase();
-    const session = await ProjectionSession.open(database, identity, signal, onStandby, options);
+    const session = await ProjectionSession.open(database, identity, signal, this.standBy.bind(this), options);
     if (!session) return;
     try {
       await this.projectLog(session, signal);
@@ -95,7 +95,7 @@ export class Projector {
    * While on standby, reports the progress of the node that writes the rows, because lag and retention depend on that
    * progress.
    */
-  private standBy(checkpoint: StoredCheckpoint | undefined): void {
+  private standBy(checkpoint: StoredCheckpoint | undefined, retirement?: RetirementStatus): void {
     if (checkpoint && checkpoint.clusterId !== this.options.identity.clusterId) {
       return this.pause(`a node of cluster ${checkpoint.clusterId} projects into this database`);
     }
@@ -103,6 +103,7 @@ export class Projector {
       checkpointIndex: checkpoint.index,
       checkpointOffset: checkpoint.offset,
       writer: checkpoint.projector,
+      ...(retirement && { retirement }),
     };
     this.updateStatus({ state: 'paused', why: STANDBY_REASON, rowsPerSecond: 0, ...position });
   }
@@ -110,7 +111,7 @@ export class Projector {
   private async projectLog(session: ProjectionSession, signal: AbortSignal): Promise<void> {
     const feed = new BatchFeed(this.options.source, FETCH_BYTES);
     let behindSince: number | undefined;
-    this.updateStatus({ checkpointIndex: session.checkpoint.index, checkpointOffset: session.checkpoint.offset });
+    this.updateStatus(progressOf(session));
     while (!signal.aborted) {
       feed.request(session.checkpoint.index + 1);
       const fetched = await feed.take(signal);
@@ -125,7 +126,7 @@ export class Projector {
         feed.request(session.checkpoint.index + 1);
         await session.checkWhileIdle(() => feed.isWaiting && !signal.aborted);
       }
-      this.updateStatus({ state: 'running', why: '', ...this.measureThroughput(0) });
+      this.updateStatus({ state: 'running', why: '', ...progressOf(session), ...this.measureThroughput(0) });
     }
   }
 
@@ -170,9 +171,7 @@ export class Projector {
 
   private onCommitted(session: ProjectionSession, records: number): void {
     this.options.backoff.reset();
-    const { index, offset } = session.checkpoint;
-    const position = { checkpointIndex: index, checkpointOffset: offset };
-    this.updateStatus({ state: 'running', why: '', ...position, ...this.measureThroughput(records) });
+    this.updateStatus({ state: 'running', why: '', ...progressOf(session), ...this.measureThroughput(records) });
   }
 
   /**
@@ -215,4 +214,8 @@ export class Projector {
     this.windowRows = 0;
     return { rowsPerSecond };
   }
+}
+
+function progressOf({ checkpoint, retirement }: ProjectionSession): Partial<ProjectionStatus> {
+  return { checkpointIndex: checkpoint.index, checkpointOffset: checkpoint.offset, ...(retirement && { retirement }) };
 }

@@ -96,6 +96,7 @@ export type FromChild =
       readonly type: 'notAnswered';
       readonly request: number;
       readonly reason: HistoryRefusalReason;
+      readonly retiredBefore?: number | undefined;
       readonly message: string;
     }
   /**

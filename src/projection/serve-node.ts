@@ -124,7 +124,10 @@ function partitionHistory(config: ProjectionConfig, pool: PostgresPool | undefin
   const service = new HistoryService(database, config, () => performance.now());
   return {
     service,
-    onOpen: (opened) => embeddedHistory.use(opened),
+    onOpen: (opened) => {
+      embeddedHistory.use(opened);
+      if (!pool) service.forgetHorizon();
+    },
     onStatus: (status) => {
       service.onStatus(status);
       // The server allows fewer connections than the budget, and writing comes first.

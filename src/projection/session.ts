@@ -27,6 +27,8 @@ import { type FetchedBatch, type FetchSource, type TrimmedStart } from '../log/f
 import { type TransferPart, TransferParts } from './rows/transfer-parts';
 import { type ProjectionCaches, ChangeSet, type TransactionEnd } from './rows/change-set';
 import { requireAllParts, updatePartList } from './rows/part-list';
+import { readHorizon } from './retirement/horizon';
+import { type RetirementSource, type RetirementStatus, retirementOf, Retirer } from './retirement/retirer';
 
 /** Interval between attempts to acquire the projector lock. */
 const STANDBY_POLL_MS = 1_000;
@@ -86,6 +88,7 @@ export interface SessionOptions {
    * that cluster.
    */
   readonly source?: FetchSource | undefined;
+  readonly retirement?: RetirementSource | undefined;
 }
 
 /**
@@ -121,6 +124,7 @@ export class ProjectionSession {
     private readonly caches: ProjectionCaches,
     private readonly parts: TransferParts,
     private readonly indexer: PartIndexer | undefined,
+    private readonly retirer: Retirer,
   ) {
     this.checkpoint = checkpoint;
     this.written = checkpoint;
@@ -140,8 +144,8 @@ export class ProjectionSession {
     database: Database,
     identity: ProjectorIdentity,
     signal: AbortSignal,
-    onStandby: (checkpoint: StoredCheckpoint | undefined) => void,
-    { partOffsets, openExtraConnection, onMigrated, source }: SessionOptions = {},
+    onStandby: (checkpoint: StoredCheckpoint | undefined, retirement?: RetirementStatus) => void,
+    { partOffsets, openExtraConnection, onMigrated, source, retirement }: SessionOptions = {},
   ): Promise<ProjectionSession | undefined> {
     const migrateAll = async (): Promise<void> => {
       await migrate(database);
@@ -157,7 +161,7 @@ export class ProjectionSession {
           await migrateAll();
           isMigrated = true;
         }
-        onStandby(checkpoint);
+        onStandby(checkpoint, retirementOf(await readHorizon(database)));
         await sleep(STANDBY_POLL_MS, signal);
         if (signal.aborted) {
           await database.close();
@@ -177,7 +181,8 @@ export class ProjectionSession {
       const caches = { ledgers: await loadLedgers(database), accounts: new AccountCache(), crossTransfers };
       const parts = await TransferParts.load(database, partOffsets);
       const indexer = await PartIndexer.create(database, openExtraConnection);
-      return new ProjectionSession(database, identity.group, claim, caches, parts, indexer);
+      const retirer = new Retirer(database, identity.group, await readHorizon(database), retirement);
+      return new ProjectionSession(database, identity.group, claim, caches, parts, indexer, retirer);
     } catch (error) {
       await database.close();
       throw error;
@@ -234,6 +239,7 @@ export class ProjectionSession {
     for (let changeSet: ChangeSet | undefined = first; changeSet;) {
       await this.checkPartsIfDue();
       await this.pendingLists.shortenIfDue();
+      await this.retireStep();
       const isFarBehind: boolean =
         this.needsPart(changeSet) && supplier.backlog() >= this.parts.size * BULK_LOAD_BACKLOG_FRACTION;
       changeSet =
@@ -247,14 +253,14 @@ export class ProjectionSession {
   }
 
   /**
-   * Extends the index of amounts, rejects if the database has lost rows or parts, and renews the projector's lease. Call this
+   * Retires history, extends the index of amounts, rejects if the database has lost rows or parts, and renews the projector's lease. Call this
    * every few seconds while there is nothing to write.
    * @param isStillIdle returns false once this method should make way
    */
   async checkWhileIdle(isStillIdle: () => boolean): Promise<void> {
     await this.checkPartsIfDue();
     await this.pendingLists.shortenIfDue();
-    while (this.indexer?.isBusy !== true && (await this.amountBlocks.extend(this.checkpoint.offset))) {
+    while ((await this.retireStep()) || (await this.extendAmountBlocks())) {
       await yieldToEventLoop();
       if (!isStillIdle()) break;
     }
@@ -266,6 +272,21 @@ export class ProjectionSession {
       throw new Error(`The database has lost its rows after Raft index ${storedIndex}; they are being written again.`);
     }
     this.renewedAt = performance.now();
+  }
+
+  get retirement(): RetirementStatus | undefined {
+    return this.retirer.status;
+  }
+
+  private async extendAmountBlocks(): Promise<boolean> {
+    return this.indexer?.isBusy !== true && this.amountBlocks.extend(this.checkpoint.offset);
+  }
+
+  /** Retiring a part needs its indexes. */
+  private async retireStep(): Promise<boolean> {
+    const hasWorked = this.indexer?.isBusy !== true && (await this.retirer.step());
+    this.parts.firstKeptOffset = this.retirer.horizon.firstOffset;
+    return hasWorked;
   }
 
   /** Nobody can remove a part of the embedded database. */
@@ -408,7 +429,9 @@ export class ProjectionSession {
       ...this.discardOutgrownPlans(changeSet),
       ...lastWrites,
     ]);
-    await changeSet.labels.write(transaction, this.group, loadingPart && `ledger.${loadingPart.name}`);
+    const { horizon, source } = this.retirer;
+    const retired = horizon.before > 0 ? { firstOffset: horizon.firstOffset, source } : undefined;
+    await changeSet.labels.write(transaction, this.group, loadingPart && `ledger.${loadingPart.name}`, retired);
     this.written = to;
   }
 

@@ -1,5 +1,6 @@
 /** The interfaces through which the projection gets its batches and reports its progress. */
 import { type FetchResult, type FetchSource } from '../log/fetched-batches';
+import { type RetirementStatus } from './retirement/retirer';
 
 /** The logs of all ledger partitions. */
 export interface PartitionLogs {
@@ -27,6 +28,8 @@ export interface ProjectionStatus {
   readonly rowsPerSecond: number;
   /** The name of the node that writes the rows. It is valid only on standby. */
   readonly writer?: string;
+  /** Undefined if no history is retired. */
+  readonly retirement?: RetirementStatus | undefined;
 }
 
 /** The pause reason of a standby projector. The projection still advances, because another node writes the rows. */

@@ -27,6 +27,11 @@ export const HISTORY_REASONS = {
     'Try again soon, or use another node. `ledger status` shows why a projection is paused.',
   ],
   HISTORY_BUSY: ['RESOURCE_EXHAUSTED', 'The node is running too many history queries.', 'Send fewer queries at once.'],
+  HISTORY_RETIRED: [
+    'OUT_OF_RANGE',
+    "The query needs history that was retired from the node's database. `retired_before` says where the rest begins.",
+    'Begin the range at that time or later, or ask a node that keeps the whole history.',
+  ],
   OFFSET_NOT_REACHED: ['OUT_OF_RANGE', 'The log has not reached this offset yet.', 'Use an earlier offset.'],
   MOMENT_INVALID: [
     'INVALID_ARGUMENT',

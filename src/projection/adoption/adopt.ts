@@ -11,6 +11,8 @@ import { type FetchSource } from '../../log/fetched-batches';
 import { LogSearch } from './log-search';
 import { rewind } from './rewind';
 import { messageOf } from '../../platform/error-text';
+import { readHorizon } from '../retirement/horizon';
+import { rewindGroups } from './retired-groups';
 
 const START_OF_LOG = { index: 0, baseOffset: 0, count: 0, time: 0, hash: NO_HASH };
 
@@ -28,7 +30,8 @@ export async function adoptRows(
   if (!storedCheckpoint || storedCheckpoint.clusterId === clusterId) return;
   const log = new LogSearch(source);
   const commitIndex = await log.commitIndex();
-  const lastSharedEntry = await findLastSharedEntry(database, log, storedCheckpoint, commitIndex).catch(
+  const { before, firstOffset } = await readHorizon(database);
+  const lastSharedEntry = await findLastSharedEntry(database, log, storedCheckpoint, commitIndex, firstOffset).catch(
     (cause: unknown) => {
       const reason = messageOf(cause);
       throw new Error(
@@ -46,7 +49,9 @@ export async function adoptRows(
       [clusterId, String(group), storedCheckpoint.clusterId, String(storedCheckpoint.index)],
     );
     if (affected !== 1) throw new Error(`Cluster ${storedCheckpoint.clusterId} is still writing to this database.`);
+    if (before > 0) await transaction.script('UPDATE ledger.checkpoint SET grouped_cluster = cluster_id');
     if (!lastSharedEntry) return;
+    if (before > 0) await rewindGroups(transaction, group, lastSharedEntry.baseOffset + lastSharedEntry.count - 1);
     await protectingReferences(transaction, () =>
       rewind(transaction, log, lastSharedEntry, storedCheckpoint.clusterId, database.persistence),
     );
@@ -55,6 +60,7 @@ export async function adoptRows(
 
 /**
  * Finds the last log entry that this cluster shares with the projected rows.
+ * @param firstKeptOffset the batches before this offset were retired
  * @returns the entry to which the rows must be rewound, or undefined if the log contains every entry that was projected
  */
 async function findLastSharedEntry(
@@ -62,6 +68,7 @@ async function findLastSharedEntry(
   log: LogSearch,
   storedCheckpoint: StoredCheckpoint,
   commitIndex: number,
+  firstKeptOffset: number,
 ): Promise<BatchHeader | undefined> {
   // The hash chain proves that the two logs are equal up to the checkpoint.
   if (
@@ -79,10 +86,13 @@ async function findLastSharedEntry(
   // from the start.
   if (storedCheckpoint.offset < 0) return { ...(await log.header(restoreIndex)), ...START_OF_LOG };
   const firstUnsharedIndex = await log.first(restoreIndex - 1, async (header) => {
+    if (header.baseOffset < firstKeptOffset) return false;
     const next = await nextHeaderWithRecords(log, header, restoreIndex);
     return next === undefined || !(await isProjected(database, next));
   });
   const lastSharedEntry = firstUnsharedIndex > 1 ? await log.header(firstUnsharedIndex - 1) : undefined;
+  if ((lastSharedEntry ? lastSharedEntry.baseOffset + lastSharedEntry.count : 0) < firstKeptOffset)
+    throw new Error('This cluster was restored to a time whose history was retired from the database.');
   if (lastSharedEntry && (await isProjected(database, lastSharedEntry))) return lastSharedEntry;
   throw new Error('None of the rows was made from the log of this cluster.');
 }

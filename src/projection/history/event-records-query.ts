@@ -32,14 +32,15 @@ own AS (SELECT * FROM (${rowsOfSideSql('debit')} UNION ALL ${rowsOfSideSql('cred
          WHERE (SELECT is_indexed FROM parts) LIMIT ${MAX_ROWS}),
 state AS (SELECT is_indexed AND (SELECT count(*) FROM own) < ${MAX_ROWS} AS is_complete FROM parts)`;
 
+/** A transaction that was retired here can still have its event among the kept records of another partition. */
 const TRANSACTIONS_QUERY: HistoryStatement = {
   name: 'history transactions of accounts',
   sql: `${OWN_ROWS_SQL}
-SELECT is_complete::text, (SELECT json_agg(DISTINCT group_id) FROM own WHERE is_complete AND group_id IS NOT NULL)::text AS transactions
+SELECT (is_complete AND ledger.retired_before() IS NULL)::text AS is_complete, (SELECT json_agg(DISTINCT group_id) FROM own WHERE is_complete AND group_id IS NOT NULL)::text AS transactions
   FROM state WHERE $1::text IS NOT NULL`,
 };
 
-/** $5 has further transactions. A label or an expiry of any transfer of a transaction can stand for all of them. */
+/** $5 has further transactions. A label or an expiry of any transfer of a transaction can stand for all of them. The accounts of a retired transfer are unknown, so every change of its labels is listed. */
 const OFFSETS_QUERY: HistoryStatement = {
   name: 'history event records',
   sql: `${OWN_ROWS_SQL},
@@ -54,6 +55,9 @@ found AS (
   UNION ALL
   SELECT c.* FROM related t, LATERAL (SELECT log_offset FROM ledger.label_changes WHERE kind = 'transfer' AND key = t.log_offset OFFSET 0) c
   UNION ALL
+  SELECT log_offset FROM ledger.label_changes
+   WHERE kind = 'transfer' AND key < ledger.first_kept_offset() AND log_offset >= ledger.first_kept_offset()
+  UNION ALL
   SELECT h.ended_offset FROM related t, LATERAL (SELECT * FROM ledger.holds WHERE partition = $1::text::integer AND number = t.hold OFFSET 0) h
    WHERE t.kind = 'pending' AND (h.status = 'expired' OR h.late_post_offset IS NOT NULL)
   UNION ALL
@@ -63,7 +67,7 @@ found AS (
   UNION ALL
   SELECT r.* FROM names n, LATERAL (SELECT log_offset FROM ledger.refused_parties WHERE account = n.name OFFSET 0) r
   LIMIT 2 * ${MAX_ROWS})
-SELECT r.first_offset::text, r.next_offset::text,
+SELECT greatest(r.first_offset, ledger.first_kept_offset())::text AS first_offset, r.next_offset::text,
        (CASE WHEN is_complete THEN (SELECT count(*) FROM found) < 2 * ${MAX_ROWS} END)::text AS is_complete,
        (CASE WHEN is_complete THEN (SELECT json_agg(DISTINCT log_offset ORDER BY log_offset) FROM found) END)::text AS offsets
   FROM state, ledger.refused_parties_range r`,

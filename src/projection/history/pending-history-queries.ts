@@ -66,7 +66,8 @@ export class PendingHistoryQueries {
       const onResponse = (message: ResponseMessage): void => {
         clearTimeout(timer);
         this.pending.delete(request);
-        if (message.type === 'notAnswered') return reject(new HistoryRefusal(message.reason, message.message));
+        if (message.type === 'notAnswered')
+          return reject(new HistoryRefusal(message.reason, message.message, { retiredBefore: message.retiredBefore }));
         const result = JSON.parse(message.answer) as HistoryResultOf<Q>;
         resolve(message.json === undefined ? result : Object.assign(result, { json: message.json }));
       };

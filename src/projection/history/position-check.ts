@@ -10,6 +10,8 @@ import { parseSafeInteger } from './number-parsing';
 import { CHECKPOINT_QUERY, positionIn } from './query-range';
 
 export class PositionCheck implements StatementGuard {
+  /** The horizon of the retired history after the last statement. */
+  retiredBefore: number | undefined;
   private checkedSession: object | undefined;
   private requiredIndex: number;
 
@@ -31,6 +33,8 @@ export class PositionCheck implements StatementGuard {
         throw new HistoryNotReadyError('the database lacks rows that the query needs');
       this.checkedSession = session;
     }
+    const retiredBefore = results.at(-1)?.[0]?.['retired_before'];
+    if (retiredBefore) this.retiredBefore = Math.max(this.retiredBefore ?? 0, parseSafeInteger(retiredBefore));
     const answers = results.slice(-calls.length - 1, -1);
     for (const rows of answers) this.raiseRequirement(rows);
     return answers;

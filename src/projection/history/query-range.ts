@@ -5,11 +5,12 @@ import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { cutSql, timestampSql, offsetBeforeSql } from './sql-fragments';
 import { type StoredMember } from './balance-query';
+import { RETIRED_BEFORE_SQL } from '../retirement/horizon';
 
 /** It fails if a part of the history is missing. */
 export const CHECKPOINT_QUERY: HistoryStatement = {
   name: 'history reached',
-  sql: `SELECT cluster_id, raft_index::text, log_offset::text FROM ledger.checkpoint
+  sql: `SELECT cluster_id, raft_index::text, log_offset::text, ${RETIRED_BEFORE_SQL} AS retired_before FROM ledger.checkpoint
          WHERE partition = $1::text::integer AND ledger.has_all_parts()`,
 };
 

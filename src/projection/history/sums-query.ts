@@ -19,6 +19,8 @@ import { type HistoryDatabase, type HistoryStatement } from './history-database'
 import { parseSafeInteger } from './number-parsing';
 import { rangeEnds } from './range-ends';
 import { Parameters } from './sql-parameters';
+import { type Horizon, NOTHING_RETIRED } from '../retirement/horizon';
+import { hasSpansSql, hasTransfersFrom } from './retired-ranges';
 
 const MAX_LOOKED_UP_ACCOUNTS = 30_000;
 
@@ -33,6 +35,8 @@ interface Plan {
   /** The name groups to use, or undefined if every account is summed individually. */
   readonly groups: GroupSelection | undefined;
   readonly method: PastBalanceMethod;
+  /** Whether the range has an end at a retired close, where only the accounts' own totals are left. */
+  readonly isRetired: boolean;
 }
 
 /**
@@ -44,8 +48,11 @@ export async function querySums(
   partition: number,
   query: SumsQuery,
   maxLookups = MAX_LOOKED_UP_ACCOUNTS,
+  horizon: Horizon = NOTHING_RETIRED,
 ): Promise<SumsResult | undefined> {
-  let plan: Plan = { groups: await readGroups(database, partition, query), method: 'lookup' };
+  const isRetired = [query.from, query.to].some((time) => time !== undefined && !hasTransfersFrom(horizon, time));
+  const groups = isRetired ? undefined : await readGroups(database, partition, query);
+  let plan: Plan = { groups, method: 'lookup', isRetired };
   // The loop ends, because each retry disables one of two optimizations: name groups or index lookups.
   for (;;) {
     const values = new Parameters();
@@ -91,13 +98,13 @@ function sumRowOf(row: TextRow): SumRow {
 function sumsSql(
   query: SumsQuery,
   partition: number,
-  { groups, method }: Plan,
+  { groups, method, isRetired }: Plan,
   maxLookups: number,
   values: Parameters,
 ): string {
   const ends = rangeEnds(query, partition, values);
   const isPage = query.afterName !== undefined;
-  const mayBeTruncated = method === 'lookup' && !isPage;
+  const mayBeTruncated = method === 'lookup' && !isPage && !isRetired;
   const pageClauseSql = isPage ? `ORDER BY name LIMIT ${values.integer(query.limit)}` : '';
   const parts = [
     accountSumsSql(query, ends, method, values),
@@ -108,7 +115,7 @@ function sumsSql(
   ];
   return `
 WITH selected AS (${selectedAccountsSql(query, groups, ends, values)} ${mayBeTruncated ? `LIMIT ${maxLookups + 1}` : pageClauseSql})
-SELECT c.raft_index::text, c.log_offset::text, ${GROUPS_ARE_CURRENT_SQL}::text AS groups_are_current,
+SELECT c.raft_index::text, c.log_offset::text, (${GROUPS_ARE_CURRENT_SQL} AND ${hasSpansSql(ends)})::text AS groups_are_current,
        ${mayBeTruncated ? `(SELECT count(*) > ${maxLookups} FROM selected)` : 'false'}::text AS is_cut,
        s.node, s.entry::text, s.accounts::text, s.opening::text, s.debits::text, s.credits::text
        ${query.withHeld ? ', h.debits::text AS held_debits, h.credits::text AS held_credits' : ''}

@@ -431,11 +431,12 @@ async function readRangeBalances(
   if (by === 'posting' && !sortsShifted) {
     const atOffset = (offset: number): Promise<HistoricalBalance | undefined> =>
       balanceByPosting(database, group, account, { offset }, upperBound);
+    const isWhole = start < 0 || query.opensAtZero;
     const [atStart, closing] = await Promise.all([
-      start < 0 ? undefined : atOffset(start),
+      isWhole ? undefined : atOffset(start),
       atOffset(Math.max(start, until ?? upperBound)),
     ]);
-    const opening = start < 0 ? closing?.initial : atStart?.balance;
+    const opening = isWhole ? closing?.initial : atStart?.balance;
     return opening && closing && { opening, closing: closing.balance, runningBalance: undefined };
   }
   const balanceAt = by === 'posting' ? balanceByPosting : balanceByEffectiveOrder;
@@ -443,7 +444,7 @@ async function readRangeBalances(
     balanceAt(database, group, account, place, upperBound);
   const last = query.toTime === undefined ? MAX_OFFSET : -1;
   const [opening, closing, cursorBalance] = await Promise.all([
-    at({ time: fromTime, offset: -1 }),
+    at({ time: query.opensAtZero ? 0 : fromTime, offset: -1 }),
     at({ time: Math.max(fromTime, toTime), offset: last }),
     // In a newest-first list, the starting balance must exclude the last transfer of the previous page.
     after && at({ ...after.place, offset: after.place.offset - (newestFirst ? 1 : 0) }),

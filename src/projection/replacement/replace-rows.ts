@@ -10,6 +10,7 @@ import { MIGRATION_TABLES } from '../schema/own-objects';
 import { protectingReferences } from '../schema/users-references';
 import { shadowOf } from './shadow-schema';
 import { attachedParts, resetPartList } from '../rows/part-list';
+import { removeHorizon } from '../retirement/move-horizon';
 
 interface Table {
   readonly name: string;
@@ -45,6 +46,7 @@ export async function replaceRows(transaction: Transaction, schema: string): Pro
     UPDATE ${shadow}.checkpoint SET epoch = epoch + (SELECT coalesce(max(epoch), 0) FROM ${schema}.checkpoint)`);
   const tables = await tablesOf(transaction, schema);
   const live = transactionIn(transaction, schema);
+  await removeHorizon(live);
   await protectingReferences(live, async () => {
     await run(mergeSql(tables.filter(({ name }) => LINKED_TABLES.includes(name))));
     for (const table of tables.filter(({ name }) => !LINKED_TABLES.includes(name))) {

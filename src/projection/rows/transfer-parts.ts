@@ -10,8 +10,12 @@ import { PART_IDENTITY_SQL } from '../schema/replication';
 import { protectCopySql } from '../schema/row-copies';
 import { addToPartList, attachedParts } from './part-list';
 
-/** Number of offsets per table part. Smaller parts make queries slower, and larger parts make writes slower. */
+/** Number of offsets in the first parts. Smaller parts make queries slower, and larger parts make writes slower. */
 const OFFSETS_PER_PART = 2 ** 21;
+/** A new part has up to this fraction of the offsets that are not retired, so a query has to plan and lock few parts. */
+const GROWTH_FRACTION = 1 / 16;
+/** The embedded Postgres sends no heartbeat while it builds an index. */
+const MAX_OFFSETS_PER_PART = { LOGGED: 2 ** 32, UNLOGGED: 2 ** 24 };
 
 /** Partial indexes that cover few rows, and therefore cost little to maintain while a part is being loaded. */
 const SMALL_INDEXES_SQL = `
@@ -79,8 +83,6 @@ const INDEX_LOCK_SQL = `pg_advisory_xact_lock(1818517351, 1768842355)`;
 
 /** One part of `ledger.transfers`, with the offsets from `first` up to, but not including, `end`. */
 export class TransferPart {
-  readonly name: string;
-
   /**
    * @param end the planned end. A bulk-loaded part may end later, because it includes the whole batch that reaches the
    *   planned end
@@ -88,9 +90,8 @@ export class TransferPart {
   constructor(
     readonly first: number,
     readonly end: number,
-  ) {
-    this.name = partName(first);
-  }
+    readonly name = `transfers_${first}`,
+  ) {}
 
   /** Creates the table without the large indexes. The table isn't attached yet, so readers are not blocked. */
   async create(transaction: Transaction, persistence: Database['persistence']): Promise<void> {
@@ -209,17 +210,24 @@ export async function coverRange(
 }
 
 export class TransferParts {
+  /** The offsets before this one are retired. */
+  firstKeptOffset = 0;
+
   /**
    * @param endOffset the first offset for which no part exists
-   * @param size the number of offsets per part
+   * @param size the number of offsets in the first parts
+   * @param maxSize the number to which later parts can grow
    */
   constructor(
     private endOffset: number,
     readonly size: number,
+    private readonly maxSize = size,
   ) {}
 
-  static async load(queries: Queries, size = OFFSETS_PER_PART): Promise<TransferParts> {
-    return new TransferParts((await attachedParts(queries)).at(-1)?.end ?? 0, size);
+  /** @param size gives all parts this size */
+  static async load(database: Database, size?: number): Promise<TransferParts> {
+    const end = (await attachedParts(database)).at(-1)?.end ?? 0;
+    return new TransferParts(end, size ?? OFFSETS_PER_PART, size ?? MAX_OFFSETS_PER_PART[database.persistence]);
   }
 
   /** The first offset for which no part exists. */
@@ -239,9 +247,12 @@ export class TransferParts {
 
   /** Allocates the next part, for rows starting at `firstOffset`. */
   next(firstOffset: number): TransferPart {
-    const partStartOffset = Math.floor(Math.max(this.endOffset, firstOffset) / this.size) * this.size;
+    const wanted = Math.min(this.maxSize, (this.endOffset - this.firstKeptOffset) * GROWTH_FRACTION);
+    let { size } = this;
+    while (2 * size <= wanted) size *= 2;
+    const partStartOffset = Math.floor(Math.max(this.endOffset, firstOffset) / size) * size;
     const first = Math.max(this.endOffset, partStartOffset);
-    this.endOffset = partStartOffset + this.size;
+    this.endOffset = partStartOffset + size;
     return new TransferPart(first, this.endOffset);
   }
 
@@ -249,10 +260,6 @@ export class TransferParts {
   extendTo(end: number): void {
     this.endOffset = Math.max(this.endOffset, end);
   }
-}
-
-function partName(first: number): string {
-  return `transfers_${first}`;
 }
 
 function largeIndexSql(part: string, suffix: string, columns: string): string {

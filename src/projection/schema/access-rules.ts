@@ -3,8 +3,9 @@ import { type TextRow, type Transaction } from '../database';
 import { OWN_ROUTINES } from './own-objects';
 import { HAS_ROW_SECURITY_SQL, revokeSql } from './row-copies';
 
-/** The one exception has to run as its owner, and returns no rows. */
-const USERS_ROUTINES = OWN_ROUTINES.filter((name) => name !== 'has_all_parts');
+/** These have to run as their owner in some schemas, and return no rows. */
+const OWNERS_ROUTINES = ['has_all_parts', 'retired_before', 'require_history'];
+const USERS_ROUTINES = OWN_ROUTINES.filter((name) => !OWNERS_ROUTINES.includes(name));
 
 const VIEWS_SQL = `
   SELECT oid::text AS id, oid::regclass::text AS name, array_to_string(reloptions, ', ') AS options FROM pg_class

@@ -461,7 +461,7 @@ CREATE VIEW ledger.account_statement AS
            FROM ledger.transfers t) e
      JOIN ledger.accounts a ON a.handle = e.account
      JOIN ledger.accounts o ON o.handle = e.other
-  WHERE e.result = 'ok'::text AND e.kind <> 'crossing'::text AND ( SELECT ledger.has_all_parts() AS has_all_parts);
+  WHERE e.result = 'ok'::text AND e.kind <> 'crossing'::text AND ( SELECT ledger.has_all_parts() AS has_all_parts) AND (GREATEST(e."time", e.effective_time) < (( SELECT ledger.retired_before() AS retired_before))) IS NOT TRUE;
 
 CREATE VIEW ledger.events AS
  SELECT concat_ws('-'::text, 'event', t.partition, t.log_offset, (EXTRACT(epoch FROM t."time") * 1000000::numeric)::bigint) AS id,
@@ -608,7 +608,7 @@ CREATE VIEW ledger.events AS
                    FROM ledger.transfer_history l_1
                   WHERE t.result = 'ok'::text AND l_1.group_id = t.group_id AND l_1.group_index > 0 AND l_1.result = 'ok'::text) l) AS transfers
    FROM ledger.transfers t
-  WHERE t.spends_id AND (t.result <> 'ok'::text OR COALESCE(t.group_index, 0) = 0) OR t.group_size = 0 AND (t.result = ANY (ARRAY['debit_account_not_found'::text, 'credit_account_not_found'::text, 'debit_account_closed'::text, 'credit_account_closed'::text, 'insufficient_funds'::text, 'exceeds_max_balance'::text, 'condition_failed'::text, 'debit_account_frozen'::text, 'credit_account_frozen'::text, 'spending_limit_exceeded'::text]))
+  WHERE (t.spends_id AND (t.result <> 'ok'::text OR COALESCE(t.group_index, 0) = 0) OR t.group_size = 0 AND (t.result = ANY (ARRAY['debit_account_not_found'::text, 'credit_account_not_found'::text, 'debit_account_closed'::text, 'credit_account_closed'::text, 'insufficient_funds'::text, 'exceeds_max_balance'::text, 'condition_failed'::text, 'debit_account_frozen'::text, 'credit_account_frozen'::text, 'spending_limit_exceeded'::text]))) AND (t."time" < (( SELECT ledger.retired_before() AS retired_before))) IS NOT TRUE
 UNION ALL
  SELECT concat_ws('-'::text, 'event', t.partition, t.log_offset, (EXTRACT(epoch FROM t."time") * 1000000::numeric)::bigint) AS id,
         CASE
@@ -640,7 +640,7 @@ UNION ALL
    FROM ledger.transfers t
      JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold
      JOIN ledger.transfers p ON p.partition = h.partition AND p.log_offset = h.log_offset
-  WHERE t.kind = 'expiry'::text AND NOT (EXISTS ( SELECT
+  WHERE t.kind = 'expiry'::text AND (t."time" < (( SELECT ledger.retired_before() AS retired_before))) IS NOT TRUE AND NOT (EXISTS ( SELECT
            FROM ( SELECT p.partition,
                     p.hold,
                     p.id,
@@ -815,7 +815,7 @@ CREATE VIEW ledger.transfer_history AS
      LEFT JOIN ledger.accounts d ON d.handle = t.debit_account
      LEFT JOIN ledger.accounts c ON c.handle = t.credit_account
      LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold
-  WHERE t.kind <> 'crossing'::text AND NOT starts_with(t.kind, 'arrival_'::text) AND ( SELECT ledger.has_all_parts() AS has_all_parts);
+  WHERE t.kind <> 'crossing'::text AND NOT starts_with(t.kind, 'arrival_'::text) AND ( SELECT ledger.has_all_parts() AS has_all_parts) AND ((GREATEST(t."time", t.effective_time) < (( SELECT ledger.retired_before() AS retired_before))) IS NOT TRUE OR h.status = 'pending'::text);
 
 CREATE OR REPLACE FUNCTION ledger.balance_at(account_name text, moment timestamp with time zone)
  RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
@@ -853,6 +853,10 @@ BEGIN
    WHERE a.handle = of_account AND a.opened_offset <= at_offset;
   IF NOT FOUND THEN
     RETURN;
+  END IF;
+  IF at_offset < ledger.first_kept_offset() - 1 THEN
+    PERFORM ledger.refuse_retired() WHERE NOT EXISTS (
+      SELECT FROM ledger.retired_closes() c WHERE at_offset BETWEEN c.first_offset - 1 AND c.last_offset);
   END IF;
   PERFORM ledger.require_part(p.name) FROM ledger.transfer_parts() p
     WHERE p.first_offset > as_of_offset AND p.end_offset > first_unread AND p.first_offset <= at_offset;
@@ -997,6 +1001,12 @@ BEGIN
 END
 $function$;
 
+CREATE OR REPLACE FUNCTION ledger.first_kept_offset()
+ RETURNS bigint
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$ SELECT 0::bigint $function$;
+
 CREATE OR REPLACE FUNCTION ledger.has_all_parts()
  RETURNS boolean
  LANGUAGE plpgsql
@@ -1016,6 +1026,32 @@ CREATE OR REPLACE FUNCTION ledger.offset_at(moment timestamp with time zone, of_
 AS $function$
   SELECT coalesce((SELECT last_offset FROM ledger.batches
                     WHERE partition = of_partition AND time <= moment ORDER BY time DESC LIMIT 1), -1)
+   WHERE ledger.require_history(moment)
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.refuse_retired()
+ RETURNS boolean
+ LANGUAGE plpgsql
+ STABLE PARALLEL SAFE
+AS $function$
+BEGIN
+  RAISE EXCEPTION 'The history before % was retired from this database. Ask about a later time. Older history is in the log or its archive, from which a node without --history-retention fills an empty database. See "Retire closed periods" in docs/projection.md.',
+    to_char(ledger.retired_before() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"') USING ERRCODE = 'LN002';
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.require_history(moment timestamp with time zone)
+ RETURNS boolean
+ LANGUAGE plpgsql
+ STABLE PARALLEL SAFE
+AS $function$
+BEGIN
+  IF moment < ledger.retired_before() AND moment > timestamptz 'epoch' THEN
+    PERFORM ledger.refuse_retired() WHERE NOT EXISTS (
+      SELECT FROM ledger.retired_closes() c WHERE moment BETWEEN c.before - interval '2 microseconds' AND c.before);
+  END IF;
+  RETURN true;
+END
 $function$;
 
 CREATE OR REPLACE FUNCTION ledger.require_part(name text)
@@ -1028,7 +1064,27 @@ BEGIN
     RAISE EXCEPTION 'The part ledger.% of the history was detached or dropped. Attach it again, or run "ledger-node rebuild-projection". See "A missing part" in docs/projection.md.', name
       USING ERRCODE = 'LN001';
   END IF;
+  IF starts_with(name, 'transfers_kept_') THEN
+    IF NOT EXISTS (SELECT FROM pg_class WHERE oid = to_regclass('ledger.' || quote_ident(name))) THEN
+      RAISE EXCEPTION 'History was retired after this transaction began. Repeat the transaction.'
+        USING ERRCODE = 'serialization_failure';
+    END IF;
+  END IF;
 END
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.retired_before()
+ RETURNS timestamp with time zone
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$ SELECT NULL::timestamptz $function$;
+
+CREATE OR REPLACE FUNCTION ledger.retired_closes()
+ RETURNS TABLE(before timestamp with time zone, first_offset bigint, last_offset bigint)
+ LANGUAGE sql
+ STABLE PARALLEL SAFE ROWS 10
+AS $function$
+  SELECT * FROM unnest('{}'::timestamptz[], '{}'::bigint[], '{}'::bigint[])
 $function$;
 
 CREATE OR REPLACE FUNCTION ledger.shifted_across(moment timestamp with time zone)
@@ -1050,6 +1106,12 @@ BEGIN
   END LOOP;
 END
 $function$;
+
+CREATE OR REPLACE FUNCTION ledger.swept_before()
+ RETURNS timestamp with time zone
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$ SELECT NULL::timestamptz $function$;
 
 CREATE OR REPLACE FUNCTION ledger.time_in_zone(local_time text, time_zone text)
  RETURNS timestamp with time zone

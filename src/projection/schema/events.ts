@@ -21,6 +21,9 @@ const EXPIRED_TOGETHER_SQL = `
   JOIN ledger.holds g ON g.partition = m.partition AND g.number = m.hold AND g.expires_at = h.expires_at
   JOIN ledger.transfer_history x ON x.partition = g.partition AND x.log_offset = g.ended_offset AND x.kind = 'expiry'`;
 
+/** Of the retired history, only single rows remain, which are no whole events. */
+const IS_KEPT_SQL = '(t.time < (SELECT ledger.retired_before())) IS NOT TRUE';
+
 function idSql(partition: string, offset: string, time: string): string {
   return `concat_ws('-', 'event', ${partition}, ${offset}, (extract(epoch FROM ${time}) * 1000000)::bigint)`;
 }
@@ -46,8 +49,8 @@ SELECT ${idSql('t.partition', 't.log_offset', 't.time')} AS id,
        t.time, t.partition, t.log_offset, coalesce(t.group_id, t.id) AS request_id, NULL::text COLLATE "C" AS account, t.result, t.labels,
        (SELECT ${legsJsonSql('l', 'l')} FROM (${REQUEST_LEGS_SQL}) l) AS transfers
   FROM ledger.transfers t
- WHERE t.spends_id AND (t.result <> 'ok' OR coalesce(t.group_index, 0) = 0)
-    OR t.group_size = 0 AND t.result IN (${FINAL_REFUSALS.join(', ')})
+ WHERE (t.spends_id AND (t.result <> 'ok' OR coalesce(t.group_index, 0) = 0)
+        OR t.group_size = 0 AND t.result IN (${FINAL_REFUSALS.join(', ')})) AND ${IS_KEPT_SQL}
 UNION ALL
 SELECT ${idSql('t.partition', 't.log_offset', 't.time')},
        CASE WHEN p.group_id IS NULL THEN 'transfer.expired' ELSE 'transaction.expired' END,
@@ -56,7 +59,7 @@ SELECT ${idSql('t.partition', 't.log_offset', 't.time')},
   FROM ledger.transfers t
   JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold
   JOIN ledger.transfers p ON p.partition = h.partition AND p.log_offset = h.log_offset
- WHERE t.kind = 'expiry' AND NOT EXISTS (SELECT ${EXPIRED_TOGETHER_SQL} WHERE m.group_index < p.group_index)
+ WHERE t.kind = 'expiry' AND ${IS_KEPT_SQL} AND NOT EXISTS (SELECT ${EXPIRED_TOGETHER_SQL} WHERE m.group_index < p.group_index)
 UNION ALL
 SELECT ${idSql(accountPartition, 'a.opened_offset', 'a.opened_at')} || '-' || a.handle % ${2 ** 32}, 'account.opened',
        a.opened_at, ${accountPartition}, a.opened_offset, NULL, a.name, 'ok', a.labels, NULL

@@ -29,6 +29,7 @@ import { NAME_GROUPS_MIGRATION } from './migrations/name-groups';
 import { OFFSETS_AS_TEXT_MIGRATION } from './migrations/offsets-as-text';
 import { PART_LIST_MIGRATION } from './migrations/part-list';
 import { REFUSED_PARTIES_MIGRATION } from './migrations/refused-parties';
+import { RETIRED_HISTORY_MIGRATION } from './migrations/retired-history';
 import { SHIFTED_RECORDS_MIGRATION } from './migrations/shifted-records';
 import { STATEMENTS_MIGRATION } from './migrations/statements';
 import { WAITING_READERS_MIGRATION } from './migrations/waiting-readers';
@@ -220,6 +221,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'the terms of grants', sql: GRANTS_MIGRATION },
     { name: 'no ambiguous time zones', sql: AMBIGUOUS_ZONES_MIGRATION },
     { name: 'a list of the parts', sql: PART_LIST_MIGRATION },
+    { name: 'retired history', sql: RETIRED_HISTORY_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: withUnloggedTables(sql) }));

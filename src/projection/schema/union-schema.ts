@@ -114,6 +114,7 @@ async function replaceUnion(transaction: Transaction, schemas: readonly string[]
   for (const [name, handles] of Object.entries(UNION_RELATIONS))
     await run(await unionViewSql(transaction, schemas, name, handles));
   await run(SAGAS_VIEW_SQL);
+  await run(horizonFunctionsSql(schemas));
   await run(eventsViewSql('a.partition').replace('CREATE VIEW', 'CREATE OR REPLACE VIEW'));
   await run(await copiedFunctionsSql(transaction));
   await run(unionFunctionsSql(schemas));
@@ -221,6 +222,19 @@ SELECT p.id,
  WHERE p.side = 'payer' AND p.status <> 'postponed';
 COMMENT ON VIEW ledger.sagas IS 'Cross-partition transfers, with the progress of both sides.';
 `;
+
+/** A reader of the views need not have access to the partitions' schemas, so these functions run as their owner. */
+function horizonFunctionsSql(schemas: readonly string[]): string {
+  const options = 'LANGUAGE plpgsql STABLE PARALLEL SAFE SECURITY DEFINER SET search_path = pg_catalog, pg_temp';
+  return `
+CREATE OR REPLACE FUNCTION ledger.retired_before() RETURNS timestamptz ${options} AS $function$
+BEGIN RETURN greatest(${schemas.map((schema) => `${schema}.retired_before()`).join(', ')}); END
+$function$;
+CREATE OR REPLACE FUNCTION ledger.require_history(moment timestamptz) RETURNS boolean ${options} AS $function$
+BEGIN RETURN ${schemas.map((schema) => `${schema}.require_history(moment)`).join(' AND ')}; END
+$function$;
+GRANT EXECUTE ON FUNCTION ledger.retired_before(), ledger.require_history(timestamptz) TO PUBLIC;`;
+}
 
 async function copiedFunctionsSql(transaction: Transaction): Promise<string> {
   const { rows } = await transaction.query(

@@ -17,7 +17,10 @@ const CHANGES_SQL = `
 export class ReferencedRowsError extends Error {
   override readonly name = 'ReferencedRowsError';
 
-  constructor(details: string, options?: ErrorOptions) {
+  constructor(
+    readonly details: string,
+    options?: ErrorOptions,
+  ) {
     super(
       `Your own rows refer to rows that the log does not have: ${details} Nothing was changed. ` +
         'Delete or change those rows of yours, or drop the foreign key.',

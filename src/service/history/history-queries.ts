@@ -25,6 +25,7 @@ import { checkedId, readableAccount } from '../ledger/readable';
 import { type AccountState, type ReadPosition } from '../ledger/reads';
 import { type Label } from '../../proto/generated/ledger-v1';
 import { labelFilterOf } from '../ledger/label-items';
+import { refuseRetiredPage } from './retired-pages';
 
 export const TRANSFER_KINDS = ['plain', 'pending', 'post', 'void', 'reversal', 'adjust', 'expiry'] as const;
 /** Filter value that matches every result. */
@@ -106,6 +107,7 @@ export function checkTransferQuery(
   limits: Limits,
 ): CheckedTransferQuery | CheckedTreeQuery {
   const limit = checkedPageSize(request.pageSize, limits);
+  refuseRetiredPage(request.pageToken);
   // V8 creates new hidden classes each time that a literal begins with a spread and adds fields.
   const filters = Object.assign({}, filtersOf(request, limits), rangeOf(request), {
     by: request.by,

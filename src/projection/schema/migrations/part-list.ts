@@ -51,7 +51,9 @@ function remoteNameSql(side: 'debit' | 'credit'): string {
 /** As a subquery, the function runs once for the whole statement. */
 const HAS_ALL_PARTS_SQL = '(SELECT ledger.has_all_parts())';
 
-const VIEWS_SQL = `
+/** Returns the views `transfer_history` and `account_statement`, with a further condition for the rows of each. */
+export function historyViewsSql(inHistory: string, inStatement: string): string {
+  return `
 CREATE OR REPLACE VIEW ledger.transfer_history AS
 SELECT t.partition, t.log_offset, t.time, t.id, t.kind,
        ${accountNameSql('debit', 'd')} AS debit_account,
@@ -65,7 +67,7 @@ SELECT t.partition, t.log_offset, t.time, t.id, t.kind,
   LEFT JOIN ledger.accounts d ON d.handle = t.debit_account
   LEFT JOIN ledger.accounts c ON c.handle = t.credit_account
   LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold
- WHERE t.kind <> 'crossing' AND NOT starts_with(t.kind, 'arrival_') AND ${HAS_ALL_PARTS_SQL};
+ WHERE t.kind <> 'crossing' AND NOT starts_with(t.kind, 'arrival_') AND ${HAS_ALL_PARTS_SQL} AND ${inHistory};
 
 CREATE OR REPLACE VIEW ledger.account_statement AS
 SELECT a.name AS account, a.ledger, e.partition, e.log_offset, e.time, coalesce(e.effective_time, e.time) AS effective_time,
@@ -87,8 +89,9 @@ SELECT a.name AS account, a.ledger, e.partition, e.log_offset, e.time, coalesce(
           FROM ledger.transfers t) e
   JOIN ledger.accounts a ON a.handle = e.account
   JOIN ledger.accounts o ON o.handle = e.other
- WHERE e.result = 'ok' AND e.kind <> 'crossing' AND ${HAS_ALL_PARTS_SQL};
+ WHERE e.result = 'ok' AND e.kind <> 'crossing' AND ${HAS_ALL_PARTS_SQL} AND ${inStatement};
 `;
+}
 
 /** Returns `ledger.balance_at_offset`, which runs `checks` if the account was open. */
 export function balanceAtOffsetSql(checks: string): string {
@@ -128,18 +131,23 @@ $function$;`;
 export const LATER_PARTS_CHECK_SQL = `PERFORM ledger.require_part(p.name) FROM ledger.transfer_parts() p
     WHERE p.first_offset > as_of_offset AND p.end_offset > first_unread AND p.first_offset <= at_offset;`;
 
-export const PART_LIST_MIGRATION = `
-${partListSql([])};
-COMMENT ON FUNCTION ledger.transfer_parts() IS 'The parts that ledger.transfers must have. The node maintains this list.';
-
-CREATE FUNCTION ledger.require_part(name text) RETURNS void LANGUAGE plpgsql STABLE PARALLEL SAFE AS $function$
+/** Returns `ledger.require_part`, which runs `checks` if the part is attached. */
+export function requirePartSql(checks: string): string {
+  return `CREATE OR REPLACE FUNCTION ledger.require_part(name text) RETURNS void LANGUAGE plpgsql STABLE PARALLEL SAFE AS $function$
 BEGIN
   IF NOT ${isAttachedSql(`to_regclass('ledger.' || quote_ident(name))`)} THEN
     RAISE EXCEPTION 'The part ledger.% of the history was detached or dropped. ${MISSING_PART_ADVICE}', name
       USING ERRCODE = '${MISSING_PART_CODE}';
-  END IF;
+  END IF;${checks}
 END
-$function$;
+$function$;`;
+}
+
+export const PART_LIST_MIGRATION = `
+${partListSql([])};
+COMMENT ON FUNCTION ledger.transfer_parts() IS 'The parts that ledger.transfers must have. The node maintains this list.';
+
+${requirePartSql('')}
 
 -- A reader of the views over all partitions need not have access to this schema, so this runs as its owner.
 CREATE FUNCTION ledger.has_all_parts() RETURNS boolean
@@ -166,4 +174,4 @@ BEGIN
   END LOOP;
 END
 $function$;
-${VIEWS_SQL}`;
+${historyViewsSql('true', 'true')}`;
