@@ -87,6 +87,21 @@ test('the three reports agree on the earnings, and add up', async () => {
   expect(trial.rows.filter(({ name }) => name === 'retained earnings')).toMatchObject([{ closing: '6.10' }]);
 });
 
+test('an expanded row adds up with its own rounding, and only rows of the report are expanded', async () => {
+  const query = 'base=EUR&rates=JPY:0.0061,KWD:2.985&ledgers=JPY,KWD&depth=1&prefix=sales&expand=sales&expand=bank';
+  const closings = { 'sales:jpy': '6.41', 'sales:kwd': '2.99', rounding: '-0.01' };
+  expect(await http(query)).toMatchObject({
+    rows: [{ name: 'sales', closing: '9.39' }],
+    branches: [
+      { name: 'sales', rows: Object.entries(closings).map(([name, closing]) => ({ name, closing, type: 'income' })) },
+      { name: 'bank', rows: [] },
+    ],
+  });
+  const tooMany = `depth=1${'&expand=a'.repeat(51)}`;
+  for (const wrong of ['expand=sales', 'depth=2&expand=sales', tooMany])
+    expect(await http(`ledger=EUR&${wrong}`)).toMatchObject({ status: 400, code: 'filter_invalid' });
+});
+
 test('only a ledger with postings before the end needs a rate', async () => {
   await expect(client.accounting.trialBalance('EUR', { rates: { JPY: '0.0061' } })).rejects.toMatchObject({
     reason: 'RATE_MISSING',
@@ -177,6 +192,23 @@ test('an exchange that is made during a report is in both of its ledgers or in n
   } finally {
     isDone = true;
     await Promise.all(desks);
+  }
+});
+
+test('the branches of a report add up while money moves', async () => {
+  await client.createLedgers([{ code: 'BUSY', scale: 0, autoOpen: true, defaultMinBalance: null }]);
+  const pay = (creditAccount: string) =>
+    client.transfer({ ledger: 'BUSY', debitAccount: 'busy-bank', creditAccount, amount: '1' });
+  const names = ['busy', 'busy:a', 'busy:a:b'];
+  for (const name of names) await pay(name);
+  for (let round = 0; round < 5; round++) {
+    const reading = http('ledger=BUSY&depth=1&expand=busy:a&expand=busy');
+    for (const name of names) await pay(name);
+    // A part that was read at another moment would leave a difference, which becomes a row `rounding`.
+    const rowsOf = (...parts: string[]) => parts.map((name) => ({ name }));
+    expect(await reading).toMatchObject({
+      branches: [{ rows: rowsOf('busy', 'busy:a') }, { rows: rowsOf('busy:a', 'busy:a:b') }],
+    });
   }
 });
 

@@ -15,8 +15,15 @@ import { checkedRates, checkLedgerCount, type Conversion, conversionError } from
 import { addConverted, NO_EXACT_SUMS, roundSums } from './converted-sums';
 import { existingLedger } from './ledger-lookup';
 import { authorizeNames } from './readable-names';
-import { buildReport, checkRowCount, type Report } from './report-rows';
-import { catchUpWithClose, chartOfRange, checkedQuery, readReportSums, type ReportRequest } from './reports';
+import { checkRowCount, type Report } from './report-rows';
+import {
+  catchUpWithClose,
+  chartOfRange,
+  checkedQuery,
+  readReportSums,
+  type ReportRequest,
+  reportWithBranches,
+} from './reports';
 import { typeSums } from './type-sums';
 
 interface CoveredLedger {
@@ -66,15 +73,18 @@ export async function readConvertedReport(
       'or choose the ledgers of the report with "ledgers".';
     throw invalid('rates', 'RATE_MISSING', message);
   }
-  let exact = NO_EXACT_SUMS;
-  for (const each of rated) {
-    // A closed period cannot change, and needs all that `catchUpWithClose` has waited for.
-    const visibleOffsets = each.closed ? undefined : value.lastOffsets;
-    exact = addConverted(exact, await readReportSums(ledger, { ...each, visibleOffsets }, query, steps), each.rate);
-    checkRowCount(exact.sums.filter(({ accounts }) => accounts > 0));
-  }
+  const converted = await reportWithBranches(query, async (part) => {
+    let exact = NO_EXACT_SUMS;
+    for (const each of rated) {
+      // A closed period cannot change, and needs all that `catchUpWithClose` has waited for.
+      const visibleOffsets = each.closed ? undefined : value.lastOffsets;
+      exact = addConverted(exact, await readReportSums(ledger, { ...each, visibleOffsets }, part, steps), each.rate);
+      checkRowCount(exact.sums.filter(({ accounts }) => accounts > 0));
+    }
+    return roundSums(query.kind, exact, value.scale);
+  });
   const report = {
-    ...buildReport(query, roundSums(query.kind, exact, value.scale)),
+    ...converted,
     closed: rated.length > 0 && rated.every(({ closed }) => closed),
     conversion: { base, rates: rated.map(({ code, rate }) => ({ ledger: code, rate })) },
   };

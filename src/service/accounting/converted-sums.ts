@@ -1,12 +1,19 @@
 /** Converts the sums of several ledgers to one currency without losing a digit, and rounds the result once. */
 import { MAX_DIGITS, MAX_SCALE, powerOfTen } from '../../ledger/commands/amounts';
 import { addSums, closingOf, NO_SUMS, type Sums } from './partition-sums';
-import { earningsOf, mergeRows, type ReportKind, type ReportSums, sortRows, type TypedSums } from './report-rows';
+import {
+  earningsOf,
+  mergeRows,
+  type ReportKind,
+  type ReportSums,
+  ROUNDING_ROW,
+  sortRows,
+  type TypedSums,
+} from './report-rows';
 import { isIncomeOrExpense } from './retained-earnings';
 
 /** Enough decimal places for the product of any amount and any rate. */
 const EXACT_SCALE = MAX_SCALE + MAX_DIGITS;
-const ROUNDING_ROW = 'rounding';
 
 /** The sums of a report in the base currency, at `EXACT_SCALE`. */
 export interface ExactSums {

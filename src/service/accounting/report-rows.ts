@@ -13,6 +13,7 @@ export type ReportKind = (typeof REPORT_KINDS)[number];
 /** Maximum number of rows in a report. Even with the longest names, this many rows fit into a gRPC message of 4 MiB. */
 export const MAX_REPORT_ROWS = 10_000;
 const MAX_UNCOVERED_NAMES = 100;
+export const ROUNDING_ROW = 'rounding';
 
 export interface ReportRow {
   readonly name: string;
@@ -23,6 +24,13 @@ export interface ReportRow {
   readonly credits: string;
   readonly closing: string;
   readonly amount: string;
+}
+
+/** The parts of a row: the account with its name, the groups of the next level, and what their rounding leaves over. */
+export interface ReportBranch {
+  readonly name: string;
+  readonly rows: ReportRow[];
+  readonly too_large?: true;
 }
 
 export interface Report {
@@ -37,6 +45,7 @@ export interface Report {
   readonly earnings?: { readonly year_start: number; readonly retained: string; readonly current_year: string };
   /** In a report in a base currency, the rate of each ledger that it covers, ordered by code. */
   readonly conversion?: { readonly base: string; readonly rates: RateText[] };
+  readonly branches?: ReportBranch[];
 }
 
 export interface TypedSums extends Sums {

@@ -5,6 +5,7 @@ import { type Chart } from '../../ledger/accounting/chart';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type TimeBasis } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
+import { lastOffsetsOf } from '../../partitions/reads/committed-view';
 import { definedFields } from '../../platform/values';
 import { type CallContext } from '../call-context';
 import { type Budget, remainingTimeoutMs, remainingWorkMs, withoutDeadline, withTimeout } from '../deadline';
@@ -22,6 +23,7 @@ import {
   partitionSums,
 } from './partition-sums';
 import { authorizeNames } from './readable-names';
+import { type BranchSelection, checkedBranchNames, readBranches } from './report-branches';
 import {
   buildReport,
   checkRowCount,
@@ -59,11 +61,16 @@ export interface ReportRequest {
    */
   readonly fiscalYearStart?: string;
   readonly timeZone?: string;
+  /** The rows that are also divided into their parts. */
+  readonly expand?: readonly string[];
 }
 
 /** A validated request, with the defaults of its range filled in. */
 interface ReportQuery extends Pick<ReportRequest, 'kind' | 'from' | 'to' | 'by' | 'depth' | 'prefix'> {
   readonly yearStart?: number;
+  readonly expand: readonly string[];
+  /** Selects only the account with this name. */
+  readonly name?: string;
 }
 
 interface ReportedLedger extends Pick<LedgerSumsQuery, 'visibleOffsets'> {
@@ -85,11 +92,29 @@ export async function readReport(
   const { value, position } = await readAt(ledger, consistency, budget, (reader) => ({
     scale: existingLedger(reader, code).scale,
     books: reader.books(code),
+    lastOffsets: lastOffsetsOf(reader),
   }));
   const { chart, closed } = chartOfRange(value.books, request.to);
   if (closed) await catchUpWithClose(ledger, consistency, budget);
-  const sums = await readReportSums(ledger, { code, scale: value.scale, chart }, query, context);
-  return { value: { ...buildReport(query, sums), closed }, position };
+  const visibleOffsets = closed || query.expand.length === 0 ? undefined : value.lastOffsets;
+  const reported = { code, scale: value.scale, chart, visibleOffsets };
+  const report = await reportWithBranches(query, (part) => readReportSums(ledger, reported, part, context));
+  return { value: { ...report, closed }, position };
+}
+
+/** @param read must see the same transfers in every call if the query expands rows */
+export async function reportWithBranches(
+  query: ReportQuery,
+  read: (query: ReportQuery) => Promise<ReportSums>,
+): Promise<Omit<Report, 'closed'>> {
+  const sums = await read(query);
+  const report = buildReport(query, sums);
+  if (query.expand.length === 0) return report;
+  // The fiscal year changes no row of a balance sheet, and would cost a further query.
+  const { yearStart: _, ...withoutYear } = query;
+  const readPart = (selection: BranchSelection): Promise<ReportSums> =>
+    read({ ...(query.kind === 'balance-sheet' ? withoutYear : query), ...selection });
+  return { ...report, branches: await readBranches(query.kind, query.expand, sums, readPart) };
 }
 
 /** This node may have heard of a close only after it asked for the position of a partition that it does not hold. */
@@ -101,7 +126,7 @@ export async function catchUpWithClose(ledger: Ledger, consistency: Consistency,
 export async function readReportSums(
   ledger: Ledger,
   { code, scale, chart, visibleOffsets }: ReportedLedger,
-  { kind, from, to, yearStart, by, depth, prefix }: ReportQuery,
+  { kind, from, to, yearStart, by, depth, prefix, name }: ReportQuery,
   { budget, quotaOwner }: Pick<CallContext, 'budget' | 'quotaOwner'>,
 ): Promise<ReportSums> {
   const query = {
@@ -113,6 +138,7 @@ export async function readReportSums(
     visibleOffsets,
     limit: MAX_REPORT_ROWS + 1,
     ...(depth > 0 && { depth }),
+    ...definedFields({ name }),
   };
   const sumsIn = async (range: { from?: number; to?: number }, within: Budget): Promise<TypedSums[]> => {
     const read = partitionSums(ledger, { ...query, ...range, caller: quotaOwner }, scale, remainingWorkMs(within));
@@ -136,7 +162,8 @@ export async function readReportSums(
 
 export function checkedQuery(request: ReportRequest): ReportQuery {
   const { kind, by, depth } = request;
-  return { kind, by, depth, prefix: checkedPrefix(request), ...timesOf(request) };
+  const expand = checkedBranchNames(request.expand ?? [], depth);
+  return { kind, by, depth, expand, prefix: checkedPrefix(request), ...timesOf(request) };
 }
 
 /** Returns a report's range and, if the report has a fiscal year, the start of that year. */

@@ -77,6 +77,18 @@ export const ReportSchema = namedSchema(
       .object({ base: Text, rates: z.array(z.object({ ledger: Text, rate: Decimal })) })
       .optional()
       .describe('In a report in a base currency, the rate of each ledger that it covers.'),
+    branches: z
+      .array(
+        z.object({
+          name: Text,
+          rows: z
+            .array(ReportRowSchema)
+            .describe('The account with this name, the groups of the next level, and any `rounding` of 0 accounts.'),
+          too_large: z.boolean().optional().describe('Present instead of the rows if they are more than 10,000.'),
+        }),
+      )
+      .optional()
+      .describe('With `expand`: the parts of each named row. They reflect the same state as `rows`, and add up.'),
     ...POSITION_FIELDS,
   }),
 );
@@ -91,6 +103,9 @@ const END_TIME_PARAMETERS = {
   by: z.enum(['posting', 'effective']).default('effective').describe('Which time of a transfer counts.'),
   depth: z.int().min(0).max(64).optional().describe('Groups accounts by this many segments of their names.'),
   prefix: optionalText('Only accounts whose names begin with this text.'),
+  expand: optionalList(
+    'With `depth`: up to 50 rows, of the report or of a branch, whose parts are added as `branches`.',
+  ),
   ...CONSISTENCY_PARAMETERS,
 };
 
@@ -136,6 +151,7 @@ function reportRoute(kind: ReportKind, id: string, summary: string): Route {
         fiscalYearStart: query.get('fiscal_year_start') ?? '',
         depth: wholeNumber(query, 'depth'),
         prefix: query.get('prefix') ?? '',
+        expand: query.getAll('expand'),
       };
       const conversion = parseConversion(query);
       const { value, position } = await (conversion
