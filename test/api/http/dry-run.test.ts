@@ -147,6 +147,13 @@ test('reports a hold as a hold', async () => {
   });
 });
 
+test('reports what a void would release', async () => {
+  await post('/transactions', { id: 'g', transfers: [{ ...step('h', 'Alice', 'Shop', '4'), kind: 'pending' }] });
+  const released = (amount: string) => ({ body: { transfers: [{ amount_moved: '0.00', amount_released: amount }] } });
+  expect(await dryRun({ id: 'v', transfers: [{ kind: 'void', pending_id: 'h' }] })).toMatchObject(released('4.00'));
+  expect(await post('/transactions/g/void', { id: 'v', amount: '1', dry_run: true })).toMatchObject(released('1.00'));
+});
+
 test('false and null run the real request; other values and invalid bodies are refused', async () => {
   expect(await post('/transactions', { ...SALE, dry_run: 'true' })).toMatchObject({ status: 400 });
   const [first] = SALE.transfers;

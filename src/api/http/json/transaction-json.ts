@@ -1,5 +1,6 @@
 /** The responses to a transaction, a send, or a post, void or reversal of a whole transaction. */
 import { z } from 'zod';
+import { formatMinor } from '../../../ledger/commands/amounts';
 import { formatId } from '../../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../../ledger/records/outcome-row';
 import { type Ledger } from '../../../partitions/ledger';
@@ -17,7 +18,7 @@ import { readAt } from '../../../service/ledger/reads';
 import { truncateEcho } from '../../../service/text/echoed-text';
 import { NamedBalanceSchema, namedBalanceJson, RETURNED_BALANCES_VIEW } from './account-json';
 import { errorReply, ok, replayHeaders, type Reply } from '../reply';
-import { ErrorBodySchema, type Json, namedSchema, POSITION_FIELDS, Text, view } from '../schemas';
+import { Decimal, ErrorBodySchema, type Json, namedSchema, POSITION_FIELDS, Text, view } from '../schemas';
 import { COMPLETED_TRANSFER_VIEW, TRANSFER_RESULT_VIEW } from './transfer-json';
 
 export const TransactionSchema = namedSchema(
@@ -52,7 +53,12 @@ export const TransactionDryRunSchema = namedSchema(
     message: Text,
     replayed: z.boolean().describe('The transaction was already processed, so nothing would change.'),
     transfers: z.array(
-      z.object({ ...TRANSFER_RESULT_VIEW.shape, from: ComputedAccountSchema, to: ComputedAccountSchema }),
+      z.object({
+        ...TRANSFER_RESULT_VIEW.shape,
+        amount_released: Decimal.optional().describe('For a void: what its payer can spend again.'),
+        from: ComputedAccountSchema,
+        to: ComputedAccountSchema,
+      }),
     ),
     balances: z.array(NamedBalanceSchema).describe('The resulting balance of every named account that would exist.'),
     ...POSITION_FIELDS,
@@ -95,7 +101,7 @@ export function decidedReply(
     result,
     legs.map((leg) => {
       const [from, to] = partiesOf(leg);
-      return { ...TRANSFER_RESULT_VIEW.json(leg), from, to };
+      return { ...dryRunLegJson(leg), from, to };
     }),
   );
 }
@@ -131,6 +137,16 @@ export async function committedReply(
     201,
     headers,
   );
+}
+
+export function dryRunLegJson(leg: {
+  readonly id: string;
+  readonly outcome: OutcomeRow | ItemError;
+}): Json<typeof TransactionDryRunSchema>['transfers'][number] {
+  const { outcome } = leg;
+  const json = TRANSFER_RESULT_VIEW.json(leg);
+  if (outcome instanceof ItemError || outcome.effect !== 'released') return json;
+  return { ...json, amount_released: formatMinor(outcome.amount, outcome.scale) };
 }
 
 export function dryRunReply(

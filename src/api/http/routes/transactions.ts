@@ -37,19 +37,14 @@ import { Integer, Microseconds, namedSchema, POSITION_FIELDS, Text, type Json } 
 import { SPLIT_FIELDS, splitFieldsOf, SendBody, sendFieldsOf } from '../json/send-json';
 import {
   committedReply,
+  dryRunLegJson,
   dryRunReply,
   decidedReply,
   TOTALS_VIEW,
   TRANSACTION_RESPONSES,
   type TransactionReply,
 } from '../json/transaction-json';
-import {
-  TransactionMemberBody,
-  parseTransfers,
-  STORED_TRANSFER_VIEW,
-  TRANSFER_RESULT_VIEW,
-  PARTS_PAGE_SIZE,
-} from '../json/transfer-json';
+import { TransactionMemberBody, parseTransfers, STORED_TRANSFER_VIEW, PARTS_PAGE_SIZE } from '../json/transfer-json';
 import { normaliseId } from '../../../ledger/commands/identifiers';
 import { fieldError } from '../../../service/transactions/split-request';
 import { requestedPage } from '../../../service/ledger/part-pages';
@@ -364,7 +359,7 @@ async function dryRunTransaction(
 ): Promise<TransactionReply> {
   const answer = await dryRun(node.ledger, limits, { accounts: [], transfers }, { level: 'LINEARIZABLE' }, context);
   const results = answer.transfers.map((outcome, i) =>
-    TRANSFER_RESULT_VIEW.json({ id: storedIdOf(outcome) ?? transfers[i]?.id ?? '', outcome }),
+    dryRunLegJson({ id: storedIdOf(outcome) ?? transfers[i]?.id ?? '', outcome }),
   );
   return dryRunReply(
     { ...resultOf(answer.groups, answer.transfers), balances: answer.balances, position: answer.position },
