@@ -1,10 +1,12 @@
 /** The console on three nodes, of which only the first has a projection. The tests build on each other. */
+import { untilLoaded } from './browser';
 import { amountsIn, declineOrder } from './amounts-tests';
 import { activate } from './keyboard';
 import { checkDialog } from './keyboard-tests';
 import {
   button,
   checkPage,
+  client,
   cluster,
   describeConsole,
   heading,
@@ -105,6 +107,20 @@ function otherNodes(): void {
     await page.goto(`${urlOf(1)}#/transactions/declined`);
     await heading(/Refused/);
     expect(await amountsIn('h1')).not.toContain('5.99 EUR');
+  });
+
+  test('without a projection, an account shows its current balance, and each page says why it has no history', async () => {
+    const payer = 'bank:eur';
+    await client.openAccounts([{ name: 'sellers:plain:payable', ledger: 'EUR' }]);
+    for (const route of ['', 'transactions', 'books', 'accounts/sellers:plain:payable']) {
+      await page.goto(`${urlOf(1)}#/${route}`);
+      await untilLoaded(page);
+      expect(new Set(await page.locator('.failure strong').allTextContents())).toEqual(
+        new Set(['This node keeps no history']),
+      );
+    }
+    await client.transfer({ debitAccount: payer, creditAccount: 'sellers:plain:payable', amount: '7' });
+    await page.getByText('Balance7.00 EUR').waitFor();
   });
 }
 

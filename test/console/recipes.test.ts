@@ -120,7 +120,11 @@ function delayedSales(): void {
 
   test('a sale whose delays have expired is refunded as usual, and cannot be captured late', async () => {
     await sell('old', SALE);
+    await sell('less', SALE);
+    await api('transactions/less/reverse', { id: 'less-refund', amount: '40' });
     await api('dev/clock', { advance_ms: 91 * DAY_MS });
+    await visit('transactions/less');
+    expect(await textOf('table[aria-label="Delayed funds"]')).toMatch(/since .+ 45.00 GBP .+ since .+ 9.00 GBP$/);
     expect(await shown('transactions/old')).toEqual(['100.00 GBP Succeeded', 'Refund*']);
     await confirm('Refund', { amount: '50' });
     expect(await funds('old:seller')).toBe('45.00 45.00');
@@ -236,8 +240,8 @@ const WITH_HOLDS: Readonly<Record<string, readonly string[]>> = {
   'transactions/job-6': ['30 CREDITS Settled', 'Refund*'],
   'transactions/job-7': ['480 CREDITS Partly captured', 'Refund*'],
   'transactions/quote-1': ['100.00 EUR 2,000.00 MXN Expired', 'Capture late'],
-  'transactions/quote-2': ['100.00 EUR 2,000.00 MXN Has refunds', 'Refund*'],
-  'transactions/quote-2-accepted': ['100.00 EUR 2,000.00 MXN Has refunds', 'Refund*'],
+  'transactions/quote-2': ['100.00 EUR 2,000.00 MXN Partly refunded', 'Refund*'],
+  'transactions/quote-2-accepted': ['100.00 EUR 2,000.00 MXN Partly refunded', 'Refund*'],
   'transactions/quote-2-refund': ['25.00 EUR 500.00 MXN Succeeded'],
   'transactions/refund-1': ['5.00 EUR Succeeded'],
   'transfers/auth-1': ['50.00 EUR Partly captured'],

@@ -75,9 +75,10 @@ interface Layout {
   readonly partitions?: number;
   /** The days of demo data. */
   readonly days?: number;
+  readonly flags?: readonly string[];
 }
 
-async function startAll({ nodes = 1, partitions = testSize(1, 4), days = 7 }: Layout): Promise<void> {
+async function startAll({ nodes = 1, partitions = testSize(1, 4), days = 7, flags: more = [] }: Layout): Promise<void> {
   postgres = await startPostgres();
   archive = mkdtempSync(join(tmpdir(), 'ledger-console-archive-'));
   // At the default rate of heartbeats, the idle cluster would use as much processor time as the browser.
@@ -90,6 +91,7 @@ async function startAll({ nodes = 1, partitions = testSize(1, 4), days = 7 }: La
     '127.0.0.1',
     '--archive-url',
     archive,
+    ...more,
   ];
   cluster = await ClusterProcess.start({ nodes, databases: [postgres.url, 'off', 'off'], flags });
   client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });

@@ -1,12 +1,11 @@
 import { AccountActions } from '../actions/account-actions';
 import { NewPayment } from '../actions/new-payment';
 import { apiPath, get } from '../api/http';
-import { type Account, type Accounts, type Entry, type Statement } from '../api/types';
-import { type Loaded, useAsync, useLoaded } from '../api/use-loaded';
-import { type Pages } from '../api/use-pages';
+import { type Account, type Accounts, type Statement } from '../api/types';
+import { useAsync } from '../api/use-loaded';
 import { loadDebitNormal, onNormalSide } from '../books/account-signs';
 import { decodeBase64 } from '../format/text';
-import { hasGrants, type Spendable, useSpendable } from '../grants/grant-reads';
+import { hasGrants, loadSpendable, type Spendable } from '../grants/grant-reads';
 import { Expiry, GrantTable } from '../grants/grant-table';
 import { OpenGrant } from '../grants/open-grant';
 import { hasDebt, SweepAdvice, unsweptAmountOf } from '../grants/sweep-advice';
@@ -17,9 +16,10 @@ import { AccountLink, Amount, CopyButton, Labels, Limit, Time } from '../ui/valu
 import { AccountBadges } from './account-badges';
 import { BalanceChart } from './balance-chart';
 import { customerLink } from './customer';
-import { hasHolds, OpenHolds } from './open-holds';
+import { type Lists, type PageSource, useOneMoment } from './one-moment';
+import { hasHolds, incomingFacts, OpenHolds } from './open-holds';
 import { SpendingLimits } from './spending-limits';
-import { basisOf, StatementCard, useStatement } from './statement-card';
+import { basisOf, StatementCard } from './statement-card';
 
 const REFRESH_MS = 5_000;
 
@@ -67,11 +67,7 @@ function GrantTerms({ account }: { account: Account }) {
   );
 }
 
-function OwnedGrants({
-  account: { name, ledger },
-  spendable: { value, error },
-}: Pick<AccountProps, 'account' | 'spendable'>) {
-  if (error) return <Notice tone="warning">The grants could not be loaded: {error.message}</Notice>;
+function OwnedGrants({ account: { name, ledger }, spendable: value }: Figures) {
   if (value === 'hidden')
     return <Notice tone="info">This account has grants that you may not read, so it may be able to spend more.</Notice>;
   if (!hasGrants(value)) return null;
@@ -100,14 +96,41 @@ function CustomerLink({ account }: { account: Account }) {
   );
 }
 
-interface AccountProps {
+interface Figures {
   readonly account: Account;
-  readonly pages: Pages<Statement, Entry>;
-  readonly spendable: Loaded<Spendable>;
-  readonly isDebitNormal: boolean;
+  readonly spendable: Spendable;
 }
 
-function AccountDetails({ account, pages, spendable, isDebitNormal }: AccountProps) {
+async function loadFigures(name: string): Promise<Figures> {
+  const [account, spendable] = await Promise.all([get<Account>(apiPath(['accounts', name])), loadSpendable(name)]);
+  return { account, spendable };
+}
+
+/** What grants offer has no history, so an owner's figures cannot be read for a past position. */
+async function figuresAt({ account, spendable }: Figures, { offset }: Statement): Promise<Figures | undefined> {
+  if (hasGrants(spendable)) return undefined;
+  const past = await get<Account['balance']>(apiPath(['accounts', account.name, 'balance'], { at: offset }));
+  return { account: { ...account, balance: { ...account.balance, ...past } }, spendable };
+}
+
+function sourceOf(name: string): PageSource<Figures> {
+  return {
+    key: name,
+    refreshMs: REFRESH_MS,
+    load: () => loadFigures(name),
+    stateOf: ({ account, spendable }) => [account.balance, hasGrants(spendable) && spendable.grants],
+    listsOf: ({ account }) => ({ holds: hasHolds(account) && account, statement: account }),
+    atStatement: figuresAt,
+  };
+}
+
+function AccountDetails({
+  account,
+  spendable,
+  lists,
+  isDebitNormal,
+}: Figures & { lists: Lists; isDebitNormal: boolean }) {
+  const pages = lists.statement;
   const { ledger, balance } = account;
   const { query } = useRoute();
   const chart = { from: query['from'] ?? '', by: basisOf(query), isDebitNormal };
@@ -115,13 +138,14 @@ function AccountDetails({ account, pages, spendable, isDebitNormal }: AccountPro
   const stats: Fact[] = [
     ['Balance', renderAmount(onNormalSide(balance.posted, isDebitNormal))],
     ['Available', <Limit value={balance.available} ledger={ledger} />],
-    ['Spendable', hasGrants(spendable.value) && <Limit value={spendable.value.spendable} ledger={ledger} />],
+    ['Spendable', hasGrants(spendable) && <Limit value={spendable.spendable} ledger={ledger} />],
     ['Outgoing holds', renderAmount(balance.debits_pending)],
-    ['Incoming holds', renderAmount(balance.credits_pending)],
+    ...incomingFacts(balance.credits_pending, ledger, lists.holds),
   ];
   return (
     <>
       <Facts look="stats" facts={stats} />
+      {lists.notice}
       <GrantTerms account={account} />
       <OwnedGrants account={account} spendable={spendable} />
       <div class="columns even-height">
@@ -133,17 +157,15 @@ function AccountDetails({ account, pages, spendable, isDebitNormal }: AccountPro
         </Card>
       </div>
       <SpendingLimits account={account} />
-      {hasHolds(account) && <OpenHolds subject={account} />}
+      {hasHolds(account) && <OpenHolds subject={account} pages={lists.holds} />}
       <StatementCard subject={account} pages={pages} isDebitNormal={isDebitNormal} />
     </>
   );
 }
 
 export function AccountPage({ name }: { name: string }) {
-  const accountLoad = useLoaded<Account>(apiPath(['accounts', name]), REFRESH_MS);
-  const pages = useStatement({ name });
-  const spendable = useSpendable(name, REFRESH_MS);
-  const account = accountLoad.value;
+  const moment = useOneMoment(sourceOf(name));
+  const { account, spendable } = moment.value ?? {};
   const sign = useAsync(
     `${account?.ledger} ${account?.name}`,
     async () => account && { isDebitNormal: (await loadDebitNormal(account.ledger, [account.name]))(account.name) },
@@ -171,24 +193,15 @@ export function AccountPage({ name }: { name: string }) {
           <>
             <AccountActions account={account} />
             {account.grant && !account.grant_expired && !account.closed && <NewPayment label="Fund" to={name} />}
-            {!account.closed && (
-              <NewPayment from={name} withGrants={spendable.value === 'hidden' || hasGrants(spendable.value)} />
-            )}
+            {!account.closed && <NewPayment from={name} withGrants={spendable === 'hidden' || hasGrants(spendable)} />}
           </>
         )
       }
     >
-      <Loading of={accountLoad}>
+      <Loading of={moment}>
         {(found) => (
           <Loading of={sign}>
-            {(loaded) => (
-              <AccountDetails
-                account={found}
-                pages={pages}
-                spendable={spendable}
-                isDebitNormal={loaded?.isDebitNormal === true}
-              />
-            )}
+            {(loaded) => <AccountDetails {...found} lists={moment} isDebitNormal={loaded?.isDebitNormal === true} />}
           </Loading>
         )}
       </Loading>

@@ -1,10 +1,10 @@
 import { OpenAccount } from '../actions/account-actions';
 import { apiPath, isForbidden } from '../api/http';
 import { type Account, type Accounts } from '../api/types';
-import { useAsync } from '../api/use-loaded';
 import { getPage, MAX_EMPTY_PAGES, usePageSource } from '../api/use-pages';
 import { loadDebitNormal, onNormalSide } from '../books/account-signs';
-import { loadLevel, type Tree, TreeRows, TreeTable } from '../books/name-tree';
+import { TreeRows, TreeTable } from '../books/name-tree';
+import { type Tree, useLevels } from '../books/tree-levels';
 import { sentenceCase } from '../format/text';
 import { SweepAdvice } from '../grants/sweep-advice';
 import { LedgerPage } from '../shell/ledger-choice';
@@ -119,9 +119,9 @@ function AccountTree({ ledger }: { ledger: string }) {
     accountQuery: {},
     withUnused: true,
   };
-  const topLevel = useAsync(ledger, () => loadLevel(tree, ''));
+  const topLevel = useLevels(tree);
   // Fall back to a plain list, which needs neither a projection nor the permission to read the whole ledger.
-  if (topLevel.error)
+  if (topLevel.error && !topLevel.value)
     return (
       <>
         <Notice tone="info">
@@ -136,12 +136,12 @@ function AccountTree({ ledger }: { ledger: string }) {
     <>
       <Card>
         <Loading of={topLevel}>
-          {(level) =>
-            level.rows.length === 0 ? (
+          {(levels) =>
+            levels.top.rows.length === 0 ? (
               <Empty title={`No accounts in ${ledger} yet`} />
             ) : (
               <TreeTable tree={tree} label="Accounts">
-                <TreeRows tree={tree} level={level} />
+                <TreeRows tree={tree} levels={levels} />
               </TreeTable>
             )
           }

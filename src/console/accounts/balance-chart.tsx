@@ -11,6 +11,8 @@ import { ZONE_PARAMETER } from '../format/time-zone';
 
 /** The number of balances in the chart if the range has more than one page of entries. */
 const SAMPLE_COUNT = 30;
+/** Each sample takes a request, so they are not read again for each new entry. */
+const SAMPLE_REFRESH_MS = 60_000;
 
 type Point = readonly [ms: number, balance: string | null];
 
@@ -27,11 +29,10 @@ async function samplePoints({ account, entries }: Statement, from: string, by: T
   const times = Array.from({ length: SAMPLE_COUNT }, (_, i) =>
     Math.ceil(start + ((newestPoint[0] - start) * i) / SAMPLE_COUNT),
   );
-  const points = await inParallel(times, async (ms): Promise<Point> => {
+  return inParallel(times, async (ms): Promise<Point> => {
     const query = { by, at: new Date(ms).toISOString(), consistency: 'stale' };
     return [ms, (await get<{ posted: string }>(apiPath(['accounts', account, 'balance'], query))).posted];
   });
-  return [...points, newestPoint];
 }
 
 interface BalanceChartProps {
@@ -48,9 +49,15 @@ interface BalanceChartProps {
  */
 export function BalanceChart({ page, entries, from, by, isDebitNormal }: BalanceChartProps) {
   const isComplete = page.next_page_token === '';
-  const points = useAsync(`${from} ${by} ${entries[0]?.offset} ${isComplete}`, async () =>
-    isComplete ? entries.map((entry) => pointOf(entry, by)).reverse() : samplePoints({ ...page, entries }, from, by),
+  const samples = useAsync(
+    `${from} ${by} ${isComplete}`,
+    async () => (isComplete || entries.length === 0 ? [] : samplePoints({ ...page, entries }, from, by)),
+    SAMPLE_REFRESH_MS,
   );
+  const known = (isComplete ? entries : entries.slice(0, 1)).map((entry) => pointOf(entry, by)).reverse();
+  const points = isComplete
+    ? { value: known, error: undefined }
+    : { ...samples, value: samples.value && [...samples.value, ...known] };
   if (entries.length < 2) return <Empty title="Too few entries for a chart" />;
   return (
     <Loading of={points}>

@@ -1,7 +1,6 @@
 /** The page of an account together with all accounts below it. */
 import { NewPayment } from '../actions/new-payment';
 import { type Account } from '../api/types';
-import { useAsync } from '../api/use-loaded';
 import { onNormalSide } from '../books/account-signs';
 import { isZero, sum } from '../format/money';
 import { countWithNoun, formatCount } from '../format/text';
@@ -16,8 +15,9 @@ import { type Column, LongTable } from '../ui/table';
 import { AccountLink, Amount, Badge, CopyButton, Limit } from '../ui/values';
 import { AccountBadges } from './account-badges';
 import { type Customer, loadCustomer, MAX_ACCOUNTS } from './customer';
-import { hasHolds, OpenHolds } from './open-holds';
-import { StatementCard, type Subject, useStatement } from './statement-card';
+import { type Lists, useOneMoment } from './one-moment';
+import { hasHolds, incomingFacts, OpenHolds } from './open-holds';
+import { StatementCard, type Subject } from './statement-card';
 
 const REFRESH_MS = 15_000;
 
@@ -26,7 +26,7 @@ function isAllDebitNormal({ accounts, isDebitNormal }: Customer): boolean {
 }
 
 /** A sum is shown only if it covers every account. With several owners, each row has its own spendable amount. */
-function statsOf(customer: Customer): Fact[] {
+function statsOf(customer: Customer, { holds }: Lists): Fact[] {
   const { accounts, ledger, coverage, spendable } = customer;
   const [owner] = spendable.size === 1 ? spendable.values() : [];
   const spendableFact: Fact = [
@@ -43,7 +43,7 @@ function statsOf(customer: Customer): Fact[] {
     ['Total balance', renderAmount(onNormalSide(totalOf('posted'), isAllDebitNormal(customer)))],
     ['Of which expired', !isZero(unswept) && renderAmount(unswept)],
     ['Outgoing holds', renderAmount(totalOf('debits_pending'))],
-    ['Incoming holds', renderAmount(totalOf('credits_pending'))],
+    ...incomingFacts(totalOf('credits_pending'), ledger, holds),
   ];
 }
 
@@ -124,48 +124,43 @@ function Grants({ customer }: { customer: Customer }) {
   );
 }
 
-interface HistoryProps {
-  readonly subject: Subject;
-  readonly accounts: readonly Account[];
-  readonly isDebitNormal: boolean;
-}
-
-function History({ subject, accounts, isDebitNormal }: HistoryProps) {
-  const pages = useStatement(subject);
-  return (
-    <>
-      {accounts.some(hasHolds) && <OpenHolds subject={subject} />}
-      <StatementCard subject={subject} pages={pages} isDebitNormal={isDebitNormal} />
-    </>
-  );
-}
-
-function HistoryOfOneAccount({ customer: { accounts, coverage, isDebitNormal } }: { customer: Customer }) {
-  const chosen = useRoute().query['account'];
-  const account = accounts.find(({ name }) => name === chosen) ?? accounts[0]!;
-  const hasStatement = coverage !== 'no_projection';
-  const options = accounts.map(({ name }, i) => [i === 0 ? '' : name, name] as const);
-  return (
-    <>
-      <div class="choice">
-        <SelectFilter
-          label={`Show the holds${hasStatement ? ' and the statement' : ''} of`}
-          name="account"
-          options={options}
-        />
-      </div>
-      {hasStatement ? (
-        <History subject={account} accounts={[account]} isDebitNormal={isDebitNormal(account.name)} />
-      ) : (
-        <OpenHolds subject={account} />
-      )}
-    </>
-  );
-}
-
-function CustomerDetails({ customer }: { customer: Customer }) {
+/** Returns whose holds and statement are shown: those of all accounts, or else those of the chosen one. */
+function historyOf(customer: Customer, chosen: string | undefined) {
   const { name, ledger, accounts, coverage } = customer;
-  const stats = statsOf(customer).filter(([, value]) => value);
+  const account = accounts.find((one) => one.name === chosen) ?? accounts[0]!;
+  const [subject, covered]: [Subject, readonly Account[]] =
+    coverage === 'all' ? [{ name, ledger, subaccounts: true }, accounts] : [account, [account]];
+  const hasStatement = coverage !== 'no_projection';
+  return {
+    holds: (!hasStatement || covered.some(hasHolds)) && subject,
+    statement: hasStatement && subject,
+    isDebitNormal: covered.every((one) => customer.isDebitNormal(one.name)),
+  };
+}
+
+function History({ customer, lists }: { customer: Customer; lists: Lists }) {
+  const { holds, statement, isDebitNormal } = historyOf(customer, useRoute().query['account']);
+  const options = customer.accounts.map(({ name }, i) => [i === 0 ? '' : name, name] as const);
+  return (
+    <>
+      {customer.coverage !== 'all' && (
+        <div class="choice">
+          <SelectFilter
+            label={`Show the holds${statement ? ' and the statement' : ''} of`}
+            name="account"
+            options={options}
+          />
+        </div>
+      )}
+      {holds && <OpenHolds subject={holds} pages={lists.holds} />}
+      {statement && <StatementCard subject={statement} pages={lists.statement} isDebitNormal={isDebitNormal} />}
+    </>
+  );
+}
+
+function CustomerDetails({ customer, lists }: { customer: Customer; lists: Lists }) {
+  const { name, accounts, coverage } = customer;
+  const stats = statsOf(customer, lists).filter(([, value]) => value);
   const ordinary = accounts.filter(({ grant }) => !grant);
   const isDebitNormal = isAllDebitNormal(customer);
   const hasMixedSigns = !isDebitNormal && accounts.some((account) => customer.isDebitNormal(account.name));
@@ -179,6 +174,7 @@ function CustomerDetails({ customer }: { customer: Customer }) {
         </Notice>
       )}
       {stats.length > 0 && <Facts look="stats" facts={stats} />}
+      {lists.notice}
       {coverage === 'all' && hasMixedSigns && (
         <p class="muted">The accounts have different types, so the total and the statement are credits minus debits.</p>
       )}
@@ -188,11 +184,7 @@ function CustomerDetails({ customer }: { customer: Customer }) {
         </Card>
       )}
       <Grants customer={customer} />
-      {coverage === 'all' ? (
-        <History subject={{ name, ledger, subaccounts: true }} accounts={accounts} isDebitNormal={isDebitNormal} />
-      ) : (
-        <HistoryOfOneAccount customer={customer} />
-      )}
+      <History customer={customer} lists={lists} />
     </>
   );
 }
@@ -237,8 +229,14 @@ function NoCustomer({ name, reason }: { name: string; reason: 'none' | 'too_many
 }
 
 export function CustomerPage({ name }: { name: string }) {
-  const { ledger } = useRoute().query;
-  const loaded = useAsync(`${name} ${ledger}`, () => loadCustomer(name, ledger), REFRESH_MS);
+  const { ledger, account } = useRoute().query;
+  const loaded = useOneMoment({
+    key: `${name} ${ledger}`,
+    refreshMs: REFRESH_MS,
+    load: () => loadCustomer(name, ledger),
+    stateOf: (found) => (typeof found === 'object' ? found.accounts.map(({ balance }) => balance.version) : found),
+    listsOf: (found) => (typeof found === 'object' ? historyOf(found, account) : {}),
+  });
   const customer = typeof loaded.value === 'object' ? loaded.value : undefined;
   return (
     <Page
@@ -261,7 +259,11 @@ export function CustomerPage({ name }: { name: string }) {
     >
       <Loading of={loaded}>
         {(found) =>
-          typeof found === 'object' ? <CustomerDetails customer={found} /> : <NoCustomer name={name} reason={found} />
+          typeof found === 'object' ? (
+            <CustomerDetails customer={found} lists={loaded} />
+          ) : (
+            <NoCustomer name={name} reason={found} />
+          )
         }
       </Loading>
     </Page>

@@ -1,9 +1,8 @@
 import { apiPath, downloadPages, type Parameters } from '../api/http';
 import { type Entry, type Statement } from '../api/types';
-import { type Pages, usePages } from '../api/use-pages';
+import { type Pages } from '../api/use-pages';
 import { onNormalSide } from '../books/account-signs';
 import { isZero } from '../format/money';
-import { dayAfter } from '../format/time';
 import { TIME_ZONE, ZONE_PARAMETER } from '../format/time-zone';
 import { link, type Route, useRoute } from '../shell/router';
 import { Parties } from '../transactions/transaction-table';
@@ -11,6 +10,7 @@ import { kindName } from '../transactions/transfer-groups';
 import { Filter, SelectFilter } from '../ui/fields';
 import { FilterGroup } from '../ui/filters';
 import { Card } from '../ui/layout';
+import { ExactEnd, rangeEndOf } from '../ui/range-end';
 import { Empty, Loading, LoadMore, TaskButton } from '../ui/states';
 import { type Column, Table } from '../ui/table';
 import { Amount, Id, Time } from '../ui/values';
@@ -25,10 +25,7 @@ export interface Subject {
   readonly subaccounts?: true;
 }
 
-/** Only a subject with subaccounts needs its ledger in a request. */
-type RequestSubject = Omit<Subject, 'ledger'> & Partial<Subject>;
-
-export function subjectParameters({ ledger, subaccounts }: RequestSubject): Parameters {
+export function subjectParameters({ ledger, subaccounts }: Subject): Parameters {
   return subaccounts ? { subaccounts, ledger } : {};
 }
 
@@ -127,23 +124,22 @@ export function basisOf({ by }: Route['query']): TimeBasis {
   return by === 'posting' ? by : 'effective';
 }
 
-function statementPath(subject: RequestSubject, query: Route['query'], parameters: Parameters): string {
-  const { from, to = '', rows } = query;
+function statementPath(subject: Subject, query: Route['query'], parameters: Parameters): string {
+  const { from, rows } = query;
   const group = rows === 'transfers' ? undefined : 'transaction';
   return apiPath(['accounts', subject.name, 'statement'], {
     ...subjectParameters(subject),
     by: basisOf(query),
     group,
     from,
-    to: dayAfter(to),
+    to: rangeEndOf(query),
     ...ZONE_PARAMETER,
     ...parameters,
   });
 }
 
-export function useStatement(subject: RequestSubject): Pages<Statement, Entry> {
-  const path = statementPath(subject, useRoute().query, { newest_first: true, page_size: PAGE_SIZE });
-  return usePages(path, (page: Statement) => page.entries);
+export function newestEntriesPath(subject: Subject, query: Route['query']): string {
+  return statementPath(subject, query, { newest_first: true, page_size: PAGE_SIZE });
 }
 
 interface StatementProps {
@@ -175,7 +171,7 @@ export function StatementCard({ subject, pages, isDebitNormal }: StatementProps)
         </>
       }
     >
-      <FilterGroup look="compact inset" ignored={['ledger', 'account']}>
+      <FilterGroup look="compact inset" ignored={['ledger', 'account', 'before']}>
         <Filter label={`From date (${TIME_ZONE})`} name="from" type="date" />
         <Filter label={`To date (${TIME_ZONE})`} name="to" type="date" />
         <SelectFilter
@@ -194,6 +190,7 @@ export function StatementCard({ subject, pages, isDebitNormal }: StatementProps)
             ['transfers', 'Single transfers'],
           ]}
         />
+        <ExactEnd />
         {opening && closing && (
           <p class="muted range">
             Opening {renderAmount(opening.posted)} · Closing {renderAmount(closing.posted)}

@@ -122,7 +122,7 @@ function releaseOf(delays: readonly Transfer[], id: string): MoneyRequest {
   return {
     dryRun: commit,
     commit,
-    parties: delays.map(({ from, to, hold }) => ({ from, to, released: hold!.amount })),
+    parties: delays.map(({ from, to }) => ({ from, to })),
   };
 }
 

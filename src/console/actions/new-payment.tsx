@@ -51,7 +51,8 @@ function requestOf(values: FormValues, id: string, payees: number): MoneyRequest
   const call = [apiPath(['transactions']), body] as const;
   // A dry run has the payer's `spendable` only with `return_balances`.
   const dryRun = source.grants ? ([call[0], { ...body, return_balances: true }] as const) : call;
-  return { dryRun, commit: call, href: link(['transactions', id]) };
+  const facts = { payer: source.account, ...(fieldValue('date') !== '' && { day: fieldValue('date') }) };
+  return { dryRun, commit: call, href: link(['transactions', id]), ...facts };
 }
 
 interface NewPaymentProps {

@@ -3,6 +3,7 @@
  * the routes.
  */
 import type { EventSchema } from '../../api/http/event-schema';
+import type { TransactionDryRunSchema } from '../../api/http/json/transaction-json';
 import type { AccountPageSchema } from '../../api/http/routes/accounts';
 import type { BalanceSchema, BalancesSchema } from '../../api/http/routes/balances';
 import type { ChartSchema } from '../../api/http/routes/charts';
@@ -34,6 +35,7 @@ export type LedgerEvent = Json<typeof EventSchema>;
 export type Statement = Json<typeof history.StatementSchema>;
 export type Entry = Statement['entries'][number];
 export type Transfer = Omit<Json<typeof TransferViewSchema>, 'as_of'>;
+export type DryRun = Json<typeof TransactionDryRunSchema>;
 export type TransferProof = Json<typeof ProofSchema>;
 export type Streams = Json<typeof streams.StreamsSchema>;
 export type StreamDescription = Json<typeof streams.StreamDescriptionSchema>;

@@ -8,7 +8,7 @@ export interface Loaded<T> {
   readonly error: Error | undefined;
 }
 
-/** Delay before a request is repeated if the node is starting or catching up. */
+/** Delay before a request is repeated if the node is down, starting or catching up. */
 const RETRY_MS = 2_000;
 
 const DEBOUNCE_MS = 150;
@@ -28,8 +28,10 @@ export function useDataVersion(): string {
 /**
  * Calls `load` when `key` changes, and again every `intervalMs` while the tab is visible. If a call fails, the last
  * value that was loaded for the same key is kept.
+ *
+ * @param revision a change also calls `load`, but keeps the last value until the new one has arrived
  */
-export function useAsync<T>(key: string, load: () => Promise<T>, intervalMs = 0): Loaded<T> {
+export function useAsync<T>(key: string, load: () => Promise<T>, intervalMs = 0, revision = ''): Loaded<T> {
   const [state, setState] = useState<Loaded<T> & { readonly key: string }>();
   const version = useDataVersion();
   useEffect(() => {
@@ -45,14 +47,15 @@ export function useAsync<T>(key: string, load: () => Promise<T>, intervalMs = 0)
       );
       if (!isMounted) return;
       setState((before) => ({ key, error, value: error && before?.key === key ? before.value : value }));
-      schedule(error instanceof CallError && error.status === 503 ? RETRY_MS : intervalMs);
+      const isTemporary = error instanceof CallError && (error.status === 503 || error.code === 'no_answer');
+      schedule(isTemporary ? RETRY_MS : intervalMs);
     };
     void run();
     return () => {
       isMounted = false;
       clearTimeout(timer);
     };
-  }, [key, intervalMs, version]);
+  }, [key, intervalMs, version, revision]);
   return state?.key === key ? state : { value: undefined, error: undefined };
 }
 

@@ -2,11 +2,11 @@ import { useState } from 'preact/hooks';
 import { get } from './http';
 import { type Loaded, useAsync } from './use-loaded';
 
-interface Page {
+export interface Page {
   readonly next_page_token: string;
 }
 
-interface Items<P, Item> {
+export interface Items<P, Item> {
   readonly items: readonly Item[];
   /** The page that was loaded last. */
   readonly last: P;
@@ -31,6 +31,20 @@ export function getPage<P>(path: string, token: string): Promise<P> {
   return get<P>(token === '' ? path : `${path}&page_token=${encodeURIComponent(token)}`);
 }
 
+/** Loads the next page that has items. An empty token stands for the first page. */
+export async function loadItems<P extends Page, Item>(
+  loadPage: (token: string) => Promise<P>,
+  itemsOf: (page: P) => readonly Item[],
+  token: string,
+  maxEmptyPages = MAX_EMPTY_PAGES,
+): Promise<Items<P, Item>> {
+  let last = await loadPage(token);
+  for (let i = 0; i < maxEmptyPages && itemsOf(last).length === 0 && last.next_page_token !== ''; i++) {
+    last = await loadPage(last.next_page_token);
+  }
+  return { items: itemsOf(last), last };
+}
+
 /**
  * Loads the first page of a list, and further pages on demand.
  *
@@ -51,19 +65,12 @@ export function usePageSource<P extends Page, Item>(
   itemsOf: (page: P) => readonly Item[],
   maxEmptyPages: number,
 ): Pages<P, Item> {
-  const loadItems = async (token: string): Promise<Items<P, Item>> => {
-    let last = await loadPage(token);
-    for (let i = 0; i < maxEmptyPages && itemsOf(last).length === 0 && last.next_page_token !== ''; i++) {
-      last = await loadPage(last.next_page_token);
-    }
-    return { items: itemsOf(last), last };
-  };
-  const first = useAsync(key, () => loadItems(''));
+  const first = useAsync(key, () => loadItems(loadPage, itemsOf, '', maxEmptyPages));
   const [extended, setExtended] = useState<{ first: unknown; value: Items<P, Item> }>();
   const value = extended && extended.first === first.value ? extended.value : first.value;
   if (!value || value.last.next_page_token === '') return { value, error: first.error, loadMore: undefined };
   const loadMore = async (): Promise<void> => {
-    const { items, last } = await loadItems(value.last.next_page_token);
+    const { items, last } = await loadItems(loadPage, itemsOf, value.last.next_page_token, maxEmptyPages);
     setExtended({ first: first.value, value: { items: [...value.items, ...items], last } });
   };
   return { value, error: first.error, loadMore };

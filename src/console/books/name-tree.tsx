@@ -1,83 +1,16 @@
-/** The rows of a table that shows account names as a tree. Each level is loaded when it is opened. */
+/** The rows of a table that shows account names as a tree. */
 import { type ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { apiPath, CallError, get, type Parameters } from '../api/http';
-import { type Accounts, type Report, type ReportRow } from '../api/types';
-import { useAsync } from '../api/use-loaded';
-import { negate } from '../format/money';
+import { type ReportRow } from '../api/types';
 import { countWithNoun } from '../format/text';
 import { link } from '../shell/router';
 import { focusAfterRender } from '../ui/focus';
 import { Icon } from '../ui/icon';
-import { Loading } from '../ui/states';
-import { classOf, type Column } from '../ui/table';
-import { type Conversion } from './base-currency';
+import { Skeleton } from '../ui/states';
+import { classOf } from '../ui/table';
+import { type Level, type Levels, SEPARATOR, type Tree, useOpenBranches } from './tree-levels';
 
-const SEPARATOR = ':';
 const ROWS_PER_STEP = 100;
-const MAX_LOADED_NAMES = 1_000;
-
-export interface Tree {
-  readonly ledger: string;
-  readonly report: string;
-  readonly parameters: Parameters;
-  /** Set if the report covers several ledgers, with `ledger` as their base currency. */
-  readonly conversion?: Conversion | undefined;
-  /** The columns after the name. */
-  readonly columns: readonly Column<ReportRow>[];
-  /** The query parameters for the links to accounts. */
-  readonly accountQuery: Parameters;
-  /** Whether to also show accounts that have no postings. Reports leave out such accounts. */
-  readonly withUnused?: boolean;
-}
-
-export interface Level {
-  readonly report: Report;
-  readonly rows: readonly ReportRow[];
-  /** What the converted rows lack to reach their total. It belongs to no account. */
-  readonly rounding: ReportRow | undefined;
-  /**
-   * The names of the first few accounts below this level. These names are usually enough to distinguish leaves from
-   * branches without another request.
-   */
-  readonly names: readonly string[];
-  readonly hasAllNames: boolean;
-}
-
-export function reportPath({ ledger, report, parameters, conversion }: Tree, level: Parameters = {}): string {
-  return apiPath(['reports', report], { ...parameters, ...(conversion?.parameters ?? { ledger }), ...level });
-}
-
-export async function loadLevel(tree: Tree, prefix: string): Promise<Level> {
-  const { ledger, conversion, withUnused } = tree;
-  const depth = prefix.split(SEPARATOR).length;
-  const [report, { accounts: listed, next_page_token: next }] = await Promise.all([
-    get<Report>(reportPath(tree, { prefix, depth })),
-    get<Accounts>(apiPath(['accounts'], { ledger: conversion ? '' : ledger, prefix, page_size: MAX_LOADED_NAMES })),
-  ]);
-  const accounts = listed.filter((account) => conversion?.ledgers.includes(account.ledger) ?? true);
-  const rounding = conversion && report.rows.find((row) => row.name === 'rounding' && row.accounts === 0);
-  const rows = report.rows.filter((row) => row !== rounding);
-  const listedNames = new Set(rows.map(({ name }) => name));
-  const zeroAmount = report.total.opening.replace(/^-?\d+/, '0').replaceAll(/\d/g, '0');
-  for (const account of withUnused ? accounts : []) {
-    const name = account.name.split(SEPARATOR).slice(0, depth).join(SEPARATOR);
-    if (!listedNames.has(name))
-      rows.push({
-        name,
-        type: null,
-        accounts: 0,
-        opening: zeroAmount,
-        debits: zeroAmount,
-        credits: zeroAmount,
-        closing: zeroAmount,
-        amount: zeroAmount,
-      });
-    listedNames.add(name);
-  }
-  rows.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-  return { report, rows, rounding, names: accounts.map(({ name }) => name), hasAllNames: next === '' };
-}
 
 export function TreeTable({ tree, label, children }: { tree: Tree; label: string; children: ComponentChildren }) {
   return (
@@ -111,26 +44,32 @@ export function Cells({ tree, row }: { tree: Tree; row: ReportRow }) {
 
 interface RowsProps {
   readonly tree: Tree;
-  readonly level: Level;
+  readonly levels: Levels;
   /** Shows only the rows of this type. */
   readonly type?: ReportRow['type'] | undefined;
 }
 
-/**
- * The node gives the rounding a type with a credit balance. Within a branch it belongs to the type of the branch's rows,
- * because they add up to the branch only with it.
- */
-function roundingOf({ rows, rounding }: Level, type: RowsProps['type'], depth: number): ReportRow | undefined {
-  if (!rounding || type === undefined) return rounding;
-  if (depth === 0) return rounding.type === type ? rounding : undefined;
-  if (rows.some((row) => row.type !== type)) return undefined;
-  return type === 'asset' || type === 'expense' ? { ...rounding, amount: negate(rounding.amount) } : rounding;
-}
-
-export function TreeRows({ tree, level, type, depth = 0 }: RowsProps & { depth?: number }) {
-  const rounding = roundingOf(level, type, depth);
+export function TreeRows(props: RowsProps & { level?: Level; depth?: number }) {
+  const { tree, levels, type, level = levels.top, depth = 0 } = props;
   const [count, setCount] = useState(ROWS_PER_STEP);
-  const rows = level.rows.filter((row) => type === undefined || row.type === type);
+  const isShown = (row: ReportRow): boolean => type === undefined || row.type === type;
+  const rows = level.rows.filter(isShown);
+  const renderLeaf = (row: ReportRow, name: ComponentChildren) => (
+    <tr key={`${row.type} ${row.name}`}>
+      <th scope="row" style={{ '--depth': depth }}>
+        {name}
+      </th>
+      <Cells tree={tree} row={row} />
+    </tr>
+  );
+  // The money in transit between partitions belongs to no account. An unused group has names, but counts no accounts.
+  const hasAccounts = ({ name, accounts }: ReportRow): boolean =>
+    accounts > 0 || level.names.some((one) => (one + SEPARATOR).startsWith(name + SEPARATOR));
+  const ownLink = ({ name }: ReportRow) => (
+    <a class="leaf" href={link(['accounts', name], tree.accountQuery)}>
+      {name.split(SEPARATOR).at(-1)} itself
+    </a>
+  );
   const showMore = (button: Element): void => {
     const lastShownRow = button.closest('tr')?.previousElementSibling;
     setCount(count + ROWS_PER_STEP);
@@ -138,9 +77,16 @@ export function TreeRows({ tree, level, type, depth = 0 }: RowsProps & { depth?:
   };
   return (
     <>
-      {rows.slice(0, count).map((row) => (
-        <TreeRow key={row.name} tree={tree} level={level} type={type} row={row} />
-      ))}
+      {level.own.filter(isShown).map((row) => renderLeaf(row, ownLink(row)))}
+      {rows
+        .slice(0, count)
+        .map((row) =>
+          hasAccounts(row) ? (
+            <TreeRow key={row.name} tree={tree} levels={levels} level={level} type={type} row={row} />
+          ) : (
+            renderLeaf(row, <span class="leaf muted">{row.name}</span>)
+          ),
+        )}
       {rows.length > count && (
         <tr>
           <td colSpan={tree.columns.length + 1}>
@@ -150,20 +96,15 @@ export function TreeRows({ tree, level, type, depth = 0 }: RowsProps & { depth?:
           </td>
         </tr>
       )}
-      {rounding && (
-        <tr>
-          <th scope="row" style={{ '--depth': depth }}>
-            <span class="leaf muted">Rounding</span>
-          </th>
-          <Cells tree={tree} row={rounding} />
-        </tr>
-      )}
+      {level.rounding.filter(isShown).map((row) => renderLeaf(row, <span class="leaf muted">Rounding</span>))}
     </>
   );
 }
 
-function TreeRow({ tree, level: { names, hasAllNames }, type, row }: RowsProps & { row: ReportRow }) {
-  const [isOpen, setOpen] = useState(false);
+function TreeRow({ tree, levels, level, type, row }: RowsProps & { level: Level; row: ReportRow }) {
+  const { names, hasAllNames } = level;
+  const { open, toggle } = useOpenBranches();
+  const isOpen = open.includes(row.name);
   const segments = row.name.split(SEPARATOR);
   const isAccount = names.includes(row.name);
   const [firstName = row.name, ...otherNames] = names.filter((name) =>
@@ -185,7 +126,7 @@ function TreeRow({ tree, level: { names, hasAllNames }, type, row }: RowsProps &
                 .join(SEPARATOR)}
             </a>
           ) : (
-            <button class="branch" aria-expanded={isOpen} aria-label={row.name} onClick={() => setOpen(!isOpen)}>
+            <button class="branch" aria-expanded={isOpen} aria-label={row.name} onClick={() => toggle(row.name)}>
               <Icon name="chevron" />
               {segments.at(-1)}
             </button>
@@ -199,28 +140,24 @@ function TreeRow({ tree, level: { names, hasAllNames }, type, row }: RowsProps &
         </th>
         <Cells tree={tree} row={row} />
       </tr>
-      {isOpen && <Branch tree={tree} name={row.name} type={type} />}
+      {isOpen && !isLeaf && <Branch tree={tree} levels={levels} name={row.name} type={type} />}
     </>
   );
 }
 
-function Branch({ tree, name, type }: Omit<RowsProps, 'level'> & { name: string }) {
-  const prefix = name + SEPARATOR;
-  const level = useAsync(reportPath(tree), () => loadLevel(tree, prefix));
-  if (level.value && level.value.rows.length > 0)
-    return <TreeRows tree={tree} level={level.value} type={type} depth={name.split(SEPARATOR).length} />;
-  const isTooLarge = level.error instanceof CallError && level.error.code === 'report_too_large';
+function Branch({ tree, levels, name, type }: RowsProps & { name: string }) {
+  const level = levels.branches.get(name);
+  if (level && !level.isTooLarge)
+    return <TreeRows tree={tree} levels={levels} level={level} type={type} depth={name.split(SEPARATOR).length} />;
   return (
     <tr>
       <td colSpan={tree.columns.length + 1}>
-        {isTooLarge ? (
-          <a href={link(['accounts'], { ledger: tree.ledger, prefix })}>
+        {level ? (
+          <a href={link(['accounts'], { ledger: tree.ledger, prefix: name + SEPARATOR })}>
             There are too many for a tree. List them page by page
           </a>
         ) : (
-          <Loading of={level}>
-            {() => <a href={link(['accounts', name], tree.accountQuery)}>Open the statement of {name}</a>}
-          </Loading>
+          <Skeleton />
         )}
       </td>
     </tr>

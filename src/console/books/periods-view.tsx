@@ -4,7 +4,7 @@ import { type ClosedPeriods, type ClosePreview } from '../api/types';
 import { useIsAllowed } from '../api/use-access';
 import { reloadAll, useLoaded } from '../api/use-loaded';
 import { countWithNoun, formatCount } from '../format/text';
-import { dayAfter, dayOf, monthRange } from '../format/time';
+import { dayAfter, monthRange } from '../format/time';
 import { SweepAdvice } from '../grants/sweep-advice';
 import { link } from '../shell/router';
 import { FormDialog, type FormValues, WithDialog } from '../ui/dialog';
@@ -155,7 +155,7 @@ function columnsOf(ledger: string): Column<ClosedPeriods['periods'][number]>[] {
     {
       title: 'Closed before',
       cell: ({ before }) => (
-        <a href={link(['books', 'balance-sheet'], { ledger, to: dayOf(before / 1_000 - 1) })}>
+        <a href={link(['books', 'balance-sheet'], { ledger, before })}>
           <Time micros={before} />
         </a>
       ),

@@ -1,21 +1,20 @@
 import { Fragment } from 'preact';
-import { apiPath, CallError, get, getIfExists, saveAsDownload } from '../api/http';
-import { inParallel } from '../api/in-parallel';
-import { type Account, type Report, type ReportRow } from '../api/types';
-import { useAsync } from '../api/use-loaded';
-import { csvLine } from '../format/csv';
-import { sum } from '../format/money';
-import { decodeBase64 } from '../format/text';
-import { dayAfter, monthRange } from '../format/time';
+import { CallError } from '../api/http';
+import { type ReportRow } from '../api/types';
+import { monthRange } from '../format/time';
 import { type Route, setQuery, useRoute } from '../shell/router';
 import { Filter } from '../ui/fields';
 import { Card } from '../ui/layout';
+import { ExactEnd, rangeEndOf } from '../ui/range-end';
 import { Empty, Loading, Notice, TaskButton } from '../ui/states';
 import { type Column } from '../ui/table';
 import { Amount, Badge } from '../ui/values';
 import { TYPE_TITLES } from './account-types';
 import { AppliedRates, ConversionChoice, conversionOf } from './base-currency';
-import { Cells, type Level, loadLevel, reportPath, type Tree, TreeRows, TreeTable } from './name-tree';
+import { Cells, TreeRows, TreeTable } from './name-tree';
+import { exportReport, TRIAL_BALANCE_FIELDS } from './report-export';
+import { summaryLines } from './report-summary';
+import { type Levels, type Tree, useLevels } from './tree-levels';
 import { TIME_ZONE, ZONE_PARAMETER } from '../format/time-zone';
 
 export const REPORT_TITLES = {
@@ -25,7 +24,6 @@ export const REPORT_TITLES = {
 };
 export type ReportKind = keyof typeof REPORT_TITLES;
 
-const TRIAL_BALANCE_FIELDS = ['opening', 'debits', 'credits', 'closing'] as const;
 const TRIAL_BALANCE_TITLES = { opening: 'Opening', debits: 'Debits', credits: 'Credits', closing: 'Closing' };
 
 function columnsOf(kind: ReportKind, ledger: string): Column<ReportRow>[] {
@@ -40,7 +38,7 @@ function columnsOf(kind: ReportKind, ledger: string): Column<ReportRow>[] {
 }
 
 function Period({ kind }: { kind: ReportKind }) {
-  const { from = '', to = '' } = useRoute().query;
+  const { from = '', to = '', before } = useRoute().query;
   const isPointInTime = kind === 'balance-sheet';
   const presets = isPointInTime
     ? { Now: { from: '', to: '' }, 'End of last month': monthRange(-1) }
@@ -51,8 +49,8 @@ function Period({ kind }: { kind: ReportKind }) {
         {Object.entries(presets).map(([title, range]) => (
           <button
             key={title}
-            aria-pressed={range.to === to && (isPointInTime || range.from === from)}
-            onClick={() => setQuery(range)}
+            aria-pressed={range.to === (to || (before ?? '')) && (isPointInTime || range.from === from)}
+            onClick={() => setQuery({ ...range, before: '' })}
           >
             {title}
           </button>
@@ -61,26 +59,17 @@ function Period({ kind }: { kind: ReportKind }) {
       {!isPointInTime && <Filter label={`From date (${TIME_ZONE})`} name="from" type="date" />}
       <Filter label={isPointInTime ? `At the end of (${TIME_ZONE})` : `To date (${TIME_ZONE})`} name="to" type="date" />
       {isPointInTime && <Filter label="Fiscal year starts (MM-DD)" name="year_start" placeholder="01-01" />}
+      <ExactEnd />
     </div>
   );
 }
 
-/** The lines of a balance sheet that belong to equity but to no account. Other reports have none. */
-function earningsLines({ earnings }: Report): (readonly [title: string, amount: string])[] {
-  return earnings
-    ? [
-        ['Retained earnings', earnings.retained],
-        ['Net income of the fiscal year', earnings.current_year],
-      ]
-    : [];
-}
-
-function Sections({ tree, level }: { tree: Tree; level: Level }) {
-  const { types, total, net_income: netIncome } = level.report;
+function Sections({ tree, levels }: { tree: Tree; levels: Levels }) {
+  const { types, total } = levels.report;
   if (tree.report === 'trial-balance') {
     return (
       <>
-        <TreeRows tree={tree} level={level} />
+        <TreeRows tree={tree} levels={levels} />
         <tr class="total">
           <th scope="row">Total</th>
           <Cells tree={tree} row={total} />
@@ -96,65 +85,17 @@ function Sections({ tree, level }: { tree: Tree; level: Level }) {
             <th scope="row">{TYPE_TITLES[row.type ?? 'none']}</th>
             <Cells tree={tree} row={row} />
           </tr>
-          <TreeRows tree={tree} level={level} type={row.type} />
+          <TreeRows tree={tree} levels={levels} type={row.type} />
         </Fragment>
       ))}
-      {(level.report.earnings ? earningsLines(level.report) : [['Net income', netIncome] as const]).map(
-        ([title, amount]) => (
-          <tr key={title} class={tree.report === 'income' ? 'total' : 'group'}>
-            <th scope="row">{title}</th>
-            <Cells tree={tree} row={{ ...total, amount }} />
-          </tr>
-        ),
-      )}
-      {tree.report === 'balance-sheet' && types.every(({ type }) => type !== null) && (
-        <tr class="total">
-          <th scope="row">Liabilities, equity and earnings</th>
-          <Cells
-            tree={tree}
-            row={{
-              ...total,
-              amount: sum([netIncome, ...types.filter(({ type }) => type !== 'asset').map(({ amount }) => amount)]),
-            }}
-          />
+      {summaryLines(levels.report).map(({ title, amount, isTotal }) => (
+        <tr key={title} class={isTotal ? 'total' : 'group'}>
+          <th scope="row">{title}</th>
+          <Cells tree={tree} row={{ ...total, amount }} />
         </tr>
-      )}
+      ))}
     </>
   );
-}
-
-async function descriptionAndLabels({ name, accounts }: ReportRow): Promise<string[]> {
-  const account = accounts === 1 ? await getIfExists<Account>(apiPath(['accounts', name])) : undefined;
-  return account ? [decodeBase64(account.metadata), JSON.stringify(account.labels)] : ['', ''];
-}
-
-/** Saves the report as a file with a line for each account. */
-async function exportReport(tree: Tree, withDetails: boolean): Promise<void> {
-  const { report: kind, ledger } = tree;
-  const report = await get<Report>(reportPath(tree));
-  const fields = [
-    'name',
-    'type',
-    ...(kind === 'trial-balance' ? TRIAL_BALANCE_FIELDS : (['amount'] as const)),
-  ] as const;
-  const detailColumns = withDetails ? ['description', 'labels'] : [];
-  const details = withDetails ? await inParallel(report.rows, descriptionAndLabels) : [];
-  const rates = report.conversion?.rates.map((one) => `${one.ledger}:${one.rate}`).join();
-  const [unitColumns, unit] =
-    rates === undefined
-      ? [['ledger'], [ledger]]
-      : [
-          ['base', 'rates'],
-          [ledger, rates],
-        ];
-  const lines = [
-    csvLine([...fields, ...unitColumns, ...detailColumns]),
-    ...report.rows.map((row, i) => csvLine([...fields.map((field) => row[field]), ...unit, ...(details[i] ?? [])])),
-    ...earningsLines(report).map(([title, amount]) =>
-      csvLine([title, 'equity', amount, ...unit, ...detailColumns.map(() => '')]),
-    ),
-  ];
-  saveAsDownload(new Blob(lines, { type: 'text/csv' }), `${kind}.csv`);
 }
 
 function treeOf(kind: ReportKind, ledger: string, codes: readonly string[], query: Route['query']): Tree {
@@ -164,35 +105,38 @@ function treeOf(kind: ReportKind, ledger: string, codes: readonly string[], quer
     report: kind,
     parameters: {
       from,
-      to: dayAfter(to),
+      to: rangeEndOf(query),
       ...ZONE_PARAMETER,
       fiscal_year_start: kind === 'balance-sheet' ? query['year_start'] : '',
     },
     conversion: conversionOf(query, ledger, codes),
     columns: columnsOf(kind, ledger),
-    accountQuery: { from, to },
+    accountQuery: { from, to, before: query['before'] },
   };
 }
 
 /** Returns what the user has to change in the rates, if that is why the report was refused. */
 function rateProblemOf(error: Error | undefined): string | undefined {
   if (!(error instanceof CallError)) return undefined;
-  // The first sentence names the ledgers. The rest is advice for callers of the API.
-  if (error.code === 'rate_missing') return `${error.message.split('. ')[0]}. Type their rates, or leave them out.`;
-  return error.code === 'conversion_invalid' ? error.message : undefined;
+  // The first sentence names the ledgers. The rest can be advice for callers of the API.
+  const [cause = ''] = error.message.split('. ');
+  if (error.code === 'rate_missing') return `${cause}. Type their rates, or leave them out.`;
+  if (error.code !== 'conversion_invalid') return undefined;
+  return cause.endsWith(' is zero') ? `${cause}. Type a rate above zero, or leave the ledger out.` : error.message;
 }
 
 export function ReportView({ kind, ledger, codes }: { kind: ReportKind; ledger: string; codes: readonly string[] }) {
-  const tree = treeOf(kind, ledger, codes, useRoute().query);
-  const topLevel = useAsync(reportPath(tree), () => loadLevel(tree, ''));
+  const { query } = useRoute();
+  const tree = treeOf(kind, ledger, codes, query);
+  const topLevel = useLevels(tree);
   const rateProblem = rateProblemOf(topLevel.error);
   const leftOut = codes.filter((code) => tree.conversion?.ledgers.includes(code) === false);
   const uncovered = topLevel.value?.report.uncovered;
   const aside = (
     <>
       {topLevel.value?.report.closed && <Badge tone="info">Closed period</Badge>}
-      <TaskButton run={() => exportReport(tree, false)}>Export CSV</TaskButton>
-      <TaskButton run={() => exportReport(tree, true)}>CSV with labels</TaskButton>
+      <TaskButton run={() => exportReport(tree, query, false)}>Export CSV</TaskButton>
+      <TaskButton run={() => exportReport(tree, query, true)}>CSV with labels</TaskButton>
     </>
   );
   const emptyState = (
@@ -211,12 +155,12 @@ export function ReportView({ kind, ledger, codes }: { kind: ReportKind; ledger: 
       ) : (
         <Card title={REPORT_TITLES[kind]} aside={aside}>
           <Loading of={topLevel}>
-            {(level) =>
-              level.rows.length === 0 ? (
+            {(levels) =>
+              levels.top.rows.length === 0 ? (
                 emptyState
               ) : (
                 <TreeTable tree={tree} label={REPORT_TITLES[kind]}>
-                  <Sections tree={tree} level={level} />
+                  <Sections tree={tree} levels={levels} />
                 </TreeTable>
               )
             }

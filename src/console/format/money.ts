@@ -26,6 +26,11 @@ export function sum(amounts: readonly string[]): string {
   );
 }
 
+/** Returns zero with the decimal places of `amount`. */
+export function zeroLike(amount: string): string {
+  return fromMinor(0n, scaleOf(amount));
+}
+
 export function isZero(amount: string): boolean {
   return !/[1-9]/.test(amount);
 }

@@ -3,6 +3,8 @@ import { countWithNoun } from './text';
 import { clockAt, zoneNameAt } from './time-zone';
 
 export const DAY_MS = 86_400_000;
+/** The end of the last whole year in which the ledger can store times. */
+export const LAST_DAY = '2254-12-31';
 
 /** Returns a date such as `5 Jan 2026`. */
 export function formatDay(day: string): string {
@@ -41,12 +43,12 @@ export function utcDayOf(ms: number): string {
 }
 
 /**
- * Converts an inclusive last day to the exclusive end that the API takes. Text that is not a date is returned
+ * Converts an inclusive last day to the exclusive end that the API takes. Text that is not a date of the ledger is returned
  * unchanged, for the server to validate.
  */
 export function dayAfter(day: string): string {
   const start = /^\d{4}-\d\d-\d\d$/.test(day) ? Date.parse(day) : Number.NaN;
-  return Number.isNaN(start) ? day : utcDayOf(start + DAY_MS);
+  return Number.isNaN(start) || day > LAST_DAY ? day : utcDayOf(start + DAY_MS);
 }
 
 /** Returns the first and the last day of a month. 0 is this month, and -1 the previous one. */

@@ -14,8 +14,8 @@ export function loadSpendable(owner: string): Promise<Spendable> {
   });
 }
 
-export function useSpendable(owner: string, intervalMs = 0) {
-  return useAsync(owner, () => loadSpendable(owner), intervalMs);
+export function useSpendable(owner: string) {
+  return useAsync(owner, () => loadSpendable(owner));
 }
 
 export function hasGrants(spendable: Spendable): spendable is Exclude<Spendable, 'hidden' | undefined> {

@@ -1,7 +1,7 @@
-import { apiPath, write } from '../api/http';
+import { apiPath, CallError, write } from '../api/http';
 import { type Account } from '../api/types';
 import { useIsAllowed } from '../api/use-access';
-import { dayAfter, dayOf } from '../format/time';
+import { dayAfter, dayOf, formatDay, LAST_DAY } from '../format/time';
 import { TIME_ZONE } from '../format/time-zone';
 import { link } from '../shell/router';
 import { FormDialog, type FormValues, WithDialog } from '../ui/dialog';
@@ -10,6 +10,11 @@ import { Field, parseLabels } from '../ui/fields';
 const MAX_PRIORITY = 100;
 
 async function openGrant(owner: Account, { name = '', day = '', priority = '', labels = '' }: FormValues) {
+  if (name.split(':').some((segment) => segment.trim() === '')) throw new Error('Type a name, such as “trial”.');
+  if (day > LAST_DAY)
+    throw new Error(
+      `The last day can be ${formatDay(LAST_DAY)} at the latest. Leave it empty if the grant never expires.`,
+    );
   // The API accepts an expiry in the past, for imports. Here it is a typing error, and the terms cannot be corrected.
   if (day !== '' && day < dayOf(Date.now())) throw new Error('The last day is already over. Choose a later one.');
   if (!/^\d+$/.test(priority.trim()) || Number(priority) > MAX_PRIORITY)
@@ -20,6 +25,12 @@ async function openGrant(owner: Account, { name = '', day = '', priority = '', l
     labels: parseLabels(labels),
     time_zone: TIME_ZONE,
     grant: { of: owner.name, priority: Number(priority), ...(day !== '' && { expires_at: dayAfter(day) }) },
+  }).catch((error: unknown) => {
+    if (!(error instanceof CallError) || error.code !== 'account_not_in_chart') throw error;
+    const advice = `Choose a name that matches one, or add a pattern such as ${owner.name}:* with “ledger chart set”.`;
+    throw new Error(`The chart of ${owner.ledger} is strict, and has no pattern for this grant. ${advice}`, {
+      cause: error,
+    });
   });
   location.hash = link(['accounts', account.name]);
 }

@@ -3,11 +3,13 @@ import { type ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { customerLink } from '../accounts/customer';
 import { apiPath, CallError, get, getIfExists } from '../api/http';
+import { inParallel } from '../api/in-parallel';
 import { type Account, type Accounts, type SearchResults, type Transfer } from '../api/types';
 import { useAsync, useDebounced } from '../api/use-loaded';
 import { normalBalanceOf } from '../books/account-signs';
 import { parseAmount } from '../format/money';
-import { groupTransfers, kindName, statusOf } from '../transactions/transfer-groups';
+import { Totals } from '../transactions/transaction-table';
+import { groupTransfers, kindName, mainTransfers, type TransferGroup } from '../transactions/transfer-groups';
 import { Icon, type IconName } from '../ui/icon';
 import { Amount, Badge, shortId } from '../ui/values';
 import { link } from './router';
@@ -20,6 +22,8 @@ interface Match {
   readonly icon: IconName;
   readonly title: string;
   readonly detail: ComponentChildren;
+  /** A capture, void or refund has the labels of its order, and often a part of its id. */
+  readonly isFollowUp?: boolean;
 }
 
 /** Looks up a whole name or id. This is the only search that a node without a projection supports. */
@@ -38,16 +42,34 @@ async function lookUp(text: string): Promise<Pick<SearchResults, 'accounts' | 't
 async function lookUpTransaction(id: string): Promise<Match[]> {
   // A browser would resolve an id that consists only of dots as a relative path.
   if (/^[.]+$/.test(id) || new TextEncoder().encode(id).length > MAX_ID_BYTES) return [];
-  const lookupResult = await getIfExists<{ result: string }>(apiPath(['transactions', id], { page_size: 1 }));
-  if (!lookupResult) return [];
-  return [
-    {
-      href: link(['transactions', id]),
-      icon: 'transactions',
-      title: id,
-      detail: lookupResult.result !== 'ok' && <Badge tone="bad">Refused</Badge>,
-    },
-  ];
+  const found = await getIfExists<StoredTransaction>(apiPath(['transactions', id], { page_size: 1 }));
+  return found ? [matchOf({ id, href: link(['transactions', id]), transfers: found.transfers }, found.result)] : [];
+}
+
+interface StoredTransaction {
+  readonly result: string;
+  readonly transfers: readonly Transfer[];
+}
+
+/** A refused transaction has no amount, because only some of its transfers may be known. */
+function matchOf({ id, href, transfers }: TransferGroup, result: string): Match {
+  const [first] = mainTransfers(transfers);
+  const detail = (
+    <>
+      {first && kindName(first)}{' '}
+      {result === 'ok' ? <Totals transfers={transfers} /> : <Badge tone="bad">Refused</Badge>}
+    </>
+  );
+  const isFollowUp = first !== undefined && first.kind !== 'plain' && first.kind !== 'pending';
+  return { href, icon: 'transactions', title: id, detail, isFollowUp };
+}
+
+/** The search returns only the transfers that match, and the amount needs all of a transaction. */
+async function transactionMatch(group: TransferGroup): Promise<Match> {
+  const { result, transaction } = group.transfers[0]!;
+  if (result !== 'ok' || transaction === null) return matchOf(group, result);
+  const whole = await getIfExists<StoredTransaction>(apiPath(['transactions', transaction], { page_size: 1 }));
+  return matchOf({ ...group, transfers: whole?.transfers ?? [] }, result);
 }
 
 /** Returns the first part of a name that ends with the text. The braces of a placement key need not be typed. */
@@ -90,16 +112,7 @@ async function findMatches(text: string): Promise<Match[]> {
       detail: <Amount value={balances[i]!} ledger={ledger} />,
     })),
     ...customerMatches(text, [...accounts, ...below.accounts]),
-    ...groupTransfers(transfers).map(({ id, href, transfers: legs }) => ({
-      href,
-      icon: 'transactions' as const,
-      title: id,
-      detail: (
-        <>
-          {kindName(legs[0]!)} {statusOf(legs).tone === 'bad' && <Badge tone="bad">Refused</Badge>}
-        </>
-      ),
-    })),
+    ...(await inParallel(groupTransfers(transfers), transactionMatch)),
   ];
   if (!matches.some(({ title, detail }) => title === text && detail !== WITH_SUBACCOUNTS))
     matches.push(...(await lookUpTransaction(text)));
@@ -113,7 +126,8 @@ async function findMatches(text: string): Promise<Match[]> {
   // The shortest title that contains the text is the closest match.
   const rankOf = ({ title }: Match): number =>
     title.toLowerCase().includes(text.toLowerCase()) ? title.length : Number.MAX_SAFE_INTEGER;
-  matches.sort((a, b) => rankOf(a) - rankOf(b));
+  const isSecondary = ({ isFollowUp, title }: Match): number => Number(isFollowUp === true && title !== text);
+  matches.sort((a, b) => isSecondary(a) - isSecondary(b) || rankOf(a) - rankOf(b));
   // A whole number is more likely a part of an id, so this comes last.
   return [...matches, ...amountMatches(text)];
 }

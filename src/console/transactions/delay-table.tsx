@@ -3,12 +3,33 @@ import { link } from '../shell/router';
 import { Card } from '../ui/layout';
 import { type Column, LongTable } from '../ui/table';
 import { AccountLink, Amount, Time } from '../ui/values';
-import { isOpenHold } from './delays';
-import { amountOf } from './transfer-groups';
+import { type Payment } from './payment';
 
-function Availability({ hold }: { hold: NonNullable<Transfer['hold']> }) {
+/** A hold keeps the amount that it had at its end, which is less than its first amount after a partial refund. */
+interface Delay {
+  readonly transfer: Transfer;
+  readonly amount: string;
+  /** How a void has ended it. */
+  readonly ending: string;
+}
+
+function delayOf(transfer: Transfer, { holdEvents, refunds, isTransaction }: Payment): Delay {
+  const { resolved_by: lastId, status, amount } = transfer.hold!;
+  const last = holdEvents.find(({ request_id: id }) => id === lastId);
+  const isRefund = refunds.some(({ transaction }) => transaction !== null && transaction === last?.transaction);
+  // The page of a single transfer lacks the refunds of the others, and only a refund's transaction identifies its void.
+  const isRelease = isTransaction && refunds.every(({ transaction }) => transaction !== null);
+  return {
+    transfer,
+    amount: (status === 'posted' && last?.amount_moved) || amount,
+    ending: isRefund ? 'Refunded' : isRelease ? 'Released' : 'Released or refunded',
+  };
+}
+
+function Availability({ transfer, ending }: Delay) {
+  const hold = transfer.hold!;
   if (hold.status === 'posted') return <>Taken back by a capture</>;
-  if (hold.status === 'voided') return <>Released or refunded</>;
+  if (hold.status === 'voided') return <>{ending}</>;
   if (hold.expires_at === null) return <>Available when released</>;
   return (
     <>
@@ -17,15 +38,15 @@ function Availability({ hold }: { hold: NonNullable<Transfer['hold']> }) {
   );
 }
 
-const COLUMNS: readonly Column<Transfer>[] = [
+const COLUMNS: readonly Column<Delay>[] = [
   {
     title: 'Payee',
-    cell: ({ from, hold, request_id: id }) => (
+    cell: (delay) => (
       <>
-        <AccountLink name={from} />
+        <AccountLink name={delay.transfer.from} />
         <small>
-          <a href={link(['transfers', id])}>
-            <Availability hold={hold!} />
+          <a href={link(['transfers', delay.transfer.request_id])}>
+            <Availability {...delay} />
           </a>
         </small>
       </>
@@ -34,14 +55,14 @@ const COLUMNS: readonly Column<Transfer>[] = [
   {
     title: 'Amount',
     isNumber: true,
-    cell: (delay) => <Amount value={isOpenHold(delay) ? delay.hold!.amount : amountOf(delay)} ledger={delay.ledger} />,
+    cell: ({ amount, transfer }) => <Amount value={amount} ledger={transfer.ledger} />,
   },
 ];
 
-export function DelayTable({ delays }: { delays: readonly Transfer[] }) {
+export function DelayTable({ payment }: { payment: Payment }) {
   return (
     <Card title="Delayed funds">
-      <LongTable label="Delayed funds" columns={COLUMNS} rows={delays} />
+      <LongTable label="Delayed funds" columns={COLUMNS} rows={payment.delays.map((one) => delayOf(one, payment))} />
     </Card>
   );
 }

@@ -148,7 +148,7 @@ function Details({ payment }: { payment: Payment }) {
                 ))}
               </Card>
             )}
-            {delays.length > 0 && <DelayTable delays={delays} />}
+            {delays.length > 0 && <DelayTable payment={payment} />}
             <Card title="Timeline">
               <Timeline payment={payment} />
             </Card>

@@ -1,9 +1,9 @@
 /** Loads a transfer or a transaction with everything that has happened to it since. */
 import { clusterState } from '../api/cluster-monitor';
-import { apiPath, CallError, get, getIfExists, isForbidden } from '../api/http';
+import { apiPath, CallError, get, getIfExists, getIfReadable, isForbidden } from '../api/http';
 import { inParallel } from '../api/in-parallel';
 import { type Transfer, type TransferPage } from '../api/types';
-import { isPositive, negate, sum } from '../format/money';
+import { isPositive, negate, sum, zeroLike } from '../format/money';
 import { grantNamesAmong } from '../grants/grant-reads';
 import { delaysOf, isOpenHold, isPayment } from './delays';
 import { loadRefusedLegs } from './refused-legs';
@@ -163,6 +163,26 @@ async function loadDelays({ isTransaction, result, transfers }: PaymentSummary):
   );
 }
 
+/** The transfers of a transaction never change, so a page that refreshes itself asks only once for each hold. */
+const isDelayById = new Map<string, boolean>();
+const MAX_REMEMBERED_HOLDS = 10_000;
+
+/** Returns the ids of those holds that are delays, as far as the caller may read their transactions. */
+export async function delayIdsAmong(holds: readonly Transfer[]): Promise<Set<string>> {
+  if (isDelayById.size > MAX_REMEMBERED_HOLDS) isDelayById.clear();
+  const unknown = holds.filter(({ request_id: id }) => !isDelayById.has(id));
+  const found = await transactionIds(unknown.flatMap((hold) => (hold.transaction === null ? hold.request_id : [])));
+  const transactionOf = (hold: Transfer): string | null => hold.transaction ?? found.get(hold.request_id) ?? null;
+  const wholes = await inParallel(distinct(unknown.flatMap((hold) => transactionOf(hold) ?? [])), (id) =>
+    getIfReadable<PaymentSummary>(apiPath(['transactions', id], FIRST_PAGE)),
+  );
+  const delays = new Set(wholes.flatMap((whole) => delaysOf(whole?.transfers ?? []).map((one) => one.request_id)));
+  // The projection may not have a new hold yet, and then does not know its transaction.
+  const isKnown = ({ transaction, request_id: id }: Transfer): boolean => transaction !== null || found.has(id);
+  for (const { request_id: id } of unknown.filter(isKnown)) isDelayById.set(id, delays.has(id));
+  return new Set(holds.map(({ request_id: id }) => id).filter((id) => isDelayById.get(id)));
+}
+
 /** @param refusedAt selects the attempt at a transaction that was refused at this time, in microseconds */
 export async function loadPayment(id: string, isTransaction: boolean, refusedAt?: number): Promise<Payment> {
   const summary = await (isTransaction ? loadTransaction(id, refusedAt) : loadTransfer(id));
@@ -212,7 +232,7 @@ export function paymentTotals(payment: Payment): PaymentTotals | undefined {
   const { transfers, holdEvents, refunds, delays } = payment;
   const [ledger, ...others] = distinct(transfers.map((transfer) => transfer.ledger));
   if (ledger === undefined || others.length > 0) return undefined;
-  const zeroAmount = transfers[0]!.amount.replace(/^\d+/, '0').replaceAll(/\d/g, '0');
+  const zeroAmount = zeroLike(transfers[0]!.amount);
   const payments = [...new Map([...transfers, ...holdEvents].map((one) => [one.request_id, one])).values()];
   const holds = ordinaryHolds(payment);
   const movedBy = (transfer: Transfer): string => transfer.amount_moved ?? zeroAmount;
@@ -252,11 +272,11 @@ export function paymentStatus(payment: Payment): Status {
   if (payment.transfers.length === 0) return { tone: 'neutral', text: 'Nothing moved' };
   const totals = paymentTotals(payment);
   if (delayEvents(payment).some(isPayment)) return DELAY_CAPTURED;
-  // Amounts in several ledgers have no total, and the refunds of a captured hold are not listed with the hold.
-  if (!totals && payment.refunds.length > 0) return { tone: 'info', text: 'Has refunds' };
-  if (!totals || mainTransfers(payment.transfers).some(isOpenHold)) return statusOf(payment.transfers);
-  if (isPositive(totals.refunded))
-    return { tone: 'info', text: isPositive(totals.refundable) ? 'Partly refunded' : 'Refunded' };
+  if (mainTransfers(payment.transfers).some(isOpenHold)) return statusOf(payment.transfers);
+  const hasAny = (field: 'refunded' | 'refundable'): boolean =>
+    ledgerTotals(payment).some((one) => isPositive(one[field]));
+  if (hasAny('refunded')) return { tone: 'info', text: hasAny('refundable') ? 'Partly refunded' : 'Refunded' };
+  if (!totals) return statusOf(payment.transfers);
   if (payment.overrun) return { tone: 'good', text: 'Settled' };
   const releasedAmount = sum([
     ...transactionTotals(payment.transfers).map(({ amount }) => amount),

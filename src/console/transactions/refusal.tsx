@@ -1,10 +1,10 @@
 import { apiPath } from '../api/http';
-import { type Transfer } from '../api/types';
+import { type ClosedPeriods, type Transfer } from '../api/types';
 import { useLoaded } from '../api/use-loaded';
 import { sentenceCase } from '../format/text';
 import { hasGrants, useSpendable } from '../grants/grant-reads';
 import { Notice } from '../ui/states';
-import { AccountLink, Amount } from '../ui/values';
+import { AccountLink, Amount, Time } from '../ui/values';
 import { type Payment } from './payment';
 import { findRefusedTransfer } from './transfer-groups';
 
@@ -40,12 +40,25 @@ function AvailableAtRefusal({ transfer: { from, offset, ledger } }: { transfer: 
   );
 }
 
+/** Names the end of the closed periods. It only supplements an explanation, so it is left out if it cannot be read. */
+export function ClosedUntil({ ledger }: { ledger: string }) {
+  const last = useLoaded<ClosedPeriods>(apiPath(['ledgers', ledger, 'periods'])).value?.periods.at(-1);
+  if (!last) return null;
+  return (
+    <>
+      {' '}
+      {ledger} is closed before <Time micros={last.before} />.
+    </>
+  );
+}
+
 export function Refusal({ payment: { result, transfers, mayLackTransfers } }: { payment: Payment }) {
   const transfer = findRefusedTransfer(transfers);
   return (
     <Notice tone="bad">
       <strong>{sentenceCase(result)}.</strong> {EXPLANATIONS[result]}
-      {transfer?.result === 'insufficient_funds' && <AvailableAtRefusal transfer={transfer} />} No money moved.
+      {transfer?.result === 'insufficient_funds' && <AvailableAtRefusal transfer={transfer} />}
+      {result === 'period_closed' && transfer?.ledger && <ClosedUntil ledger={transfer.ledger} />} No money moved.
       {mayLackTransfers && ' The history is not available, so other transfers of this request may be missing.'}
     </Notice>
   );

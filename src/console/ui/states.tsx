@@ -47,6 +47,14 @@ export function Skeleton() {
 export function ErrorState({ error }: { error: Error }) {
   const status = error instanceof CallError ? error.status : 0;
   const signInLabel = SIGN_IN_LABELS[status];
+  if (error instanceof CallError && error.code === 'no_projection') {
+    return (
+      <div class="failure" role="alert">
+        <strong>This node keeps no history</strong>
+        <p>Lists, statements and reports need a projection. Open the console of a node that has one.</p>
+      </div>
+    );
+  }
   return (
     <div class="failure" role="alert">
       <strong>{ERROR_TITLES[status] ?? 'This could not be loaded'}</strong>

@@ -1,0 +1,74 @@
+/** Saves a report as CSV. A file has no place for a heading, so each line names the period and the unit. */
+import { apiPath, get, getIfExists, saveAsDownload } from '../api/http';
+import { inParallel } from '../api/in-parallel';
+import { type Account, type Report, type ReportRow } from '../api/types';
+import { csvLine } from '../format/csv';
+import { decodeBase64 } from '../format/text';
+import { dayOf } from '../format/time';
+import { TIME_ZONE } from '../format/time-zone';
+import { type Route } from '../shell/router';
+import { exactEndOf } from '../ui/range-end';
+import { TYPE_TITLES } from './account-types';
+import { summaryLines } from './report-summary';
+import { reportPath, type Tree } from './tree-levels';
+
+export const TRIAL_BALANCE_FIELDS = ['opening', 'debits', 'credits', 'closing'] as const;
+
+/** The column `line` tells the totals from what they add up, so that a spreadsheet can leave them out of a sum. */
+type Line = Partial<ReportRow> & { readonly line: 'item' | 'total' };
+
+async function descriptionAndLabels({ name, accounts }: ReportRow): Promise<string[]> {
+  const account = accounts === 1 ? await getIfExists<Account>(apiPath(['accounts', name])) : undefined;
+  return account ? [decodeBase64(account.metadata), JSON.stringify(account.labels)] : ['', ''];
+}
+
+function periodOf(kind: string, query: Route['query']): { text: string; inFileName: string } {
+  const from = kind === 'balance-sheet' ? undefined : query['from'];
+  const endMs = (exactEndOf(query) ?? Date.now() * 1_000) / 1_000;
+  const endTime = new Date(endMs).toISOString();
+  const hasEnd = exactEndOf(query) !== undefined || kind === 'balance-sheet';
+  const end = query['to']
+    ? `to the end of ${query['to']}`
+    : hasEnd
+      ? `to ${endTime}`
+      : `onwards, as recorded at ${endTime}`;
+  return {
+    text: `From ${from || 'the beginning'} ${end}${from || query['to'] ? ` (${TIME_ZONE})` : ''}`,
+    inFileName: `${from ? `${from}-to-` : ''}${query['to'] || dayOf(endMs - 1)}`,
+  };
+}
+
+function linesOf(kind: string, report: Report): Line[] {
+  const items = report.rows.map((row): Line => ({ ...row, line: 'item' }));
+  if (kind === 'trial-balance') return [...items, { ...report.total, name: 'Total', line: 'total' }];
+  return [
+    ...items,
+    ...report.types.map((row): Line => ({ ...row, name: `Total: ${TYPE_TITLES[row.type ?? 'none']}`, line: 'total' })),
+    ...summaryLines(report).map(({ title: name, amount, isTotal }): Line =>
+      isTotal ? { name, amount, line: 'total' } : { name, amount, type: 'equity', line: 'item' },
+    ),
+  ];
+}
+
+export async function exportReport(tree: Tree, query: Route['query'], withDetails: boolean): Promise<void> {
+  const { report: kind, ledger } = tree;
+  const report = await get<Report>(reportPath(tree));
+  const period = periodOf(kind, query);
+  const amounts = kind === 'trial-balance' ? TRIAL_BALANCE_FIELDS : (['amount'] as const);
+  const fields = ['name', 'type', ...amounts] as const;
+  const detailColumns = withDetails ? ['description', 'labels'] : [];
+  const details = withDetails ? await inParallel(report.rows, descriptionAndLabels) : [];
+  const rates = report.conversion?.rates.map((one) => `${one.ledger}:${one.rate}`).join();
+  const unit = rates === undefined ? { ledger } : { base: ledger, rates };
+  const header = csvLine([...fields, ...Object.keys(unit), ...detailColumns, 'period', 'line']);
+  const lines = linesOf(kind, report).map((row, i) =>
+    csvLine([
+      ...fields.map((field) => row[field] ?? ''),
+      ...Object.values(unit),
+      ...(details[i] ?? detailColumns.map(() => '')),
+      period.text,
+      row.line,
+    ]),
+  );
+  saveAsDownload(new Blob([header, ...lines], { type: 'text/csv' }), `${kind}-${ledger}-${period.inFileName}.csv`);
+}
