@@ -551,6 +551,8 @@ export class GroupRuntime {
         now: () => wallMs(this.environment.clock),
       },
       scrubScheduler: scrubScheduler ?? (this.id < FIRST_STREAM_GROUP ? maintenance : undefined),
+      compression:
+        this.id < FIRST_STREAM_GROUP ? { runs: this.storage.ids.compression, scheduler: maintenance } : undefined,
       log,
       snapshots,
       snapshotter,

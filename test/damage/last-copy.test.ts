@@ -1,6 +1,7 @@
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { blockPosition } from '../../src/row-store/run-format';
+import { middleOfBlock } from '../row-store/stored-blocks';
 import { ALL, payment, RepairFixture } from './repair-table';
 
 const fixture = new RepairFixture(1);
@@ -29,7 +30,7 @@ test.each(['running', 'stopped'])('one good copy of each block is enough for %s 
   const intact = readFileSync(firstRun(0));
   for (const n of ALL) {
     for (const block of ALL.filter((other) => other !== n)) {
-      flip(firstRun(n), blockPosition(64 * block) + 9);
+      flip(firstRun(n), middleOfBlock(firstRun(n), block));
       flipEntry(n, `pay-${100 + 20 * block}`);
     }
   }
@@ -46,7 +47,7 @@ test.each(['running', 'stopped'])('one good copy of each block is enough for %s 
 test('a block without a good copy is named, nothing is deleted, and a file from a backup repairs all nodes', async () => {
   const backup = join(fixture.folder, 'backup.rows');
   copyFileSync(firstRun(0), backup);
-  for (const n of ALL) flip(firstRun(n), blockPosition(64) + 9);
+  for (const n of ALL) flip(firstRun(n), middleOfBlock(firstRun(n), 1));
   const damaged = readFileSync(firstRun(0));
   const client = await fixture.start();
   fixture.isScrubbing = true;
@@ -87,7 +88,7 @@ test('nodes that have all lost a run wait for it, name it, and keep their other 
 
 test('the running nodes report the file for which another one waits at its start', async () => {
   const name = basename(firstRun(0));
-  for (const n of [1, 2]) flip(firstRun(n), blockPosition(64) + 9);
+  for (const n of [1, 2]) flip(firstRun(n), middleOfBlock(firstRun(n), 1));
   rmSync(firstRun(0));
   for (const n of ALL) void fixture.cluster.start(n);
   const client = await fixture.client([1, 2]);

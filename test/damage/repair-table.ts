@@ -2,13 +2,13 @@ import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync } 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { LedgerClient } from '../../src/client';
-import { blockPosition } from '../../src/row-store/run-format';
 import { BATCH_HEADER_BYTES } from '../../src/log/batch';
 import { FLUSH_MARK_BYTES } from '../../src/log/flush-mark';
 import { SEGMENT_HEADER_BYTES } from '../../src/log/segment-header';
 import { verifyDirectory } from '../../src/offline/verify';
 import { systemScheduler } from '../../src/platform/environment';
 import { NodeFiles } from '../../src/platform/node-files';
+import { isCompressedFile, middleOfBlock } from '../row-store/stored-blocks';
 import { DamagedCluster, until } from './damaged-cluster';
 import { type Fault, FAULTS, FileFaults } from './file-faults';
 
@@ -30,7 +30,7 @@ export const payment = (n: number) => ({
   metadata: Buffer.alloc(300, n),
 });
 
-/** Gives each test its own copy of three stopped nodes with a trimmed log, two snapshots and rows on disk. */
+/** Gives each test its own copy of three stopped nodes with a trimmed log, two snapshots and compressed runs. */
 export class RepairFixture {
   cluster!: DamagedCluster;
   faults!: FileFaults;
@@ -168,6 +168,9 @@ export class RepairFixture {
       for (const n of ALL) await client.takeSnapshot(`node-${n + 1}`);
     }
     await this.untilEqual();
+    const groups = Array.from({ length: this.partitions }, (_, group) => group);
+    const runs = () => ALL.flatMap((n) => groups.flatMap((group) => this.files(n, group, 'ids', '.rows')));
+    await this.eventually(() => expect(runs().filter((path) => !isCompressedFile(path))).toEqual([]));
     await this.stop();
     expect(this.files(0, this.partitions - 1, 'log', '.log')[0]).not.toMatch(/0{19}1\.log$/);
   }
@@ -185,12 +188,13 @@ function targetsOf(fixture: RepairFixture, node: number, group: number, fault: F
   const files = (folder: string, suffix: string) => fixture.files(node, group, folder, suffix);
   const isLocal = fault === 'a flipped bit' || fault === 'EIO';
   const [index] = files('ids', '.index');
+  const run = files('ids', '.rows')[isLocal ? 0 : node]!;
   const snapshots = files('snapshots', '.snap');
   const dataDir = fixture.cluster.dataDir(node);
   return [
     { path: files('log', '.log').at(-2 - 2 * node)!, position: IN_FIRST_ENTRY, repair: 'rewritten' },
     { path: files('log', '.outcomes').at(-3 - 2 * node)!, position: 20, repair: 'same' },
-    { path: files('ids', '.rows')[isLocal ? 0 : node]!, position: blockPosition(64 * node) + 2_000, repair: 'same' },
+    { path: run, position: middleOfBlock(run, node), repair: 'same' },
     { path: index!, position: node === 1 ? 100 : statSync(index!).size - 4_000, repair: 'replaced' },
     // The first node loses both snapshots.
     ...[snapshots, snapshots.slice(1), snapshots.slice(0, 1)][node]!.map((path): Target => ({

@@ -1,7 +1,7 @@
 /** Follows docs/recovery.md. The procedures build on each other, and each ends with an audit. */
 import { closeSync, copyFileSync, openSync, readdirSync, readFileSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
-import { blockPosition } from '../../src/row-store/run-format';
+import { isCompressedFile, middleOfBlock } from '../row-store/stored-blocks';
 import { recoverBeforeFailingEntry } from './failing-entry';
 import { Operator, patiently, payment, THREE, WAIT_MS } from './operator';
 import { testSize } from '../support/test-size';
@@ -27,8 +27,10 @@ function damage(path: string, position: number): void {
 
 /** Damages the same block of rows on all nodes, and waits until health names it. */
 async function loseRowsEverywhere(): Promise<Buffer> {
-  const intact = readFileSync(files('node-1', 'ids', '.rows')[0]!);
-  for (const name of THREE) damage(files(name, 'ids', '.rows')[0]!, blockPosition(64) + 9);
+  const runs = THREE.map((name) => files(name, 'ids', '.rows')[0]!);
+  await patiently('the runs to be compressed', async () => runs.every(isCompressedFile));
+  const intact = readFileSync(runs[0]!);
+  for (const run of runs) damage(run, middleOfBlock(run, 1));
   // The scrub would find the block too, but may take minutes.
   const lookUp = (slot: number) =>
     fetch(`http://${operator.address(slot, 'http')}/api/v1/transfers/pay-100?consistency=stale`);

@@ -1,9 +1,11 @@
 import type { Place } from '../support/faulty-files';
 import { basename, dirname, extname } from 'node:path';
-import { BLOCK_BYTES, BLOCK_ROWS, blockPosition, parseRunFileName } from '../../src/row-store/run-format';
+import { beginsCompressed } from '../../src/row-store/compressed-format';
+import { BLOCK_ROWS, parseRunFileName } from '../../src/row-store/run-format';
 import { BATCH_HEADER_BYTES, BATCH_MAGIC, BatchFormatError, type BatchHeader, readHeader } from '../../src/log/batch';
 import { FLUSH_MARK_MAGIC } from '../../src/log/flush-mark';
 import { SEGMENT_HEADER_BYTES } from '../../src/log/segment-header';
+import { storedBlock } from '../row-store/stored-blocks';
 import { SECTOR_BYTES } from '../support/faulty-inode';
 import { FaultInjector } from './fault-injector';
 import type { SimNode } from './sim-node';
@@ -94,6 +96,7 @@ export class DiskFaults extends FaultInjector {
   private flipBitIn(node: SimNode, { path, position: start, bytes }: Block): void {
     const [position, mask] = [start + this.random.below(bytes), 1 << this.random.below(8)];
     const value = node.disk.inode(path).byteAt(position)! ^ mask;
+    if (beginsCompressed(node.disk.inode(path).bytes)) this.targets.counts.add('compressed run damaged');
     this.targets.damage.hurts(node, [{ path, position, value }]);
     node.disk.inode(path).rot(position, mask);
     this.targets.trace.add(node.name, `byte ${position} of ${path} is ${value} now`);
@@ -270,9 +273,13 @@ function intactHeader(bytes: Buffer, position: number): BatchHeader | undefined 
 function rowBlocks({ disk }: SimNode, group: number): Blocks {
   const blocks: Blocks = new Map();
   for (const path of disk.paths().filter((name) => name.includes(`/groups/${group}/`))) {
-    const { first = 0, count = 0 } = parseRunFileName(basename(path)) ?? {};
-    for (let row = 0; row < count; row += BLOCK_ROWS)
-      blocks.set(first + row, { path, position: blockPosition(row), bytes: BLOCK_BYTES });
+    const name = parseRunFileName(basename(path));
+    if (!name) continue;
+    const { bytes } = disk.inode(path);
+    for (let row = 0; row < name.count; row += BLOCK_ROWS) {
+      const block = storedBlock(bytes, name, row / BLOCK_ROWS);
+      if (block) blocks.set(name.first + row, { path, ...block });
+    }
   }
   return blocks;
 }

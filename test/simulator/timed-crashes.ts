@@ -7,6 +7,7 @@ import { MILLISECOND } from './virtual-time';
 type CrashCondition = (operation: FileOperation, path: string, node: SimNode) => boolean;
 
 const SEGMENT = /\.log$/;
+const COMPRESSED_COPY = /\.compressed\.tmp$/;
 const MAX_WAIT_MS = 3_000;
 
 /**
@@ -49,6 +50,7 @@ export class TimedCrashes extends FaultInjector {
     const ambush = (operation: FileOperation, path: string): boolean => {
       if (!moment(operation, path, node)) return false;
       this.report(node.name, 'crash before a file operation');
+      if (COMPRESSED_COPY.test(path)) this.targets.counts.add('crash during a compression');
       this.targets.trace.add(node.name, `crashes before the ${operation} of ${path}`);
       strike();
       return true;
@@ -83,6 +85,10 @@ export class TimedCrashes extends FaultInjector {
       (operation, path) => operation !== 'read' && path.includes('/snapshots') && this.random.chance(0.2),
       (_operation, _path, { members }) =>
         members.some(({ running }) => running?.replica.status().installingSnapshot === true) && this.random.chance(0.1),
+      // The last step of a compression is the sync of the folder.
+      (operation, path) =>
+        (COMPRESSED_COPY.test(path) || (operation === 'sync folder' && path.endsWith('/ids'))) &&
+        this.random.chance(0.1),
       () => (countdown -= 1) <= 0,
     ];
     return this.any(moments)!;
