@@ -126,9 +126,11 @@ async function oneSidedRequests(
 ): Promise<string[]> {
   const { ledger } = context;
   if (context.projection()?.state !== 'available') return [];
+  // Soon after the horizon, the other side may have been retired.
   const onlyIn = (own: number, other: number): string => `
     SELECT c.id FROM ${schemaOf(own, ledger.partitionCount)}.crossings c
-     WHERE c.ledger = $1 AND c.status = 'posted' AND c.ended_offset <= ${lastOffsets.get(own) ?? -1}
+     WHERE (c.began_at < (SELECT ledger.retired_before()) + interval '1 hour') IS NOT TRUE
+       AND c.ledger = $1 AND c.status = 'posted' AND c.ended_offset <= ${lastOffsets.get(own) ?? -1}
        AND CASE c.side WHEN 'payer' THEN c.payee_partition ELSE c.payer_partition END = ${other}
        AND NOT EXISTS (SELECT FROM ${schemaOf(other, ledger.partitionCount)}.crossings o
                         WHERE o.side <> c.side AND o.payer_partition = c.payer_partition

@@ -76,6 +76,7 @@ export const NODE_HELP: HelpLayout = {
       '--max-memory',
       '--retention-bytes',
       '--retention-age',
+      '--history-retention',
       '--dedup-age',
       '--snapshot-bytes',
       '--segment-bytes',

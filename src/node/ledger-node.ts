@@ -835,6 +835,7 @@ export class LedgerNode {
       group,
       remotePartition: (partition) => this.backend.state.remotePartition(partition),
       peers: { transport, idOf },
+      ledger: this.backend.ledger,
       events: this.events,
     });
     const { projection } = this;

@@ -27,6 +27,8 @@ import type { GroupRuntime } from '../group/group-runtime';
 import type { RemotePartition } from '../group/peers/remote-partition';
 import { type Reason } from '../errors/catalogue';
 import { horizonText } from '../projection/retirement/horizon';
+import { type Ledger } from '../partitions/ledger';
+import { HistoryRetention, inheritedLabels, type WrittenPartition } from './history-retention';
 
 const HISTORY_ERRORS: Record<HistoryRefusalReason, Reason> = {
   BEHIND: 'PROJECTION_BEHIND',
@@ -52,6 +54,11 @@ function canBeStale(query: HistoryQuery): boolean {
   return query.kind === 'balance' || (query.kind === 'balances' && !query.asOf);
 }
 
+export function retiredHistoryError(refusal: HistoryRefusal): NodeError {
+  const details = { retired_before: horizonText(refusal.retiredBefore ?? 0) };
+  return new NodeError(HISTORY_ERRORS.RETIRED, refusal.message, { details, cause: refusal });
+}
+
 /** Retains the whole log until the projection is running and reports its position. */
 export function expectProjection({ database, archive }: NodeConfig, { unread }: Pick<GroupRuntime, 'unread'>): void {
   if (database.kind !== 'off') unread.setReader('projection', () => 1, { needsOnlyCopy: () => !archive });
@@ -73,6 +80,8 @@ interface ProjectionParts {
   readonly group: (partition: number) => ProjectedGroup | undefined;
   /** Returns a ledger partition that this node reads from other nodes. */
   readonly remotePartition?: (partition: number) => Pick<RemotePartition, 'fetch' | 'position'> | undefined;
+  /** The ledger, which knows the closed periods, and the labels of retired transfers. */
+  readonly ledger?: Ledger;
   /** The other nodes, which may share the database. */
   readonly peers?: ProjectionPeers;
   readonly events: EventLog;
@@ -118,11 +127,13 @@ export class NodeProjection {
   private readonly writers: readonly (ProjectionWriter | undefined)[];
   /** The partitions whose latest fetch asked for entries that no node has any more. */
   private readonly trimmedPartitions = new Set<number>();
+  private stopRetention: (() => void) | undefined;
+  private readonly lastLoggedRetirement = new Map<number, string>();
   private stopSampling: (() => void) | undefined;
   private readonly lastLoggedStatus = new Map<number, string>();
 
   constructor(private readonly parts: ProjectionParts) {
-    const { config, data, events, peers } = parts;
+    const { config, data, events, ledger, peers } = parts;
     const { clusterId, partitions } = data;
     const target = projectionTarget(config);
     this.partitions = Array.from({ length: partitions }, (_, partition) => partition);
@@ -140,6 +151,7 @@ export class NodeProjection {
           config: { clusterId, group, partitions, projector: config.nodeName, target, readConnections: reads },
           reader: this.processes[0],
           source: { fetch: (...request) => this.fetch(...request) },
+          ...(ledger && { labelsOf: (partition, heirs) => inheritedLabels(ledger, partition, heirs) }),
           onCrash: (stderr) =>
             events.error({ ...this.logFields(group), stderr }, 'the process of the projection ended'),
           onStatus: (status, partition) => this.onStatus(status, partition),
@@ -156,7 +168,16 @@ export class NodeProjection {
   }
 
   start(): void {
-    const { peers } = this.parts;
+    const { config, events, ledger, peers } = this.parts;
+    if (ledger && config.historyRetention !== undefined) {
+      const writtenPartitions = (): WrittenPartition[] => this.writtenPartitions();
+      this.stopRetention = new HistoryRetention({
+        ledger,
+        retentionMs: config.historyRetention,
+        writtenPartitions,
+        events,
+      }).start();
+    }
     if (peers)
       serveProjectionWaits(peers, (partition, index, timeoutMs) => this.projectForPeer(partition, index, timeoutMs));
     for (const partition of this.partitions) if (this.parts.group(partition)) this.retainLog(partition);
@@ -259,6 +280,7 @@ export class NodeProjection {
 
   async stop(): Promise<void> {
     this.stopSampling?.();
+    this.stopRetention?.();
     await Promise.all(this.processes.map((process) => process.stop()));
   }
 
@@ -334,10 +356,7 @@ export class NodeProjection {
   }
 
   private toNodeError(refusal: HistoryRefusal, query: HistoryQuery, needs: AsOf, partition: number): NodeError {
-    if (refusal.retiredBefore !== undefined) {
-      const details = { retired_before: horizonText(refusal.retiredBefore) };
-      return new NodeError(HISTORY_ERRORS[refusal.reason], refusal.message, { details, cause: refusal });
-    }
+    if (refusal.reason === 'RETIRED') return retiredHistoryError(refusal);
     const lag = refusal.reason === 'BEHIND' ? this.describeLag([{ group: partition, index: needs.index }]) : '';
     const advice = lag && canBeStale(query) ? lag + STALE_HINT : lag;
     const waitMs = lag ? Math.ceil(this.forecastMs(needs.index, partition)) : 0;
@@ -383,6 +402,17 @@ export class NodeProjection {
     }
   }
 
+  private writtenPartitions(): WrittenPartition[] {
+    return this.partitions
+      .filter((partition) => this.statusOf(partition).state === 'running')
+      .map((partition) => ({
+        log: { fetch: (fromIndex, maxBytes) => this.fetch(fromIndex, maxBytes, partition, true) },
+        firstLocalIndex: this.parts.group(partition)?.log.firstIndex ?? Infinity,
+        retiredBefore: this.statusOf(partition).retirement?.before ?? 0,
+        retire: (closes) => this.processOf(partition).retire(partition, closes),
+      }));
+  }
+
   /** Returns the partition's group, and makes the group retain the entries that have not been projected yet. */
   private retainLog(partition: number): ProjectedGroup {
     const group = this.parts.group(partition);
@@ -390,7 +420,12 @@ export class NodeProjection {
     if (group !== this.retainedGroups.get(partition)) {
       const { database, archive } = this.parts.config;
       const needsLogAfterCrash = database.kind === 'embedded' && !archive;
-      group.unread.setReader('projection', () => this.statusOf(partition).checkpointIndex + 1, {
+      const firstNeeded = (): number => {
+        const { checkpointIndex, retirement } = this.statusOf(partition);
+        // Without an archive, the log has the only copy of retired history.
+        return retirement && !archive ? 1 : checkpointIndex + 1;
+      };
+      group.unread.setReader('projection', firstNeeded, {
         needsOnlyCopy: () => !archive && !this.hasGap(partition, group),
         release: (lastIndex) =>
           needsLogAfterCrash ? this.processOf(partition).savedRows.release(partition, lastIndex) : lastIndex,
@@ -414,12 +449,25 @@ export class NodeProjection {
     return this.partitions.length > 1 ? { partition } : {};
   }
 
+  private logRetirement({ retirement }: ProjectionStatus, partition: number): void {
+    const line = JSON.stringify(retirement);
+    if (!retirement || line === this.lastLoggedRetirement.get(partition)) return;
+    const { config, events } = this.parts;
+    const fields = { ...this.logFields(partition), before: horizonText(retirement.before) };
+    if (!this.lastLoggedRetirement.has(partition) && !config.archive && (config.retentionBytes ?? config.retentionAge))
+      events.warn(fields, 'the log is not trimmed, because it has the only copy of retired history; set --archive-url');
+    this.lastLoggedRetirement.set(partition, line);
+    if (retirement.problem) events.warn({ ...fields, why: retirement.problem }, 'retired rows cannot be removed yet');
+    else events.info(fields, retirement.isSwept ? 'retired rows were removed' : 'retired rows are being removed');
+  }
+
   private onStatus(status: ProjectionStatus, partition: number): void {
     // A projection on standby never fetches batches. It must still let retention trim the log of a partition that has
     // moved to this node.
     if (this.parts.group(partition)) this.retainLog(partition);
     else this.retainedGroups.delete(partition);
     this.forecasts[partition]?.onStatus(status, this.lagRecords(partition), performance.now());
+    this.logRetirement(status, partition);
     const line = `${status.state} ${status.why}`;
     if (line === this.lastLoggedStatus.get(partition)) return;
     this.lastLoggedStatus.set(partition, line);

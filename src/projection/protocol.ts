@@ -10,6 +10,8 @@ import { type HistoryRefusalReason } from './history/history-service';
 import { type ReadResult, type ReadFailure, type ReadRequest } from './read-rows';
 import { type FetchResult, type TrimmedStart } from '../log/fetched-batches';
 import { type ProjectionStatus } from './source';
+import { type Labels } from '../ledger/labels/labels';
+import { type LabelHeir, type RetiredClose } from './retirement/retirer';
 
 export interface ProjectionConfig extends ProjectorIdentity {
   readonly target: ProjectionTarget;
@@ -63,6 +65,10 @@ export type ToChild =
   | { readonly type: 'projected'; readonly group: number; readonly position: AsOf }
   /** The node holds records back for this long, unless the process answers with `sqlReaderWaits`. */
   | { readonly type: 'collecting'; readonly durationMs: number }
+  /** The closed periods of a partition that may leave the database. */
+  | { readonly type: 'retire'; readonly group: number; readonly closes: readonly RetiredClose[] }
+  /** The answer to `findLabels`: the labels, or why they were not found. */
+  | { readonly type: 'labels'; readonly group: number; readonly found: readonly Labels[] | string }
   /** Tells the process to finish the transaction in flight, close the database and exit. */
   | { readonly type: 'stop' };
 
@@ -80,6 +86,8 @@ export type FromChild =
   | { readonly type: 'readFailed'; readonly number: number; readonly reason: ReadFailure; readonly message: string }
   | { readonly type: 'rowsSaved'; readonly isSaved: boolean }
   | { readonly type: 'sqlReaderWaits' }
+  /** Asks for the labels that these transfers took from retired ones. A partition waits for the answer. */
+  | { readonly type: 'findLabels'; readonly group: number; readonly heirs: readonly LabelHeir[] }
   /** The heartbeat until there is a status, because opening the embedded Postgres can take long. */
   | { readonly type: 'alive' }
   /** Sent on every status change, and every few seconds as a heartbeat. */

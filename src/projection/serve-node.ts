@@ -156,6 +156,7 @@ function partitionProjector(
     openExtraConnection: target.kind === 'postgres' && hasIndexConnection(partitions) ? connect : undefined,
     onMigrated: partitions > 1 ? () => createUnionViews(connection, partitions) : undefined,
     source: sourceOf(link, group),
+    retirement: { ...link.retirementOf(group), onMoving: () => history.service.forgetHorizon() },
     onStatus: (status) => {
       link.updateStatus(group, status);
       history.onStatus(status);

@@ -1,7 +1,7 @@
 /** Queries that recompute the rows of accounts and holds from the transfers, in the manner of record-sums.ts. */
 import { NO_GROUP } from '../../projection/rows/name-groups';
 import { type PartitionRows, type Row, type Slice } from './partition-rows';
-import { HAS_GROUPS_SQL, inLedgerSql } from './record-sums';
+import { HAS_GROUPS_SQL, inLedgerSql, isKeptSql } from './record-sums';
 
 const DATED_TOTALS_PER_SLICE = 2_000;
 const DATED_KEY = 'account, by_effective, level, at';
@@ -16,7 +16,7 @@ export function balancesSql({ first, last }: Slice): string {
     SELECT format('the transfers of the account %s do not add up to its row of balances', coalesce(a.name, '#' || b.account))
       FROM ledger.balances b LEFT JOIN LATERAL (SELECT name FROM ledger.accounts WHERE handle = b.account OFFSET 0) a ON true
      WHERE b.account BETWEEN ${first} AND ${last} AND CASE WHEN ${inLedgerSql('b.account')}
-           THEN a.name IS NULL OR ${differsAt(String(Number.MAX_SAFE_INTEGER))} OR ${differsAt('b.as_of_offset')} END`;
+           THEN a.name IS NULL OR ${differsAt(String(Number.MAX_SAFE_INTEGER))} OR ${differsAt('greatest(b.as_of_offset, ledger.first_kept_offset() - 1)')} END`;
 }
 
 /** An account's name matches the pattern of its group, and it has a posting at its `first_effective`. */
@@ -33,12 +33,13 @@ export function groupMembersSql({ first, last }: Slice): string {
              WHERE g.number = b.name_group AND g.ledger = a.ledger) IS NOT TRUE
     UNION ALL
     SELECT format('the account #%s has no posting at its first_effective in balances', b.account) FROM ledger.balances b
-     WHERE b.account BETWEEN ${first} AND ${last} AND ${HAS_GROUPS_SQL} AND isfinite(b.first_effective) AND NOT coalesce(
+     WHERE b.account BETWEEN ${first} AND ${last} AND ${HAS_GROUPS_SQL} AND isfinite(b.first_effective)
+       AND CASE WHEN ${isKeptSql('b.first_effective')} THEN NOT coalesce(
            (SELECT true FROM ledger.dated_totals d
              WHERE d.account = b.account AND d.by_effective AND d.level = 0 AND d.at = b.first_effective),
            (SELECT ${isFirstOn('debit')} OR ${isFirstOn('credit')} FROM (
               SELECT greatest(max(last_offset), ledger.offset_at(b.first_effective, (SELECT min(partition) FROM ledger.checkpoint)))
-                FROM ledger.shifted_across(b.first_effective)) reach (last_offset)))`;
+                FROM ledger.shifted_across(b.first_effective)) reach (last_offset))) END`;
 }
 
 export const EMPTY_GROUPS_SQL = `
@@ -116,7 +117,7 @@ function datedTotalsSql(partition: number, lastAccount: number): string {
          AND account <= ${lastAccount} ORDER BY ${DATED_KEY} LIMIT ${DATED_TOTALS_PER_SLICE})
     SELECT (SELECT min(format('dated_totals differs from the transfers of the account #%s at %s', d.account, d.at)) FROM page d
              WHERE ARRAY[d.debits, d.credits] IS DISTINCT FROM CASE
-                   WHEN NOT ${inLedgerSql('d.account')} THEN ARRAY[d.debits, d.credits]
+                   WHEN NOT (${isKeptSql('d.at')} AND ${inLedgerSql('d.account')}) THEN ARRAY[d.debits, d.credits]
                    WHEN d.level <> 0 THEN (
                      SELECT ARRAY[sum(p.debits), sum(p.credits)] FROM ledger.dated_totals p
                       WHERE p.account = d.account AND p.by_effective = d.by_effective AND p.level = d.level - 1

@@ -20,6 +20,11 @@ export interface Span extends Slice {
 
 export const HAS_GROUPS_SQL = `(SELECT bool_and(${GROUPS_ARE_CURRENT_SQL}) FROM ledger.checkpoint c)`;
 
+/** Returns the condition that the transfers of a time have not been retired. */
+export function isKeptSql(time: string): string {
+  return `(${time} < ledger.retired_before()) IS NOT TRUE`;
+}
+
 /** Returns the condition that the row `t` is in the span. */
 export function inSpanSql({ partition, first, last }: Span): string {
   return `t.partition = ${partition} AND t.log_offset BETWEEN ${first} AND ${last}`;
@@ -117,7 +122,7 @@ export function missingDatedTotalsSql(span: Span): string {
              LATERAL ${coveringSql('batches', span.partition, 'p.log_offset')} b,
              LATERAL (VALUES (true, p.effective_time), (false, b.time)) m (by_effective, moment),
              LATERAL (VALUES (0, moment), (1, date_trunc('hour', moment, 'UTC')), (2, date_trunc('day', moment, 'UTC'))) l (level, at)
-       WHERE isfinite(moment) AND ${inLedgerSql('p.account')} GROUP BY 1, 2, 3, 4) k
+       WHERE isfinite(moment) AND ${isKeptSql('l.at')} AND ${inLedgerSql('p.account')} GROUP BY 1, 2, 3, 4) k
      WHERE NOT EXISTS (SELECT FROM ledger.dated_totals d
                         WHERE (d.account, d.by_effective, d.level, d.at) = (k.account, k.by_effective, k.level, k.at)
                           AND (d.debits > 0 OR NOT k.has_debits) AND (d.credits > 0 OR NOT k.has_credits) OFFSET 0)`;

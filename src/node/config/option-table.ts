@@ -71,6 +71,7 @@ export const OPTIONS: readonly OptionSpec[] = [
   valueOption('segment-bytes', 'SIZE', 'size of a log segment', { default: '64MiB' }),
   valueOption('retention-bytes', 'SIZE', 'drop the oldest snapshotted segments beyond this size (default: keep all)'),
   valueOption('retention-age', 'DURATION', 'drop snapshotted segments older than this (default: keep all)'),
+  valueOption('history-retention', 'DURATION', 'retire older closed periods from Postgres (default: keep all)'),
   valueOption('max-memory', 'SIZE', "refuse growth near this much memory (default: the container's or machine's)"),
   valueOption('snapshot-bytes', 'SIZE', 'take a snapshot after the log has grown by this size', { default: '256MiB' }),
   valueOption(

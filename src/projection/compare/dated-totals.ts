@@ -3,6 +3,8 @@ import { type LedgerReader } from '../../ledger/reader';
 import { type Queries } from '../database';
 import { batchTimeSql } from '../schema/migrations/shifted-records';
 import { type Differences } from './differences';
+import { timestampSql } from '../history/sql-fragments';
+import { readHorizon } from '../retirement/horizon';
 
 /** Number of accounts that are compared per query. */
 const PAGE_SIZE = 5_000;
@@ -33,7 +35,7 @@ const MISMATCHES_SQL = `
   SELECT account, by_effective::text AS by_effective, level, to_char(at AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"') AS at,
          k.debits, k.credits, s.debits AS sum_debits, s.credits AS sum_credits
     FROM kept k FULL JOIN sums s USING (account, by_effective, level, at)
-   WHERE ROW(k.debits, k.credits) IS DISTINCT FROM ROW(s.debits, s.credits)
+   WHERE ROW(k.debits, k.credits) IS DISTINCT FROM ROW(s.debits, s.credits) AND (at < ${timestampSql('$3')}) IS NOT TRUE
    ORDER BY account, by_effective, level, at
    LIMIT 101`;
 
@@ -42,8 +44,10 @@ export async function compareDatedTotals(
   reader: LedgerReader,
   differences: Differences,
 ): Promise<void> {
+  const { before } = await readHorizon(database);
+  const horizon = before === 0 ? null : String(before);
   for (let from = 1; from <= reader.counts().accounts; from += PAGE_SIZE) {
-    const { rows } = await database.query(MISMATCHES_SQL, [String(from), String(from + PAGE_SIZE)]);
+    const { rows } = await database.query(MISMATCHES_SQL, [String(from), String(from + PAGE_SIZE), horizon]);
     for (const row of rows) {
       const { account, at, by_effective: basis, level, debits, credits, sum_debits: debit, sum_credits: credit } = row;
       const name = reader.accountByHandle(Number(account))?.name ?? account;

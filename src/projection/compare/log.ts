@@ -20,6 +20,7 @@ import { type RecordContext, TRANSFER_TABLE, transferColumns } from './transfer-
 import { loadHiddenSides, visibleState } from './visible-state';
 import { type Queries } from '../database';
 import { type Differences } from './differences';
+import { readHorizon } from '../retirement/horizon';
 
 const BATCH_TABLE = comparedTable('batches', 'batch', COLUMNS.batches, 'last_offset');
 
@@ -40,6 +41,8 @@ const TABLES = [
   CHART_TABLE,
   LABEL_CHANGE_TABLE,
 ];
+
+const NEVER_RETIRED_TABLES = [CONTROL_TABLE, CHANGE_TABLE, CHART_TABLE];
 
 /** A batch that the replay has not applied yet. */
 interface PendingBatch {
@@ -81,7 +84,11 @@ export class LogComparison {
     initial?: LedgerReader,
   ): Promise<LogComparison> {
     const tables = new Map<ComparedTable, TableComparison>();
-    for (const table of TABLES) tables.set(table, await TableComparison.open(queries, table, group, from, differences));
+    const keptFrom = Math.max(from, (await readHorizon(queries)).firstOffset);
+    for (const table of TABLES) {
+      const first = NEVER_RETIRED_TABLES.includes(table) ? from : keptFrom;
+      tables.set(table, await TableComparison.open(queries, table, group, first, differences));
+    }
     const hiddenSides = initial ? await loadHiddenSides(queries, group, initial) : new Set<string>();
     return new LogComparison(group, from, tables, new CrossTransferSteps(group, initial, hiddenSides));
   }

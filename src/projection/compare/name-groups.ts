@@ -7,6 +7,8 @@ import { type Queries } from '../database';
 import { NO_GROUP } from '../rows/name-groups';
 import { GROUPS_ARE_CURRENT_SQL, groupTotalsSql, OFFSETS_PER_SPAN } from '../schema/migrations/name-groups';
 import { type Differences } from './differences';
+import { timestampSql } from '../history/sql-fragments';
+import { readHorizon } from '../retirement/horizon';
 
 const ACCOUNTS_PER_QUERY = 5_000;
 const SPANS_PER_QUERY = 16;
@@ -17,7 +19,8 @@ const earliestSql = (side: string): string => `
   SELECT ${side}_account AS account, min(coalesce(effective_time, time)) AS earliest FROM ledger.transfers
    WHERE ${side}_account ${PAGE_RANGE_SQL} AND result = 'ok' AND amount_moved > 0 GROUP BY 1`;
 const ACCOUNTS_SQL = `
-  SELECT a.name, b.name_group, g.pattern, b.first_effective, nullif(least(d.earliest, c.earliest), 'infinity') AS earliest
+  SELECT a.name, b.name_group, g.pattern, b.first_effective, nullif(least(d.earliest, c.earliest), 'infinity') AS earliest,
+         (b.first_effective < ${timestampSql('$3')})::text AS is_retired
     FROM ledger.accounts a
     JOIN ledger.balances b ON b.account = a.handle
     LEFT JOIN ledger.name_groups g ON g.number = b.name_group AND g.ledger = a.ledger
@@ -41,10 +44,11 @@ export async function compareNameGroups(
       WHERE partition = ${partition} AND ${GROUPS_ARE_CURRENT_SQL}`,
   );
   if (!rows[0] || differences.count > 0) return;
+  const { before, firstOffset } = await readHorizon(queries);
   for (let first = 1; first <= accounts; first += ACCOUNTS_PER_QUERY)
-    await compareAccounts(queries, first, differences);
+    await compareAccounts(queries, first, before, differences);
   const lastSpan = Number(rows[0]['last']);
-  for (let first = 0; first <= lastSpan; first += SPANS_PER_QUERY) {
+  for (let first = Math.ceil(firstOffset / OFFSETS_PER_SPAN); first <= lastSpan; first += SPANS_PER_QUERY) {
     const last = first + SPANS_PER_QUERY - 1;
     const stored = `${first === 0 ? 'true' : `span >= ${first}`} AND ${last >= lastSpan ? 'true' : `span <= ${last}`}`;
     const computedSql = groupTotalsSql(partition, first * OFFSETS_PER_SPAN, (last + 1) * OFFSETS_PER_SPAN - 1);
@@ -52,13 +56,21 @@ export async function compareNameGroups(
   }
 }
 
-async function compareAccounts(queries: Queries, first: number, differences: Differences): Promise<void> {
-  const { rows } = await queries.table(ACCOUNTS_SQL, [String(first), String(first + ACCOUNTS_PER_QUERY - 1)]);
-  for (const [name, group, pattern, stored, earliest] of rows) {
+async function compareAccounts(
+  queries: Queries,
+  first: number,
+  retiredBefore: number,
+  differences: Differences,
+): Promise<void> {
+  const { rows } = await queries.table(
+    ACCOUNTS_SQL,
+    [first, first + ACCOUNTS_PER_QUERY - 1, retiredBefore].map(String),
+  );
+  for (const [name, group, pattern, stored, earliest, isRetired] of rows) {
     if (group !== String(NO_GROUP) && new PatternList(pattern ? [pattern] : []).indexOf(name ?? '') < 0) {
       differences.add(`Account "${name}" has name_group ${group} in the rows, but does not belong to that group.`);
     }
-    if (stored !== earliest) {
+    if (stored !== earliest && isRetired !== 'true') {
       differences.add(`Account "${name}" has first_effective ${stored} in the rows; its transfers give ${earliest}.`);
     }
   }

@@ -10,6 +10,7 @@ import { compareHolds } from './holds';
 import { compareCurrentLabels } from './labels';
 import { type Queries } from '../database';
 import { type Differences } from './differences';
+import { readHorizon } from '../retirement/horizon';
 
 export interface Comparison {
   readonly accounts: number;
@@ -82,12 +83,13 @@ async function compareCounts(
 ): Promise<void> {
   const { ledgers, transfers, transfersByResult } = reader.counts();
   const accounts = accountCountOf(reader);
+  const hasAllRows = partitions === 1 && (await readHorizon(queries)).before === 0;
   const expected = {
     ledgers,
     accounts,
     balances: accounts,
     // With several partitions, the steps of cross-partition transfers have rows that the state does not count.
-    ...(partitions === 1 && { transfers: expectedTransferRowCount(reader), 'spent ids': transfers }),
+    ...(hasAllRows && { transfers: expectedTransferRowCount(reader), 'spent ids': transfers }),
   };
   const { rows } = await queries.query(
     `SELECT (SELECT count(*) FROM ledger.ledgers) AS ledgers, (SELECT count(*) FROM ledger.accounts) AS accounts,

@@ -6,16 +6,17 @@ import { formatMinor, MAX_SCALE } from '../../ledger/commands/amounts';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
 import { type Queries, type TextRow } from '../database';
 import { type Differences } from './differences';
+import { readHorizon } from '../retirement/horizon';
 
 /** Number of rows per fetch. */
 const PAGE_SIZE = 10_000;
 
 /** The query filters on the partition so that it can use the index on (partition, log_offset). */
-const transfersBeforeSql = (group: number, offset: number): string => `
+const transfersBeforeSql = (group: number, first: number, offset: number): string => `
   SELECT log_offset, coalesce(unknown_debit, unknown_credit) AS other_account, debit_account, credit_account, amount_moved, amount_held, amount_released,
          payer_debits, payer_credits, payer_debits_pending, payer_credits_pending,
          payee_debits, payee_credits, payee_debits_pending, payee_credits_pending
-    FROM ledger.transfers WHERE partition = ${group} AND log_offset < ${offset} ORDER BY log_offset`;
+    FROM ledger.transfers WHERE partition = ${group} AND log_offset >= ${first} AND log_offset < ${offset} ORDER BY log_offset`;
 
 const TOTAL_COLUMNS = ['debits', 'credits', 'debits_pending', 'credits_pending'] as const;
 type Totals = Record<(typeof TOTAL_COLUMNS)[number], bigint>;
@@ -41,8 +42,13 @@ export async function compareRunningTotals(
   differences: Differences,
   { group = 0, before = Number.MAX_SAFE_INTEGER, onRows }: RunningTotalsOptions,
 ): Promise<void> {
-  const sums = new Map<number, Totals>();
-  await queries.query(`DECLARE transfers_in_order NO SCROLL CURSOR FOR ${transfersBeforeSql(group, before)}`);
+  const { firstOffset } = await readHorizon(queries);
+  // The state is then older than the rows, which are all compared with the log.
+  if (before < firstOffset) return;
+  const sums = await totalsBefore(queries, firstOffset, reader.counts().accounts);
+  await queries.query(
+    `DECLARE transfers_in_order NO SCROLL CURSOR FOR ${transfersBeforeSql(group, firstOffset, before)}`,
+  );
   let isLastPage = false;
   for (let checkedRowCount = 0; !isLastPage; onRows(checkedRowCount)) {
     const { rows } = await queries.query(`FETCH FORWARD ${PAGE_SIZE} FROM transfers_in_order`);
@@ -55,6 +61,21 @@ export async function compareRunningTotals(
   }
   await queries.query('CLOSE transfers_in_order');
   compareWithState(sums, reader, differences);
+}
+
+/** Returns the totals that the retired history has left. They are right if they lead to those of the state. */
+async function totalsBefore(queries: Queries, offset: number, accounts: number): Promise<Map<number, Totals>> {
+  const sums = new Map<number, Totals>();
+  for (let first = 1; offset > 0 && first <= accounts; first += PAGE_SIZE) {
+    const { rows } = await queries.table(`
+      SELECT handle, b.debits_posted, b.credits_posted, b.debits_pending, b.credits_pending
+        FROM generate_series(${first}, ${Math.min(accounts, first + PAGE_SIZE - 1)}) handle, ledger.balance_at_offset(handle, ${offset - 1}) b`);
+    for (const [handle, ...texts] of rows) {
+      const [debits = 0n, credits = 0n, debits_pending = 0n, credits_pending = 0n] = texts.map(parseUnits);
+      sums.set(Number(handle), { debits, credits, debits_pending, credits_pending });
+    }
+  }
+  return sums;
 }
 
 /**

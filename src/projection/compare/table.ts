@@ -55,6 +55,7 @@ export class TableComparison {
     private readonly queries: Queries,
     private readonly table: ComparedTable,
     private readonly differences: Differences,
+    private readonly from: number,
   ) {}
 
   /**
@@ -73,12 +74,13 @@ export class TableComparison {
       `DECLARE ${name} NO SCROLL CURSOR FOR ${select}
         WHERE ${partition ?? group} = ${group} AND ${offset} >= ${from} ORDER BY ${offset}`,
     );
-    return new TableComparison(queries, table, differences);
+    return new TableComparison(queries, table, differences, from);
   }
 
   /** Compares the table's next rows with `rows`, which must be sorted by offset. */
   async expect(rows: readonly ExpectedRow[]): Promise<void> {
     for (const row of rows) {
+      if (row.offset < this.from) continue;
       let found = this.peek() ?? (await this.fetch());
       for (; found !== undefined && Number(found[0]) < row.offset; found = this.peek() ?? (await this.fetch())) {
         this.reportUnexpectedRow(found);

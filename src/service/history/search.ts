@@ -11,6 +11,7 @@ import { type AccountState, catchUp, readAt, stateOf } from '../ledger/reads';
 import { queryEveryPartition } from './every-partition';
 import { readHistory } from './history-reads';
 import { transferViewOf } from './history-views';
+import { retiredError, untilHorizon } from './retired-pages';
 
 /**
  * Maximum number of matches in a search result. Accounts and transfers are limited separately, and the transfers of one
@@ -68,27 +69,28 @@ export async function search(ledger: Ledger, searchText: string, context: CallCo
       .slice(0, MAX_MATCHES)
       .map((account) => stateOf(reader, account)),
   );
-  const candidates = ids.length === 0 ? [] : await readTransfers(ledger, ids, context);
+  const { value: candidates, retiredBefore } = await untilHorizon(async (shorten) =>
+    ids.length === 0 ? [] : readTransfers(ledger, shorten(queryOfIds(ids)), context),
+  );
   // Several transfers can have the same id, and the one that matched may be another caller's.
   const transfers = candidates.filter((past) => mayReadAll || exactIds.includes(past.id) || matchesText(past, text));
+  if (retiredBefore !== undefined && accounts.length + transfers.length === 0)
+    throw retiredError('Nothing matches in the history that is kept.', retiredBefore);
   return {
     accounts,
     transfers: bestMatches(transfers, text).map((past) => transferViewOf(past, ledger.reader)),
   };
 }
 
+function queryOfIds(ids: readonly string[]): PastTransfersQuery {
+  return { kind: 'transfers', ids, by: 'posting', newestFirst: true, limit: CANDIDATE_LIMITS.unfiltered };
+}
+
 async function readTransfers(
   ledger: Ledger,
-  ids: readonly string[],
+  query: PastTransfersQuery,
   context: CallContext,
 ): Promise<readonly PastTransfer[]> {
-  const query: PastTransfersQuery = {
-    kind: 'transfers',
-    ids,
-    by: 'posting',
-    newestFirst: true,
-    limit: CANDIDATE_LIMITS.unfiltered,
-  };
   return (await readHistory(ledger, { level: 'STALE', maxStalenessMs: 0 }, context, () => query)).answer.transfers;
 }
 
