@@ -115,9 +115,7 @@ export class GroupStorage {
     const log = await recovery.openLog();
     logRecoveryResult(log, options);
     const outcomes = await OutcomeStore.open({ log, files: data.files, space, scheduler: options.scheduler });
-    // Each node has its own seed, so that an attacker can't choose ids and names that collide in the hash tables of all
-    // nodes.
-    const hashSeed = Number.parseInt(data.nodeId.slice(0, HASH_SEED_DIGITS), 16);
+    const hashSeed = hashSeedOf(data.nodeId);
     const ids = await openIds(options, hashSeed);
     const pages = openPages(options, ids.repairs);
     const machine = new LedgerMachine(outcomes, hashSeed, rules, ids, firstRulesOf(group), pages);
@@ -227,6 +225,11 @@ export class GroupStorage {
       if (!isOutOfSpace(error)) throw error;
     }
   }
+}
+
+/** Each node has its own seed, so that an attacker can't choose ids and names that collide in the hash tables of all nodes. */
+export function hashSeedOf(nodeId: string): number {
+  return Number.parseInt(nodeId.slice(0, HASH_SEED_DIGITS), 16);
 }
 
 function logRecoveryResult(log: SegmentedLog, { events }: GroupStorageOptions): void {
