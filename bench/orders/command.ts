@@ -27,7 +27,10 @@ export function addOrdersOptions(command: Command): Command {
     '--growth [orders,...]',
     'instead: memory, snapshots, restart, rate and disk of one node at these sizes',
   );
-  const storage = new Option('--storage', 'instead: bytes per order on a node, in Postgres and in the archive');
+  const storage = new Option(
+    '--storage',
+    'instead: bytes per order on a node, in Postgres and in the archive, and the cost of reading a block',
+  );
   return command
     .description('rate of the order of examples/marketplace, beside the same order in PostgreSQL')
     .option('--setups <name,...>', setups, 'peer,plain,server')

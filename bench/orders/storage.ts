@@ -5,9 +5,11 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { Client } from 'pg';
 import { valueOf } from '../../src/bench/metrics-text';
-import { parseRunFileName } from '../../src/row-store/run-format';
+import { beginsCompressed } from '../../src/row-store/compressed-format';
+import { parseRunFileName, runBytes } from '../../src/row-store/run-format';
 import { startPostgres } from '../peers/postgres';
 import { onStep } from '../progress';
+import { measureBlockReads } from './block-reads';
 import { figure, markdownTable } from './markdown-table';
 import { Shop, TIMEOUT_MS } from './shop';
 
@@ -21,7 +23,7 @@ export interface StorageOptions {
   readonly signal: AbortSignal;
 }
 
-/** Places orders until the node has written its first run of rows, and resolves to the table. */
+/** Places orders until the node has written its first run of rows, and resolves to the tables. */
 export async function measureStorage({ buyers, inFlight, postgres, signal }: StorageOptions): Promise<string> {
   const folder = mkdtempSync(join(tmpdir(), 'ledger-storage-'));
   const archive = join(folder, 'archive');
@@ -37,15 +39,22 @@ export async function measureStorage({ buyers, inFlight, postgres, signal }: Sto
     const after = await totalsOf(shop, archive);
     const { orders } = shop;
     const perOrder = (key: keyof typeof after): number => (after[key] - before[key]) / orders;
-    const storedRows = sum(filesIn(ids, /\.rows$/).map((path) => parseRunFileName(basename(path))?.count ?? 0));
+    const runs = filesIn(ids, /\.rows$/);
+    const isCompressed = async (): Promise<boolean> => runs.every((path) => beginsCompressed(readFileSync(path)));
+    await shop.cluster.node(0).until('the runs to be compressed', TIMEOUT_MS, isCompressed);
+    const names = runs.map((path) => parseRunFileName(basename(path))!);
+    const perStoredOrder = (total: number): number => (total / sum(names.map(({ count }) => count))) * perOrder('rows');
     const bytes = [
       ['log and outcomes', perOrder('log')],
-      ['rows and their index', (bytesOf(filesIn(ids, /\.(rows|index)$/)) / storedRows) * perOrder('rows')],
+      ['compressed rows and their checksums', perStoredOrder(bytesOf([...runs, ...filesIn(`${ids}.checksums`, /./)]))],
+      ['index of the rows', perStoredOrder(bytesOf(filesIn(ids, /\.index$/)))],
+      ['plain rows, as in backups and the archive', perStoredOrder(sum(names.map(runBytes)))],
       ['Postgres', perOrder('postgres')],
       ['log and outcomes in the archive', perOrder('archive')],
     ] as const;
     const rows = bytes.map(([name, value]) => [name, figure(value)]);
-    return markdownTable([`${figure(orders)} orders`, 'bytes per order'], rows);
+    const reads = await measureBlockReads(runs[0]!, names[0]!, folder);
+    return `${markdownTable([`${figure(orders)} orders`, 'bytes per order'], rows)}\n\n${reads}`;
   } finally {
     await shop?.close();
     await server.close();
