@@ -7,9 +7,9 @@ import { testSize } from '../support/test-size';
 test.each([1, 4].slice(0, testSize(1, 2)))(
   'with %d partitions, the month is the same as in the README although a leader is killed during every write',
   async (partitions) => {
-    const output = fences(read('examples/marketplace/README.md')).find(({ info }) => info === 'output');
+    const output = fences(read('examples/marketplace/README.md')).filter(({ info }) => info === 'output');
     const flags = ['--partitions', String(partitions), '--kill-leaders'];
     const stdout = await runProgram(join(ROOT, 'examples', 'marketplace', 'run'), flags);
-    expect(stdout.trim()).toBe(output?.text);
+    expect(stdout.trim()).toBe(output.map(({ text }) => text).join('\n'));
   },
 );

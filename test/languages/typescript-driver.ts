@@ -185,6 +185,11 @@ const CALLS: Record<string, Call> = {
     }))
       emit(account.name);
   },
+  async byBalance(c, { ledger, prefix, floor }, emit) {
+    const options = { ledger, prefix, minAvailable: floor, order: '-available', pageSize: 1 } as const;
+    for await (const { account, funds } of c.iterateAccounts(options))
+      emit(`${account.name} ${funds!.posted} ${funds!.available}`);
+  },
   async holds(c, r, emit) {
     for await (const { id } of c.iterateHolds(r.account, { side: 'debit', pageSize: 1 })) emit(id);
   },

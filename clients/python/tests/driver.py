@@ -196,6 +196,9 @@ def reads(c: EitherClient, r: Request) -> dict[str, Callable[[], object]]:
         "getTransfer": lambda: c.get_transfer(r.id or ""),
         "getTransaction": lambda: c.get_transaction(r.id or ""),
         "accounts": lambda: c.accounts(prefix=r.prefix, overdrawn=r.overdrawn, unswept=r.unswept, page_size=2),
+        "byBalance": lambda: c.accounts(
+            ledger=r.ledger, prefix=r.prefix, min_available=r.floor, order="-available", page_size=1
+        ),
         "statement": lambda: c.transfers(r.account, labels=r.labels, page_size=2),
         "watch": lambda: c.watch_balances(r.account),
         "consume": lambda: c.consume(r.stream),

@@ -1,13 +1,14 @@
-// All the money logic of a marketplace. Each job is one call, and none of them computes an amount.
+// The money logic of a marketplace, apart from payouts.mjs. Each job is one write, and none of them computes an amount.
 // Every write has an id, so each can be repeated after a timeout or a crash.
 
-const ledger = 'EUR';
-const BANK = 'bank:eur';
+export const LEDGER = 'EUR';
+const ledger = LEDGER;
+export const BANK = 'bank:eur';
 
 // The braces keep a customer's two accounts in one partition, if the ledger has several.
 const cash = (customer) => `customers:{${customer}}:cash`;
 const bonus = (customer) => `customers:{${customer}}:bonus`;
-const payable = (seller) => `sellers:${seller}:payable`;
+export const payable = (seller) => `sellers:${seller}:payable`;
 
 export class Marketplace {
   /** @param {import('../../../dist/client/index.js').LedgerClient} client */
@@ -55,8 +56,24 @@ export class Marketplace {
   }
 
   /** The seller, the fees and the tax each give back their share, even if the seller has been paid out. */
-  refund({ id, order, amount, effectiveTime }) {
-    return this.client.reverseTransaction(`order-${order}`, { id, amount, force: true, effectiveTime });
+  async refund({ id, order, amount, effectiveTime }) {
+    // A dispute has used up the order's refunds. After a win, the win is the payment.
+    const win = await this.client.getTransaction(`dispute-${order}-won`).catch((error) => {
+      if (error.code !== 'NOT_FOUND') throw error;
+    });
+    const payment = win ? `dispute-${order}-won` : `order-${order}`;
+    return this.client.reverseTransaction(payment, { id, amount, force: true, effectiveTime });
+  }
+
+  /** Gives the customer all that has not been refunded, until the dispute is decided. */
+  openDispute({ order, effectiveTime }) {
+    return this.client.reverseTransaction(`order-${order}`, { id: `dispute-${order}`, force: true, effectiveTime });
+  }
+
+  /** The seller has won, so everyone gets back what the dispute took. */
+  winDispute({ order, effectiveTime }) {
+    const id = `dispute-${order}-won`;
+    return this.client.reverseTransaction(`dispute-${order}`, { id, force: true, effectiveTime });
   }
 
   payOut({ id, seller, effectiveTime }) {

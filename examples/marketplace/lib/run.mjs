@@ -1,10 +1,13 @@
-// Runs one month of a marketplace on three nodes, and prints what happened to the money.
-import { readFile } from 'node:fs/promises';
+// Runs one month of a marketplace and two nights of payouts on three nodes, and prints what happened to the money.
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { startCluster, throughFailover, twice } from '../../lib/cluster.mjs';
 import { startPostgres } from '../../lib/postgres.mjs';
 import { main } from '../../lib/program.mjs';
+import { FolderBank } from './folder-bank.mjs';
 import { Marketplace } from './marketplace.mjs';
+import { Payouts } from './payouts.mjs';
 
 const path = (relative) => new URL(relative, import.meta.url);
 const on = (day) => Date.parse(`2025-${day}T00:00:00Z`) * 1000;
@@ -64,6 +67,46 @@ async function runMonth(shop, attempt) {
   );
 }
 
+async function runPayouts(shop, folder) {
+  const payouts = new Payouts(shop.client, new FolderBank(folder));
+  const customer = 'c18';
+  const must = async (write) => {
+    const { result } = await write;
+    if (result !== 'ok') throw new Error(`A write was refused with ${result}.`);
+  };
+  const sell = (order, seller, amount, day) =>
+    must(shop.order({ order, customer, seller, amount, effectiveTime: on(day) }));
+  const night = async (day) => {
+    const refusals = await payouts.run(`2025-${day}`);
+    const files = (await readdir(folder)).filter((name) => name.includes(day)).sort();
+    const orders = await Promise.all(files.map((name) => readFile(join(folder, name), 'utf8')));
+    show(`The bank's orders for 2025-${day}`, [...orders.map((order) => order.trim()), ...refusals.values()]);
+  };
+  await must(shop.topUp({ id: 'top-up-2', customer, amount: '1000.00', effectiveTime: on('12-01') }));
+  await sell('2001', 's7', '200.00', '12-01');
+  await sell('2002', 's8', '100.00', '12-01');
+  await sell('2003', 's9', '40.00', '12-01');
+  await night('12-01');
+  const later = { order: '2001', effectiveTime: on('12-02') };
+  show('Order 2001 is disputed', describe(await shop.openDispute(later)));
+  show('The seller wins the dispute', describe(await shop.winDispute(later)));
+  show(
+    'The customer gets 20.00 of it back',
+    describe(await shop.refund({ id: 'refund-2', amount: '20.00', ...later })),
+  );
+  await sell('2004', 's7', '300.00', '12-02');
+  await sell('2005', 's9', '40.00', '12-02');
+  await sell('2006', 's7', '10.00', '12-03');
+  await night('12-02');
+  const lines = await payouts.covered('s7', '2025-12-02');
+  show(
+    'The second payout of s7 covers',
+    lines.map(([what, amount]) => what.padEnd(25) + amount.padStart(8)),
+  );
+  const { posted, debitsPending, available } = await shop.owedToSellers();
+  show('Owed to all sellers', [`${posted}, of which ${debitsPending} is in reserve and ${available} is available`]);
+}
+
 await main('run', async () => {
   const { values } = parseArgs({
     options: { partitions: { type: 'string', default: '1' }, 'kill-leaders': { type: 'boolean', default: false } },
@@ -76,6 +119,7 @@ await main('run', async () => {
   });
   const attempt = (job) => (values['kill-leaders'] ? throughFailover(cluster, () => twice(job, describe)) : job());
   await runMonth(new Marketplace(client), attempt);
+  await runPayouts(new Marketplace(client), join(cluster.folder, 'bank'));
   await client.close();
   await cluster.close();
   await postgres.stop();

@@ -95,11 +95,11 @@ export class AccountSelection {
       this.prefix !== '' || this.labels.length > 0 || overdrawn || (unsweptAt ?? pattern ?? funds) !== undefined;
   }
 
-  /** Whether the caller may read every account that the list could involve. A grant can have any name. */
+  /** Whether the caller may read every account that the list could involve. A grant's name begins with its owner's. */
   get isAllReadable(): boolean {
-    const { access, ledger, funds, prefix } = this;
+    const { access, ledger, prefix } = this;
     if (access.grants.allowsAll('read')) return true;
-    return ledger !== undefined && mayReadNames(access, ledger, funds?.grantsAt === undefined ? prefix : '');
+    return ledger !== undefined && mayReadNames(access, ledger, prefix);
   }
 
   /** Returns a filter that finds at least the accounts of the list. */

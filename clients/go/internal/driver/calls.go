@@ -160,6 +160,12 @@ func (r request) read(ctx context.Context, c *ledger.Client) (object, error) {
 	case "accounts":
 		accounts := c.Accounts(ctx, &ledgerv1.ListAccountsRequest{NamePrefix: r.Prefix, Overdrawn: r.Overdrawn, Unswept: r.Unswept, PageSize: 2})
 		return emit(r, accounts, func(a *ledgerv1.GetAccountResponse) string { return a.Account.Name })
+	case "byBalance":
+		filter := &ledgerv1.BalanceFilter{MinAvailable: r.Floor, Order: new("-available")}
+		accounts := c.Accounts(ctx, &ledgerv1.ListAccountsRequest{Ledger: r.Ledger, NamePrefix: r.Prefix, ByBalance: filter, PageSize: 1})
+		return emit(r, accounts, func(a *ledgerv1.GetAccountResponse) string {
+			return a.Account.Name + " " + a.Funds.Posted + " " + a.Funds.Available
+		})
 	case "holds":
 		holds := c.Holds(ctx, &ledgerv1.ListHoldsRequest{Account: r.Account, Side: ledgerv1.Side_SIDE_DEBIT, PageSize: 1})
 		return emit(r, holds, (*ledgerv1.TransferView).GetId)

@@ -96,7 +96,8 @@ async function rankAccounts(ledger: Ledger, request: RankedRequest, { budget }: 
     ({ next } = step);
     if (next === undefined) break;
     if (deadline.remainingMs() < deadline.totalMs / 10)
-      throw invalid('order', 'FILTER_TOO_LARGE', `The list cannot be ordered within the timeout. ${NARROWING_ADVICE}`);
+      // The clients repeat the call with more time.
+      throw new ApiError('NO_ANSWER', `The list was not ordered within the timeout. ${NARROWING_ADVICE}`);
     await yieldToEventLoop();
   }
   await ranking.finish();

@@ -1,0 +1,120 @@
+// The nightly job that pays the sellers. It keeps no state of its own: each write has an id made of the day and the seller,
+// and each step finds its work in the ledger. It can therefore be killed at any point and started again.
+import { BANK, LEDGER as ledger, payable } from './marketplace.mjs';
+
+const THRESHOLD = '50.00';
+const RESERVE_PERCENT = 10n;
+const DAY_MS = 86_400_000;
+const RESERVE_MS = 90 * DAY_MS;
+const PAYOUT = { kind: 'payout' };
+
+const cents = (amount) => BigInt(amount.replace('.', ''));
+const euros = (minor) => `${minor}`.replace(/\d+/, (digits) => digits.padStart(3, '0').replace(/..$/, '.$&'));
+const payoutId = (day, account) => `payout-${day}-${account}`;
+
+export class Payouts {
+  /**
+   * @param {import('../../../dist/client/index.js').LedgerClient} client
+   * @param {{ pay(order: { reference: string, account: string, amount: string }): Promise<void> }} bank pays each
+   * reference once, however often it is asked
+   */
+  constructor(client, bank) {
+    this.client = client;
+    this.bank = bank;
+  }
+
+  /**
+   * Run this for each day after it has ended. Resolves to the refusals, such as that of a frozen seller.
+   * @param {string} day a date in UTC, such as 2025-12-01
+   */
+  async run(day) {
+    const start = new Date(`${day}T00:00:00Z`);
+    const end = new Date(start.getTime() + DAY_MS);
+    if (!(end <= new Date()) || !start.toISOString().startsWith(`${day}T`))
+      throw new Error(`Give a day that has ended, such as 2025-12-01, instead of ${day}.`);
+    const refusals = new Map();
+    // An earlier run may have used the id for another amount, because the balance has changed since. Its amount stands.
+    const note = (account, { result }) =>
+      result === 'ok' || result.startsWith('exists') || refusals.set(account, result);
+    const sellers = (filter) => this.client.iterateAccounts({ ledger, pattern: payable('*'), ...filter });
+
+    for await (const { account } of sellers({ minPosted: '0.01' }))
+      note(account.name, await this.#reserve(account.name, day, start, end));
+    // The largest payouts come first. Paying a seller does not disturb the later pages.
+    for await (const { account, funds } of sellers({ minAvailable: THRESHOLD, order: '-available' }))
+      if (!refusals.has(account.name)) note(account.name, await this.#hold(account.name, funds, day, end));
+    // The open holds include those of a run that was killed, whose sellers are no longer above the threshold.
+    for await (const hold of this.client.iterateHolds(BANK, { side: 'credit' }))
+      if (hold.labels.kind === PAYOUT.kind) note(hold.debitAccount, await this.#send(hold));
+    return refusals;
+  }
+
+  /** Holds a share of the day's income. The hold expires by itself, and is never posted. */
+  async #reserve(account, day, fromTime, toTime) {
+    const amount = ((await this.#received(account, { fromTime, toTime })) * RESERVE_PERCENT) / 100n;
+    if (amount === 0n) return { result: 'ok' };
+    const accounts = { ledger, debitAccount: account, creditAccount: 'reserves' };
+    const id = `reserve-${day}-${account}`;
+    return this.client.hold({ id, ...accounts, amount: euros(amount), timeoutMs: RESERVE_MS, force: true });
+  }
+
+  /** Later sales have no reserve yet, so they wait for the next day's payout. `keep` allows for a refund meanwhile. */
+  async #hold(account, funds, day, end) {
+    const due = cents(funds.available) - (await this.#received(account, { fromTime: end }));
+    if (due < cents(THRESHOLD)) return { result: 'ok' };
+    const accounts = { from: [{ account, max: euros(due), keep: '0' }], to: [{ account: BANK }] };
+    const id = payoutId(day, account);
+    return this.client.send({ id, ledger, labels: PAYOUT, amount: 'all', ...accounts, pending: true });
+  }
+
+  /** The money stays on hold until the bank has the order. The bank has then paid, so the post is forced. */
+  async #send({ transaction, debitAccount, hold }) {
+    await this.bank.pay({ reference: transaction, account: debitAccount, amount: hold.amount });
+    return this.client.postTransaction(transaction, { id: `${transaction}-paid`, force: true });
+  }
+
+  async #received(account, range) {
+    const { opening, closing } = await this.client.accounting.statement(account, {
+      ...range,
+      by: 'effective',
+      pageSize: 1,
+    });
+    return cents(closing.creditsPosted) - cents(opening.creditsPosted);
+  }
+
+  /**
+   * Resolves to lines that add up to a payout. They come from the seller's statement since the previous payout. A label
+   * on the sales would not work, because a later refund inherits it.
+   */
+  async covered(seller, day) {
+    const { client } = this;
+    const account = payable(seller);
+    const newestFirst = { account, kinds: ['pending'], labels: PAYOUT, newestFirst: true };
+    let [payout, previous] = [];
+    for await (const hold of client.iterateTransfers(newestFirst)) {
+      if (payout) previous = hold;
+      if (previous) break;
+      if (hold.transaction === payoutId(day, account)) payout = hold;
+    }
+    if (!payout) throw new Error(`${seller} had no payout for ${day}.`);
+    const range = { fromOffset: previous ? previous.offset + 1 : 0, toOffset: payout.offset + 1, group: 'transaction' };
+    const rows = [];
+    let page = { nextPageToken: '' };
+    do {
+      page = await client.accounting.statement(account, { ...range, pageToken: page.nextPageToken });
+      rows.push(...page.rows.filter(({ change }) => cents(change) !== 0n));
+    } while (page.nextPageToken !== '');
+    const { opening, closing } = page;
+    const isPaidOut = ({ labels }) => labels.kind === PAYOUT.kind;
+    const broughtForward = rows
+      .filter(isPaidOut)
+      .reduce((sum, { change }) => sum + cents(change), cents(opening.posted));
+    return [
+      ['brought forward', euros(broughtForward)],
+      ...rows.filter((row) => !isPaidOut(row)).map(({ id, change }) => [id, change]),
+      ['still on hold', euros(cents(payout.amount) - cents(closing.debitsPending))],
+      ['left for the next payout', euros(cents(closing.debitsPending) - cents(closing.posted))],
+      ['paid out', payout.amount],
+    ];
+  }
+}
