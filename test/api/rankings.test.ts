@@ -44,7 +44,8 @@ describe('with more accounts than a step reads', () => {
   const backend = backendOf(Object.defineProperty(new SingleNodePort(), 'reader', { get: () => ledger.state.reader }));
   const pageAfter = async (token: string) => {
     const page = { ledger: 'USD', prefix: '', pattern: 's:*', byBalance: { order: 'posted' }, size: 1_000, token };
-    return (await listAccounts(backend, DEFAULT_LIMITS, page, { level: 'STALE' }, contextOf(60_000, fullAccess()))).value;
+    return (await listAccounts(backend, DEFAULT_LIMITS, page, { level: 'STALE' }, contextOf(60_000, fullAccess())))
+      .value;
   };
 
   beforeAll(() => {

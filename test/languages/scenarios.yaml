@@ -110,13 +110,7 @@ scenarios:
     - { call: transfer, from: $bank, to: $shop, amount: '70' }
     - { call: transfer, from: $bank, to: $fees, amount: '90' }
     - { call: transfer, from: $fees, to: $bank, amount: '30', pending: true }
-    - {
-        call: byBalance,
-        ledger: EUR,
-        prefix: $,
-        floor: '60',
-        gives: { items: [$shop 70.00 70.00, $fees 90.00 60.00] },
-      }
+    - { call: byBalance, ledger: EUR, prefix: $, floor: '60', gives: { items: [$shop 70.00 70.00, $fees 90.00 60.00] } }
     - { call: byBalance, ledger: EUR, prefix: $, floor: '60.01', gives: { items: [$shop 70.00 70.00] } }
 
   freezes an account, limits its spending, and forces payments:

@@ -253,7 +253,7 @@ def answer_of(value: object) -> dict[str, object]:
 def text_of(item: object) -> str:
     match item:
         case ledger.Account():
-            return item.name
+            return f"{item.name} {item.funds.posted} {item.funds.available}" if item.funds else item.name
         case ledger.PastTransfer():
             return item.id if item.change is None else str(item.change)
         case ledger.Event():

@@ -62,8 +62,8 @@ export const LOG_REASONS = {
   FILTER_INVALID: ['INVALID_ARGUMENT', 'The filter contains a value that no record can have.', FIX_REQUEST_ADVICE],
   FILTER_TOO_LARGE: [
     'INVALID_ARGUMENT',
-    'The filter has more than 1,000 items, or a read with subaccounts would cover more than 1,000 accounts.',
-    'Use fewer items, or name an account further down.',
+    'The filter has more than 1,000 items, a read with subaccounts would cover more than 1,000 accounts, or an ordered list more than 2 million.',
+    'Use fewer items, name an account further down, or add a threshold.',
   ],
   FILTER_NOT_TAKEN: [
     'INVALID_ARGUMENT',

@@ -57,7 +57,7 @@ export const REQUEST_REASONS = {
   ],
   PAGE_TOKEN_INVALID: [
     'INVALID_ARGUMENT',
-    'The page token belongs to a different query, or is from before a restore.',
+    'The page token belongs to a different query, is from before a restore, or continues an ordered list that has expired.',
     'Start again with the first page.',
   ],
   ID_AMBIGUOUS: [

@@ -253,7 +253,7 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
     "A reversal goes from the original transfer's payee back to its payer.",
   ),
   [ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED]: refusalDetails(
-    'All reversals of a transfer together cannot exceed what it moved. For a transaction, give what its payers get back, or no amount to refund the rest.',
+    'All reversals of a transfer together cannot exceed what it moved. For a transaction, give what its payers get back, or no amount to refund the rest. After a won dispute, reverse the win instead of the payment. If a dispute exceeds the payment, reverse the rest and transfer the difference.',
   ),
   [ResultCode.EXISTS]: {
     ...conflictDetails(''),
