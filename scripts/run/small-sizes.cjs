@@ -17,6 +17,8 @@ const SMALL_SIZES = {
   'ledger/tables/account-table.ts': { HOT_PAGE_SHIFT: 6, COLD_PAGE_SHIFT: [6, 8] },
   'ledger/containers/byte-arena.ts': { ARENA_PAGE_BYTES: 16_384 },
   'ledger/tables/extras-table.ts': { EXTRAS_PAGE_BYTES: 16_384, BLOCK_SHIFT: 7 },
+  // The simulator chooses this one itself.
+  'ledger/tables/first-number.ts': { FIRST_NUMBER: [0] },
   'ledger/tables/hold-table.ts': { HOLD_PAGE_SHIFT: [5, 7] },
   'ledger/tables/limit-table.ts': { LIMIT_PAGE_SHIFT: 6 },
   'ledger/tables/note-table.ts': { NOTE_PAGE_SHIFT: [5, 7] },

@@ -206,7 +206,7 @@ export class LedgerState {
    */
   private stopReadingSpillStore(): void {
     const { transfers } = this.tables;
-    const isReady = transfers.rows.first === 0 || this.hasPreloaded;
+    const isReady = transfers.rows.first === transfers.origin || this.hasPreloaded;
     invariant(isReady, 'The ids of a batch must be looked up in the spill store before it is applied.');
     this.hasPreloaded = false;
     transfers.isApplying = true;

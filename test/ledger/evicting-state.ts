@@ -10,27 +10,24 @@ import type { TransferTable } from '../../src/ledger/tables/transfer-table';
 /** A spill store that answers at once, for tests that cannot await the disk between two steps. */
 class InstantSpillStore implements SpillStore {
   chain = chainStart();
-  private readonly stored: SpilledRow[] = [];
+  rows = 0;
+  private readonly stored = new Map<number, SpilledRow>();
   private readonly byKey = new Map<string, SpilledRow[]>();
 
   onPrefetchMiss = (): void => {
     throw new Error('A batch needs a spilled row that was not prefetched.');
   };
 
-  get rows(): number {
-    return this.stored.length;
-  }
-
   /** Takes all whole units of rows. */
   take({ count, extras, rows }: TransferTable): void {
-    for (let first = this.rows; first + CHAIN_ROWS <= count; first = this.rows) {
+    for (let first = this.rows; first + CHAIN_ROWS <= count; first = this.rows += CHAIN_ROWS) {
       const unit = rows.pageOf(first).slice(rows.startOf(first), rows.startOf(first) + CHAIN_ROWS * TRANSFER_WORDS);
       this.chain = extendChain(this.chain, new Uint8Array(unit.buffer), extras.entriesOf(first, CHAIN_ROWS));
       for (let i = 0; i < CHAIN_ROWS; i++) {
         const words = unit.subarray(i * TRANSFER_WORDS, (i + 1) * TRANSFER_WORDS);
         const spilled = { row: first + i, words, extras: Buffer.from(extras.entriesOf(first + i, 1)) };
         const key = keyOf(words, 0);
-        this.stored.push(spilled);
+        this.stored.set(spilled.row, spilled);
         this.byKey.set(key, [...(this.byKey.get(key) ?? []), spilled]);
       }
     }
@@ -43,11 +40,11 @@ class InstantSpillStore implements SpillStore {
   }
 
   readRow(row: number): Uint32Array {
-    return this.stored[row]!.words;
+    return this.stored.get(row)!.words;
   }
 
   readExtras(row: number): Uint8Array {
-    return this.stored[row]!.extras!;
+    return this.stored.get(row)!.extras!;
   }
 
   findRows(words: Uint32Array, at: number): number[] {
@@ -99,6 +96,25 @@ export class EvictingState extends LedgerState {
     const tables = reader.finish();
     tables.cleanup.stepRows = this.ownTables.cleanup.stepRows;
     return Object.assign(new EvictingState(this.pads, this.spillStore, tables), { keptRows: this.keptRows });
+  }
+
+  /**
+   * Continues as if so many requests had passed that the next few rows, holds and transactions reach this number. All
+   * earlier ones stay usable, but nothing may read the gap. The state must be padded.
+   */
+  leapBefore(boundary: number): void {
+    const { holds, noteRows, transactions, transfers } = this.ownTables;
+    const ids = transactions.newestIds.splice(0);
+    if (ids.length > 0) transactions['storeBlock'](transactions.count - ids.length, ids);
+    noteRows.flush();
+    this.pad();
+    this.spillStore.take(transfers);
+    transfers.dropSpilled(0, 0);
+    this.spillStore.rows = boundary - CHAIN_ROWS;
+    transfers.continueAfterSpilled();
+    holds.storedCount = boundary - 8 - holds.rows.rows;
+    holds['listedCount'] = holds.count;
+    transactions.storedCount = boundary - 32;
   }
 
   private pad(): void {

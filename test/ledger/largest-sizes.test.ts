@@ -5,12 +5,8 @@ import { INITIAL_BOUNDARY } from '../../src/log/continuity';
 import { encodeFrameHeader, FrameType, MAX_FRAME_BYTES } from '../../src/raft/backup/backup-format';
 import { EMPTY_CONFIGURATION } from '../../src/raft/core';
 import { decodeHeader, encodeHeader, MAX_HEADER_BYTES } from '../../src/raft/snapshot/snapshot-format';
-import { testSeed } from '../support/test-seed';
-import { EvictingState } from './evicting-state';
 import { LedgerUnderTest, pending, post, reversal, transfer } from './ledger-under-test';
-import { Operations } from './long-history/operations';
 
-const SEED = testSeed('LEDGER_SEED');
 const headerOf = (attachments: { name: string; bytes: number }[]) =>
   encodeHeader({ clusterId: '', group: 0 }, { ...INITIAL_BOUNDARY, configuration: EMPTY_CONFIGURATION, attachments });
 
@@ -45,23 +41,3 @@ test('transfers whose fields all have their largest size fit into a row', () => 
     expect(ledger.tables.transfers.extras.bytesOf(row, 1)).toBeLessThan(EXTRAS_LENGTH_MASK);
   }
 });
-
-test.each([2 ** 31 - 256, 4e9])(
-  `results are the same after %i earlier rows (LEDGER_SEED=${SEED})`,
-  (earlierRows) => {
-    const [ledger, operations] = [new LedgerUnderTest(), new Operations(SEED)];
-    ledger.do(...operations.start());
-    for (let i = 0; i < 20; i++) ledger.do(...operations.batch(100));
-    let state = new EvictingState();
-    state.switchRules(ledger.state.rulesVersion);
-    // The earlier rows are holes in the array, which nothing refers to.
-    state.spillStore['stored'].length = earlierRows;
-    state.transfers.continueAfterSpilled();
-    for (const [i, { payload, outcomes, ...batch }] of ledger.batches.entries()) {
-      expect(state.apply(batch, payload).equals(outcomes)).toBe(true);
-      if (i % 7 === 6) state = state.restarted();
-    }
-    expect(state.spillStore.rows).toBeGreaterThan(earlierRows + 512);
-  },
-  60_000,
-);

@@ -1,5 +1,6 @@
 import { LedgerError, type LedgerClient } from '../../src/client';
 import { MAX_VOTERS } from '../../src/group/limits';
+import { FIRST_NUMBER } from '../../src/ledger/tables/first-number';
 import type { Configuration } from '../../src/raft/core';
 import type { Replica } from '../../src/raft/replica/replica';
 import { expectAuditPasses } from '../support/audit-ledger';
@@ -38,6 +39,14 @@ export abstract class Scenario {
   async run(): Promise<RunReport> {
     const { sim } = this;
     await sim.until('leader', SETUP_SECONDS, () => sim.nodes.some(({ running }) => running?.replica.isLeader));
+    // The tables of older rules cannot count from a high number, and a fault could delay the switch.
+    const hasSwitched = () =>
+      sim.nodes.some(({ members }) =>
+        members
+          .slice(0, sim.partitions)
+          .every(({ running }) => running?.storage.machine.rulesVersion === sim.oldRules.newest),
+      );
+    if (FIRST_NUMBER > 0) await sim.until('switch to the newest rules', SETUP_SECONDS, hasSwitched);
     await this.prepare();
     sim.trace.add('world', 'is prepared');
     sim.faults.start((name) => this.client(name), sim.options.seconds * SECOND);

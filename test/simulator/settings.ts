@@ -42,3 +42,12 @@ function drawRuns(random: SeededRandom): NodeSettings['ids'] {
   const keptRuns = random.pick([0, 2, 2, 2, 4]);
   return { runRows, runExtras, keptRows: keptRuns * runRows, keptExtras: keptRuns * runExtras, isPrefetchStrict: true };
 }
+
+/**
+ * Two seeds of five count their rows, holds and transactions from just below 2^32, or from about 190 billion. A short run
+ * has fewer than 64 holds, so some begin at 2^32 itself.
+ */
+export function firstNumberOf(seed: number): number {
+  if (seed % 5 !== 1 && seed % 5 !== 3) return 0;
+  return [2 ** 32 - 64, 2 ** 32, 45 * 2 ** 32 - 64][Math.floor(seed / 2) % 3]!;
+}

@@ -8,7 +8,7 @@ import { FrameType } from '../../src/raft/transport/frame';
 import { decodeMessage } from '../../src/raft/transport/message-decoder';
 import { encodeMessage } from '../../src/raft/transport/message-encoder';
 import { timeZoneOf } from '../../src/text/time-zones';
-import { drawSizes } from '../support/drawn-sizes';
+import { countFrom, drawSizes } from '../support/drawn-sizes';
 import { RareStates, type StateCounts } from '../support/rare-states';
 import { SeededRandom } from '../support/seeded-random';
 import { Calls, type Callee } from './calls';
@@ -28,7 +28,7 @@ import type { RecordHistory } from './record-history';
 import { Links } from './links';
 import { Redials } from './redials';
 import { Requests } from './requests';
-import { drawSettings } from './settings';
+import { drawSettings, firstNumberOf } from './settings';
 import { SimNode } from './sim-node';
 import { rulesUpTo } from './sim-rules';
 import type { ConnectionWorld } from './sim-connection';
@@ -123,6 +123,7 @@ export class Simulation implements SimWorld {
   constructor(readonly options: SimulationOptions) {
     this.trace = new Trace(() => this.time.now, options.everyLine);
     drawSizes(this.random('sizes'));
+    if (options.rules === undefined) countFrom(firstNumberOf(options.seed));
     this.settings = drawSettings(this.random('settings'));
     if (hasLastingFaults(options)) this.settings = withDefaultReplicas(this.settings);
     this.oldRules = rulesUpTo(options.rules);

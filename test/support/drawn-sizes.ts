@@ -5,9 +5,18 @@ import { type SeededRandom } from './seeded-random';
  * states of a run are created. Outside a bundle, the sizes stay those of production.
  */
 export function drawSizes(random: SeededRandom): void {
-  const sizes: Record<string, [number[], (size: number) => void]> = Reflect.get(globalThis, 'variableSizes') ?? {};
+  const sizes = variableSizes();
   for (const name of Object.keys(sizes).sort()) {
     const [choices, set] = sizes[name]!;
-    set(random.pick(choices));
+    set(choices.length === 1 ? choices[0]! : random.pick(choices));
   }
+}
+
+/** Replaces FIRST_NUMBER until the next `drawSizes`. Outside a bundle, it stays 0. */
+export function countFrom(firstNumber: number): void {
+  variableSizes()['FIRST_NUMBER']?.[1](firstNumber);
+}
+
+function variableSizes(): Record<string, [choices: number[], set: (size: number) => void]> {
+  return Reflect.get(globalThis, 'variableSizes') ?? {};
 }

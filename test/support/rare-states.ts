@@ -12,7 +12,11 @@ export const LEDGER_STATES = [
   'batches with equal times in two partitions',
 ] as const;
 
-export const NODE_STATES = ['crash during a snapshot', 'repair during a snapshot'] as const;
+export const NODE_STATES = [
+  'crash during a snapshot',
+  'repair during a snapshot',
+  'hold with a number above 2^32',
+] as const;
 
 export type RareState = (typeof LEDGER_STATES)[number] | (typeof NODE_STATES)[number];
 export type StateCounts = Partial<Record<RareState, number>>;
@@ -40,6 +44,7 @@ export class RareStates {
     for (let at = 0; at < outcomes.length; at += OUTCOME_ROW_BYTES) {
       rowCounts[batch.baseOffset + at / OUTCOME_ROW_BYTES] = table.count;
       const row = isOutcomeRowSet(outcomes, at) ? decodeOutcomeRow(outcomes, at) : undefined;
+      if (row && row.hold > 2 ** 32) this.mark('hold with a number above 2^32');
       if (!row?.replayed) continue;
       const end = rowCounts[row.offset];
       if (row.result === ResultCode.PARTITION_UNAVAILABLE) this.mark('request postponed by a lock or by its rows');

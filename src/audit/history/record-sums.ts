@@ -3,6 +3,7 @@
  * snapshot with each other, so the projection can go on meanwhile. The embedded Postgres may lack statistics, so the
  * queries use set operations and lookups by key, which have no quadratic plan.
  */
+import { FIRST_NUMBER } from '../../ledger/tables/first-number';
 import { NO_GROUP } from '../../projection/rows/name-groups';
 import { blockRowsSql, BLOCKS_END_SQL } from '../../projection/schema/migrations/amount-blocks';
 import {
@@ -205,7 +206,7 @@ export function strayRowsSql(partition: number): string {
     outside('checkpoint', 'partition', `${partition} AND ${partition}`),
     ...['transfers', 'account_changes'].flatMap((table) => partitioned(table, 'log_offset')),
     ...['batches', 'shifted_records', 'callers'].flatMap((table) => partitioned(table, 'last_offset')),
-    ...partitioned('holds', 'number', `1 AND ${end} + 1`),
+    ...partitioned('holds', 'number', `${FIRST_NUMBER + 1} AND ${end} + ${FIRST_NUMBER + 1}`),
     outside('label_changes', 'log_offset', `0 AND ${end}`),
     outside('amount_blocks', 'first_offset', `0 AND ${end}`),
     outside('group_totals', 'span', `0 AND ${end} / ${OFFSETS_PER_SPAN}`, HAS_GROUPS_SQL),

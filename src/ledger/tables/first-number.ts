@@ -3,4 +3,4 @@
  * and the simulator replace it, because they could never reach 2^32 by paying. They must then begin with rules version 5 or
  * later. Code that needs the beginning of the history uses this constant instead of 0.
  */
-export const FIRST_NUMBER: number = 0;
+export const FIRST_NUMBER = 0 as number;

@@ -1,6 +1,7 @@
 /** Compares `ledger.holds` with the state. log.ts checks which transfers created and ended each hold. */
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type HoldView, type LedgerReader } from '../../ledger/reader';
+import { FIRST_NUMBER } from '../../ledger/tables/first-number';
 import { compareRow } from './accounts';
 import { timeOrNull } from './text';
 import { type Queries } from '../database';
@@ -10,10 +11,10 @@ import { type Differences } from './differences';
 const PAGE_SIZE = 5_000;
 
 export async function compareHolds(queries: Queries, reader: LedgerReader, differences: Differences): Promise<void> {
-  let from = 1;
+  let from = FIRST_NUMBER + 1;
   for (; reader.hold(from) !== undefined; from += PAGE_SIZE) await comparePage(queries, reader, from, differences);
   const { rows } = await queries.table(
-    `SELECT number FROM ledger.holds WHERE number < 1 OR number >= $1::text::bigint ORDER BY 1 LIMIT 10`,
+    `SELECT number FROM ledger.holds WHERE number <= ${FIRST_NUMBER} OR number >= $1::text::bigint ORDER BY 1 LIMIT 10`,
     [String(from)],
   );
   for (const [number] of rows) reportUnexpectedHold(number ?? '', differences);

@@ -35,5 +35,6 @@ export function expectFacts(reader: LedgerReader, { accounts, holds }: Facts): v
     };
     expectEqual(state, { debits, credits, debitsHeld, creditsHeld }, `the balance of ${name}`);
   });
-  holds.forEach(({ status }, i) => expectEqual(reader.hold(i + 1)?.status, status, `the status of hold ${i + 1}`));
+  for (const { number, status } of holds)
+    expectEqual(reader.hold(number)?.status, status, `the status of hold ${number}`);
 }

@@ -5,6 +5,7 @@ import {
   type ReferringCommand,
   type TransferCommand,
 } from '../../../src/ledger/codecs/command-codec';
+import { FIRST_NUMBER } from '../../../src/ledger/tables/first-number';
 import { readDecimal, toMinor } from './decimals';
 import { hasOwnLimits, limitsOf, paymentOf, spend } from './spending';
 import {
@@ -474,7 +475,7 @@ export class Model {
     if (ownersPayment) spend(ownersPayment.owner, ownersPayment.payment, 0n, amount, this.time);
     if (content.kind === 'pending') {
       const expiresAt = content.timeoutMs === 0 ? Infinity : this.time + content.timeoutMs * 1000;
-      const number = this.facts.holds.length + 1;
+      const number = FIRST_NUMBER + this.facts.holds.length + 1;
       const made: ModelHold = {
         number,
         transfer: content.id,
