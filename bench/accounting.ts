@@ -11,7 +11,7 @@ import {
   TIMEOUT_MS,
   withLargeHistory,
 } from './large-history/large-history';
-import { bank, BUYERS, LEDGER, statementFile } from './large-history/marketplace';
+import { bank, BUYERS, LEDGER, reportFile, statementFile } from './large-history/marketplace';
 import { median, medianRatio, type Rounds, runAlternating } from './load/alternating-runs';
 import { sendCall, transactionCall } from './load/client-calls';
 
@@ -64,8 +64,12 @@ async function measureHistory(history: LargeHistory, onStep: (name: string) => v
   }
   for (const lines of history.statements) {
     onStep(`reconciling ${lines} lines`);
-    const seconds = (await millisOf(() => reconcile(history, lines))) / 1_000;
-    rows.push([`\`ledger reconcile\` of ${count(lines)} lines`, `${seconds.toFixed(1)} s`]);
+    const statement = statementFile(history.folder, lines);
+    const inputs = { lines: [statement], 'lines of a Stripe report': [reportFile(statement), '--profile', 'stripe'] };
+    for (const [name, input] of Object.entries(inputs)) {
+      const seconds = (await millisOf(() => reconcile(history, lines, input))) / 1_000;
+      rows.push([`\`ledger reconcile\` of ${count(lines)} ${name}`, `${seconds.toFixed(1)} s`]);
+    }
   }
   return rows;
 }
@@ -87,9 +91,9 @@ function queriesOf(client: LedgerClient, { from, to, order }: LargeHistory): Rec
   };
 }
 
-async function reconcile({ node, folder }: LargeHistory, lines: number): Promise<void> {
+async function reconcile({ node }: LargeHistory, lines: number, input: readonly string[]): Promise<void> {
   const options = ['--addr', node.addresses.rpc, '--timeout', `${TIMEOUT_MS}ms`, '--output', 'json'];
-  const command = [LEDGER_PROGRAM, ...options, 'reconcile', statementFile(folder, lines), '--account', bank(lines)];
+  const command = [LEDGER_PROGRAM, ...options, 'reconcile', ...input, '--account', bank(lines)];
   const { stdout } = await promisify(execFile)(process.execPath, command, { maxBuffer: 2 ** 29 });
   const { matched } = JSON.parse(stdout) as { matched: unknown[] };
   if (matched.length !== lines) throw new Error(`Only ${matched.length} of ${lines} lines were matched.`);

@@ -1,12 +1,13 @@
 /** Measures `ledger import`: single rows against transactions, and how time and memory grow with a journal's length. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Command } from 'commander';
 import { ClusterProcess } from '../src/bench/cluster-process';
 import { LedgerClient } from '../src/client';
+import { buildRelease } from '../test/support/released-build';
 import { parseInteger } from './arguments';
 import { memoryOf } from './process-memory';
 
@@ -27,7 +28,7 @@ export function addImportOptions(command: Command): Command {
     .option('--rows <n>', 'rows of each file; the long journal has ten times as many', '100000')
     .option('--nodes <n>', 'size of the cluster', '1')
     .option('--partitions <n>', 'partitions of the ledger', '1')
-    .option('--against <checkout>', 'compare the long journal with the command of another built checkout');
+    .option('--against <checkout|commit>', 'compare the long journal with the command of a built checkout or a commit');
 }
 
 function transfersOf(order: number, transaction: string): string[] {
@@ -81,6 +82,8 @@ async function compareJournals(
   const folder = mkdtempSync(join(tmpdir(), 'ledger-bench-import-'));
   const [path, earlier] = [join(folder, 'rows.csv'), join(folder, 'earlier.csv')];
   try {
+    const checkout = existsSync(other) ? other : join(folder, 'release');
+    if (checkout !== other) buildRelease(other, checkout);
     const journal = (count: number): string =>
       [ENTRY_HEADER, ...Array.from({ length: count }, (_, i) => entriesOf(i).join('\n'))].join('\n');
     writeFileSync(path, journal(orders));
@@ -90,7 +93,13 @@ async function compareJournals(
       tenth.replaceAll('order-', 'old:').replaceAll('12.50', '13.50').replaceAll('11.25', '12.25'),
     );
     for (const [name, before] of [['empty'], ['has a tenth as many', earlier]]) {
-      const theirs = await importIntoNewCluster(join(other, 'dist', 'cli', 'ledger.js'), path, flags, signal, before);
+      const theirs = await importIntoNewCluster(
+        join(checkout, 'dist', 'cli', 'ledger.js'),
+        path,
+        flags,
+        signal,
+        before,
+      );
       const ours = await importIntoNewCluster(LEDGER, path, flags, signal, before);
       const times = [ours.seconds.toFixed(1), theirs.seconds.toFixed(1), (ours.seconds / theirs.seconds).toFixed(2)];
       lines.push(`| ${[name, 3 * orders, ...times, ours.peak, theirs.peak].join(' | ')} |`);

@@ -14,6 +14,7 @@ export const buyer = (n: number): string => `buyers:${n}:cash`;
 const seller = (n: number): string => `sellers:${n}:payable`;
 export const bank = (lines: number): string => `bank:${lines}`;
 export const statementFile = (folder: string, lines: number): string => join(folder, `statement-${lines}.csv`);
+export const reportFile = (statement: string): string => statement.replace(/csv$/, 'stripe.csv');
 
 const BATCH = 8_000;
 /** Of each batch of transfers, this many are orders with their own ids and labels. */
@@ -141,19 +142,22 @@ function activeAccount(handles: readonly bigint[], progress: number): bigint {
   return handles[Math.floor(position * handles.length)]!;
 }
 
-/** Pays labelled orders into a bank account, and writes the bank's statement of them. */
+/** Pays labelled orders into a bank account, and writes a bank's statement and a provider's report of them. */
 async function writeStatement(client: LedgerClient, lines: number, file: string): Promise<void> {
   const today = new Date().toISOString().slice(0, 10);
   const text = ['Date,Description,Amount'];
+  const report = ['balance_transaction_id,source_id,created_utc,currency,gross,fee,net,reporting_category'];
   for (let first = 0; first < lines; first += BATCH) {
     const payments = Array.from({ length: Math.min(BATCH, lines - first) }, async (_, n) => {
       const order = `order-${lines}-${first + n}`;
       const amount = `${1 + (n % 500)}.00`;
       text.push(`${today},Payment ${order},${amount}`);
+      report.push(`txn_${first + n},${order},${today} 00:00:00,eur,${amount},0.00,${amount},charge`);
       const accounts = { debitAccount: bank(lines), creditAccount: seller(0) };
       expectOk('transfer', (await client.transfer({ ...accounts, ledger: LEDGER, amount, labels: { order } })).result);
     });
     await Promise.all(payments);
   }
   writeFileSync(file, text.join('\n'));
+  writeFileSync(reportFile(file), report.join('\n'));
 }

@@ -3,6 +3,7 @@
  */
 import { crc32 } from 'node:zlib';
 import { csvFields } from './formats/csv-fields';
+import { grownFor } from './grown-array';
 import { type ImportRow, type NamedTransfer } from './import-row';
 import { type InputRecord } from './input-records';
 import { MissingOptions, type Need } from './needs';
@@ -111,10 +112,6 @@ export class FileCheck {
     return this.accounts.get(account)?.transfer;
   }
 
-  private addError(line: number, message: string): void {
-    this.errors.add(line, message);
-  }
-
   /**
    * Throws a UsageError if a stray quote has joined several rows into one record.
    * @param columns number of columns in the header
@@ -139,7 +136,7 @@ export class FileCheck {
 
   private check(row: ImportRow): void {
     const { record, line, transfer, fee, transaction, origin } = row;
-    if (record.bytes.includes(0)) this.addError(record.line, 'the row contains a NUL character');
+    if (record.bytes.includes(0)) this.errors.add(record.line, 'the row contains a NUL character');
     // An exact duplicate is not an error: it is sent again, and the ledger replays the original result.
     if (transfer && this.checkId(row, transfer.id) === 'repeated') {
       if (transaction !== this.currentTransaction) this.currentTransaction = '';
@@ -156,7 +153,7 @@ export class FileCheck {
   private checkId({ record, line, origin }: ImportRow, id: string): 'repeated' | undefined {
     if (origin?.hasContentId || (line !== record.line && this.options.namespace !== undefined)) return;
     if (SCIENTIFIC_NOTATION.test(id)) {
-      this.addError(record.line, `a spreadsheet has shortened the id ${id}: format the column as text`);
+      this.errors.add(record.line, `a spreadsheet has shortened the id ${id}: format the column as text`);
       return;
     }
     const first = this.ids.add(id, record.line, id.length >= 32);
@@ -165,17 +162,13 @@ export class FileCheck {
     if (first === undefined) return this.keepChecksum(record.line, checksum);
     if (checksum !== undefined && this.checksums[first] === checksum) return 'repeated';
     const advice = origin ? "; if both are payments, make the ids unique, as with --set 'id={COLUMN}-{OTHER}'" : '';
-    this.addError(record.line, `the id ${id} is also in line ${first}${advice}`);
+    this.errors.add(record.line, `the id ${id} is also in line ${first}${advice}`);
     return undefined;
   }
 
   private keepChecksum(line: number, checksum: number | undefined): undefined {
     if (checksum === undefined || line >= MAX_CHECKSUMS) return;
-    if (line >= this.checksums.length) {
-      const grownChecksums = new Uint32Array(Math.min(line * 2, MAX_CHECKSUMS));
-      grownChecksums.set(this.checksums);
-      this.checksums = grownChecksums;
-    }
+    this.checksums = grownFor(this.checksums, line);
     this.checksums[line] = checksum;
   }
 
@@ -194,6 +187,6 @@ export class FileCheck {
     this.currentTransaction = transaction;
     const first = transaction === '' ? undefined : this.transactions.add(transaction, line);
     if (first === undefined) return;
-    this.addError(line, `transaction ${transaction} began in line ${first}: its rows must follow one another`);
+    this.errors.add(line, `transaction ${transaction} began in line ${first}: its rows must follow one another`);
   }
 }

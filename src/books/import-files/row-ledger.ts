@@ -2,17 +2,13 @@ import { currencyCode, isCurrencyOf } from './formats/amount-format';
 import { RowError } from './row-values';
 
 /**
- * Returns the ledger of a row. Also removes the currency from `values`. The currency comes from a column or from the
- * amount. Throws RowError if the currency does not match the ledger.
- *
- * @param fallback the value of `--ledger`
+ * Returns the ledger of a row. Throws RowError if a currency does not match it.
+ * @param named the ledger of the row's own column, or else of `--ledger`
+ * @param currencies those of the row's column and of its amount
  */
-export function ledgerOf(values: Record<string, unknown>, fallback: string | undefined): string | undefined {
-  let ledger = (values['ledger'] as string | undefined) ?? fallback;
-  for (const field of ['currency', 'amountCurrency']) {
-    if (!(field in values)) continue;
-    const currency = values[field] as string | undefined;
-    delete values[field];
+export function ledgerOf(named: string | undefined, ...currencies: (string | undefined)[]): string | undefined {
+  let ledger = named;
+  for (const currency of currencies) {
     if (currency === undefined) continue;
     ledger ??= currencyCode(currency);
     if (!isCurrencyOf(ledger, currency)) {

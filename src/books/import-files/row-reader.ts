@@ -265,10 +265,11 @@ export class RowReader {
     return Object.keys(controls).length === 0 ? { account } : { account, controls };
   }
 
-  private transferOf(values: Record<string, unknown>, line: number): NamedTransfer {
+  private transferOf(read: Readonly<Record<string, unknown>>, line: number): NamedTransfer {
     const { namespace, table } = this.options;
-    delete values['transaction'];
-    const ledger = ledgerOf(values, this.options.ledger);
+    // Deleting these properties instead would make every later use of the transfer much slower.
+    const { transaction: _, currency, amountCurrency, ...values } = read as Record<string, string | undefined>;
+    const ledger = ledgerOf(values['ledger'] ?? this.options.ledger, currency, amountCurrency);
     const { amount } = values;
     if (table?.unit && typeof amount === 'string') values['amount'] = table.unit.amountIn(ledger, amount);
     if (values['id'] === undefined) {

@@ -192,10 +192,7 @@ export class EntryTable {
   /** Throws RowError. The account may be empty only if the amount is zero. */
   amountOf(texts: FieldTexts): AccountAmount {
     const { amount, currency: amountCurrency } = this.moneyOf(texts);
-    const ledger = ledgerOf(
-      { ledger: texts.get('ledger'), currency: this.currencyOf(texts), amountCurrency },
-      this.profile.ledger,
-    );
+    const ledger = ledgerOf(texts.get('ledger') ?? this.profile.ledger, this.currencyOf(texts), amountCurrency);
     const name = texts.get('account') ?? '';
     const account = normaliseName(name) ?? '';
     if (amount.isZero()) return { account, ledger, amount };

@@ -1,6 +1,7 @@
 /** The transactions of a journal, in temporary files. Each is known by the line of its first row. */
 import { appendFileSync, createReadStream, statSync } from 'node:fs';
 import { type Calendar } from '../../../text/calendar';
+import { grownFor } from '../grown-array';
 import { type ImportFile } from '../import-input';
 import { splitRecords } from '../input-records';
 import { type Need } from '../needs';
@@ -37,11 +38,7 @@ export class PairedTransactions {
 
   /** @param entries the number of rows that the transfers stand for */
   add(line: number, entries: number, transfers: readonly string[]): void {
-    if (line >= this.entryCounts.length) {
-      const counts = new Uint16Array(line * 2);
-      counts.set(this.entryCounts);
-      this.entryCounts = counts;
-    }
+    this.entryCounts = grownFor(this.entryCounts, line);
     this.entryCounts[line] = entries;
     for (const json of transfers) this.transfers.push(encodeNumberedRecord(line, Buffer.from(json)));
     if (this.transfers.length >= RECORDS_PER_WRITE) this.flush();
@@ -49,11 +46,7 @@ export class PairedTransactions {
 
   /** @param time when the transaction would begin with the other choice of `--clearing-account` */
   setOtherTime(line: number, time: number): void {
-    if (line >= this.otherTimes.length) {
-      const times = new Float64Array(line * 2);
-      times.set(this.otherTimes);
-      this.otherTimes = times;
-    }
+    this.otherTimes = grownFor(this.otherTimes, line);
     this.otherTimes[line] = time;
   }
 

@@ -41,6 +41,8 @@ const COMMON_CODE_PAGES = [
   ...Array.from({ length: 9 }, (_, i) => `windows-125${i}`),
   ...'windows-874 iso-8859-2 iso-8859-5 iso-8859-7 iso-8859-15 koi8-r ibm866 macintosh'.split(' '),
 ];
+/** Each text has up to a hundred other readings. A misread export has garbled all its names, so a sample shows it. */
+const MAX_UNICODE_TEXTS = 200;
 
 /** A file whose bytes all decode. */
 export interface TextFile {
@@ -81,18 +83,23 @@ export async function checkText(path: string, requested: string | undefined): Pr
   return file;
 }
 
-/** Returns what the texts would be if the file had another code page of single bytes, each with its present reading. */
+/**
+ * Returns what the texts would be if the file had another code page of single bytes, each with its present reading.
+ * Unicode cannot be misread, but an earlier export of the same texts may have been, from any of these code pages.
+ */
 export function otherReadings(texts: readonly string[], label: string): Map<string, string> {
+  const readings = new Map<string, string>();
+  if (texts.length === 0) return readings;
   const bytes = Uint8Array.from({ length: 256 }, (_, i) => i);
   const tableOf = (page: string): string => new TextDecoder(page).decode(bytes, { stream: true });
-  const readings = new Map<string, string>();
-  if (encodingNamed(label).startsWith('utf-')) return readings;
-  const own = tableOf(label);
-  for (const other of COMMON_CODE_PAGES.map(tableOf))
-    for (const text of texts) {
-      const reading = text.replace(/\P{ASCII}/gu, (letter) => other[own.indexOf(letter)] ?? letter);
-      if (reading !== text) readings.set(reading.normalize('NFC'), text);
-    }
+  const tables = COMMON_CODE_PAGES.map(tableOf);
+  const isUnicode = encodingNamed(label).startsWith('utf-');
+  for (const own of isUnicode ? tables : [tableOf(label)])
+    for (const text of isUnicode ? texts.slice(0, MAX_UNICODE_TEXTS) : texts)
+      for (const other of tables) {
+        const reading = text.replace(/\P{ASCII}/gu, (letter) => other[own.indexOf(letter)] ?? letter);
+        if (reading !== text) readings.set(reading.normalize('NFC'), text);
+      }
   return readings;
 }
 

@@ -1,13 +1,12 @@
 /** Derives ids for rows that have none. */
 import { hash } from 'node:crypto';
-import { formatUuid } from '../../../ledger/commands/identifiers';
 
 /** Returns a version 8 UUID (RFC 9562, section 5.8) made from the SHA-256 hash of the text. */
 export function hashedId(text: string): string {
-  const bytes = hash('sha256', text, 'buffer').subarray(0, 16);
-  bytes[6] = ((bytes[6] as number) & 0x0f) | 0x80;
-  bytes[8] = ((bytes[8] as number) & 0x3f) | 0x80;
-  return formatUuid(bytes);
+  // Allocating a buffer for the digest would take longer than the hash.
+  const hex = hash('sha256', text);
+  const variant = '89ab'[parseInt(hex[16]!, 16) & 3]!;
+  return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-8${hex.slice(13, 16)}-${variant}${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
 }
 
 /**

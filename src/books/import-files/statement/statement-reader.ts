@@ -297,13 +297,15 @@ export class StatementReader {
 
   private resolveLedger(values: Record<string, unknown>, { currency }: StatementEntry): string | undefined {
     const { ledger, rules } = this.options;
-    if (currency !== undefined) values['amountCurrency'] = currency;
+    const { currency: inColumn, amountCurrency, ledger: ownLedger } = values as Record<string, string | undefined>;
+    delete values['currency'];
+    delete values['amountCurrency'];
     // A bank file or a column header may name a currency although the ledger code, such as "household", is not a
     // currency. Ignore the currency in that case.
     const isCurrency = ledger === undefined || /^[A-Z]{3}$/.test(ledger);
-    if (rules.isBankFile && !isCurrency) delete values['currency'];
-    if (isCurrency && !this.header.isDecided('currency')) values['currency'] = this.header.currency;
-    return ledgerOf(values, ledger);
+    const isInTitle = isCurrency && !this.header.isDecided('currency');
+    const stated = isInTitle ? this.header.currency : rules.isBankFile && !isCurrency ? undefined : inColumn;
+    return ledgerOf(ownLedger ?? ledger, stated, currency ?? amountCurrency);
   }
 
   private idOf(

@@ -4,9 +4,9 @@ import { otherReadings } from '../../../books/import-files/formats/text-encoding
 import { missingOption } from '../../../books/import-files/needs';
 import { type ValidationErrors } from '../../../books/import-files/validation-errors';
 import { normaliseName } from '../../../ledger/commands/identifiers';
+import { existingNames, unlessDenied } from './account-lookup';
 import { scalesOfLedgers } from './ledger-scales';
 
-const NAMES_PER_CALL = 1000;
 const MAX_LEDGERS = 1000;
 const LEDGER_CODE_PATTERN = /^[\w.-]{1,32}$/;
 /** Maximum number of transfers per dry run. This is well within a dry run's limits of 8,190 items and 1 MiB. */
@@ -38,17 +38,17 @@ export async function checkAccounts(
   errors: ValidationErrors,
   encoding = 'utf-8',
 ): Promise<void> {
-  const existingNames = await existing(client, [...accounts.keys()]);
+  const existing = await existingNames(client, [...accounts.keys()]);
   // A wrong code page decodes without an error, and would open a second account beside the one that is meant.
-  const newNames = [...accounts.keys()].filter((name) => !existingNames.has(name) && /\P{ASCII}/u.test(name));
+  const newNames = [...accounts.keys()].filter((name) => !existing.has(name) && /\P{ASCII}/u.test(name));
   const readings = otherReadings(newNames, encoding);
-  for (const meant of await existing(client, [...readings.keys()].filter(normaliseName))) {
+  for (const meant of (await unlessDenied(existingNames(client, [...readings.keys()].filter(normaliseName)))) ?? []) {
     const name = readings.get(meant)!;
-    const advice = 'correct --encoding, or open the account first';
+    const advice = 'correct --encoding, or open the account first if it is another or the older name is garbled';
     errors.add(accounts.get(name)!.line, `the new account ${name} is ${meant} in another code page; ${advice}`);
   }
   const rowsWithUnknownAccounts = [
-    ...new Set([...accounts].filter(([name]) => !existingNames.has(name)).map(([, row]) => row)),
+    ...new Set([...accounts].filter(([name]) => !existing.has(name)).map(([, row]) => row)),
   ];
   const absentCodes = await absentLedgers(client, rowsWithUnknownAccounts, errors);
   const rows = rowsWithUnknownAccounts.filter(
@@ -82,13 +82,6 @@ export async function checkAccounts(
     }
   }
   errors.throwIfAny();
-}
-
-async function existing(client: LedgerClient, names: readonly string[]): Promise<ReadonlySet<string>> {
-  const found = new Set<string>();
-  for (let i = 0; i < names.length; i += NAMES_PER_CALL)
-    for (const { name } of await client.accountHandles(names.slice(i, i + NAMES_PER_CALL))) found.add(name);
-  return found;
 }
 
 /**

@@ -13,6 +13,13 @@ export async function balancesOf(client: LedgerClient, names: readonly string[])
   return byName;
 }
 
+export async function existingNames(client: LedgerClient, names: readonly string[]): Promise<ReadonlySet<string>> {
+  const found = new Set<string>();
+  for (let i = 0; i < names.length; i += NAMES_PER_CALL)
+    for (const { name } of await client.accountHandles(names.slice(i, i + NAMES_PER_CALL))) found.add(name);
+  return found;
+}
+
 /** Returns the accounts that exist and may be read. */
 export async function lookUpAccounts(
   client: LedgerClient,

@@ -1,7 +1,7 @@
 /** The dry run that precedes an import of history. */
 import { type LedgerClient } from '../../../client';
 import { type FilePasses, interruptedError } from '../../../books/import-files/file-passes';
-import { chunksOf } from './input-chunks';
+import { chunksOf, withReadAhead } from './input-chunks';
 import { isDryRunUnavailable } from './known-ids';
 import { RowDryRunner } from './row-dry-runner';
 import { partsOf, type RowResult, type RowSink } from './row-sender';
@@ -24,8 +24,9 @@ export async function checkWithDryRun(
 ): Promise<string | undefined> {
   const dryRunner = new DryRunnerOfParts(client);
   const sink = wrap(dryRunner);
+  const { stream } = passes.file.open();
   try {
-    for await (const { units, isWholeInput } of chunksOf(passes.file.open().stream, passes.reader)) {
+    for await (const { units, isWholeInput } of withReadAhead(chunksOf(stream, passes.reader))) {
       if (signal.aborted) throw interruptedError();
       for (const result of await sink.submit(units, isWholeInput)) check(result);
     }
@@ -34,6 +35,7 @@ export async function checkWithDryRun(
     if (!isDryRunUnavailable(error)) throw error;
     return `the rows could not be checked with a dry run first: ${error.message}`;
   } finally {
+    stream.destroy();
     dryRunner.close();
   }
 }

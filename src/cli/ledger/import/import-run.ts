@@ -1,7 +1,7 @@
 import { type Readable } from 'node:stream';
 import { LedgerError } from '../../../client';
 import { UsageError } from '../terminal';
-import { type Chunk, chunksOf, type InputPosition } from './input-chunks';
+import { type Chunk, chunksOf, type InputPosition, withReadAhead } from './input-chunks';
 import { type ImportProgress, type ImportState } from './import-state';
 import { type RefusedRows } from './refused-rows';
 import { type ImportFile } from '../../../books/import-files/import-input';
@@ -141,17 +141,4 @@ function inputChangedError(): UsageError {
   return new UsageError(
     'import: the input is not the one that the earlier import read; run without --resume to start over',
   );
-}
-
-/** Reads the next chunk while the current one is being sent. At most two chunks are in memory. */
-async function* withReadAhead(chunks: AsyncGenerator<Chunk>): AsyncGenerator<Chunk> {
-  let next = chunks.next();
-  for (;;) {
-    const result = await next;
-    if (result.done === true) return;
-    next = chunks.next();
-    // Avoid an unhandled rejection. The error is thrown when the promise is awaited in the next iteration.
-    next.catch(() => undefined);
-    yield result.value;
-  }
 }

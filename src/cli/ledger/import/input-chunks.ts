@@ -137,3 +137,16 @@ export async function* chunksOf(
   }
   yield builder.finish();
 }
+
+/** Reads the next chunk while the current one is being sent. At most two chunks are in memory. */
+export async function* withReadAhead(chunks: AsyncGenerator<Chunk>): AsyncGenerator<Chunk> {
+  let next = chunks.next();
+  for (;;) {
+    const result = await next;
+    if (result.done === true) return;
+    next = chunks.next();
+    // Avoid an unhandled rejection. The error is thrown when the promise is awaited in the next iteration.
+    next.catch(() => undefined);
+    yield result.value;
+  }
+}

@@ -102,7 +102,7 @@ function itemsOf(units: readonly RowUnit[]): DryRunInput {
   return {
     accounts: units.flatMap(({ rows }) => rows.flatMap(({ account }) => (account ? [account] : []))),
     transfers: units.flatMap(({ transaction, rows }) =>
-      rows.flatMap(transfersOf).map((transfer) => ({ ...transfer, transaction })),
+      rows.flatMap(transfersOf).map((transfer) => ({ transaction, ...transfer })),
     ),
   };
 }

@@ -87,7 +87,7 @@ export class RowSender implements RowSink {
       unit.rows
         .flatMap((row) => transfersOf(withTimeLeft(row)))
         .map((transfer): BatchTransfer => {
-          if (unit.transaction !== '') return { ...transfer, transaction: unit.transaction };
+          if (unit.transaction !== '') return { transaction: unit.transaction, ...transfer };
           return coordinated.has(unit) && mayTakeThreeSteps(transfer)
             ? { ...transfer, returnBalances: true }
             : transfer;

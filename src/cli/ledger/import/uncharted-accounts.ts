@@ -2,10 +2,9 @@
 import { type ImportRow, transfersOf } from '../../../books/import-files/import-row';
 import { type LedgerClient } from '../../../client';
 import { PatternList } from '../../../ledger/accounting/name-pattern';
+import { existingNames } from './account-lookup';
 import { type RowResult, type RowSink } from './row-sender';
 import { ifReadable } from './statement/account-history';
-
-const NAMES_PER_CALL = 1000;
 
 export function withUnchartedAccounts(client: LedgerClient, next: RowSink): RowSink {
   const isUncharted = ({ result }: RowResult): boolean => result === 'account_not_in_chart';
@@ -16,7 +15,7 @@ export function withUnchartedAccounts(client: LedgerClient, next: RowSink): RowS
       if (rows.length === 0) return results;
       const charts = new Map<string, PatternList | undefined>();
       for (const ledger of new Set(rows.map(ledgerOf))) charts.set(ledger, await patternsOf(client, ledger));
-      const existing = await existingNames(client, [...new Set(rows.flatMap(namesOf))]);
+      const existing = await ifReadable(existingNames(client, [...new Set(rows.flatMap(namesOf))]));
       return results.map((one) => {
         if (!isUncharted(one)) return one;
         const chart = charts.get(ledgerOf(one.row));
@@ -44,14 +43,4 @@ function namesOf(row: ImportRow): string[] {
 async function patternsOf(client: LedgerClient, ledger: string): Promise<PatternList | undefined> {
   const chart = ledger === '' ? undefined : await ifReadable(client.accounting.chart(ledger));
   return chart && new PatternList(chart.accounts.map(({ pattern }) => pattern));
-}
-
-async function existingNames(client: LedgerClient, names: readonly string[]): Promise<Set<string> | undefined> {
-  const existing = new Set<string>();
-  for (let i = 0; i < names.length; i += NAMES_PER_CALL) {
-    const handles = await ifReadable(client.accountHandles(names.slice(i, i + NAMES_PER_CALL)));
-    if (!handles) return undefined;
-    for (const { name } of handles) existing.add(name);
-  }
-  return existing;
 }

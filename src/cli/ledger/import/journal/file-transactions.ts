@@ -10,6 +10,7 @@ import { type Effect, Fingerprints, NO_EFFECT } from './fingerprints';
 
 /** A longer id leaves no room for the suffix of an edition. */
 const MAX_STEM_BYTES = 58;
+const COLUMNS = ['line', 'day', 'otherDay', 'sums', 'daily', 'total'] as const;
 const MAX_NAMES = 1000;
 const UUID_PATTERN = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
 
@@ -92,7 +93,7 @@ export class FileTransactions {
   }
 
   add(id: string, transaction: FileTransaction): void {
-    for (const [name, column] of Object.entries(this.columns)) column.push(transaction[name as keyof FileTransaction]);
+    for (const name of COLUMNS) this.columns[name].push(transaction[name]);
     this.indexes.add(id, this.count);
     if (Buffer.byteLength(id) > MAX_STEM_BYTES) this.indexes.add(hashedId(id), this.count);
     if (this.prefixes.size < MAX_NAMES) this.prefixes.add(prefixOf(id));

@@ -4,6 +4,7 @@
  */
 import { type LedgerClient, type TransferView } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
+import { grownFor } from '../../../../books/import-files/grown-array';
 import { lineId } from '../../../../books/import-files/ids/derived-ids';
 import { type ImportRow, type NamedTransfer } from '../../../../books/import-files/import-row';
 import { knownIds, lookUp } from '../known-ids';
@@ -116,11 +117,7 @@ export class EarlierImport {
   }
 
   private setState(line: number, state: number): void {
-    if (line >= this.states.length) {
-      const grownStates = new Uint8Array(line * 2);
-      grownStates.set(this.states);
-      this.states = grownStates;
-    }
+    this.states = grownFor(this.states, line);
     this.states[line] = state;
   }
 }
