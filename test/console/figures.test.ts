@@ -321,6 +321,7 @@ function restartAndTenant(): void {
     expect(await rowsOf('Open holds')).toHaveLength(2);
     expect(await rightEdge(page)).toBe(PHONE.width);
     expect(await page.locator('.failure').allTextContents()).toEqual([]);
+    expect((await page.getByText('Signed in as seller').boundingBox())!.height).toBeLessThan(30);
     await picture('tenant-account');
     await page.getByRole('combobox', { name: 'Search' }).fill('B-1077');
     await page.getByRole('option', { name: 'long-order Payment 90.00 GBP' }).click();

@@ -234,7 +234,7 @@ export function CustomerPage({ name }: { name: string }) {
     key: `${name} ${ledger}`,
     refreshMs: REFRESH_MS,
     load: () => loadCustomer(name, ledger),
-    stateOf: (found) => (typeof found === 'object' ? found.accounts.map(({ balance }) => balance.version) : found),
+    stateOf: (found) => (typeof found === 'object' ? found.accounts.map(({ balance }) => balance) : found),
     listsOf: (found) => (typeof found === 'object' ? historyOf(found, account) : {}),
   });
   const customer = typeof loaded.value === 'object' ? loaded.value : undefined;
