@@ -217,6 +217,7 @@ function previews(): void {
 
   test('a delayed sale says what a refund or a release frees, and is no incoming money of the buyer', async () => {
     await sell('sale');
+    await page.setViewportSize(PHONE);
     await visit('accounts/people:sale-buyer');
     expect(await textOf('.stats')).toContain('Incoming holds 0.00 GBP Delayed at payees 90.00 GBP');
     expect(await rowsOf('Open holds')).toEqual(Array(2).fill(expect.stringContaining('Delays the payee’s funds')));
@@ -235,6 +236,7 @@ function previews(): void {
     await picture('release');
     await button('Confirm').click();
     await button('Release').waitFor({ state: 'detached' });
+    await row('people:sale-seller Released 45.00 GBP').waitFor();
     expect(await rowsOf('Delayed funds')).toEqual(
       ['45.00', '9.00'].map((one) => `people:sale-seller Released ${one} GBP`),
     );

@@ -59,13 +59,13 @@ function isHistoryUnavailable(error: unknown): boolean {
  * Looks up the transaction of each transfer. Only the projection knows the transaction of a cross-partition transfer.
  * Without a projection, such a transfer is shown on its own.
  */
-async function transactionIds(ids: readonly string[]): Promise<Map<string, string | null>> {
+async function transactionIds(ids: readonly string[], consistency = 'stale'): Promise<Map<string, string | null>> {
   if (clusterState.value.cluster?.ledger_partitions === 1) return new Map();
   const paths = Array.from({ length: Math.ceil(ids.length / IDS_PER_LIST) }, (_, i) =>
     apiPath(['transfers'], {
       id: ids.slice(i * IDS_PER_LIST, (i + 1) * IDS_PER_LIST),
       result: 'any',
-      consistency: 'stale',
+      consistency,
     }),
   );
   const pages = await inParallel(paths, get<TransferPage>).catch((error: unknown) => {
@@ -171,13 +171,14 @@ const MAX_REMEMBERED_HOLDS = 10_000;
 export async function delayIdsAmong(holds: readonly Transfer[]): Promise<Set<string>> {
   if (isDelayById.size > MAX_REMEMBERED_HOLDS) isDelayById.clear();
   const unknown = holds.filter(({ request_id: id }) => !isDelayById.has(id));
-  const found = await transactionIds(unknown.flatMap((hold) => (hold.transaction === null ? hold.request_id : [])));
+  const withoutTransaction = unknown.flatMap((hold) => (hold.transaction === null ? hold.request_id : []));
+  const found = await transactionIds(withoutTransaction, 'linearizable');
   const transactionOf = (hold: Transfer): string | null => hold.transaction ?? found.get(hold.request_id) ?? null;
   const wholes = await inParallel(distinct(unknown.flatMap((hold) => transactionOf(hold) ?? [])), (id) =>
     getIfReadable<PaymentSummary>(apiPath(['transactions', id], FIRST_PAGE)),
   );
   const delays = new Set(wholes.flatMap((whole) => delaysOf(whole?.transfers ?? []).map((one) => one.request_id)));
-  // The projection may not have a new hold yet, and then does not know its transaction.
+  // While the projection is unavailable, the transaction of a cross-partition hold stays unknown.
   const isKnown = ({ transaction, request_id: id }: Transfer): boolean => transaction !== null || found.has(id);
   for (const { request_id: id } of unknown.filter(isKnown)) isDelayById.set(id, delays.has(id));
   return new Set(holds.map(({ request_id: id }) => id).filter((id) => isDelayById.get(id)));
