@@ -12,7 +12,7 @@ import { type Ledger } from '../../src/partitions/ledger';
 import { systemTimeouts } from '../../src/platform/timers';
 import { COMPARISON_SETUP_SQL } from '../../src/projection/compare/text';
 import { type Database } from '../../src/projection/database';
-import { HistoryService } from '../../src/projection/history/history-service';
+import { HistoryRefusal, HistoryService } from '../../src/projection/history/history-service';
 import { ServerHistory } from '../../src/projection/history/server-history';
 import { readRows } from '../../src/projection/read-rows';
 import { NamedSchema } from '../../src/projection/schema/named-schema';
@@ -26,6 +26,8 @@ import { History } from '../projection/history';
 import { RunningProjector } from '../projection/running-projector';
 import { GrpcTestServer, HttpTestServer } from '../support/api-servers';
 import { type SingleNodePort } from '../support/single-node-port';
+import { retiredHistoryError } from '../../src/node/projection';
+import { type SessionOptions } from '../../src/projection/session';
 
 export const PARTITIONS = 2;
 const TIMEOUT_MS = 240_000;
@@ -39,20 +41,21 @@ export function nameIn(partition: number, prefix: string): string {
 class ProjectedPartition {
   readonly history: HistoryService;
   readonly log: History;
-  private readonly projector: RunningProjector;
+  readonly projector: RunningProjector;
   private readonly queries: ServerHistory;
 
   constructor(
     private readonly port: SingleNodePort,
     group: number,
     place: TestDatabase,
+    options: SessionOptions,
   ) {
     const [{ clusterId }, schema] = [port.info, schemaOf(group, PARTITIONS)];
     this.log = new History(group);
     this.log['time'] = 0;
     this.log.switchRules();
     const open = async () => new NamedSchema(await place.open(), schema);
-    this.projector = new RunningProjector({ open }, this.log, clusterId, 'one', group);
+    this.projector = new RunningProjector({ open }, this.log, clusterId, 'one', group, options);
     this.queries = new ServerHistory(place.server!.url, schema);
     this.history = new HistoryService(this.queries, { clusterId, group }, () => performance.now());
   }
@@ -72,24 +75,51 @@ class ProjectedPartition {
   }
 }
 
+/** A database with the rows of all partitions. */
+export class Projection {
+  private constructor(
+    readonly place: TestDatabase,
+    readonly reads: Database,
+    readonly partitions: readonly ProjectedPartition[],
+  ) {}
+
+  static async start(
+    { groups }: InMemoryPartitions,
+    optionsOf = (_partition: number): SessionOptions => ({}),
+  ): Promise<Projection> {
+    const place = await makeTestDatabase('postgres');
+    const partitions = groups.map((port, group) => new ProjectedPartition(port, group, place, optionsOf(group)));
+    const projection = new Projection(place, await place.open(), partitions);
+    await projection.catchUp();
+    await createUnionViews(projection.reads, PARTITIONS);
+    return projection;
+  }
+
+  async catchUp(): Promise<void> {
+    await Promise.all(this.partitions.map((partition) => partition.catchUp()));
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.partitions.map((partition) => partition.stop()), this.reads.close()]);
+    await this.place.remove();
+  }
+}
+
 export class ProjectedNode {
-  readonly partitions = new InMemoryPartitions(PARTITIONS, undefined, (number) => new NumberedPort(number));
   readonly context: AuditContext;
   readonly grpc: GrpcTestServer;
   readonly http: HttpTestServer;
   client!: LedgerClient;
-  private readonly projected: readonly ProjectedPartition[];
 
   private constructor(
-    private readonly place: TestDatabase,
-    private readonly reads: Database,
+    readonly partitions: InMemoryPartitions,
+    /** The database that answers. A test may put another one here, and then has to close that one itself. */
+    public projection: Projection,
     /** A connection that ignores foreign keys, for tests that spoil rows. */
     readonly sql: Client,
   ) {
     const { groups, ledger } = this.partitions;
     const first = groups[0]!;
-    this.useOneClock();
-    this.projected = groups.map((port, group) => new ProjectedPartition(port, group, place));
     Object.assign(ledger, this.projectionReads());
     const audited = {
       ledger,
@@ -116,50 +146,51 @@ export class ProjectedNode {
     [this.grpc, this.http] = [new GrpcTestServer(first), new HttpTestServer(first)];
   }
 
-  static async start(): Promise<ProjectedNode> {
-    const place = await makeTestDatabase('postgres');
-    const node = new ProjectedNode(place, await place.open(), new Client(place.server!.url));
-    await Promise.all([node.sql.connect(), node.grpc.listen(), node.http.listen(), node.catchUp()]);
+  /** @param time the time of the first record, in microseconds */
+  static async start(time = Date.now() * 1_000): Promise<ProjectedNode> {
+    const partitions = new InMemoryPartitions(PARTITIONS, undefined, (number) => new NumberedPort(number));
+    // Lists of several partitions are in the order of time, and periods are closed by it.
+    for (const group of partitions.groups)
+      Object.defineProperty(group, 'time', { get: () => time, set: (next: number) => (time = next) });
+    const projection = await Projection.start(partitions);
+    const node = new ProjectedNode(partitions, projection, new Client(projection.place.server!.url));
+    await Promise.all([node.sql.connect(), node.grpc.listen(), node.http.listen()]);
     await node.sql.query('SET session_replication_role = replica');
-    await createUnionViews(node.reads, PARTITIONS);
     const timeouts = { timeoutMs: TIMEOUT_MS, attemptTimeoutMs: TIMEOUT_MS };
     node.client = await LedgerClient.connect({ addresses: [node.grpc.address], ...timeouts });
     return node;
   }
 
-  async catchUp(): Promise<void> {
-    await Promise.all(this.projected.map((partition) => partition.catchUp()));
+  catchUp(): Promise<void> {
+    return this.projection.catchUp();
   }
 
   /** Compares the rows of partition 0 with its log, as `verify --projection` does. */
   verify(): Promise<readonly string[]> {
-    return new NamedSchema(this.reads, schemaOf(0, PARTITIONS)).transaction(async (queries) => {
+    return new NamedSchema(this.projection.reads, schemaOf(0, PARTITIONS)).transaction(async (queries) => {
       await queries.script(COMPARISON_SETUP_SQL);
-      return compared(queries, this.projected[0]!.log, 0, PARTITIONS);
+      return compared(queries, this.projection.partitions[0]!.log, 0, PARTITIONS);
     });
   }
 
   async close(): Promise<void> {
     await this.client.close();
     await Promise.all([this.grpc.close(), this.http.close(), this.partitions.finish()]);
-    await Promise.all([...this.projected.map((partition) => partition.stop()), this.reads.close(), this.sql.end()]);
-    await this.place.remove();
+    await this.sql.end();
+    await this.projection.close();
     const { partitions, grpc, http } = this;
     expect([...partitions.errors, ...grpc.unexpectedErrors.errors, ...http.unexpectedErrors.errors]).toEqual([]);
-  }
-
-  /** Lists of several partitions are in the order of time, and periods are closed by it. */
-  private useOneClock(): void {
-    let time = Date.now() * 1_000;
-    for (const group of this.partitions.groups)
-      Object.defineProperty(group, 'time', { get: () => time, set: (next: number) => (time = next) });
   }
 
   private projectionReads(): Pick<Ledger, 'history' | 'readRows'> {
     return {
       history: async (partition, query, needs, timeoutMs) => {
         await this.catchUp();
-        return this.projected[partition]!.history.execute(query, needs, timeoutMs);
+        return this.projection.partitions[partition]!.history.execute(query, needs, timeoutMs).catch(
+          (error: unknown) => {
+            throw error instanceof HistoryRefusal && error.reason === 'RETIRED' ? retiredHistoryError(error) : error;
+          },
+        );
       },
       readRows: async ({ parameters = [], ...request }, _token, timeoutMs) => {
         await this.catchUp();
@@ -168,7 +199,7 @@ export class ProjectedNode {
           signal: new AbortController().signal,
           isOnServer: true,
         };
-        return readRows(this.reads, { ...request, parameters, timeoutMs }, limits);
+        return readRows(this.projection.reads, { ...request, parameters, timeoutMs }, limits);
       },
     };
   }

@@ -6,13 +6,16 @@ import { compareRow } from './accounts';
 import { timeOrNull } from './text';
 import { type Queries } from '../database';
 import { type Differences } from './differences';
+import { readHorizon } from '../retirement/horizon';
 
 /** Number of holds that are compared per query. */
 const PAGE_SIZE = 5_000;
 
 export async function compareHolds(queries: Queries, reader: LedgerReader, differences: Differences): Promise<void> {
+  const firstKept = await firstKeptHold(queries);
   let from = FIRST_NUMBER + 1;
-  for (; reader.hold(from) !== undefined; from += PAGE_SIZE) await comparePage(queries, reader, from, differences);
+  for (; reader.hold(from) !== undefined; from += PAGE_SIZE)
+    await comparePage(queries, reader, { from, firstKept }, differences);
   const { rows } = await queries.table(
     `SELECT number FROM ledger.holds WHERE number <= ${FIRST_NUMBER} OR number >= $1::text::bigint ORDER BY 1 LIMIT 10`,
     [String(from)],
@@ -20,10 +23,18 @@ export async function compareHolds(queries: Queries, reader: LedgerReader, diffe
   for (const [number] of rows) reportUnexpectedHold(number ?? '', differences);
 }
 
+/** An earlier hold that was posted or voided may have been retired. */
+async function firstKeptHold(queries: Queries): Promise<number> {
+  const { firstOffset } = await readHorizon(queries);
+  if (firstOffset === 0) return 0;
+  const { rows } = await queries.table(`SELECT min(number) FROM ledger.holds WHERE log_offset >= ${firstOffset}`);
+  return Number(rows[0]?.[0] ?? Infinity);
+}
+
 async function comparePage(
   queries: Queries,
   reader: LedgerReader,
-  from: number,
+  { from, firstKept }: { readonly from: number; readonly firstKept: number },
   differences: Differences,
 ): Promise<void> {
   const { rows } = await queries.table(
@@ -35,6 +46,7 @@ async function comparePage(
   for (let number = from; number < from + PAGE_SIZE; number++) {
     const hold = reader.hold(number);
     const row = rowsByHoldNumber.get(number);
+    if (!row && number < firstKept && (hold?.status === 'posted' || hold?.status === 'voided')) continue;
     if (hold !== undefined) compareHold(hold, row, reader, differences);
     else if (row !== undefined) reportUnexpectedHold(String(number), differences);
   }

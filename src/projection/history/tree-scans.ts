@@ -8,7 +8,7 @@ import { type StoredMember } from './balance-query';
 import { isRefusedToTreeSql, namesPayeeSql, MEMBERS, PARTITION, REFUSED_TO, SIDE, WINDOW } from './window-parameters';
 
 /** A window can read as many offsets from each account as it has rows, so it is smaller for a large tree. */
-const MAX_WINDOW_ROWS = { small: 1_024, large: 256 };
+const MAX_TREE_WINDOW_ROWS = { small: 1_024, large: 256 };
 const MAX_ACCOUNTS_OF_SMALL_TREE = 32;
 
 export function isLargeTree(members: readonly StoredMember[] = []): boolean {
@@ -16,7 +16,7 @@ export function isLargeTree(members: readonly StoredMember[] = []): boolean {
 }
 
 export function maxTreeWindowRows(members: readonly StoredMember[] | undefined): number {
-  return MAX_WINDOW_ROWS[isLargeTree(members) ? 'large' : 'small'];
+  return MAX_TREE_WINDOW_ROWS[isLargeTree(members) ? 'large' : 'small'];
 }
 
 /** These bounds let Postgres skip the parts of the table from before an account was opened, and after its last use. */
