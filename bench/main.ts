@@ -33,6 +33,7 @@ import { addAppOptions, measureApp } from './app/command';
 import { addOrdersOptions, measureOrders } from './orders/command';
 import { addImportOptions, measureImport } from './import';
 import { addPackedOptions, measurePacked } from './packed';
+import { addStartsOptions, measureStarts } from './starts/command';
 import { onStep, sayDuration, sayResult } from './progress';
 import { type ClusterRun, machine, type Report, reportText } from './report';
 
@@ -90,6 +91,7 @@ function parse(argv: readonly string[]): (signal: AbortSignal) => Promise<string
   addCostOptions(program.command('costs')).action(actionFor(measureCosts));
   addImportOptions(program.command('import')).action(actionFor(measureImport));
   addRolloutOptions(program.command('rollout')).action(actionFor(measureRollouts));
+  addStartsOptions(program.command('starts')).action(actionFor(measureStarts));
   addCommands(program, actionFor);
   addArchiveCommand(program, actionFor);
   addAccountingCommand(program, actionFor);

@@ -20,3 +20,11 @@ test('the processor time of refunds and of rows beside locks is printed as a tab
     /\| a partial refund of an order \| [\d,.]+ µs \|.*\| relative to the load alone \| [\d.]+ \|/s,
   );
 });
+
+test('starts with synthetic histories are printed as a table', () => {
+  const { status, stdout, stderr } = bench(...'starts --percent 1 --starts 1'.split(' '));
+  expect([status, stderr]).toEqual([0, expect.any(String)]);
+  expect(stdout).toMatch(
+    /\| the entries of five years \| 3 \| 470,000,000( \| [\d,.]+){3} \|.*3,000 runs take \d+ KiB/s,
+  );
+});
