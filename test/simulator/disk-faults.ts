@@ -1,5 +1,6 @@
 import type { Place } from '../support/faulty-files';
 import { basename, dirname, extname } from 'node:path';
+import { parsePageFile } from '../../src/group/pages/page-format';
 import { beginsCompressed } from '../../src/row-store/compressed-format';
 import { BLOCK_ROWS, parseRunFileName } from '../../src/row-store/run-format';
 import { BATCH_HEADER_BYTES, BATCH_MAGIC, BatchFormatError, type BatchHeader, readHeader } from '../../src/log/batch';
@@ -13,7 +14,7 @@ import { MILLISECOND } from './virtual-time';
 
 const SEGMENT = /\.log$/;
 /** The files that are written once. Outcomes are left out, because those of retries cannot prove where they belong. */
-const WRITTEN_ONCE = /\.(rows|index|crc|snap|summary)$/;
+const WRITTEN_ONCE = /\.(rows|index|crc|snap|summary|tree|trees|runs)$/;
 const MAX_MISPLACED_SECTORS = 40;
 /** Roughly the size of one flush. */
 const END_BYTES = 400;
@@ -90,6 +91,25 @@ export class DiskFaults extends FaultInjector {
       }
     };
     // Other faults can make a check or a snapshot fail, which a node only logs too.
+    scrub().catch((error: unknown) => this.targets.trace.add(node.name, `the scrub ends early: ${String(error)}`));
+  }
+
+  /** Damages a page. The node then scrubs its pages, or loses power and meets the damage at its start. */
+  rotPage(): void {
+    const node = this.mayBeHurt();
+    const { group } = this.anyGroup();
+    const path = this.any(node?.disk.paths().filter((name) => name.includes(`/groups/${group}/pages/`)) ?? []);
+    const page = path === undefined ? undefined : parsePageFile(basename(path));
+    if (!node || path === undefined || !page) return;
+    this.flipBitIn(node, { path, position: 0, bytes: node.disk.inode(path).size });
+    this.report(node.name, page.kind === 'tree' ? 'tree page damaged' : 'list damaged');
+    const storage = node.members[group]!.running?.storage;
+    if (!storage || !node.life || node.life.isPaused) return;
+    if (this.random.chance(0.3)) return node.losePower(this.random);
+    const scrub = async (): Promise<void> => {
+      for (const check of storage.pages.scrubPasses().flatMap((pass) => [...pass(() => Promise.resolve())]))
+        if (!storage.repairs.isStopped) await check();
+    };
     scrub().catch((error: unknown) => this.targets.trace.add(node.name, `the scrub ends early: ${String(error)}`));
   }
 

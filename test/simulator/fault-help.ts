@@ -30,6 +30,7 @@ const DESCRIPTIONS: Record<FaultKind, string> = {
   upgrade: 'A node is upgraded or downgraded.',
   rot: 'Bits flip in any file.',
   'rot-everywhere': 'Bits flip on every replica of a group, each in another log entry and another block of rows.',
+  pages: 'A page of a snapshot is damaged, or a node crashes while it writes one.',
   'rot-during-snapshot': 'Bits flip in the log and the rows of a replica, which takes snapshots during the repair.',
   'rot-at-the-end': 'Bits flip in the last write to the log.',
   'misdirected-write': 'A write goes to the wrong position or file.',

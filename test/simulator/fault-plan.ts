@@ -62,6 +62,7 @@ const RANDOM_KINDS = [
   'rot-during-snapshot',
   'misplaced-blocks',
   'lost-write',
+  'pages',
 ] as const;
 type RandomKind = (typeof RANDOM_KINDS)[number];
 
@@ -195,6 +196,7 @@ export class FaultPlan extends FaultInjector {
       'misdirected-write': [2, () => disks.misdirect()],
       'misplaced-blocks': [3, () => disks.misplaceBlocks()],
       'lost-write': [3, () => (this.random.chance(0.3) ? disks.misdirect(true) : disks.loseEarlierWrite())],
+      pages: [3, () => (this.random.chance(0.5) ? disks.rotPage() : ambushes.layAtPage())],
       ambush: [10, () => ambushes.lay()],
       away: [1, () => ambushes.stayAway()],
       seesaw: [3, () => seesaw.start()],

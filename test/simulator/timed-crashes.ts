@@ -8,6 +8,8 @@ type CrashCondition = (operation: FileOperation, path: string, node: SimNode) =>
 
 const SEGMENT = /\.log$/;
 const COMPRESSED_COPY = /\.compressed\.tmp$/;
+/** The temporary file of a page, or its folder. */
+const PAGE_WRITE = /\/pages(\/.*\.new)?$/;
 const MAX_WAIT_MS = 3_000;
 
 /**
@@ -42,6 +44,13 @@ export class TimedCrashes extends FaultInjector {
     this.layAt(node, (operation, path) => operation === 'unlink' && SEGMENT.test(path) && this.random.chance(0.4));
   }
 
+  /** Crashes a node while it writes a page of its own, from a peer, or for a repair. */
+  layAtPage(): void {
+    const node = this.victim();
+    if (!node) return;
+    this.layAt(node, (operation, path) => operation !== 'read' && PAGE_WRITE.test(path) && this.random.chance(0.3));
+  }
+
   private layAt(node: SimNode, moment: CrashCondition): void {
     if (!node.ambush) this.arm(node, moment, () => this.strike(node, moment));
   }
@@ -51,6 +60,7 @@ export class TimedCrashes extends FaultInjector {
       if (!moment(operation, path, node)) return false;
       this.report(node.name, 'crash before a file operation');
       if (COMPRESSED_COPY.test(path)) this.targets.counts.add('crash during a compression');
+      if (PAGE_WRITE.test(path)) this.targets.counts.add('crash while a page is written');
       this.targets.trace.add(node.name, `crashes before the ${operation} of ${path}`);
       strike();
       return true;

@@ -29,7 +29,8 @@ export interface PageSizes {
 }
 
 /** A tree page has 256 KiB for 2^20 entries, and a list has 24 KiB. Nodes with the same sizes have the same pages. */
-export const PAGE_SIZES: PageSizes = { treeBlocks: 8_192, listNames: 512 };
+export const TREE_PAGE_BLOCKS = 8_192;
+export const LIST_NAMES = 512;
 /** These take about three seconds. An older snapshot or the log may then take the snapshot's place. */
 const ATTEMPTS_PER_RESTORE = 6;
 const BATCHES_BETWEEN_RETRIES = 256;
@@ -59,7 +60,7 @@ export class SnapshotPages {
   private readonly sizes: PageSizes;
 
   constructor(private readonly options: SnapshotPagesOptions) {
-    this.sizes = options.sizes ?? PAGE_SIZES;
+    this.sizes = options.sizes ?? { treeBlocks: TREE_PAGE_BLOCKS, listNames: LIST_NAMES };
     this.files = new PageFiles(
       { ...options, directory: join(options.folder, PAGES_DIRECTORY) },
       { needs: (name) => this.needs(name), rebuild: (name) => this.rebuild(name) },

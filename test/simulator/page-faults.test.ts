@@ -1,0 +1,8 @@
+import { simulateCleanly, totalOf } from './simulate-command';
+
+test('nodes crash while they write pages, repair damaged ones, and send them with snapshots', async () => {
+  const options = ['--nodes', 3, '--partitions', 1, '--seconds', 4, '--only', 'pages,away'];
+  const text = await simulateCleanly('--seed', 1, '--seeds', 4, ...options);
+  for (const kind of ['crash while a page is written', 'tree page damaged', 'list damaged'])
+    expect([kind, totalOf(text, kind) > 0]).toEqual([kind, true]);
+});
