@@ -97,8 +97,9 @@ const OTHER_LIMITS: readonly PartitionLimit[] = [
     advice: REPARTITION_ADVICE,
   },
   OFFSET_LIMIT,
-  // The header of a snapshot or a backup lists every run, and has 64 MiB.
-  { code: 6, size: 'runs', unit: 'files of rows', full: 4e5, exhausted: 4e5, final: 4.4e5, advice: NEW_CLUSTER_ADVICE },
+  // All runs share one folder, and each takes 48 bytes of memory. Older rules list every run in the header of a snapshot,
+  // but reach their limit on rows before that is full.
+  { code: 6, size: 'runs', unit: 'files of rows', full: 2e6, exhausted: 2e6, final: 2.2e6, advice: NEW_CLUSTER_ADVICE },
 ];
 
 /** The limits of all rules versions. */

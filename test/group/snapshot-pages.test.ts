@@ -171,6 +171,20 @@ describe('the pages of snapshots', () => {
     await restarted.close();
   });
 
+  test('a node that has its whole log computes a lost page of the tree again once its snapshots are gone', async () => {
+    const flags = { ids: FLAGS.ids };
+    const kit = await withHistory(LOCAL_FORMATS_VERSION, flags);
+    await kit.close();
+    const [path] = pagesIn(kit.files, '.tree') as [string];
+    const intact = Buffer.from(kit.files.inode(path).bytes);
+    kit.files.inode(path).rot(3, 1);
+    await kit.files.removeFolder(`${GROUP}/snapshots`);
+    const restarted = await StorageKit.open(kit.files, flags);
+    await addEntries(restarted, 1);
+    expect(kit.files.inode(path).bytes).toEqual(intact);
+    await restarted.close();
+  });
+
   test('a snapshot is refused with the pages of another tree', async () => {
     const kit = await withHistory();
     const { machine } = kit.storage;

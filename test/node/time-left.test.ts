@@ -29,7 +29,7 @@ test('the limit that a partition reaches first gives the time left for rows', ()
   const sizes = { rows: 0, offsets: 0, runs: 0, textBytes: 0, crossHolds: 0, tableRows: 0 };
   const forecasts = forecastsAfter(2 * DAY, (minute) => [
     ...partitionRooms(0, { sizes: { ...sizes, offsets: 1_000 * minute }, rulesVersion: 9 }),
-    ...partitionRooms(1, { sizes: { ...sizes, runs: 400_000 - 32 * DAY + minute }, rulesVersion: 9 }),
+    ...partitionRooms(1, { sizes: { ...sizes, runs: 2_000_000 - 32 * DAY + minute }, rulesVersion: 9 }),
     diskRoom(GIB),
   ]);
   expect(forecasts.map(({ resource, seconds }) => [resource, seconds / 86_400])).toEqual([
