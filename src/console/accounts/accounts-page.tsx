@@ -15,6 +15,7 @@ import { Empty, Loading, LoadMore, Notice } from '../ui/states';
 import { type Column, Table } from '../ui/table';
 import { AccountLink, Amount, Labels } from '../ui/values';
 import { AccountBadges } from './account-badges';
+import { BalanceList } from './balance-list';
 
 const PAGE_SIZE = 100;
 const EMPTY_TITLES: Readonly<Record<string, string>> = {
@@ -159,7 +160,9 @@ export function AccountsPage() {
   const { view, prefix, label } = useRoute().query;
   const isOverdrawn = view === 'overdrawn';
   const isUnswept = view === 'unswept';
-  const isList = view === 'list' || isOverdrawn || isUnswept || prefix !== undefined || label !== undefined;
+  const isByBalance = view === 'balances';
+  const hasOwnButton = isOverdrawn || isUnswept || isByBalance;
+  const isList = view === 'list' || hasOwnButton || prefix !== undefined || label !== undefined;
   return (
     <LedgerPage title="Accounts" actions={(ledger) => <OpenAccount ledger={ledger} />}>
       {(ledger) => (
@@ -169,8 +172,11 @@ export function AccountsPage() {
               <button aria-pressed={!isList} onClick={() => setQuery({ view: '', prefix: '', label: '' })}>
                 Tree
               </button>
-              <button aria-pressed={isList && !isOverdrawn && !isUnswept} onClick={() => setQuery({ view: 'list' })}>
+              <button aria-pressed={isList && !hasOwnButton} onClick={() => setQuery({ view: 'list' })}>
                 List
+              </button>
+              <button aria-pressed={isByBalance} onClick={() => setQuery({ view: 'balances' })}>
+                By balance
               </button>
               <button aria-pressed={isOverdrawn} onClick={() => setQuery({ view: 'overdrawn' })}>
                 Overdrawn
@@ -187,7 +193,8 @@ export function AccountsPage() {
               These grants have expired and still have money. <SweepAdvice />
             </p>
           )}
-          {isList ? <AccountList ledger={ledger} /> : <AccountTree ledger={ledger} />}
+          {isByBalance && <BalanceList ledger={ledger} />}
+          {!isByBalance && (isList ? <AccountList ledger={ledger} /> : <AccountTree ledger={ledger} />)}
         </>
       )}
     </LedgerPage>

@@ -26,6 +26,7 @@ export type Health = Json<typeof cluster.HealthSchema>;
 export type Access = Json<typeof cluster.AccessSchema>;
 export type Accounts = Json<typeof AccountPageSchema>;
 export type Account = Accounts['accounts'][number];
+export type PatternTotals = Json<typeof reports.TotalsSchema>;
 export type Balance = Json<typeof BalanceSchema>;
 export type Balances = Json<typeof BalancesSchema>;
 export type GrantBalance = NonNullable<Balance['grants']>[number];
