@@ -11,7 +11,7 @@ import {
   TIMEOUT_MS,
   withLargeHistory,
 } from './large-history/large-history';
-import { bank, BUYERS, LEDGER, reportFile, statementFile } from './large-history/marketplace';
+import { bank, BUYERS, FEES, LEDGER, reportFile, statementFile } from './large-history/marketplace';
 import { median, medianRatio, type Rounds, runAlternating } from './load/alternating-runs';
 import { sendCall, transactionCall } from './load/client-calls';
 
@@ -59,6 +59,8 @@ async function measureHistory(history: LargeHistory, onStep: (name: string) => v
       while (runs.length < REPEATS) runs.push({ millis: await millisOf(query) });
       rows.push([name, `${count(median(runs, 'millis'))} ms`]);
     }
+    const delay = await longestReadDuring(client, () => client.listAccounts({ ledger: LEDGER, order: '-available' }));
+    rows.push(['slowest read of a balance while all accounts are ordered', `${count(delay)} ms`]);
   } finally {
     await client.close();
   }
@@ -83,12 +85,25 @@ function queriesOf(client: LedgerClient, { from, to, order }: LargeHistory): Rec
       if (transfers.length !== 1) throw new Error(`The search found ${transfers.length} transfers instead of one.`);
     },
     'search for a label that 1.5 % of the transfers have': () => client.listTransfers({ labels: { channel: 'web' } }),
+    'first page of sellers by balance': () =>
+      client.listAccounts({ ledger: LEDGER, pattern: 'sellers:*:payable', minAvailable: '0.01', order: '-available' }),
+    'the same for all accounts': () => client.listAccounts({ ledger: LEDGER, order: '-available' }),
     'totals of all buyers': () => accounting.totals(LEDGER, BUYERS),
     'the same after two thirds of the history, by posting time': totalsBy('posting'),
     'the same by effective time': totalsBy('effective'),
     'trial balance at depth 1': () => accounting.trialBalance(LEDGER, { depth: 1 }),
     'the same for the middle third of the history': () => accounting.trialBalance(LEDGER, { depth: 1, from, to }),
   };
+}
+
+/** Bounds how long the work blocks the node's main thread. */
+async function longestReadDuring(client: LedgerClient, work: () => Promise<unknown>): Promise<number> {
+  let [longest, isDone] = [0, false];
+  const probe = async (): Promise<void> => {
+    while (!isDone) longest = Math.max(longest, await millisOf(() => client.balance(FEES, { consistency: 'stale' })));
+  };
+  await Promise.all([work().finally(() => (isDone = true)), probe()]);
+  return longest;
 }
 
 async function reconcile({ node }: LargeHistory, lines: number, input: readonly string[]): Promise<void> {
