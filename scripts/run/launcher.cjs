@@ -18,6 +18,7 @@ const ROOT = join(__dirname, '..', '..');
 const PROGRAMS = {
   bench: { entry: 'bench/main.ts', needsBuild: true, usesBuiltModules: true },
   'bench growth': { entry: 'test/row-store/growth-bench.ts', needsBuild: true, usesBuiltModules: true },
+  'bench id-index': { entry: 'bench/id-index/main.ts', needsBuild: true, usesBuiltModules: true },
   'bench ids': { entry: 'test/row-store/id-bench-main.ts' },
   'console-pictures': { entry: 'test/console/pictures-main.ts', needsBuild: true },
   'console-speed': { entry: 'test/console/speed-main.ts', needsBuild: true },

@@ -74,6 +74,7 @@ export const NODE_HELP: HelpLayout = {
     ],
     'Limit memory and storage': [
       '--max-memory',
+      '--id-memory',
       '--retention-bytes',
       '--retention-age',
       '--history-retention',

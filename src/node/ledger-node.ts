@@ -46,6 +46,7 @@ import { MembershipLoop } from './membership/membership-loop';
 import { loadNodeKey, type NodeKey, temporaryNodeKey } from './data/node-key';
 import { ObservedAddressFile } from './data/observed-address-file';
 import { OutlineFiles } from './data/outline-files';
+import { idMemoryFor } from './memory/id-budget';
 import { MemoryMonitor } from './memory/memory-monitor';
 import { exchangeMemoryNotices } from './memory/memory-notices';
 import { ProcessMemory } from './memory/process-memory';
@@ -61,6 +62,7 @@ import { shareSeenCertificates } from './peers/seen-certificates';
 import { ReconciliationLocks } from './peers/reconciliation-locks';
 import { repairPeers } from './peers/repair-peers';
 import { openRpcPort, type RpcPort } from './rpc-port';
+import type { IdMemory } from '../row-store/levels/id-memory';
 import { StartupError } from '../platform/startup-error';
 import { IntervalTimers } from '../platform/interval-timers';
 import { maintenanceTimers } from '../platform/maintenance-timers';
@@ -118,6 +120,7 @@ export class LedgerNode {
   private readonly rules: Rules;
   private readonly metrics: NodeMetrics;
   private readonly processMemory: ProcessMemory;
+  private readonly idMemory: IdMemory;
   private readonly timeLeft = new TimeLeft(() => this.rooms());
   private readonly memory: MemoryMonitor;
   private data: DataDirectory | undefined;
@@ -170,13 +173,8 @@ export class LedgerNode {
     this.rules = parts.rules ?? new Rules();
     this.lifecycle = new Lifecycle(events);
     this.processMemory = new ProcessMemory(config.maxMemory);
-    this.memory = new MemoryMonitor({
-      node: config.nodeName,
-      memory: this.processMemory,
-      reachedLimit: () => reachedLimit(this.heldPartitions().map(({ machine }) => machine)),
-      now: () => systemClock.monotonicMs(),
-      events,
-    });
+    this.idMemory = idMemoryFor(config.idMemory, this.processMemory.limit);
+    this.memory = this.newMemoryMonitor();
     const source = metricsSource({
       group: () => this.group,
       others: () => this.groups,
@@ -189,6 +187,7 @@ export class LedgerNode {
       problems: () => this.health?.ownProblems() ?? [],
       memory: () => this.memory.uses,
       forecasts: () => this.timeLeft.forecasts(),
+      idMemory: () => this.idMemory,
       droppedLogLines: () => parts.droppedLogLines?.() ?? 0,
       callsRefused: () => this.apiServers.refused(),
       requestPaths: () => this.backend.ledger.pathCounts,
@@ -568,6 +567,7 @@ export class LedgerNode {
       fatal: this.fatal,
       rules: this.rules,
       ids: this.parts.ids,
+      idMemory: this.idMemory,
       ...this.repairOptions(number),
       memoryShortage: this.memory.shortage,
       replayBudget: number < data.partitions ? this.replayBudget : undefined,
@@ -807,11 +807,23 @@ export class LedgerNode {
 
   private rooms(): Room[] {
     const space = this.group?.space;
+    const unspent = Math.max(0, this.idMemory.budgetBytes - this.idMemory.usedBytes);
     return [
       ...(space ? [diskRoom(space.full ? 0 : space.freeBytes - reserveBytesFor(this.config.segmentBytes))] : []),
-      ...this.memory.uses.map(memoryRoom),
+      // The filters of ids stop growing at their budget, so they count as if they had already reached it.
+      ...this.memory.uses.map((use) => memoryRoom(use.kind === 'heap' ? use : { ...use, used: use.used + unspent })),
       ...this.heldPartitions().flatMap(({ id, machine }) => partitionRooms(id, machine)),
     ];
+  }
+
+  private newMemoryMonitor(): MemoryMonitor {
+    return new MemoryMonitor({
+      node: this.config.nodeName,
+      memory: this.processMemory,
+      reachedLimit: () => reachedLimit(this.heldPartitions().map(({ machine }) => machine)),
+      now: () => systemClock.monotonicMs(),
+      events: this.events,
+    });
   }
 
   private watchMemory({ transport }: RpcPort): void {

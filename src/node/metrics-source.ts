@@ -20,6 +20,7 @@ type PassThroughMetric =
   | 'problems'
   | 'auditPassedAt'
   | 'forecasts'
+  | 'idMemory'
   | 'memory';
 
 interface MetricsInputs extends Pick<MetricsSource, PassThroughMetric> {

@@ -8,6 +8,7 @@ import type { AttemptCounts } from '../webhooks/webhook-dispatcher';
 import type { CertificateExpiry } from '../security/live-certificates';
 import type { HealthProblem } from '../service/backend';
 import type { Forecast } from './health/time-left';
+import type { IdMemory } from '../row-store/levels/id-memory';
 import { isFull, type RatedUse } from './memory/memory-monitor';
 import type { CallMonitor } from './tracing/call-monitor';
 
@@ -40,6 +41,7 @@ export interface MetricsSource {
   roundTrips?(): ReadonlyMap<string, number>;
   droppedLogLines?(): number;
   memory?(): readonly RatedUse[];
+  idMemory?(): IdFigures;
   forecasts?(): readonly Pick<Forecast, 'resource' | 'seconds'>[];
   /** When the last audit that passed began, in microseconds since the Unix epoch. */
   auditPassedAt?(): number | undefined;
@@ -53,6 +55,20 @@ const MEMORY_METRICS: readonly (readonly [name: string, help: string, read: (use
   ['ledger_memory_used_bytes', 'Memory in use by the heap, the process or its container.', ({ used }) => used],
   ['ledger_memory_limit_bytes', 'The memory limit of the heap, the process or its container.', ({ limit }) => limit],
   ['ledger_memory_full', '1 while requests that add to memory are refused.', (use) => Number(isFull(use))],
+];
+
+type IdFigures = Pick<IdMemory, 'usedBytes' | 'budgetBytes' | 'levelCount' | 'counts'>;
+
+const ID_METRICS: readonly (readonly [name: string, help: string, read: (ids: IdFigures) => number])[] = [
+  ['ledger_id_memory_bytes', 'Memory that the filters of old ids use.', ({ usedBytes }) => usedBytes],
+  ['ledger_id_memory_limit_bytes', 'The value of --id-memory.', ({ budgetBytes }) => budgetBytes],
+  ['ledger_id_levels', 'Levels in the indexes of ids, including unfinished merges.', ({ levelCount }) => levelCount],
+  ['ledger_id_lookups_total', 'Keys that were looked up in the rows on the disk.', ({ counts }) => counts.lookups],
+  [
+    'ledger_id_needless_reads_total',
+    'Reads of an index that found no row, because no filter had rejected the key.',
+    ({ counts }) => counts.needlessReads,
+  ],
 ];
 
 export interface GroupMetrics {
@@ -216,6 +232,8 @@ export class NodeMetrics {
       '1 while a sync has been pending for more than 3 seconds.',
       () => source.syncs?.()?.stalled,
     );
+    for (const [name, help, read] of ID_METRICS)
+      this.add(name, help, [], () => (source.idMemory ? [[{}, read(source.idMemory())]] : []));
     for (const [name, help, read] of MEMORY_METRICS)
       this.add(name, help, ['kind'], () => (source.memory?.() ?? []).map((use) => [{ kind: use.kind }, read(use)]));
     this.addCounts(

@@ -11,6 +11,8 @@ export class IdHashes {
   second = new Int32Array(0);
   /** The first six bytes of each id as a number. In a UUIDv7 this is the time in milliseconds. */
   times = new Float64Array(0);
+  /** 1 for each id that looks like a UUIDv7 from before the year 2109, and otherwise 0. */
+  isUuidV7 = new Uint8Array(0);
   minPrefix = Infinity;
   maxPrefix = -Infinity;
   count = 0;
@@ -31,6 +33,7 @@ export class IdHashes {
     this.first = new Int32Array(capacity);
     this.second = new Int32Array(capacity);
     this.times = new Float64Array(capacity);
+    this.isUuidV7 = new Uint8Array(capacity);
     return this;
   }
 
@@ -45,6 +48,8 @@ export class IdHashes {
     this.second[i] = hashWords(a, b, c, d, this.seed ^ SECOND_SEED);
     const time = swapBytes(a) * 0x1_0000 + (swapBytes(b) >>> 16);
     this.times[i] = time;
+    // The first six bits of the time, the version and the variant; see RFC 9562, 5.7.
+    this.isUuidV7[i] = Number(((a & 0xfc) | ((b & 0xf0_0000) ^ 0x70_0000) | ((c & 0xc0) ^ 0x80)) === 0);
     if (time < this.minPrefix) this.minPrefix = time;
     if (time > this.maxPrefix) this.maxPrefix = time;
   }

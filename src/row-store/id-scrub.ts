@@ -7,6 +7,7 @@ import { isCompressed } from './plain-view';
 import type { SpilledRuns } from './spilled-runs';
 import { FileIndex } from './id-index';
 import { indexFile } from './index-format';
+import { levelScrubPasses } from './levels/level-scrub';
 import { asIdFileDamage, IdFileDamageError, runBytes, runFile, type RunName } from './run-format';
 import type { RunFolder } from './run-writer';
 
@@ -56,10 +57,15 @@ export function idScrubPasses(
     spillStore()
       .runs.names()
       .reduce((sum, name) => sum + bytesOf(name), 0);
+  const levels = levelScrubPasses(() => spillStore().levels, onDamage);
+  const allIndexes: ScrubPass = function* (pace) {
+    yield* levels.readAll(pace);
+    yield* passOver(indexFiles)(pace);
+  };
   return [
-    (pace) => [() => findMissing(pace)],
+    (pace) => [() => findMissing(pace), ...levels.findMissing(pace)],
     Object.assign(passOver(runFiles), { bytes: totalOfRuns(runBytes) }),
-    Object.assign(passOver(indexFiles), { bytes: totalOfRuns(({ count }) => count * INDEX_BYTES_PER_ROW) }),
+    Object.assign(allIndexes, { bytes: totalOfRuns(({ count }) => count * INDEX_BYTES_PER_ROW) }),
   ];
 }
 

@@ -11,16 +11,17 @@ import type { ThreadHasher } from '../platform/thread-hasher';
 import { type Attachment, SnapshotError } from '../raft/snapshot';
 import { checksumsDirectory, checksumsFile, removeUnusedChecksums } from './block-checksums';
 import { SpilledRuns } from './spilled-runs';
-import type { IdIndex } from './id-index';
 import { IdRun } from './id-run';
 import { idScrubPasses } from './id-scrub';
 import { parseIndexFileName, indexFile } from './index-format';
-import { IndexManager } from './index-manager';
+import { IndexManager, type OpenIndexes } from './index-manager';
+import { LevelKeeper, type LevelOptions } from './levels/level-keeper';
+import { temporaryLevels } from './levels/temporary-levels';
 import { IdFileDamageError, runBytes, runFile, parseRunFileName, type RunName } from './run-format';
 import { PackedNames } from './packed-names';
 import { chainBefore, numberOfRun, RunList } from './run-list';
 import { openRunList, packRunNames } from './run-list-opening';
-import { type RunMaker, InThreadRunMaker } from './run-maker';
+import { type RunMaker, InThreadRunMaker, levelsFolderOf } from './run-maker';
 import { type RunCopies, runsOnDisk } from './run-copies';
 import { type CompressionOptions, RunCompression } from './run-compression';
 import { RunReceiver } from './run-receiver';
@@ -53,7 +54,7 @@ const MAX_REPAIRS_PER_READ = 4;
 /** The tests set this environment variable to 1, so that a missed prefetch fails them instead of only being slow. */
 const STRICT_PREFETCH_VARIABLE = 'LEDGER_TEST_STRICT_PREFETCH';
 
-export interface IdStoreOptions extends CompressionOptions {
+export interface IdStoreOptions extends CompressionOptions, LevelOptions {
   /** The repairs of the group. `stop` ends them. */
   readonly repairs?: FileRepairs | undefined;
   /** The peers and the archive, from which damaged runs are repaired. */
@@ -96,6 +97,7 @@ export class IdStore {
   private isOffline = false;
   private mayMerge = false;
   private readonly indexes: IndexManager;
+  private readonly levelKeeper: LevelKeeper;
   private readonly maker: RunMaker;
   private readonly plan: RunPlan;
   /** Sends run files to peers, and receives run files from peers. */
@@ -114,10 +116,18 @@ export class IdStore {
       onReplaced: (name) => this.spilledRuns.runNamed(name)?.close(),
       onDamage: (error) => this.startRepair(error),
     });
-    this.maker = options.maker?.(options) ?? new InThreadRunMaker(options);
+    this.maker = options.maker?.(options) ?? new InThreadRunMaker(options, options.temporary);
     this.plan = new RunPlan({ rows: options.runRows ?? RUN_ROWS, extras: options.runExtras ?? RUN_EXTRAS_BYTES });
-    this.indexes = new IndexManager(options, options.events, this.maker);
-    this.spilledRuns = this.spillStoreOf(new RunList(options), []);
+    this.levelKeeper = new LevelKeeper({
+      ...options,
+      folder: options.temporary ?? levelsFolderOf(options),
+      write: (job, signal) => this.maker.writeShard(job, signal),
+      onDamage: (error) => this.startRepair(error),
+      onFlush: () => this.mergeInBackground(this.spilledRuns),
+    });
+    this.indexes = new IndexManager(options, options.events, this.maker, this.levelKeeper);
+    const runs = new RunList(options);
+    this.spilledRuns = this.spillStoreOf(runs, { levels: this.levelKeeper.empty(runs), recent: [] });
   }
 
   /** Opens the store. It creates the folder if necessary, and removes incomplete files. */
@@ -138,7 +148,7 @@ export class IdStore {
    * does.
    */
   static offline(options: IdStoreOptions): IdStore {
-    const store = new IdStore(options);
+    const store = new IdStore({ ...temporaryLevels(), ...options });
     store.isOffline = true;
     return store;
   }
@@ -193,10 +203,13 @@ export class IdStore {
   private async adoptRuns(runs: RunList): Promise<void> {
     // A repair may have replaced a file that is still open.
     await runs.close();
-    const indexes = await (this.isOffline
-      ? this.indexes.openInMemory(runs, this.options.wanted)
-      : this.indexes.open(runs));
-    this.spilledRuns = this.spillStoreOf(runs, indexes);
+    try {
+      const { indexes, isOffline, options } = this;
+      const opened = await (isOffline ? indexes.openOffline(runs, options.wanted) : indexes.open(runs));
+      this.spilledRuns = this.spillStoreOf(runs, opened);
+    } finally {
+      this.levelKeeper.use(this.spilledRuns);
+    }
     this.plan.begin(this.spilledRuns.rows);
     this.compression.reconsiderFrom(0);
   }
@@ -263,6 +276,7 @@ export class IdStore {
       // The next read then opens the new file.
       await this.spilledRuns.runNamed(name)?.close();
       this.compression.reconsiderFrom(name.first);
+      if (this.mayMerge) this.continueLevels();
     });
   }
 
@@ -277,7 +291,8 @@ export class IdStore {
 
   private async repairIndex(damage: IdFileDamageError): Promise<void> {
     try {
-      await this.exclusively(() => this.indexes.repair(this.spilledRuns, damage));
+      if (this.levelKeeper.owns(damage.file)) await this.levelKeeper.repair(damage.file);
+      else await this.exclusively(() => this.indexes.repair(this.spilledRuns, damage));
     } catch (error) {
       this.repairIfDamage(error);
       throw error;
@@ -298,11 +313,13 @@ export class IdStore {
     await result;
   }
 
-  private spillStoreOf(runs: RunList, indexes: IdIndex[]): SpilledRuns {
+  private spillStoreOf(runs: RunList, { levels, recent }: OpenIndexes): SpilledRuns {
     return new SpilledRuns(
       this.options.seed,
       runs,
-      indexes,
+      levels,
+      recent,
+      this.levelKeeper.memory.counts,
       (error) => this.onDamage(error),
       () => this.onPrefetchMiss(),
     );
@@ -394,17 +411,19 @@ export class IdStore {
   /** Merges adjacent indexes of similar size until none are left to merge. This also happens after each new run. */
   async mergeIndexes(): Promise<void> {
     await this.idle();
-    await this.indexes.mergeAll(this.spilledRuns, () => this.stopped);
+    await this.mergeRecent(this.spilledRuns);
+    await this.idle();
   }
 
   /** Resolves when no write or merge is in progress. */
   async idle(): Promise<void> {
-    await this.runningWrite;
+    do await Promise.all([this.runningWrite, this.levelKeeper.idle()]);
+    while (this.runningWrite || this.levelKeeper.isBusy);
   }
 
   async stop(): Promise<void> {
     this.stopped = true;
-    await Promise.all([this.repairs.stop(), this.compression.stop()]);
+    await Promise.all([this.repairs.stop(), this.compression.stop(), this.levelKeeper.stop()]);
     await this.idle();
     await this.recordingChecksums;
     await this.maker.close();
@@ -444,15 +463,32 @@ export class IdStore {
    * starts out with a separate index.
    */
   private mergeInBackground(spilledRuns: SpilledRuns): void {
-    if (this.isOffline || this.runningWrite) return;
-    this.runningWrite = this.indexes
-      .mergeAll(spilledRuns, () => this.stopped)
+    if (this.isOffline) return;
+    this.continueLevels();
+    if (this.runningWrite) return;
+    this.runningWrite = this.mergeRecent(spilledRuns)
       .catch((error: unknown) => {
         const { events, directory } = this.options;
         this.repairIfDamage(error);
         events.error({ err: error, directory }, 'could not merge indexes of ids; will retry after the next run');
       })
       .finally(() => (this.runningWrite = undefined));
+  }
+
+  private async mergeRecent(spilledRuns: SpilledRuns): Promise<void> {
+    await this.indexes.mergeAll(spilledRuns, this.isPaged, () => this.stopped);
+    this.continueLevels();
+  }
+
+  /** Release 0.7.0 ignores levels, but would have to rebuild the indexes that they replace. */
+  private get isPaged(): boolean {
+    return this.mayUseNewFormats || this.isOffline || this.spilledRuns.levels.active.length > 0;
+  }
+
+  private continueLevels(): void {
+    if (this.restoredNames) return;
+    this.levelKeeper.use(this.spilledRuns);
+    if (this.isPaged) this.levelKeeper.work();
   }
 
   /** Writes all full runs. If a run cannot be written, its rows stay in memory and the write is retried later. */
@@ -468,7 +504,7 @@ export class IdStore {
           await IdRun.open(this.options, writtenIndex.name),
           await this.indexes.openWritten(writtenIndex),
         );
-        await this.indexes.mergeAll(spilledRuns, () => this.stopped);
+        await this.mergeRecent(spilledRuns);
       }
     } catch (error) {
       this.repairIfDamage(error);

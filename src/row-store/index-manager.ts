@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { isDiskFull, unlinkIfExists } from '../platform/files';
+import { unlinkIfExists } from '../platform/files';
 import type { EventLog } from '../platform/environment';
 import type { SpilledRuns } from './spilled-runs';
 import { FileIndex, type IdIndex } from './id-index';
@@ -7,6 +7,9 @@ import type { IdRun } from './id-run';
 import { parseIndexFileName, indexFile } from './index-format';
 import { nextMerge } from './index-merge';
 import { writeIndex } from './index-writer';
+import type { IdLevels } from './levels/id-levels';
+import { endOf } from './levels/level-format';
+import type { LevelKeeper } from './levels/level-keeper';
 import { BLOCK_ROWS, IdFileDamageError, type RunName, undefinedIfDamaged } from './run-format';
 import type { RunList } from './run-list';
 import type { WrittenIndex, RunMaker } from './run-maker';
@@ -14,56 +17,71 @@ import { indexOfAllRows, spansOf } from './run-spans';
 import type { RunFolder } from './run-writer';
 import type { WantedIds } from './wanted-ids';
 
-/**
- * Every lookup probes every index, and each run from a peer or a backup starts with an index of its own. Beyond this
- * number, indexes are therefore merged while they are opened, and not in the background.
- */
-const MAX_UNMERGED_INDEXES = 256;
 /** The number of blocks of rows that are tried, in case some are damaged, to confirm an index. */
 const MAX_SAMPLED_BLOCKS = 16;
 
-/** Opens, merges and repairs indexes. Indexes are derived data, so a damaged index is rebuilt from the rows. */
+/** All indexes of a spill store. */
+export interface OpenIndexes {
+  readonly levels: IdLevels;
+  readonly recent: IdIndex[];
+}
+
+/**
+ * Opens the indexes, and merges and repairs the recent ones. Indexes are derived data, so a damaged index is rebuilt from
+ * the rows.
+ */
 export class IndexManager {
   constructor(
     private readonly folder: RunFolder,
     private readonly events: EventLog,
     private readonly maker: RunMaker,
+    private readonly keeper: LevelKeeper,
   ) {}
 
   /**
    * Opens the indexes for these runs, preferring the indexes that cover the most rows. Missing indexes are rebuilt from
-   * the rows.
+   * the rows. If there are many, as on a new node, most of them become levels, so that they fit into memory.
    */
-  async open(runs: RunList): Promise<IdIndex[]> {
-    const indexes: FileIndex[] = [];
+  async open(runs: RunList): Promise<OpenIndexes> {
+    const levels = await this.keeper.open(runs);
     const storedNames = await this.storedNames(runs);
+    const { recentRows, flushRows } = this.keeper.sizes;
+    if (unindexedRows(storedNames, levels.end, runs.rows) > recentRows + flushRows)
+      await this.keeper.cover(levels, runs.rows - recentRows);
+    const recent: FileIndex[] = [];
     try {
-      for (
-        let run = runs.at(0);
-        run;
-        run = runs.between(endOf(indexes.at(-1)!.name), Infinity).next().value ?? undefined
-      ) {
-        const stored = await this.openLargestIndex(storedNames.get(run.name.first) ?? [], runs);
-        indexes.push(stored ?? (await this.rebuild(run)));
-        if (indexes.length > MAX_UNMERGED_INDEXES) await this.mergeOpened(indexes);
+      for (let row = levels.end; row < runs.rows; row = endOf(recent.at(-1)!.name)) {
+        // The levels may end in the middle of an index that is being converted.
+        const fits = (name: RunName): boolean =>
+          name.first === row || (recent.length === 0 && name.first < row && row < endOf(name));
+        const stored = await this.openLargestIndex(storedNames.filter(fits), runs);
+        recent.push(stored ?? (await this.rebuild(runs.runOf(row))));
       }
-      return indexes;
+      return { levels, recent };
     } catch (error) {
-      for (const index of indexes) await index.close();
+      for (const index of recent) await index.close();
       throw error;
     }
   }
 
   /**
-   * Builds the indexes in memory and verifies every run. For offline tools, which must not write to disk.
+   * Verifies every run and indexes it anew, for offline tools. If the index grows too large for memory, it becomes
+   * temporary levels.
    * @param wanted the only ids that will be looked up, if they are known
    */
-  async openInMemory(runs: RunList, wanted?: WantedIds): Promise<IdIndex[]> {
-    const indexes: IdIndex[] = [];
+  async openOffline(runs: RunList, wanted?: WantedIds): Promise<OpenIndexes> {
+    const levels = await this.keeper.open(runs);
+    const recent: IdIndex[] = [];
+    let ids = 0;
     for (const span of spansOf(runs)) {
-      indexes.push(await (wanted ? wanted.indexOf(span) : indexOfAllRows(span, this.folder.seed)));
+      recent.push(await (wanted ? wanted.indexOf(span) : indexOfAllRows(span, this.folder.seed)));
+      ids += recent.at(-1)!.filter.remainders.length;
+      if (ids <= this.keeper.sizes.recentRows) continue;
+      recent.length = 0;
+      await this.keeper.cover(levels, runs.rows);
+      break;
     }
-    return indexes;
+    return { levels, recent };
   }
 
   private async rebuild(run: IdRun): Promise<FileIndex> {
@@ -77,13 +95,21 @@ export class IndexManager {
     return index;
   }
 
-  /** Merges adjacent indexes of similar size until none are left to merge, and repairs any that are corrupt. */
-  async mergeAll(spillStore: SpilledRuns, stopped: () => boolean): Promise<void> {
-    for (
-      let indexesToMerge = nextMerge(fileIndexesOf(spillStore));
-      indexesToMerge && !stopped();
-      indexesToMerge = nextMerge(fileIndexesOf(spillStore))
-    ) {
+  /**
+   * Removes the recent indexes whose rows are in levels. Merges adjacent ones of similar size until none are left to
+   * merge, and repairs any that are corrupt.
+   * @param isPaged whether older rows move to levels, so that large merges would be wasted
+   */
+  async mergeAll(spillStore: SpilledRuns, isPaged: boolean, stopped: () => boolean): Promise<void> {
+    while (!stopped()) {
+      const [oldest] = spillStore.indexList;
+      if (oldest && endOf(oldest.name) <= spillStore.levels.confirmedEnd) {
+        await spillStore.replace([oldest], []);
+        if (oldest instanceof FileIndex) await this.remove(oldest.name);
+        continue;
+      }
+      const indexesToMerge = nextMerge(fileIndexesOf(spillStore), isPaged ? this.keeper.sizes.flushRows : undefined);
+      if (!indexesToMerge) return;
       try {
         for (const index of indexesToMerge) await index.checkFilterOnDisk();
         await spillStore.replace(indexesToMerge, [await this.openWritten(await this.maker.merge(indexesToMerge))]);
@@ -108,32 +134,15 @@ export class IndexManager {
     return true;
   }
 
-  /** Makes one merge, in place. If that fails, the indexes stay as they are, and `mergeAll` later repairs or reports it. */
-  private async mergeOpened(indexes: FileIndex[]): Promise<void> {
-    const sources = nextMerge(indexes.slice(-MAX_UNMERGED_INDEXES));
-    if (!sources) return;
-    try {
-      const merged = await this.openWritten(await this.maker.merge(sources));
-      indexes.splice(indexes.lastIndexOf(sources[0] as FileIndex), sources.length, merged);
-    } catch (error) {
-      if (error instanceof IdFileDamageError || isDiskFull(error)) return;
-      throw error;
-    }
-    for (const index of sources) {
-      await index.close();
-      await this.remove(index.name);
-    }
-  }
-
-  /** Returns the names of the index files that belong to these runs, by their first row. */
-  private async storedNames(runs: RunList): Promise<Map<number, RunName[]>> {
-    const names = new Map<number, RunName[]>();
-    for (const name of (await this.folder.files.list(this.folder.directory)).map(parseIndexFileName)) {
-      // If the chain hashes are equal, then all rows up to the end of the run are identical.
-      if (name && runs.endingAt(endOf(name))?.name.chain === name.chain)
-        names.set(name.first, [...(names.get(name.first) ?? []), name]);
-    }
-    return names;
+  /** Returns the names of the index files that belong to these runs, in the order of their first rows. */
+  private async storedNames(runs: RunList): Promise<RunName[]> {
+    return (
+      (await this.folder.files.list(this.folder.directory))
+        .flatMap((file) => parseIndexFileName(file) ?? [])
+        // If the chain hashes are equal, then all rows up to the end of the run are identical.
+        .filter((name) => runs.endingAt(endOf(name))?.name.chain === name.chain)
+        .sort((a, b) => a.first - b.first)
+    );
   }
 
   private async openLargestIndex(candidates: RunName[], runs: RunList): Promise<FileIndex | undefined> {
@@ -171,6 +180,12 @@ function fileIndexesOf(spillStore: SpilledRuns): readonly FileIndex[] {
   return spillStore.indexList.filter((index) => index instanceof FileIndex);
 }
 
-function endOf({ first, count }: RunName): number {
-  return first + count;
+/** The number of rows from `first` to below `end` that none of the sorted indexes has. */
+function unindexedRows(indexes: readonly RunName[], first: number, end: number): number {
+  let [row, missing] = [first, 0];
+  for (const name of indexes) {
+    missing += Math.max(0, name.first - row);
+    row = Math.max(row, endOf(name));
+  }
+  return missing + end - row;
 }

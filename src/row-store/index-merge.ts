@@ -24,17 +24,24 @@ interface NamedIndex {
  * indexes, and selects four of them, together with any smaller indexes that lie between those four. This keeps the
  * number of indexes low, no matter how many runs there are. Returns undefined if there is nothing to merge.
  */
-export function nextMerge<T extends NamedIndex>(indexes: readonly T[]): readonly T[] | undefined {
+export function nextMerge<T extends NamedIndex>(
+  indexes: readonly T[],
+  limit = MAX_INDEXED_ROWS,
+): readonly T[] | undefined {
+  const maxRows = Math.min(limit, Math.max(SMALL_MERGE_ROWS, rowsOf(indexes) / 2));
   const levels = [...new Set(indexes.map(levelOf))].sort((a, b) => a - b);
   for (const level of levels) {
-    const indexesToMerge = findMergeAtLevel(indexes, level);
+    const indexesToMerge = findMergeAtLevel(indexes, level, maxRows);
     if (indexesToMerge) return indexesToMerge;
   }
   return undefined;
 }
 
-function findMergeAtLevel<T extends NamedIndex>(indexes: readonly T[], level: number): readonly T[] | undefined {
-  const maxRows = Math.min(MAX_INDEXED_ROWS, Math.max(SMALL_MERGE_ROWS, rowsOf(indexes) / 2));
+function findMergeAtLevel<T extends NamedIndex>(
+  indexes: readonly T[],
+  level: number,
+  maxRows: number,
+): readonly T[] | undefined {
   let positionsAtLevel: number[] = [];
   for (const [at, index] of indexes.entries()) {
     if (levelOf(index) > level) positionsAtLevel = [];

@@ -3,6 +3,8 @@ import type { FileIndex } from './id-index';
 import type { IdFilter } from './id-filter';
 import { mergeIndexes } from './index-merge';
 import { writeIndex } from './index-writer';
+import { type LevelsFolder, levelsDirectory } from './levels/level-format';
+import { runHasher, type ShardJob, writeShard } from './levels/shard-job';
 import type { RunName } from './run-format';
 import { type RunFolder, type RunSource, writeRun } from './run-writer';
 
@@ -26,12 +28,21 @@ export interface RunMaker {
    * IdFileDamageError if one of them is damaged.
    */
   merge(indexes: readonly FileIndex[]): Promise<WrittenIndex>;
+  /** Writes a shard of a level, and may do so at the same time as the other methods. See `writeShard`. */
+  writeShard(job: ShardJob, signal?: AbortSignal): Promise<void>;
   close(): Promise<void>;
+}
+
+export function levelsFolderOf({ files, directory }: RunFolder): LevelsFolder {
+  return { files, directory: levelsDirectory(directory) };
 }
 
 /** Writes runs and indexes in the calling thread. */
 export class InThreadRunMaker implements RunMaker {
-  constructor(private readonly folder: RunFolder) {}
+  constructor(
+    private readonly folder: RunFolder,
+    private readonly levels = levelsFolderOf(folder),
+  ) {}
 
   async write(source: RunSource): Promise<WrittenIndex> {
     const { name, hashes } = await writeRun(this.folder, source);
@@ -40,6 +51,10 @@ export class InThreadRunMaker implements RunMaker {
 
   merge(indexes: readonly FileIndex[]): Promise<WrittenIndex> {
     return mergeIndexes(this.folder, indexes);
+  }
+
+  writeShard(job: ShardJob, signal?: AbortSignal): Promise<void> {
+    return writeShard(this.levels, runHasher(this.folder), job, signal);
   }
 
   async close(): Promise<void> {

@@ -1,6 +1,7 @@
 import type { MessagePort } from 'node:worker_threads';
 import { FileSystemError } from '../platform/files';
 import type { FilterParts } from './id-filter';
+import type { ShardJob } from './levels/shard-job';
 import { IdFileDamageError, type RunName } from './run-format';
 import type { RunSource } from './run-writer';
 
@@ -12,6 +13,11 @@ export interface RunThreadData {
 export interface RunWorkerData extends RunThreadData {
   /** The thread's end of the channel of a ThreadHasher. */
   readonly hashPort: MessagePort;
+}
+
+/** A thread that is started with this data writes one shard, and answers with a Failure or with undefined. */
+export interface ShardWorkerData extends RunThreadData {
+  readonly job: ShardJob;
 }
 
 export type MessageToThread =
@@ -36,7 +42,7 @@ export type MessageFromThread =
  * A serialized error. An error loses its class when it is sent between threads. This form preserves the kind of error,
  * because the receiver handles each kind differently.
  */
-type Failure =
+export type Failure =
   | { readonly kind: 'damage'; readonly file: string; readonly position: number; readonly problem: string }
   | { readonly kind: 'files'; readonly operation: string; readonly path: string; readonly code: string }
   | { readonly kind: 'other'; readonly message: string };

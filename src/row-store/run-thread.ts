@@ -6,6 +6,8 @@ import { ThreadHasher } from '../platform/thread-hasher';
 import { compressInThread } from './compression-thread';
 import { IdFilter } from './id-filter';
 import type { FileIndex } from './id-index';
+import type { ShardJob } from './levels/shard-job';
+import { writeShardInThread } from './levels/shard-thread';
 import type { WrittenIndex, RunMaker } from './run-maker';
 import {
   deserializeError,
@@ -72,6 +74,11 @@ export class RunThread implements RunMaker {
     // An idle thread collects no garbage, so it would keep its copies of the old filters.
     if (merged.filter.bytes > MAX_GARBAGE_BYTES) await this.close();
     return merged;
+  }
+
+  writeShard(job: ShardJob, signal?: AbortSignal): Promise<void> {
+    const { directory, seed } = this.data;
+    return writeShardInThread(this.entry, { directory, seed, job }, signal);
   }
 
   async close(): Promise<void> {

@@ -1,10 +1,12 @@
 import type { SpilledRow, SpillStore } from '../ledger/tables/spill-store';
-import { FIRST_NUMBER } from '../ledger/tables/first-number';
 import { invariant } from '../ledger/invariant';
 import { EXTRAS_LENGTH_MASK, Row } from '../ledger/tables/transfer-row';
 import { IdHashes } from './id-hashes';
 import type { IdIndex } from './id-index';
 import type { IdRun } from './id-run';
+import type { IdLevel } from './levels/id-level';
+import type { IdLevels } from './levels/id-levels';
+import type { LookupCounts } from './levels/id-memory';
 import { BLOCK_ROWS, IdFileDamageError, copyRowFromBlock, type RunName } from './run-format';
 import type { RunList } from './run-list';
 
@@ -30,29 +32,26 @@ interface LoadedBlock {
 
 type BlockCache = Map<number, Promise<LoadedBlock>>;
 
-interface Candidate {
+/** An entry of a recent index that may belong to the id at position `at` in the list of ids. */
+interface EntryCandidate {
+  readonly at: number;
   readonly index: IdIndex;
   readonly entry: number;
-  /** Position of the id in the list of ids. */
-  readonly at: number;
 }
 
-/** Counters since startup, for benchmarks. */
-interface SpillStoreCounts {
-  lookups: number;
-  /** Number of ids that a filter reported as possible matches. */
-  candidates: number;
-  /**
-   * The number of candidates that were found in the row right after the previous match. For these candidates, no index
-   * entry had to be read.
-   */
-  next: number;
-  found: number;
+/** A level whose filter has not rejected an id. Its rows from `end` on are ignored, because a recent index has them. */
+interface LevelCandidate {
+  readonly at: number;
+  readonly level: IdLevel;
+  readonly first: number;
+  readonly second: number;
+  readonly end: number;
 }
+
+type Candidate = EntryCandidate | LevelCandidate;
 
 /** Gives access to the transfer rows that have been written to run files, starting with row 0. */
 export class SpilledRuns implements SpillStore {
-  readonly counts: SpillStoreCounts = { lookups: 0, candidates: 0, next: 0, found: 0 };
   /** The blocks of the last synchronous reads, oldest first. */
   private readonly recentBlocks: RecentBlock[] = [];
   /** Lookups in progress. */
@@ -64,14 +63,17 @@ export class SpilledRuns implements SpillStore {
   constructor(
     seed: number,
     readonly runs: RunList,
-    /** The indexes. Each index covers one or more whole runs, and together the indexes cover all rows. */
+    /** The indexes of the older rows. */
+    readonly levels: IdLevels,
+    /** The recent indexes. Each covers one or more whole runs, and together they cover the rows after the levels. */
     private indexes: IdIndex[],
+    readonly counts: LookupCounts,
     /** Called when a synchronous read finds corruption. Returns the error to throw to the caller of that read. */
     private readonly onDamage: (error: IdFileDamageError) => Error = (error) => error,
     readonly onPrefetchMiss: () => void = () => undefined,
   ) {
-    assertContiguous(indexes);
-    invariant(endOf(indexes) === runs.rows, 'The indexes of a spill store must cover all its rows.');
+    assertContiguous(indexes, this.recentFirst, runs.rows);
+    invariant(levels.end >= this.recentFirst, 'The indexes of a spill store must cover all its rows.');
     this.hashes = new IdHashes(0, seed);
   }
 
@@ -87,9 +89,9 @@ export class SpilledRuns implements SpillStore {
     return this.indexes;
   }
 
-  /** Memory used by the filters, in bytes. */
-  get filterBytes(): number {
-    return this.indexes.reduce((sum, { filter }) => sum + filter.bytes, 0);
+  /** The first row that is looked up in the recent indexes, and not in the levels. */
+  get recentFirst(): number {
+    return this.indexes[0]?.name.first ?? this.rows;
   }
 
   /** Returns the run that has this name, if it is part of the spill store. */
@@ -99,13 +101,12 @@ export class SpilledRuns implements SpillStore {
 
   append(run: IdRun, index: IdIndex): void {
     invariant(run.header.chainBefore.equals(this.chain), 'A run does not continue the hash of the rows before it.');
-    assertContiguous([run], this.rows);
-    assertContiguous([index], this.rows);
+    for (const part of [run, index]) assertContiguous([part], this.rows, run.name.first + run.name.count);
     this.runs.push(run);
     this.indexes = [...this.indexes, index];
   }
 
-  /** Replaces adjacent indexes with new ones that cover the same rows. */
+  /** Replaces adjacent indexes with new ones that cover the same rows, or with none if the levels have those rows. */
   async replace(oldIndexes: readonly IdIndex[], newIndexes: readonly IdIndex[]): Promise<void> {
     const from = this.indexes.indexOf(oldIndexes[0] as IdIndex);
     const updatedIndexes = [
@@ -113,15 +114,21 @@ export class SpilledRuns implements SpillStore {
       ...newIndexes,
       ...this.indexes.slice(from + oldIndexes.length),
     ];
-    assertContiguous(updatedIndexes);
+    const first = updatedIndexes[0]?.name.first ?? this.rows;
+    assertContiguous(updatedIndexes, first, this.rows);
     invariant(
-      from >= 0 && endOf(updatedIndexes) === this.rows,
+      from >= 0 && first <= Math.max(this.recentFirst, this.levels.confirmedEnd),
       'The indexes of a spill store must cover all its rows.',
     );
     this.indexes = updatedIndexes;
     // The caller deletes the old files next, and a lookup in progress may have to open them again.
-    await Promise.all(this.pendingReads);
+    await this.lookupsDone();
     for (const index of oldIndexes) await index.close();
+  }
+
+  /** Resolves when the lookups that are in progress have ended. */
+  lookupsDone(): Promise<unknown> {
+    return Promise.all(this.pendingReads);
   }
 
   /**
@@ -133,6 +140,7 @@ export class SpilledRuns implements SpillStore {
     const count = ids.length / ID_WORDS;
     this.counts.lookups += count;
     if (this.runs.length === 0 || count === 0) return undefined;
+    if (this.levels.end < this.recentFirst) return Promise.reject(this.levels.gapError());
     const candidates = this.candidatesOf(ids);
     if (candidates.length === 0) return undefined;
     this.counts.candidates += candidates.length;
@@ -158,7 +166,8 @@ export class SpilledRuns implements SpillStore {
   findRows(words: Uint32Array, at: number): readonly number[] {
     return this.withDamageReporting(() => {
       const id = words.subarray(at, at + ID_WORDS);
-      const rows = this.candidatesOf(id).map(({ index, entry }) => index.rowOfSync(entry));
+      if (this.levels.end < this.recentFirst) throw this.levels.gapError();
+      const rows = this.candidatesOf(id).flatMap(rowsOfSync);
       return rows.filter((row) => hasId(this.readRowSync(row), id, 0));
     });
   }
@@ -166,8 +175,9 @@ export class SpilledRuns implements SpillStore {
   /** Waits for the lookups in progress, and then closes the files. */
   async close(): Promise<void> {
     this.isClosed = true;
-    await Promise.all(this.pendingReads);
+    await this.lookupsDone();
     await this.runs.close();
+    await this.levels.close();
     for (const index of this.indexes) await index.close();
   }
 
@@ -204,6 +214,12 @@ export class SpilledRuns implements SpillStore {
   private candidatesOf(ids: Uint32Array): Candidate[] {
     const hashes = this.hashes.reset(ids.length / ID_WORDS).addAll(ids);
     const candidates: Candidate[] = [];
+    const end = this.recentFirst;
+    for (const level of this.levels.active) {
+      level.probe(hashes, (id) =>
+        candidates.push({ at: id * ID_WORDS, level, first: hashes.first[id]!, second: hashes.second[id]!, end }),
+      );
+    }
     for (const index of this.indexes) {
       index.filter.probe(hashes, (id, entry) => candidates.push({ index, entry, at: id * ID_WORDS }));
     }
@@ -224,15 +240,15 @@ export class SpilledRuns implements SpillStore {
         // Checking the row after the previous match costs nothing if that row's block is already loaded. Load a new
         // block for this check only if the same check succeeded for the previous id.
         const shouldTryNextRow: boolean =
-          counts[candidate.at / ID_WORDS] === 1 && (wasInNextRow || next % BLOCK_ROWS !== 0);
-        let row: SpilledRow | undefined = shouldTryNextRow
+          'entry' in candidate && counts[candidate.at / ID_WORDS] === 1 && (wasInNextRow || next % BLOCK_ROWS !== 0);
+        const guessed: SpilledRow | undefined = shouldTryNextRow
           ? await this.nextRow(blocks, next, ids, candidate.at)
           : undefined;
-        wasInNextRow = row !== undefined;
-        row ??= await this.indexedRow(blocks, ids, candidate);
-        if (!row) continue;
-        found.push(row);
-        next = row.row + 1;
+        wasInNextRow = guessed !== undefined;
+        for (const row of guessed ? [guessed] : await this.indexedRows(blocks, ids, candidate)) {
+          found.push(row);
+          next = row.row + 1;
+        }
       }
     };
     const readers = Array.from({ length: Math.min(CONCURRENT_READS, candidates.length) }, readCandidates);
@@ -246,13 +262,15 @@ export class SpilledRuns implements SpillStore {
     return found;
   }
 
-  /** Reads the row that the candidate's index entry points to. Returns undefined if that row has a different id. */
-  private async indexedRow(
-    blocks: BlockCache,
-    ids: Uint32Array,
-    { index, entry, at }: Candidate,
-  ): Promise<SpilledRow | undefined> {
-    return this.readRowIfIdMatches(blocks, await index.rowOf(entry), ids, at);
+  /** Reads the rows that the candidate's entries point to, and returns those that have its id. */
+  private async indexedRows(blocks: BlockCache, ids: Uint32Array, candidate: Candidate): Promise<SpilledRow[]> {
+    const found: SpilledRow[] = [];
+    for (const number of await rowsOf(candidate)) {
+      const row = await this.readRowIfIdMatches(blocks, number, ids, candidate.at);
+      if (row) found.push(row);
+    }
+    if (found.length === 0) this.counts.needlessReads += 1;
+    return found;
   }
 
   /**
@@ -306,17 +324,27 @@ export class SpilledRuns implements SpillStore {
   }
 }
 
-function assertContiguous(parts: readonly { readonly name: RunName }[], first = FIRST_NUMBER): void {
+async function rowsOf(candidate: Candidate): Promise<number[]> {
+  if ('entry' in candidate) return [await candidate.index.rowOf(candidate.entry)];
+  return rowsBefore(candidate.end, await candidate.level.rowsOf(candidate.first, candidate.second));
+}
+
+function rowsOfSync(candidate: Candidate): number[] {
+  if ('entry' in candidate) return [candidate.index.rowOfSync(candidate.entry)];
+  return rowsBefore(candidate.end, candidate.level.rowsOfSync(candidate.first, candidate.second));
+}
+
+function rowsBefore(end: number, rows: readonly number[]): number[] {
+  return rows.filter((row) => row < end).sort((a, b) => a - b);
+}
+
+function assertContiguous(parts: readonly { readonly name: RunName }[], first: number, end: number): void {
   let next = first;
   for (const { name } of parts) {
     invariant(name.first === next, `A run or an index begins with row ${name.first} instead of row ${next}.`);
     next += name.count;
   }
-}
-
-function endOf(parts: readonly { readonly name: RunName }[]): number {
-  const last = parts.at(-1)?.name;
-  return last ? last.first + last.count : FIRST_NUMBER;
+  invariant(next === end, `The indexes of a spill store end before row ${next} instead of row ${end}.`);
 }
 
 function hasId(row: Uint32Array, ids: Uint32Array, at: number): boolean {

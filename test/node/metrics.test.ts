@@ -39,6 +39,12 @@ class Source implements MetricsSource {
       { resource: 'rows', seconds: 90.2 },
       { resource: 'disk', seconds: Infinity },
     ] as const;
+  idMemory = () => ({
+    usedBytes: 50,
+    budgetBytes: 60,
+    levelCount: 3,
+    counts: { lookups: 900, candidates: 20, next: 1, found: 16, needlessReads: 4 },
+  });
   disk = (): { full: boolean; freeBytes: number } | undefined => this.room;
   writeTimes = () => ({ bounds: [0.5, 1], counts: new Float64Array([3, 0, 2]), sum: 7.5 });
   cluster = () => ({ id: 'c1', name: 'prod' });
@@ -98,6 +104,11 @@ describe('NodeMetrics', () => {
       'ledger_ids_in_memory{group="0"}': 31,
       'ledger_id_extras_bytes{group="0"}': 1024,
       ledger_accounts: 6,
+      ledger_id_memory_bytes: 50,
+      ledger_id_memory_limit_bytes: 60,
+      ledger_id_levels: 3,
+      ledger_id_lookups_total: 900,
+      ledger_id_needless_reads_total: 4,
       'ledger_write_duration_seconds_bucket{le="0.5"}': 3,
       'ledger_write_duration_seconds_bucket{le="1"}': 3,
       'ledger_write_duration_seconds_bucket{le="+Inf"}': 5,

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LedgerMachine } from '../../src/group/ledger-machine';
 import { IdStore } from '../../src/row-store/id-store';
+import { IdMemory } from '../../src/row-store/levels/id-memory';
 import { RunThread } from '../../src/row-store/run-thread';
 import { type Command, encodeCommands } from '../../src/ledger/codecs/command-codec';
 import { derivedId } from '../../src/ledger/commands/derived-id';
@@ -74,7 +75,8 @@ async function measure(directory: string, orders: number, write: (text: string) 
   };
   const events = { debug: () => undefined, info: () => undefined, warn: fatal, error: fatal };
   const { maker } = RunThread.defaultStoreOptions;
-  const ids = await IdStore.open({ files: new NodeFiles(), directory, seed: 1, events, maker });
+  const idMemory = new IdMemory(1 << 30);
+  const ids = await IdStore.open({ files: new NodeFiles(), directory, seed: 1, events, maker, idMemory });
   const machine = new LedgerMachine({ write: () => undefined, sync: () => Promise.resolve() }, 1, undefined, ids);
   machine.isOnlyPartition = () => true;
   const chain = new BatchChain();
@@ -104,7 +106,7 @@ async function measure(directory: string, orders: number, write: (text: string) 
     const { user, system } = process.cpuUsage(before);
     write(
       `${done} orders, ${machine.transfersByResult[ResultCode.OK]} transfers: ${mib(process.memoryUsage.rss())} resident, ` +
-        `${mib(ids.spillStore.filterBytes)} of filters, snapshots up to ${mib(snapshotBytes)}, ` +
+        `${mib(idMemory.usedBytes)} of filters, snapshots up to ${mib(snapshotBytes)}, ` +
         `${((user + system) / (done - first)).toFixed(0)} µs of processor time per order\n`,
     );
   }

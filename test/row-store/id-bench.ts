@@ -1,9 +1,10 @@
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CHAIN_ROWS, chainStart } from '../../src/ledger/tables/row-chain';
 import { Row, TRANSFER_WORDS } from '../../src/ledger/tables/transfer-row';
 import { NodeFiles } from '../../src/platform/node-files';
+import { IdMemory } from '../../src/row-store/levels/id-memory';
 import type { SpilledRuns } from '../../src/row-store/spilled-runs';
 import { IdStore, RUN_ROWS } from '../../src/row-store/id-store';
 import { runBytes, runFile, type RunName } from '../../src/row-store/run-format';
@@ -53,8 +54,10 @@ function idWords(n: number, into: Uint32Array, at: number, salt = 0): void {
 
 /** Writes runs of generated rows directly, then looks up existing and new ids. */
 export class IdBench {
-  private readonly folder = mkdtempSync(join(process.env['LEDGER_BENCH_DIR'] ?? tmpdir(), 'ledger-ids-'));
+  private readonly root = mkdtempSync(join(process.env['LEDGER_BENCH_DIR'] ?? tmpdir(), 'ledger-ids-'));
+  private readonly folder = join(this.root, 'ids');
   private readonly files = new NodeFiles();
+  private readonly idMemory = new IdMemory(1 << 30);
 
   constructor(
     private readonly ids: number,
@@ -65,25 +68,28 @@ export class IdBench {
 
   async run(): Promise<IdFigures> {
     try {
+      await this.files.makeDirectory(this.folder);
       const began = performance.now();
       const runs = await this.write();
       const secondsToWrite = seconds(began);
       const events = recordedEvents();
-      const options = { files: this.files, directory: this.folder, seed: SEED, events };
+      const options = { files: this.files, directory: this.folder, seed: SEED, events, idMemory: this.idMemory };
       const store = await IdStore.open(options);
       const unmerged = await store.restore(runs);
       this.progress(`${unmerged.indexList.length} indexes are open`);
       const merging = performance.now();
+      store.allowNewFormats();
       await store.mergeIndexes();
       const secondsToMerge = seconds(merging);
       const opened = performance.now();
       const spillStore = await store.restore(runs);
+      await store.idle();
       const secondsToOpen = seconds(opened);
       const figures = await this.measure(spillStore);
       await store.stop();
       return { ...figures, secondsToWrite, secondsToMerge, secondsToOpen };
     } finally {
-      rmSync(this.folder, { recursive: true, force: true });
+      rmSync(this.root, { recursive: true, force: true });
     }
   }
 
@@ -118,7 +124,7 @@ export class IdBench {
   private async measure(
     spillStore: SpilledRuns,
   ): Promise<Omit<IdFigures, 'secondsToWrite' | 'secondsToMerge' | 'secondsToOpen'>> {
-    const { rows, runs } = spillStore;
+    const { rows, runs, levels, indexList } = spillStore;
     await nanosPerId(spillStore, BATCHES, (i, into, at) => idWords(rows + i, into, at));
     const before = { ...spillStore.counts };
     const newRandom = await nanosPerId(spillStore, BATCHES, (i, into, at) => idWords(2 * rows + i, into, at));
@@ -129,9 +135,9 @@ export class IdBench {
     return {
       ids: rows,
       runs: runs.length,
-      indexes: spillStore.indexList.length,
-      bytesInMemory: spillStore.filterBytes,
-      bytesOnDisk: await this.bytesOnDisk(),
+      indexes: indexList.length + levels.active.length,
+      bytesInMemory: this.idMemory.usedBytes,
+      bytesOnDisk: this.bytesOnDisk(),
       newRandom,
       newTimed,
       readsPerNewId: (candidates - before.candidates) / (lookups - before.lookups),
@@ -152,21 +158,20 @@ export class IdBench {
     return (times.sort((a, b) => a - b)[SINGLE_READS / 2] as number) * 1_000;
   }
 
-  private async bytesOnDisk(): Promise<number> {
+  private bytesOnDisk(): number {
     let bytes = 0;
-    for (const name of await this.files.list(this.folder)) {
-      const file = await this.files.open(join(this.folder, name), 'read');
-      bytes += await file.size();
-      await file.close();
-    }
+    for (const entry of readdirSync(this.root, { recursive: true, withFileTypes: true }))
+      if (entry.isFile()) bytes += statSync(join(entry.parentPath, entry.name)).size;
     return bytes;
   }
 }
 
-/** Writes an id with a time prefix, as in UUIDv7, that is later than the prefix of every stored id. */
+/** Writes a UUIDv7 of a time that no stored id has. */
 function timedId(i: number, into: Uint32Array, at: number): void {
   idWords(i, into, at);
-  into[at] = into[at + 1] = 0xffff_ffff;
+  into[at] = 0xffff_ff03;
+  into[at + 1] = 0xff70_ffff;
+  into[at + 2] = (into[at + 2]! & ~0xc0) | 0x80;
 }
 
 async function nanosPerId(

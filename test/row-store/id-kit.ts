@@ -2,7 +2,7 @@ import { idDamageError } from '../../src/group/storage/group-storage';
 import { CHAIN_ROWS, chainStart } from '../../src/ledger/tables/row-chain';
 import { Row, TRANSFER_WORDS } from '../../src/ledger/tables/transfer-row';
 import type { RunCopies } from '../../src/row-store/run-copies';
-import { IdStore } from '../../src/row-store/id-store';
+import { IdStore, type IdStoreOptions } from '../../src/row-store/id-store';
 import { writeIndex } from '../../src/row-store/index-writer';
 import { runBytes, runFile } from '../../src/row-store/run-format';
 import { writeRun } from '../../src/row-store/run-writer';
@@ -35,26 +35,30 @@ export class WrittenRuns {
   private constructor(
     private readonly random: SeededRandom,
     private readonly duplicateIds: ReadonlyMap<number, number>,
+    private readonly givenId: (row: number) => Uint32Array | undefined,
   ) {}
 
   /**
    * @param sizes sizes of the runs, in units of CHAIN_ROWS
    * @param duplicateIds maps a row number to an earlier row with the same id words, since a text id may collide with
    * another id
+   * @param givenId returns the id of a row that is not to have a random one
    */
   static async make(
     seed: number,
     sizes: readonly number[],
     duplicateIds: ReadonlyMap<number, number> = new Map(),
+    givenId: (row: number) => Uint32Array | undefined = () => undefined,
   ): Promise<WrittenRuns> {
-    const made = new WrittenRuns(new SeededRandom(seed), duplicateIds);
+    const made = new WrittenRuns(new SeededRandom(seed), duplicateIds, givenId);
     await made.files.makeDirectory(DIRECTORY);
     let chain = chainStart();
     for (const size of sizes) chain = await made.write(size * CHAIN_ROWS, chain);
     return made;
   }
 
-  async open(): Promise<IdStore> {
+  /** @param runs how many of the runs the snapshot has */
+  async open(options: Partial<IdStoreOptions> = {}, runs = this.attachments.length): Promise<IdStore> {
     const { files, events } = this;
     const store = await IdStore.open({
       files,
@@ -63,8 +67,9 @@ export class WrittenRuns {
       events,
       copies: () => this.copies,
       queryError: idDamageError,
+      ...options,
     });
-    await store.restore(this.attachments).catch(async (error: unknown) => {
+    await store.restore(this.attachments.slice(0, runs)).catch(async (error: unknown) => {
       await store.stop();
       throw error;
     });
@@ -92,6 +97,7 @@ export class WrittenRuns {
     const first = this.rows.length;
     for (let i = 0; i < count; i++) {
       const row = Uint32Array.from({ length: TRANSFER_WORDS }, () => this.random.below(2 ** 32));
+      row.set(this.givenId(this.rows.length) ?? []);
       const twin = this.duplicateIds.get(this.rows.length);
       if (twin !== undefined) row.set(this.idOf(twin));
       const isOld = this.rows.length < LENGTHS_FROM;

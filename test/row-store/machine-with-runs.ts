@@ -25,7 +25,10 @@ export class MachineWithRuns {
 
   static async open(
     files = new FaultyFiles(),
-    options: Pick<IdStoreOptions, 'runRows' | 'keptRows' | 'runExtras' | 'keptExtras'> = MIN_RUN_OPTIONS,
+    options: Pick<
+      IdStoreOptions,
+      'runRows' | 'keptRows' | 'runExtras' | 'keptExtras' | 'levelSizes' | 'idMemory'
+    > = MIN_RUN_OPTIONS,
     seed = 7,
   ): Promise<MachineWithRuns> {
     const events = recordedEvents();

@@ -8,8 +8,9 @@ import { sha256 } from '../../src/proof/merkle-tree';
 import { FileIndex } from '../../src/row-store/id-index';
 import { IdHashes } from '../../src/row-store/id-hashes';
 import { indexFile } from '../../src/row-store/index-format';
-import { IdFileDamageError, runFile, type RunName } from '../../src/row-store/run-format';
-import { type WrittenIndex, type RunMaker, InThreadRunMaker } from '../../src/row-store/run-maker';
+import { IdLevel } from '../../src/row-store/levels/id-level';
+import { IdFileDamageError, parseRunFileName, runFile, type RunName } from '../../src/row-store/run-format';
+import { type WrittenIndex, type RunMaker, InThreadRunMaker, levelsFolderOf } from '../../src/row-store/run-maker';
 import { RunThread } from '../../src/row-store/run-thread';
 import type { RunRows, RunSource } from '../../src/row-store/run-writer';
 import { SeededRandom } from '../support/seeded-random';
@@ -170,3 +171,25 @@ test('a worker that exits fails its job, and the next run gets a new worker', as
   await expect(Promise.all([thread.write(slow), thread.write(slow)])).rejects.toThrow('is busy');
   await thread.close();
 }, 120_000);
+
+test('a shard is written in another thread while a run is, and its damaged source is reported', async () => {
+  const where = folder();
+  const thread = new RunThread(where, ENTRY);
+  const { name } = await thread.write(source(0, chainStart()));
+  const runs = (await files.list(where.directory)).flatMap((file) => parseRunFileName(file) ?? []);
+  const level = { first: 0, count: ROWS, chain: name.chain, bits: 0, pageBytes: 4_096, seed: SEED };
+  const job = { level, shard: 0, from: { runs }, marks: [] };
+  const levels = levelsFolderOf(where);
+  folders.push(levels.directory);
+  await Promise.all([thread.writeShard(job), thread.write(source(ROWS, Buffer.from(name.chain, 'hex')))]);
+  const { first, second } = new IdHashes(1, SEED).addAll(words.subarray(9 * TRANSFER_WORDS, 9 * TRANSFER_WORDS + 4));
+  expect(new IdLevel(levels, level).rowsOfSync(first[0]!, second[0]!)).toEqual([9]);
+
+  const stop = new AbortController();
+  const stopped = thread.writeShard(job, stop.signal);
+  stop.abort(new Error('stopped'));
+  await expect(stopped).rejects.toThrow('stopped');
+  await files.unlink(join(where.directory, runFile(runs[0]!)));
+  await expect(thread.writeShard(job)).rejects.toBeInstanceOf(IdFileDamageError);
+  await thread.close();
+});

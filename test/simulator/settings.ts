@@ -1,4 +1,5 @@
 import { DEFAULT_REPLICA_LIMITS } from '../../src/raft/replica/replica-options';
+import type { LevelSizes } from '../../src/row-store/levels/id-memory';
 import type { SeededRandom } from '../support/seeded-random';
 import type { NodeSettings } from './sim-world';
 
@@ -32,6 +33,19 @@ export function drawSettings(random: SeededRandom): NodeSettings {
     responseTimeoutMs: pick([400, 700, 700, 2_000]),
     // The replicas of a machine that stays down have time to move, and to move back later.
     replaceFailedAfterMs: pick([1_000, 2_000, 4_000]),
+    levelSizes: drawLevels(random),
+    idMemoryBytes: pick([0, 0, 2 * KIB, KIB * KIB]),
+  };
+}
+
+/** A short run has only a few hundred rows. A quarter of the runs keep them all in recent indexes. */
+function drawLevels(random: SeededRandom): LevelSizes {
+  return {
+    recentRows: random.pick([64, 64, 256, 2 ** 24]),
+    flushRows: random.pick([64, 64, 256]),
+    shardRows: random.pick([64, 128]),
+    smallRows: random.pick([64, 256]),
+    pageBytes: random.pick([64, 512]),
   };
 }
 

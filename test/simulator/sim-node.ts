@@ -36,7 +36,7 @@ export const REPAIRS = [
   ['node starts over', 'starts over'],
 ] as const;
 /** Matches the files of old transfers that are used for id lookups. */
-const ROWS_ON_DISK = /\/ids\//;
+const ROWS_ON_DISK = /\/ids(\.levels)?\//;
 const HUNG_DISK_POLL = 50 * MILLISECOND;
 const NAMES_A_FILE = /\/(node|db)(\/|:)/;
 

@@ -4,6 +4,7 @@ import type { GroupStorage } from '../../src/group/storage/group-storage';
 import type { RepairPeers } from '../../src/group/storage/log-repair';
 import { PEER_CALLS } from '../../src/group/peers/peer-calls';
 import { LedgerState } from '../../src/ledger/state';
+import { IdMemory } from '../../src/row-store/levels/id-memory';
 import { DataDirectory, FIRST_GROUP } from '../../src/node/data/data-directory';
 import { LedgerGroups } from '../../src/node/groups/ledger-groups';
 import { NodeGroups } from '../../src/node/groups/node-groups';
@@ -44,6 +45,7 @@ export class SimProcess {
   private readonly environment: GroupEnvironment;
   private readonly service: NodeBackend;
   private readonly cluster: ClusterView;
+  private idMemory: IdMemory | undefined;
   private parts: MemberParts | undefined;
   private first: GroupRuntime | undefined;
   private others: NodeGroups | undefined;
@@ -152,7 +154,8 @@ export class SimProcess {
       events: life.events,
       fatal: this.fatal,
       rules: machine.rules,
-      ids: world.settings.ids,
+      ids: { ...world.settings.ids, levelSizes: world.settings.levelSizes },
+      idMemory: (this.idMemory ??= new IdMemory(world.settings.idMemoryBytes)),
       nameOf: (id) => world.nameOf(id),
       onMember: (server) => addresses.addIfUnknown(server),
       livePeers: () => cluster.livePeers(machine.id),

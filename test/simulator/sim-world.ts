@@ -1,3 +1,4 @@
+import type { LevelSizes } from '../../src/row-store/levels/id-memory';
 import type { GroupOptions } from '../../src/group/group-runtime';
 import type { GroupStorage } from '../../src/group/storage/group-storage';
 import type { LedgerMachine } from '../../src/group/ledger-machine';
@@ -20,6 +21,8 @@ export interface NodeSettings {
   readonly timing: ReplicaTiming;
   readonly limits: ReplicaLimits;
   readonly ids: GroupOptions['ids'];
+  readonly levelSizes: LevelSizes;
+  readonly idMemoryBytes: number;
   readonly responseTimeoutMs: number;
   readonly replaceFailedAfterMs: number;
   readonly storage: {

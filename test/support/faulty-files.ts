@@ -152,7 +152,8 @@ export class FaultyFiles implements FileSystem {
   async list(directory: string): Promise<string[]> {
     await this.happen('open', directory);
     if (!this.folders.has(directory)) throw new FileSystemError('list', directory, 'ENOENT');
-    return this.namesIn(directory);
+    const folders = [...this.folders].filter((path) => dirname(path) === directory && path !== directory);
+    return [...this.namesIn(directory), ...folders.map((path) => basename(path))].sort();
   }
 
   async exists(path: string): Promise<boolean> {

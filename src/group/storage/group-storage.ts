@@ -44,9 +44,10 @@ export interface GroupStorageOptions extends GroupRecoveryOptions {
   readonly ids?:
     | ({ readonly pageSizes?: PageSizes | undefined } & Pick<
         IdStoreOptions,
-        'runRows' | 'keptRows' | 'runExtras' | 'keptExtras' | 'maker' | 'compressor' | 'isPrefetchStrict'
+        'runRows' | 'keptRows' | 'runExtras' | 'keptExtras' | 'maker' | 'compressor' | 'isPrefetchStrict' | 'levelSizes'
       >)
     | undefined;
+  readonly idMemory?: IdStoreOptions['idMemory'];
   /** Schedules the retries of repairs. */
   readonly after?: ScheduleOnce | undefined;
   readonly runCopies?: (() => readonly FileCopies[]) | undefined;
@@ -253,6 +254,7 @@ function openIds(options: GroupStorageOptions, seed: number): Promise<IdStore> {
     repairs: new FileRepairs(events, after),
     copies: runCopies,
     queryError: idDamageError,
+    idMemory: options.idMemory,
     ...ids,
   });
 }

@@ -73,6 +73,7 @@ export const OPTIONS: readonly OptionSpec[] = [
   valueOption('retention-age', 'DURATION', 'drop snapshotted segments older than this (default: keep all)'),
   valueOption('history-retention', 'DURATION', 'retire older closed periods from Postgres (default: keep all)'),
   valueOption('max-memory', 'SIZE', "refuse growth near this much memory (default: the container's or machine's)"),
+  valueOption('id-memory', 'SIZE', 'memory for recognising old ids (default: an eighth of the memory limit)'),
   valueOption('snapshot-bytes', 'SIZE', 'take a snapshot after the log has grown by this size', { default: '256MiB' }),
   valueOption(
     'archive-url',

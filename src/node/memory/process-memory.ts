@@ -12,7 +12,8 @@ export interface MemoryUse extends Gauge {
 /** Measures this process against each limit that would end it. */
 export class ProcessMemory {
   private readonly heapLimit = oldGenerationLimit();
-  private readonly limit: number;
+  /** The bytes of resident memory that the process may use. */
+  readonly limit: number;
   private readonly isInContainer = controlGroupMemory() !== undefined;
   /** The heap after the last full collection. At other times, most of it may be garbage. */
   private liveHeap = 0;
