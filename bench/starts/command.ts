@@ -16,7 +16,7 @@ import { memoryOf } from '../process-memory';
 import { cpuSecondsOf } from '../process-usage';
 import { onStep, sayResult } from '../progress';
 import { machine, machineText } from '../report';
-import { measureRunList } from './run-list-cost';
+import { addRunFiles, measureRunList } from './run-list-cost';
 import { extendHistory, type HistorySize } from './synthetic-history';
 
 const TIMEOUT_MS = 120_000;
@@ -40,22 +40,23 @@ export async function measureStarts(flags: StartsFlags, signal: AbortSignal): Pr
     runs: Math.ceil((share * GOAL.runs * runRows) / GOAL.rows),
     entries: Math.ceil((share * GOAL.entries * rows) / GOAL.rows),
   });
-  const histories: [string, HistorySize][] = [
+  const histories: [name: string, size: HistorySize, files?: number][] = [
     ['as for 2^27 rows', sizeOf(2 ** 27)],
     ['as for 2^30 rows', sizeOf(2 ** 30)],
     ['the entries of five years', sizeOf(GOAL.rows, 2 ** 27)],
+    ['and a file for each of their runs', sizeOf(GOAL.rows, 2 ** 27), Math.ceil(share * GOAL.runs)],
   ];
   const rows: string[][] = [];
-  for (const [name, size] of histories) {
+  for (const [name, size, files = 0] of histories) {
     signal.throwIfAborted();
     onStep(name);
-    const figures = await inTemporaryFolder((folder) => measureNode(folder, size, starts));
-    rows.push([name, figure(size.runs), figure(size.entries), ...figures]);
+    const figures = await inTemporaryFolder((folder) => measureNode(folder, size, files, files > 0 ? 1 : starts));
+    rows.push([name, figure(size.runs + files), figure(size.entries), ...figures]);
     sayResult(rows.at(-1)!.join(' | '));
   }
   onStep('the runs of five years');
   const runList = await inTemporaryFolder((folder) => measureRunList(folder, Math.ceil(share * GOAL.runs)));
-  const setting = `Medians of ${starts} starts of one node, whose runs have 64 rows each; ${machineText(machine())}.`;
+  const setting = `Medians of ${starts} starts, and one start in the last row. The node's runs have 64 rows each; ${machineText(machine())}.`;
   return `${markdownTable(HEADER, rows)}\n\n${setting}\n\n${runList}`;
 }
 
@@ -64,12 +65,13 @@ async function inTemporaryFolder<T>(work: (folder: string) => Promise<T>): Promi
   return work(folder).finally(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
 }
 
-async function measureNode(folder: string, size: HistorySize, starts: number): Promise<string[]> {
+async function measureNode(folder: string, size: HistorySize, files: number, starts: number): Promise<string[]> {
   const [rpc, gossip, http] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`) as [string, string, string];
   const joinFlags = { first: ['--bootstrap'], again: [] };
   const node = new NodeProcess('node-1', { rpc, gossip, http }, folder, ['--database-url', 'off'], joinFlags);
   try {
     const bytes = await extendHistory(groupFolder(node.dataDir, 0), await createLedger(node), size);
+    addRunFiles(groupFolder(node.dataDir, 0), files);
     const [seconds, mebibytes]: [number[], number[]] = [[], []];
     // The first start replaces the node's short log, and is not counted.
     for (let start = 0; start <= starts; start++) {
