@@ -68,10 +68,8 @@ export function* scanBooks(tables: Tables): BooksScan {
       ofHolds.add(hold);
       const { expiresAt } = hold;
       if (expiresAt === 0 || expiresAt >= (books.firstExpiry?.expiresAt ?? Infinity)) continue;
-      const number =
-        row < holdNumbers.rows
-          ? holdNumberIn(holdNumbers.readRow(row, first), holdUppers.readRow(row, second))
-          : row + 1;
+      const uppers = row < holdUppers.rows ? holdUppers.readRow(row, second) : undefined;
+      const number = row < holdNumbers.rows ? holdNumberIn(holdNumbers.readRow(row, first), uppers) : row + 1;
       books.firstExpiry = { hold: number, expiresAt };
     }
     const sums = new Map<number, LedgerSums>();

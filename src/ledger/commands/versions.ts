@@ -74,7 +74,10 @@ export const AMOUNT_LEDGER_VERSION = 8;
 /** A part of a transaction can be divided among its payees first, and then in order among the payers of each. */
 export const PER_PAYEE_VERSION = 8;
 
-/** Refunds, captures and voids have a reserve above the limits of a partition; see group/partition-limits.ts. */
+/**
+ * Rows, holds and transactions may pass 2^32, and refunds, captures and voids have a reserve above the limits of a
+ * partition; see group/partition-limits.ts. The tables need no check, because smaller numbers are stored as before.
+ */
 export const WIDE_NUMBERS_VERSION = 9;
 /** A send of everything takes an overdraft only from a source with a bound, and a source with grants can have `keep`. */
 export const UNBORROWED_ALL_VERSION = 9;

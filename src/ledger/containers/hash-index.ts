@@ -79,13 +79,12 @@ export class HashIndex {
 
   /** Returns the first number with this hash for which `matches` is true, or 0. */
   find(hash: number, matches: (number: number) => boolean): number {
-    const slots = this.slotsOf(hash);
+    const { base, slots } = this.directory[this.entryOf(hash)] as Segment;
     const mask = (slots.length >>> 1) - 1;
     for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
-      if (slots[slot * 2 + 1] === 0) return 0;
-      if (slots[slot * 2] !== hash) continue;
-      const number = this.baseOf(hash) + ((slots[slot * 2 + 1] as number) >>> 0);
-      if (matches(number)) return number;
+      const distance = (slots[slot * 2 + 1] as number) >>> 0;
+      if (distance === 0) return 0;
+      if (slots[slot * 2] === hash && matches(base + distance)) return base + distance;
     }
   }
 

@@ -1,5 +1,5 @@
 /** An insertion moves half a block on average. */
-const BLOCK_PAIRS = 256;
+const BLOCK_PAIRS = 128;
 
 interface Block {
   /** Each key is followed by its value. */
@@ -54,8 +54,10 @@ export class SortedPairs {
 
   /** Keeps the blocks at least a quarter full on average. */
   private mergeWithNext(number: number): void {
-    const [block, next] = [this.blocks[number], this.blocks[number + 1]];
-    if (!block || !next || block.pairs + next.pairs > BLOCK_PAIRS / 2) return;
+    if (number + 1 >= this.blocks.length) return;
+    const block = this.blocks[number] as Block;
+    const next = this.blocks[number + 1] as Block;
+    if (block.pairs + next.pairs > BLOCK_PAIRS / 2) return;
     block.numbers.set(next.numbers.subarray(0, 2 * next.pairs), 2 * block.pairs);
     block.pairs += next.pairs;
     this.blocks.splice(number + 1, 1);
@@ -88,6 +90,10 @@ function positionIn(block: Block, key: number, value: number): number {
   return low;
 }
 
+/** The result is a small integer, because a difference could need memory of its own. */
 function compare({ numbers }: Block, position: number, key: number, value: number): number {
-  return (numbers[2 * position] as number) - key || (numbers[2 * position + 1] as number) - value;
+  const storedKey = numbers[2 * position] as number;
+  if (storedKey !== key) return storedKey < key ? -1 : 1;
+  const storedValue = numbers[2 * position + 1] as number;
+  return storedValue === value ? 0 : storedValue < value ? -1 : 1;
 }

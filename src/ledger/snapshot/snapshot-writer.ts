@@ -39,7 +39,7 @@ export function writeSnapshot(tables: Tables): Iterable<Buffer> {
   const texts = arena.capture();
   const holdRows = frozen.viewOf(holds.rows);
   const holdNumbers = frozen.viewOf(holds.numbers);
-  const holdUppers = tables.hasWideNumbers ? frozen.viewOf(holds.uppers) : undefined;
+  const holdUppers = tables.hasWideNumbers ? frozen.viewOf(holds.completeUppers()) : undefined;
   const spendingRows = frozen.viewOf(tables.spending.rows);
   const chainRows = frozen.viewOf(tables.chains.rows);
   const cleanup = encodeCleanup(tables);

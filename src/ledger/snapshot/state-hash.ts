@@ -69,7 +69,7 @@ export class StateHasher {
       Array.from(crossTransferFrames(tables), ([, body]) => body),
       notes.rows.rows === 0 ? [] : fixed(notes.rows),
       ...[holds.numbers, tables.spending.rows, tables.chains.rows].map(changing),
-      tables.hasWideNumbers ? changing(holds.uppers) : [],
+      tables.hasWideNumbers ? changing(holds.completeUppers()) : [],
       [encodeCleanup(tables)],
     ];
   }
@@ -201,7 +201,7 @@ export class StateSlices {
       holds.numbers,
       spending.rows,
       chains.rows,
-      ...(this.tables.hasWideNumbers ? [holds.uppers] : []),
+      ...(this.tables.hasWideNumbers ? [holds.completeUppers()] : []),
     ];
   }
 }

@@ -131,7 +131,7 @@ export class ExtrasTable {
       this.pages.shift();
       this.droppedPages += 1;
     }
-    const droppedBlocks = Math.max(0, this.blockOf(row));
+    const droppedBlocks = Math.max(0, Math.floor((row - this.firstRow) / BLOCK_ROWS));
     this.addresses.splice(0, droppedBlocks);
     this.firstRow += droppedBlocks * BLOCK_ROWS;
   }
@@ -167,9 +167,9 @@ export class ExtrasTable {
     return -1;
   }
 
-  /** The position in `addresses`. It is negative for a dropped block. */
+  /** The position in `addresses`. The row must be less than 2^31 away from those in memory. */
   private blockOf(row: number): number {
-    return Math.floor((row - this.firstRow) / BLOCK_ROWS);
+    return (row - this.firstRow) >> BLOCK_SHIFT;
   }
 
   private pageContaining(address: number): Page {

@@ -5,7 +5,7 @@ import { type Journal } from '../containers/journal';
 import { NoteOwner, type NoteRows, noteKey } from './note-rows';
 import { PagedRows } from '../containers/paged-rows';
 import { SortedPairs } from '../containers/sorted-pairs';
-import { copy128, highWord, joinWords, lowWord, readWord, toBigInt128, word } from '../codecs/words';
+import { copy128, highWord, joinWords, lowWord, readWord, toBigInt128, word, WORD_RANGE } from '../codecs/words';
 
 export const HOLD_WORDS = 14;
 const HOLD_PAGE_SHIFT = 14;
@@ -67,7 +67,7 @@ export class HoldTable {
 
   /** From rules version 5 on: the number of the hold in each row. */
   readonly numbers = new PagedRows(1, HOLD_PAGE_SHIFT);
-  /** The upper bits for each of `rows`; see `Tables.hasWideNumbers`. */
+  /** The upper bits for the first of `rows`. Those of all further rows are zero, so this stays empty in most ledgers. */
   readonly uppers = new PagedRows(UPPER_WORDS, HOLD_PAGE_SHIFT);
   /** The number of holds that have moved to NoteRows. */
   storedCount = 0;
@@ -78,6 +78,7 @@ export class HoldTable {
   /** The pending holds up to `listedCount`, by account. These change only after a batch, so they need no rollback. */
   private readonly pending = { debit: new SortedPairs(), credit: new SortedPairs() };
   private listedCount = 0;
+  private lastFound = 0;
   private readonly storedRow = new Uint32Array(HOLD_WORDS);
   private readonly storedUppers = new Uint32Array(UPPER_WORDS);
   /** The row that `pageOf` or `writablePageOf` returned last, or -1 for a stored one, and where it begins in its page. */
@@ -103,7 +104,7 @@ export class HoldTable {
     const page = this.rows.writablePageOf(row);
     const at = this.rows.startOf(row);
     page[at + Word.TRANSFER] = transfer;
-    this.setUpper(this.uppers.append(), Upper.TRANSFER, transfer);
+    this.setUpper(row, Upper.TRANSFER, transfer);
     page[at + Word.EXPIRES_AT] = lowWord(expiresAt);
     page[at + Word.EXPIRES_AT + 1] = highWord(expiresAt);
     copy128(page, at + Word.AMOUNT, amount, 0);
@@ -235,7 +236,8 @@ export class HoldTable {
   numberAt(row: number): number {
     const { numbers } = this;
     if (row >= numbers.rows) return row + 1;
-    return joinWords(word(numbers.pageOf(row), numbers.startOf(row)), this.upperAt(row, Upper.NUMBER));
+    const low = word(numbers.pageOf(row), numbers.startOf(row));
+    return row < this.uppers.rows ? joinWords(low, this.upperAt(row, Upper.NUMBER)) : low;
   }
 
   /** See NoteRows.touch. */
@@ -269,24 +271,19 @@ export class HoldTable {
   storeIfEnded(block: number): void {
     const first = block * BLOCK_HOLDS + 1;
     for (let hold = first; hold < first + BLOCK_HOLDS; hold++) if (this.rowOf(hold) < 0 || this.isPending(hold)) return;
-    const bytes = Buffer.allocUnsafe(BLOCK_HOLDS * (HOLD_BYTES + UPPER_BYTES));
-    let upperBits = 0;
+    const bytes = Buffer.allocUnsafe(BLOCK_HOLDS * HOLD_BYTES);
+    let uppers: Uint32Array | undefined;
     for (let i = BLOCK_HOLDS - 1; i >= 0; i--) {
       const row = this.rowOf(first + i);
       bytes.set(bufferOf(this.wordsAt(row)), i * HOLD_BYTES);
       for (let j = 0; j < UPPER_WORDS; j++) {
-        const upper = word(this.uppers.pageOf(row), this.uppers.startOf(row) + j);
-        bytes.writeUInt32LE(upper, BLOCK_HOLDS * HOLD_BYTES + i * UPPER_BYTES + 4 * j);
-        upperBits |= upper;
+        const upper = this.upperWord(row, j);
+        if (upper !== 0) (uppers ??= new Uint32Array(BLOCK_HOLDS * UPPER_WORDS))[i * UPPER_WORDS + j] = upper;
       }
       this.remove(row);
     }
     this.storedCount += BLOCK_HOLDS;
-    this.stored.addBlock(
-      NoteOwner.HOLD_BLOCK,
-      block,
-      upperBits === 0 ? bytes.subarray(0, BLOCK_HOLDS * HOLD_BYTES) : bytes,
-    );
+    this.stored.addBlock(NoteOwner.HOLD_BLOCK, block, uppers ? Buffer.concat([bytes, bufferOf(uppers)]) : bytes);
   }
 
   /** Removes the holds that were added since there were `count`. */
@@ -294,9 +291,14 @@ export class HoldTable {
     this.truncateRows(count - this.storedCount);
   }
 
+  /** Returns `uppers` with a row for every hold, because its length otherwise differs between nodes. */
+  completeUppers(): PagedRows {
+    while (this.uppers.rows < this.rows.rows) this.uppers.append();
+    return this.uppers;
+  }
+
   /** Builds the indexes after the rows were restored. */
   indexAll(): void {
-    while (this.uppers.rows < this.rows.rows) this.uppers.append();
     for (let row = 0; row < this.numbers.rows; row++) {
       this.assign(row, this.numberAt(row));
       this.listIfPending(this.numberAt(row));
@@ -319,9 +321,8 @@ export class HoldTable {
     if (row !== last) {
       this.unindex(row);
       this.rows.writablePageOf(row).set(this.wordsAt(last), this.rows.startOf(row));
-      const [from, to] = [this.uppers.pageOf(last), this.uppers.writablePageOf(row)];
-      for (let i = 0; i < UPPER_WORDS; i++)
-        to[this.uppers.startOf(row) + i] = word(from, this.uppers.startOf(last) + i);
+      for (let i = 0; row < this.uppers.rows && i < UPPER_WORDS; i++)
+        this.uppers.writablePageOf(row)[this.uppers.startOf(row) + i] = this.upperWord(last, i);
       this.assign(row, this.numberAt(last));
     }
     this.truncateRows(last);
@@ -331,7 +332,7 @@ export class HoldTable {
     this.rows.truncate(rows);
     for (let row = rows; row < this.numbers.rows; row++) this.unindex(row);
     if (this.numbers.rows > rows) this.numbers.truncate(rows);
-    this.uppers.truncate(rows);
+    if (this.uppers.rows > rows) this.uppers.truncate(rows);
   }
 
   private assign(row: number, hold: number): void {
@@ -348,7 +349,16 @@ export class HoldTable {
   /** Returns -1 if the hold is not in `rows`. */
   private rowOf(hold: number): number {
     if (hold >= 1 && hold <= this.rows.rows && this.numberAt(hold - 1) === hold) return hold - 1;
-    return this.index.find(hashOf(hold), (number) => this.numberAt(number - 1) === hold) - 1;
+    return this.search(hold);
+  }
+
+  /** A request reads many fields of one hold, so the last result is tried first. */
+  private search(hold: number): number {
+    const { lastFound } = this;
+    if (lastFound < this.numbers.rows && this.numberAt(lastFound) === hold) return lastFound;
+    const row = this.index.find(hashOf(hold), (number) => this.numberAt(number - 1) === hold) - 1;
+    if (row >= 0) this.lastFound = row;
+    return row;
   }
 
   private wordsAt(row: number): Uint32Array {
@@ -382,25 +392,35 @@ export class HoldTable {
   /** Reads a field that refers to a row of the transfer table. */
   private rowIn(hold: number, at: number, field: Upper): number {
     const low = this.wordOf(hold, at);
-    return joinWords(low, this.row < 0 ? upperIn(this.storedUppers, 0, field) : this.upperAt(this.row, field));
+    const high = this.row < 0 ? upperIn(this.storedUppers, 0, field) : this.upperAt(this.row, field);
+    return high === 0 ? low : joinWords(low, high);
   }
 
   /** @param page the last result of `writablePageOf` */
   private setRow(page: Uint32Array, at: number, field: Upper, value: number): void {
     page[this.start + at] = value;
-    if (highWord(value) === this.upperAt(this.row, field)) return;
-    this.journal.saveRow(this.uppers, this.row);
+    if (this.isNarrow(this.row, value)) return;
+    this.journal.saveRow(this.completeUppers(), this.row);
     this.setUpper(this.row, field, value);
   }
 
+  /** Whether neither the row nor the value has upper bits. */
+  private isNarrow(row: number, value: number): boolean {
+    return row >= this.uppers.rows && value < WORD_RANGE;
+  }
+
   private upperAt(row: number, field: Upper): number {
-    return upperIn(this.uppers.pageOf(row), this.uppers.startOf(row), field);
+    return row < this.uppers.rows ? upperIn(this.uppers.pageOf(row), this.uppers.startOf(row), field) : 0;
+  }
+
+  private upperWord(row: number, at: number): number {
+    return row < this.uppers.rows ? word(this.uppers.pageOf(row), this.uppers.startOf(row) + at) : 0;
   }
 
   private setUpper(row: number, field: Upper, value: number): void {
+    if (this.isNarrow(row, value)) return;
     const change = highWord(value) ^ this.upperAt(row, field);
-    if (change === 0) return;
-    const [page, at] = [this.uppers.writablePageOf(row), this.uppers.startOf(row) + (field >> 1)];
+    const [page, at] = [this.completeUppers().writablePageOf(row), this.uppers.startOf(row) + (field >> 1)];
     page[at] = word(page, at) ^ (change << (16 * (field & 1)));
   }
 }
@@ -409,9 +429,9 @@ function upperIn(words: Uint32Array, start: number, field: Upper): number {
   return (word(words, start + (field >> 1)) >>> (16 * (field & 1))) & 0xffff;
 }
 
-/** Decodes the number of a hold from copies of its rows in `numbers` and `uppers`. */
-export function holdNumberIn(number: Uint32Array, uppers: Uint32Array): number {
-  return joinWords(word(number, 0), upperIn(uppers, 0, Upper.NUMBER));
+/** Decodes the number of a hold from copies of its rows in `numbers` and, if it has one, `uppers`. */
+export function holdNumberIn(number: Uint32Array, uppers: Uint32Array | undefined): number {
+  return joinWords(word(number, 0), uppers ? upperIn(uppers, 0, Upper.NUMBER) : 0);
 }
 
 /** Decodes a copy of a row. Returns undefined if the hold has ended. */
@@ -431,6 +451,7 @@ function blockOf(hold: number): number {
   return Math.floor((hold - 1) / BLOCK_HOLDS);
 }
 
+/** Only holds that are a multiple of 2^32 apart share a hash. */
 function hashOf(hold: number): number {
-  return hashWords(hold, highWord(hold), 0, 0, 0);
+  return hashWords(hold, 0, 0, 0, 0);
 }

@@ -1,4 +1,4 @@
-import { copy128, highWord, joinWords, word } from '../codecs/words';
+import { copy128, highWord, joinWords, word, WORD_RANGE } from '../codecs/words';
 import { invariant } from '../invariant';
 import { EXTRAS_LENGTH_MASK, NOTE_RESULT, Row, RowFlag, isNoteRow } from './transfer-row';
 import type { TransferTable } from './transfer-table';
@@ -58,7 +58,7 @@ export function noteKey(number: number): Uint32Array {
   // This is several times faster than `Uint32Array.of`.
   const key = new Uint32Array(4);
   key[0] = number;
-  key[1] = highWord(number);
+  if (number >= WORD_RANGE) key[1] = highWord(number);
   return key;
 }
 
