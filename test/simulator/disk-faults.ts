@@ -14,7 +14,7 @@ import { MILLISECOND } from './virtual-time';
 
 const SEGMENT = /\.log$/;
 /** The files that are written once. Outcomes are left out, because those of retries cannot prove where they belong. */
-const WRITTEN_ONCE = /\.(rows|index|crc|snap|summary|tree|trees|runs)$/;
+const WRITTEN_ONCE = /\.(rows|index|pages|crc|snap|summary|tree|trees|runs)$/;
 const MAX_MISPLACED_SECTORS = 40;
 /** Roughly the size of one flush. */
 const END_BYTES = 400;
@@ -29,6 +29,7 @@ export class DiskFaults extends FaultInjector {
     const path = node && this.any(node.disk.paths());
     const inode = node && path !== undefined ? node.disk.find(path) : undefined;
     if (!node || path === undefined || !inode || inode.size === 0) return;
+    if (path.includes('/ids.levels/')) this.targets.counts.add('level of ids damaged');
     const places = Array.from({ length: 1 + this.random.below(3) }, () => this.random.below(inode.size));
     for (const position of new Set(places)) {
       const mask = 1 << this.random.below(8);

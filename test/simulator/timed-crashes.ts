@@ -10,6 +10,7 @@ const SEGMENT = /\.log$/;
 const COMPRESSED_COPY = /\.compressed\.tmp$/;
 /** The temporary file of a page, or its folder. */
 const PAGE_WRITE = /\/pages(\/.*\.new)?$/;
+const LEVELS = '/ids.levels/';
 const MAX_WAIT_MS = 3_000;
 
 /**
@@ -60,6 +61,7 @@ export class TimedCrashes extends FaultInjector {
       if (!moment(operation, path, node)) return false;
       this.report(node.name, 'crash before a file operation');
       if (COMPRESSED_COPY.test(path)) this.targets.counts.add('crash during a compression');
+      if (path.includes(LEVELS)) this.targets.counts.add('crash while a level of ids is written');
       if (PAGE_WRITE.test(path)) this.targets.counts.add('crash while a page is written');
       this.targets.trace.add(node.name, `crashes before the ${operation} of ${path}`);
       strike();
@@ -99,6 +101,7 @@ export class TimedCrashes extends FaultInjector {
       (operation, path) =>
         (COMPRESSED_COPY.test(path) || (operation === 'sync folder' && path.endsWith('/ids'))) &&
         this.random.chance(0.1),
+      (operation, path) => operation !== 'read' && path.includes(LEVELS) && this.random.chance(0.05),
       () => (countdown -= 1) <= 0,
     ];
     return this.any(moments)!;
