@@ -15,6 +15,11 @@ func (c *Client) Totals(ctx context.Context, request *ledgerv1.GetTotalsRequest)
 	return call[ledgerv1.GetTotalsResponse](ctx, c, plan{method: ledgerv1.Accounting_GetTotals_FullMethodName}, request)
 }
 
+// Sums adds up the transfers of the accounts that match a pattern, by label, day and month. It needs a projection.
+func (c *Client) Sums(ctx context.Context, request *ledgerv1.GetSumsRequest) (*ledgerv1.GetSumsResponse, error) {
+	return call[ledgerv1.GetSumsResponse](ctx, c, plan{method: ledgerv1.Accounting_GetSums_FullMethodName}, request)
+}
+
 // StatementPage returns one page of an account's statement, with its opening and closing balances. It needs a projection.
 func (c *Client) StatementPage(ctx context.Context, request *ledgerv1.GetStatementRequest) (*ledgerv1.GetStatementResponse, error) {
 	return call[ledgerv1.GetStatementResponse](ctx, c, plan{method: ledgerv1.Accounting_GetStatement_FullMethodName}, request)

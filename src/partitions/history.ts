@@ -235,6 +235,35 @@ export interface SumsResult {
   readonly sums: readonly SumRow[];
 }
 
+export type SumKey = { readonly label: string } | { readonly period: 'day' | 'month' };
+
+/** Sums the transfers of the selected accounts, grouped by the values of labels and by day or month. */
+export interface LabelSumsQuery extends Pick<
+  SumsQuery,
+  'caller' | 'ledger' | 'pattern' | 'parent' | 'inTransitPrefix' | 'by' | 'from' | 'to' | 'visibleOffset' | 'limit'
+> {
+  readonly kind: 'labelSums';
+  readonly keys: readonly SumKey[];
+  /** Only transfers that have all these labels count. */
+  readonly labels?: Labels;
+  /** The times at which the zone's offset changes, and the offsets before, between and after them, in microseconds. */
+  readonly zone: { readonly changes: readonly number[]; readonly offsets: readonly number[] };
+  /** This partition's closes, oldest first. A transfer counts with the labels that it had at the close of its period. */
+  readonly closes: readonly { readonly before: number; readonly offset: number }[];
+}
+
+export interface LabelSumsResult {
+  readonly asOf: AsOf;
+  readonly sums: readonly {
+    /** One for each key. It is null for the transfers without that label. */
+    readonly values: readonly (string | null)[];
+    /** A transfer between two selected accounts is counted once, in its payer's partition. */
+    readonly count: number;
+    readonly debits: string;
+    readonly credits: string;
+  }[];
+}
+
 export interface ActivityQuery extends CallerQuery {
   readonly kind: 'activity';
   readonly ledger: string;
@@ -298,7 +327,7 @@ export interface SearchResult {
 
 export type AccountHistoryQuery = PastBalanceQuery | BalancesQuery | PastTransfersQuery;
 export type HistoryQuery =
-  AccountHistoryQuery | SumsQuery | ActivityQuery | SearchQuery | EventRecordsQuery | TreeQuery;
+  AccountHistoryQuery | SumsQuery | LabelSumsQuery | ActivityQuery | SearchQuery | EventRecordsQuery | TreeQuery;
 
 export interface PastBalance {
   readonly debitsPosted: string;
@@ -406,6 +435,7 @@ export interface HistoryResults {
   readonly balances: BalancesResult;
   readonly transfers: PastTransfersResult;
   readonly sums: SumsResult;
+  readonly labelSums: LabelSumsResult;
   readonly tree: TreeResult;
 }
 

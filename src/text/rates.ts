@@ -21,7 +21,7 @@ export function formatRates(rates: readonly RateText[]): string {
   return rates.map(({ ledger, rate }) => `${ledger}:${rate}`).join(',');
 }
 
-/** Splits a list of ledger codes such as `EUR,JPY` without validating them. */
-export function splitLedgerCodes(text: string): string[] {
+/** Splits a list such as `EUR,JPY` without validating its elements. */
+export function splitList(text: string): string[] {
   return text.split(',').map((code) => code.trim());
 }

@@ -731,6 +731,348 @@ func (x *GetTotalsResponse) GetAvailable() string {
 	return ""
 }
 
+type GetSumsRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// These select the accounts, as in GetTotalsRequest.
+	Ledger        string `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`                                    // rules: any
+	Pattern       string `protobuf:"bytes,2,opt,name=pattern,proto3" json:"pattern,omitempty"`                                  // rules: any
+	ParentAccount string `protobuf:"bytes,3,opt,name=parent_account,json=parentAccount,proto3" json:"parent_account,omitempty"` // rules: any
+	// Up to three keys of labels, and "day" or "month". Write "label.day" for a label that has the key "day".
+	SumBy []string `protobuf:"bytes,4,rep,name=sum_by,json=sumBy,proto3" json:"sum_by,omitempty"` // rules: any
+	// Only transfers that have all these labels count.
+	Labels []*Label `protobuf:"bytes,5,rep,name=labels,proto3" json:"labels,omitempty"` // rules: any
+	// The start is inclusive and the end exclusive. Each may be absent.
+	From *int64 `protobuf:"varint,6,opt,name=from,proto3,oneof" json:"from,omitempty"` // rules: any
+	To   *int64 `protobuf:"varint,7,opt,name=to,proto3,oneof" json:"to,omitempty"`     // rules: any
+	// Default: BY_EFFECT.
+	By *TimeBasis `protobuf:"varint,8,opt,name=by,proto3,enum=ledger.v1.TimeBasis,oneof" json:"by,omitempty"` // rules: any
+	// The zone of days and months, such as "Europe/Paris" or "+02:00". Default: UTC.
+	TimeZone string `protobuf:"bytes,9,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"` // rules: any
+	// Set this instead of `ledger` to add up several ledgers in one currency.
+	Conversion    *Conversion  `protobuf:"bytes,10,opt,name=conversion,proto3,oneof" json:"conversion,omitempty"` // rules: any
+	Consistency   *Consistency `protobuf:"bytes,11,opt,name=consistency,proto3" json:"consistency,omitempty"`     // rules: any
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetSumsRequest) Reset() {
+	*x = GetSumsRequest{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetSumsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetSumsRequest) ProtoMessage() {}
+
+func (x *GetSumsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetSumsRequest.ProtoReflect.Descriptor instead.
+func (*GetSumsRequest) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *GetSumsRequest) GetLedger() string {
+	if x != nil {
+		return x.Ledger
+	}
+	return ""
+}
+
+func (x *GetSumsRequest) GetPattern() string {
+	if x != nil {
+		return x.Pattern
+	}
+	return ""
+}
+
+func (x *GetSumsRequest) GetParentAccount() string {
+	if x != nil {
+		return x.ParentAccount
+	}
+	return ""
+}
+
+func (x *GetSumsRequest) GetSumBy() []string {
+	if x != nil {
+		return x.SumBy
+	}
+	return nil
+}
+
+func (x *GetSumsRequest) GetLabels() []*Label {
+	if x != nil {
+		return x.Labels
+	}
+	return nil
+}
+
+func (x *GetSumsRequest) GetFrom() int64 {
+	if x != nil && x.From != nil {
+		return *x.From
+	}
+	return 0
+}
+
+func (x *GetSumsRequest) GetTo() int64 {
+	if x != nil && x.To != nil {
+		return *x.To
+	}
+	return 0
+}
+
+func (x *GetSumsRequest) GetBy() TimeBasis {
+	if x != nil && x.By != nil {
+		return *x.By
+	}
+	return TimeBasis_BY_POSTING
+}
+
+func (x *GetSumsRequest) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+func (x *GetSumsRequest) GetConversion() *Conversion {
+	if x != nil {
+		return x.Conversion
+	}
+	return nil
+}
+
+func (x *GetSumsRequest) GetConsistency() *Consistency {
+	if x != nil {
+		return x.Consistency
+	}
+	return nil
+}
+
+type SumValue struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A label's value, a day such as "2026-05-31" or a month such as "2026-05". Absent for transfers without the label.
+	Text          *string `protobuf:"bytes,1,opt,name=text,proto3,oneof" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SumValue) Reset() {
+	*x = SumValue{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SumValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SumValue) ProtoMessage() {}
+
+func (x *SumValue) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SumValue.ProtoReflect.Descriptor instead.
+func (*SumValue) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *SumValue) GetText() string {
+	if x != nil && x.Text != nil {
+		return *x.Text
+	}
+	return ""
+}
+
+type Sum struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One for each element of `sum_by`. Empty in the total and the rounding.
+	Values []*SumValue `protobuf:"bytes,1,rep,name=values,proto3" json:"values,omitempty"`
+	// The number of transfers.
+	Count   uint64 `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	Debits  string `protobuf:"bytes,3,opt,name=debits,proto3" json:"debits,omitempty"`
+	Credits string `protobuf:"bytes,4,opt,name=credits,proto3" json:"credits,omitempty"`
+	// Credits minus debits.
+	Change        string `protobuf:"bytes,5,opt,name=change,proto3" json:"change,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Sum) Reset() {
+	*x = Sum{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Sum) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Sum) ProtoMessage() {}
+
+func (x *Sum) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Sum.ProtoReflect.Descriptor instead.
+func (*Sum) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Sum) GetValues() []*SumValue {
+	if x != nil {
+		return x.Values
+	}
+	return nil
+}
+
+func (x *Sum) GetCount() uint64 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *Sum) GetDebits() string {
+	if x != nil {
+		return x.Debits
+	}
+	return ""
+}
+
+func (x *Sum) GetCredits() string {
+	if x != nil {
+		return x.Credits
+	}
+	return ""
+}
+
+func (x *Sum) GetChange() string {
+	if x != nil {
+		return x.Change
+	}
+	return ""
+}
+
+type GetSumsResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The ledger, or the base currency.
+	Ledger string `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	// All groups, ordered by their values. More than 10,000 are refused with REPORT_TOO_LARGE.
+	Rows []*Sum `protobuf:"bytes,2,rep,name=rows,proto3" json:"rows,omitempty"`
+	// In a base currency: what the rounded rows lack of the total.
+	Rounding      *Sum          `protobuf:"bytes,3,opt,name=rounding,proto3" json:"rounding,omitempty"`
+	Total         *Sum          `protobuf:"bytes,4,opt,name=total,proto3" json:"total,omitempty"`
+	Conversion    *Conversion   `protobuf:"bytes,5,opt,name=conversion,proto3,oneof" json:"conversion,omitempty"`
+	Position      *ReadPosition `protobuf:"bytes,6,opt,name=position,proto3" json:"position,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetSumsResponse) Reset() {
+	*x = GetSumsResponse{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetSumsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetSumsResponse) ProtoMessage() {}
+
+func (x *GetSumsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetSumsResponse.ProtoReflect.Descriptor instead.
+func (*GetSumsResponse) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *GetSumsResponse) GetLedger() string {
+	if x != nil {
+		return x.Ledger
+	}
+	return ""
+}
+
+func (x *GetSumsResponse) GetRows() []*Sum {
+	if x != nil {
+		return x.Rows
+	}
+	return nil
+}
+
+func (x *GetSumsResponse) GetRounding() *Sum {
+	if x != nil {
+		return x.Rounding
+	}
+	return nil
+}
+
+func (x *GetSumsResponse) GetTotal() *Sum {
+	if x != nil {
+		return x.Total
+	}
+	return nil
+}
+
+func (x *GetSumsResponse) GetConversion() *Conversion {
+	if x != nil {
+		return x.Conversion
+	}
+	return nil
+}
+
+func (x *GetSumsResponse) GetPosition() *ReadPosition {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
 type GetStatementRequest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
@@ -758,7 +1100,7 @@ type GetStatementRequest struct {
 
 func (x *GetStatementRequest) Reset() {
 	*x = GetStatementRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[9]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -770,7 +1112,7 @@ func (x *GetStatementRequest) String() string {
 func (*GetStatementRequest) ProtoMessage() {}
 
 func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[9]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -783,7 +1125,7 @@ func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementRequest.ProtoReflect.Descriptor instead.
 func (*GetStatementRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{9}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetStatementRequest) GetAccount() string {
@@ -912,7 +1254,7 @@ type StatementRow struct {
 
 func (x *StatementRow) Reset() {
 	*x = StatementRow{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[10]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -924,7 +1266,7 @@ func (x *StatementRow) String() string {
 func (*StatementRow) ProtoMessage() {}
 
 func (x *StatementRow) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[10]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -937,7 +1279,7 @@ func (x *StatementRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRow.ProtoReflect.Descriptor instead.
 func (*StatementRow) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{10}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *StatementRow) GetId() string {
@@ -1048,7 +1390,7 @@ type GetStatementResponse struct {
 
 func (x *GetStatementResponse) Reset() {
 	*x = GetStatementResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[11]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1060,7 +1402,7 @@ func (x *GetStatementResponse) String() string {
 func (*GetStatementResponse) ProtoMessage() {}
 
 func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[11]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1073,7 +1415,7 @@ func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementResponse.ProtoReflect.Descriptor instead.
 func (*GetStatementResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{11}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetStatementResponse) GetRows() []*StatementRow {
@@ -1141,7 +1483,7 @@ type GetDailyBalancesRequest struct {
 
 func (x *GetDailyBalancesRequest) Reset() {
 	*x = GetDailyBalancesRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[12]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1153,7 +1495,7 @@ func (x *GetDailyBalancesRequest) String() string {
 func (*GetDailyBalancesRequest) ProtoMessage() {}
 
 func (x *GetDailyBalancesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[12]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1166,7 +1508,7 @@ func (x *GetDailyBalancesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDailyBalancesRequest.ProtoReflect.Descriptor instead.
 func (*GetDailyBalancesRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{12}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetDailyBalancesRequest) GetAccount() string {
@@ -1252,7 +1594,7 @@ type DailyBalance struct {
 
 func (x *DailyBalance) Reset() {
 	*x = DailyBalance{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[13]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1264,7 +1606,7 @@ func (x *DailyBalance) String() string {
 func (*DailyBalance) ProtoMessage() {}
 
 func (x *DailyBalance) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[13]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1277,7 +1619,7 @@ func (x *DailyBalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DailyBalance.ProtoReflect.Descriptor instead.
 func (*DailyBalance) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{13}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *DailyBalance) GetDay() string {
@@ -1322,7 +1664,7 @@ type GetDailyBalancesResponse struct {
 
 func (x *GetDailyBalancesResponse) Reset() {
 	*x = GetDailyBalancesResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[14]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1334,7 +1676,7 @@ func (x *GetDailyBalancesResponse) String() string {
 func (*GetDailyBalancesResponse) ProtoMessage() {}
 
 func (x *GetDailyBalancesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[14]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1347,7 +1689,7 @@ func (x *GetDailyBalancesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDailyBalancesResponse.ProtoReflect.Descriptor instead.
 func (*GetDailyBalancesResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{14}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GetDailyBalancesResponse) GetLedger() string {
@@ -1406,7 +1748,7 @@ type GetReportRequest struct {
 
 func (x *GetReportRequest) Reset() {
 	*x = GetReportRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[15]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1418,7 +1760,7 @@ func (x *GetReportRequest) String() string {
 func (*GetReportRequest) ProtoMessage() {}
 
 func (x *GetReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[15]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1431,7 +1773,7 @@ func (x *GetReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReportRequest.ProtoReflect.Descriptor instead.
 func (*GetReportRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{15}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetReportRequest) GetLedger() string {
@@ -1526,7 +1868,7 @@ type Conversion struct {
 
 func (x *Conversion) Reset() {
 	*x = Conversion{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1538,7 +1880,7 @@ func (x *Conversion) String() string {
 func (*Conversion) ProtoMessage() {}
 
 func (x *Conversion) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1551,7 +1893,7 @@ func (x *Conversion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conversion.ProtoReflect.Descriptor instead.
 func (*Conversion) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{16}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Conversion) GetBase() string {
@@ -1586,7 +1928,7 @@ type ExchangeRate struct {
 
 func (x *ExchangeRate) Reset() {
 	*x = ExchangeRate{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1598,7 +1940,7 @@ func (x *ExchangeRate) String() string {
 func (*ExchangeRate) ProtoMessage() {}
 
 func (x *ExchangeRate) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1611,7 +1953,7 @@ func (x *ExchangeRate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeRate.ProtoReflect.Descriptor instead.
 func (*ExchangeRate) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{17}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ExchangeRate) GetLedger() string {
@@ -1647,7 +1989,7 @@ type ReportRow struct {
 
 func (x *ReportRow) Reset() {
 	*x = ReportRow{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1659,7 +2001,7 @@ func (x *ReportRow) String() string {
 func (*ReportRow) ProtoMessage() {}
 
 func (x *ReportRow) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1672,7 +2014,7 @@ func (x *ReportRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRow.ProtoReflect.Descriptor instead.
 func (*ReportRow) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{18}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ReportRow) GetName() string {
@@ -1756,7 +2098,7 @@ type GetReportResponse struct {
 
 func (x *GetReportResponse) Reset() {
 	*x = GetReportResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1768,7 +2110,7 @@ func (x *GetReportResponse) String() string {
 func (*GetReportResponse) ProtoMessage() {}
 
 func (x *GetReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1781,7 +2123,7 @@ func (x *GetReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReportResponse.ProtoReflect.Descriptor instead.
 func (*GetReportResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{19}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetReportResponse) GetRows() []*ReportRow {
@@ -1859,7 +2201,7 @@ type UncoveredAccounts struct {
 
 func (x *UncoveredAccounts) Reset() {
 	*x = UncoveredAccounts{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1871,7 +2213,7 @@ func (x *UncoveredAccounts) String() string {
 func (*UncoveredAccounts) ProtoMessage() {}
 
 func (x *UncoveredAccounts) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1884,7 +2226,7 @@ func (x *UncoveredAccounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncoveredAccounts.ProtoReflect.Descriptor instead.
 func (*UncoveredAccounts) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{20}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *UncoveredAccounts) GetAccounts() uint64 {
@@ -1913,7 +2255,7 @@ type Earnings struct {
 
 func (x *Earnings) Reset() {
 	*x = Earnings{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1925,7 +2267,7 @@ func (x *Earnings) String() string {
 func (*Earnings) ProtoMessage() {}
 
 func (x *Earnings) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1938,7 +2280,7 @@ func (x *Earnings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Earnings.ProtoReflect.Descriptor instead.
 func (*Earnings) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{21}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Earnings) GetYearStart() int64 {
@@ -1978,7 +2320,7 @@ type ClosePeriodRequest struct {
 
 func (x *ClosePeriodRequest) Reset() {
 	*x = ClosePeriodRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1990,7 +2332,7 @@ func (x *ClosePeriodRequest) String() string {
 func (*ClosePeriodRequest) ProtoMessage() {}
 
 func (x *ClosePeriodRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2003,7 +2345,7 @@ func (x *ClosePeriodRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePeriodRequest.ProtoReflect.Descriptor instead.
 func (*ClosePeriodRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{22}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ClosePeriodRequest) GetLedger() string {
@@ -2051,7 +2393,7 @@ type ClosePreview struct {
 
 func (x *ClosePreview) Reset() {
 	*x = ClosePreview{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2063,7 +2405,7 @@ func (x *ClosePreview) String() string {
 func (*ClosePreview) ProtoMessage() {}
 
 func (x *ClosePreview) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2076,7 +2418,7 @@ func (x *ClosePreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePreview.ProtoReflect.Descriptor instead.
 func (*ClosePreview) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{23}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ClosePreview) GetAlreadyClosed() bool {
@@ -2132,7 +2474,7 @@ type SignedSeal struct {
 
 func (x *SignedSeal) Reset() {
 	*x = SignedSeal{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2144,7 +2486,7 @@ func (x *SignedSeal) String() string {
 func (*SignedSeal) ProtoMessage() {}
 
 func (x *SignedSeal) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2157,7 +2499,7 @@ func (x *SignedSeal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedSeal.ProtoReflect.Descriptor instead.
 func (*SignedSeal) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{24}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SignedSeal) GetClusterId() string {
@@ -2234,7 +2576,7 @@ type TypeTotal struct {
 
 func (x *TypeTotal) Reset() {
 	*x = TypeTotal{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2246,7 +2588,7 @@ func (x *TypeTotal) String() string {
 func (*TypeTotal) ProtoMessage() {}
 
 func (x *TypeTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2259,7 +2601,7 @@ func (x *TypeTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TypeTotal.ProtoReflect.Descriptor instead.
 func (*TypeTotal) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{25}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *TypeTotal) GetType() AccountType {
@@ -2291,7 +2633,7 @@ type ClosedPeriodInfo struct {
 
 func (x *ClosedPeriodInfo) Reset() {
 	*x = ClosedPeriodInfo{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2303,7 +2645,7 @@ func (x *ClosedPeriodInfo) String() string {
 func (*ClosedPeriodInfo) ProtoMessage() {}
 
 func (x *ClosedPeriodInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2316,7 +2658,7 @@ func (x *ClosedPeriodInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosedPeriodInfo.ProtoReflect.Descriptor instead.
 func (*ClosedPeriodInfo) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{26}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ClosedPeriodInfo) GetBefore() int64 {
@@ -2368,7 +2710,7 @@ type ClosePeriodResponse struct {
 
 func (x *ClosePeriodResponse) Reset() {
 	*x = ClosePeriodResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2380,7 +2722,7 @@ func (x *ClosePeriodResponse) String() string {
 func (*ClosePeriodResponse) ProtoMessage() {}
 
 func (x *ClosePeriodResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2393,7 +2735,7 @@ func (x *ClosePeriodResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePeriodResponse.ProtoReflect.Descriptor instead.
 func (*ClosePeriodResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{27}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ClosePeriodResponse) GetPeriod() *ClosedPeriodInfo {
@@ -2434,7 +2776,7 @@ type ListClosedPeriodsRequest struct {
 
 func (x *ListClosedPeriodsRequest) Reset() {
 	*x = ListClosedPeriodsRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2446,7 +2788,7 @@ func (x *ListClosedPeriodsRequest) String() string {
 func (*ListClosedPeriodsRequest) ProtoMessage() {}
 
 func (x *ListClosedPeriodsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2459,7 +2801,7 @@ func (x *ListClosedPeriodsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClosedPeriodsRequest.ProtoReflect.Descriptor instead.
 func (*ListClosedPeriodsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{28}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ListClosedPeriodsRequest) GetLedger() string {
@@ -2487,7 +2829,7 @@ type ListClosedPeriodsResponse struct {
 
 func (x *ListClosedPeriodsResponse) Reset() {
 	*x = ListClosedPeriodsResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2499,7 +2841,7 @@ func (x *ListClosedPeriodsResponse) String() string {
 func (*ListClosedPeriodsResponse) ProtoMessage() {}
 
 func (x *ListClosedPeriodsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2512,7 +2854,7 @@ func (x *ListClosedPeriodsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClosedPeriodsResponse.ProtoReflect.Descriptor instead.
 func (*ListClosedPeriodsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{29}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ListClosedPeriodsResponse) GetPeriods() []*ClosedPeriodInfo {
@@ -2540,7 +2882,7 @@ type GetBalanceProofRequest struct {
 
 func (x *GetBalanceProofRequest) Reset() {
 	*x = GetBalanceProofRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2552,7 +2894,7 @@ func (x *GetBalanceProofRequest) String() string {
 func (*GetBalanceProofRequest) ProtoMessage() {}
 
 func (x *GetBalanceProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2565,7 +2907,7 @@ func (x *GetBalanceProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalanceProofRequest.ProtoReflect.Descriptor instead.
 func (*GetBalanceProofRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{30}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetBalanceProofRequest) GetAccount() string {
@@ -2597,7 +2939,7 @@ type GetBalanceProofResponse struct {
 
 func (x *GetBalanceProofResponse) Reset() {
 	*x = GetBalanceProofResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2609,7 +2951,7 @@ func (x *GetBalanceProofResponse) String() string {
 func (*GetBalanceProofResponse) ProtoMessage() {}
 
 func (x *GetBalanceProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2622,7 +2964,7 @@ func (x *GetBalanceProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalanceProofResponse.ProtoReflect.Descriptor instead.
 func (*GetBalanceProofResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{31}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetBalanceProofResponse) GetAccount() string {
@@ -2704,7 +3046,7 @@ type ReconcileRequest struct {
 
 func (x *ReconcileRequest) Reset() {
 	*x = ReconcileRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2716,7 +3058,7 @@ func (x *ReconcileRequest) String() string {
 func (*ReconcileRequest) ProtoMessage() {}
 
 func (x *ReconcileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2729,7 +3071,7 @@ func (x *ReconcileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconcileRequest.ProtoReflect.Descriptor instead.
 func (*ReconcileRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{32}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ReconcileRequest) GetAccount() string {
@@ -2847,7 +3189,7 @@ type ManualMatch struct {
 
 func (x *ManualMatch) Reset() {
 	*x = ManualMatch{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2859,7 +3201,7 @@ func (x *ManualMatch) String() string {
 func (*ManualMatch) ProtoMessage() {}
 
 func (x *ManualMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2872,7 +3214,7 @@ func (x *ManualMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ManualMatch.ProtoReflect.Descriptor instead.
 func (*ManualMatch) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{33}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ManualMatch) GetLine() string {
@@ -2907,7 +3249,7 @@ type ReconcileResponse struct {
 
 func (x *ReconcileResponse) Reset() {
 	*x = ReconcileResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2919,7 +3261,7 @@ func (x *ReconcileResponse) String() string {
 func (*ReconcileResponse) ProtoMessage() {}
 
 func (x *ReconcileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2932,7 +3274,7 @@ func (x *ReconcileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconcileResponse.ProtoReflect.Descriptor instead.
 func (*ReconcileResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{34}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ReconcileResponse) GetSummary() *ReconciliationSummary {
@@ -2992,7 +3334,7 @@ type ReconciliationSummary struct {
 
 func (x *ReconciliationSummary) Reset() {
 	*x = ReconciliationSummary{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3004,7 +3346,7 @@ func (x *ReconciliationSummary) String() string {
 func (*ReconciliationSummary) ProtoMessage() {}
 
 func (x *ReconciliationSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3017,7 +3359,7 @@ func (x *ReconciliationSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciliationSummary.ProtoReflect.Descriptor instead.
 func (*ReconciliationSummary) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{35}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ReconciliationSummary) GetAccount() string {
@@ -3085,7 +3427,7 @@ type ReconciliationReport struct {
 
 func (x *ReconciliationReport) Reset() {
 	*x = ReconciliationReport{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3097,7 +3439,7 @@ func (x *ReconciliationReport) String() string {
 func (*ReconciliationReport) ProtoMessage() {}
 
 func (x *ReconciliationReport) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3110,7 +3452,7 @@ func (x *ReconciliationReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciliationReport.ProtoReflect.Descriptor instead.
 func (*ReconciliationReport) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{36}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ReconciliationReport) GetFirstDay() string {
@@ -3188,7 +3530,7 @@ type ReconciledBalances struct {
 
 func (x *ReconciledBalances) Reset() {
 	*x = ReconciledBalances{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[37]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3200,7 +3542,7 @@ func (x *ReconciledBalances) String() string {
 func (*ReconciledBalances) ProtoMessage() {}
 
 func (x *ReconciledBalances) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[37]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3213,7 +3555,7 @@ func (x *ReconciledBalances) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciledBalances.ProtoReflect.Descriptor instead.
 func (*ReconciledBalances) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{37}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReconciledBalances) GetBank() string {
@@ -3275,7 +3617,7 @@ type AppliedCounts struct {
 
 func (x *AppliedCounts) Reset() {
 	*x = AppliedCounts{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[38]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3287,7 +3629,7 @@ func (x *AppliedCounts) String() string {
 func (*AppliedCounts) ProtoMessage() {}
 
 func (x *AppliedCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[38]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3300,7 +3642,7 @@ func (x *AppliedCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedCounts.ProtoReflect.Descriptor instead.
 func (*AppliedCounts) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{38}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *AppliedCounts) GetLabelled() uint32 {
@@ -3336,7 +3678,7 @@ type MatchedLine struct {
 
 func (x *MatchedLine) Reset() {
 	*x = MatchedLine{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[39]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3348,7 +3690,7 @@ func (x *MatchedLine) String() string {
 func (*MatchedLine) ProtoMessage() {}
 
 func (x *MatchedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[39]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3361,7 +3703,7 @@ func (x *MatchedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MatchedLine.ProtoReflect.Descriptor instead.
 func (*MatchedLine) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{39}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *MatchedLine) GetLine() uint32 {
@@ -3432,7 +3774,7 @@ type UnmatchedLine struct {
 
 func (x *UnmatchedLine) Reset() {
 	*x = UnmatchedLine{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[40]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3444,7 +3786,7 @@ func (x *UnmatchedLine) String() string {
 func (*UnmatchedLine) ProtoMessage() {}
 
 func (x *UnmatchedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[40]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3457,7 +3799,7 @@ func (x *UnmatchedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnmatchedLine.ProtoReflect.Descriptor instead.
 func (*UnmatchedLine) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{40}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *UnmatchedLine) GetLine() uint32 {
@@ -3520,7 +3862,7 @@ type UnmatchedTransfer struct {
 
 func (x *UnmatchedTransfer) Reset() {
 	*x = UnmatchedTransfer{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[41]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3532,7 +3874,7 @@ func (x *UnmatchedTransfer) String() string {
 func (*UnmatchedTransfer) ProtoMessage() {}
 
 func (x *UnmatchedTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[41]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3545,7 +3887,7 @@ func (x *UnmatchedTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnmatchedTransfer.ProtoReflect.Descriptor instead.
 func (*UnmatchedTransfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{41}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *UnmatchedTransfer) GetTransfer() string {
@@ -3580,7 +3922,7 @@ type RefusedLine struct {
 
 func (x *RefusedLine) Reset() {
 	*x = RefusedLine{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[42]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3592,7 +3934,7 @@ func (x *RefusedLine) String() string {
 func (*RefusedLine) ProtoMessage() {}
 
 func (x *RefusedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[42]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3605,7 +3947,7 @@ func (x *RefusedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedLine.ProtoReflect.Descriptor instead.
 func (*RefusedLine) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{42}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RefusedLine) GetLine() uint32 {
@@ -3649,7 +3991,7 @@ type ExportJournalRequest struct {
 
 func (x *ExportJournalRequest) Reset() {
 	*x = ExportJournalRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[43]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3661,7 +4003,7 @@ func (x *ExportJournalRequest) String() string {
 func (*ExportJournalRequest) ProtoMessage() {}
 
 func (x *ExportJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[43]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3674,7 +4016,7 @@ func (x *ExportJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportJournalRequest.ProtoReflect.Descriptor instead.
 func (*ExportJournalRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{43}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *ExportJournalRequest) GetLedger() string {
@@ -3740,7 +4082,7 @@ type JournalChunk struct {
 
 func (x *JournalChunk) Reset() {
 	*x = JournalChunk{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[44]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3752,7 +4094,7 @@ func (x *JournalChunk) String() string {
 func (*JournalChunk) ProtoMessage() {}
 
 func (x *JournalChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[44]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3765,7 +4107,7 @@ func (x *JournalChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalChunk.ProtoReflect.Descriptor instead.
 func (*JournalChunk) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{44}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *JournalChunk) GetData() []byte {
@@ -3857,7 +4199,45 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x0f_debits_pendingB\x12\n" +
 	"\x10_credits_pendingB\f\n" +
 	"\n" +
-	"_available\"\xd5\x04\n" +
+	"_available\"\xbc\x03\n" +
+	"\x0eGetSumsRequest\x12\x16\n" +
+	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x18\n" +
+	"\apattern\x18\x02 \x01(\tR\apattern\x12%\n" +
+	"\x0eparent_account\x18\x03 \x01(\tR\rparentAccount\x12\x15\n" +
+	"\x06sum_by\x18\x04 \x03(\tR\x05sumBy\x12(\n" +
+	"\x06labels\x18\x05 \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12\x17\n" +
+	"\x04from\x18\x06 \x01(\x03H\x00R\x04from\x88\x01\x01\x12\x13\n" +
+	"\x02to\x18\a \x01(\x03H\x01R\x02to\x88\x01\x01\x12)\n" +
+	"\x02by\x18\b \x01(\x0e2\x14.ledger.v1.TimeBasisH\x02R\x02by\x88\x01\x01\x12\x1b\n" +
+	"\ttime_zone\x18\t \x01(\tR\btimeZone\x12:\n" +
+	"\n" +
+	"conversion\x18\n" +
+	" \x01(\v2\x15.ledger.v1.ConversionH\x03R\n" +
+	"conversion\x88\x01\x01\x128\n" +
+	"\vconsistency\x18\v \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistencyB\a\n" +
+	"\x05_fromB\x05\n" +
+	"\x03_toB\x05\n" +
+	"\x03_byB\r\n" +
+	"\v_conversion\",\n" +
+	"\bSumValue\x12\x17\n" +
+	"\x04text\x18\x01 \x01(\tH\x00R\x04text\x88\x01\x01B\a\n" +
+	"\x05_text\"\x92\x01\n" +
+	"\x03Sum\x12+\n" +
+	"\x06values\x18\x01 \x03(\v2\x13.ledger.v1.SumValueR\x06values\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\x04R\x05count\x12\x16\n" +
+	"\x06debits\x18\x03 \x01(\tR\x06debits\x12\x18\n" +
+	"\acredits\x18\x04 \x01(\tR\acredits\x12\x16\n" +
+	"\x06change\x18\x05 \x01(\tR\x06change\"\x9f\x02\n" +
+	"\x0fGetSumsResponse\x12\x16\n" +
+	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\"\n" +
+	"\x04rows\x18\x02 \x03(\v2\x0e.ledger.v1.SumR\x04rows\x12*\n" +
+	"\brounding\x18\x03 \x01(\v2\x0e.ledger.v1.SumR\brounding\x12$\n" +
+	"\x05total\x18\x04 \x01(\v2\x0e.ledger.v1.SumR\x05total\x12:\n" +
+	"\n" +
+	"conversion\x18\x05 \x01(\v2\x15.ledger.v1.ConversionH\x00R\n" +
+	"conversion\x88\x01\x01\x123\n" +
+	"\bposition\x18\x06 \x01(\v2\x17.ledger.v1.ReadPositionR\bpositionB\r\n" +
+	"\v_conversion\"\xd5\x04\n" +
 	"\x13GetStatementRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12$\n" +
@@ -4162,13 +4542,14 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"ReportKind\x12\x11\n" +
 	"\rTRIAL_BALANCE\x10\x00\x12\x11\n" +
 	"\rBALANCE_SHEET\x10\x01\x12\x14\n" +
-	"\x10INCOME_STATEMENT\x10\x022\xbb\a\n" +
+	"\x10INCOME_STATEMENT\x10\x022\xfd\a\n" +
 	"\n" +
 	"Accounting\x12L\n" +
 	"\vListLedgers\x12\x1d.ledger.v1.ListLedgersRequest\x1a\x1e.ledger.v1.ListLedgersResponse\x12@\n" +
 	"\bSetChart\x12\x1a.ledger.v1.SetChartRequest\x1a\x18.ledger.v1.ChartResponse\x12@\n" +
 	"\bGetChart\x12\x1a.ledger.v1.GetChartRequest\x1a\x18.ledger.v1.ChartResponse\x12F\n" +
-	"\tGetTotals\x12\x1b.ledger.v1.GetTotalsRequest\x1a\x1c.ledger.v1.GetTotalsResponse\x12F\n" +
+	"\tGetTotals\x12\x1b.ledger.v1.GetTotalsRequest\x1a\x1c.ledger.v1.GetTotalsResponse\x12@\n" +
+	"\aGetSums\x12\x19.ledger.v1.GetSumsRequest\x1a\x1a.ledger.v1.GetSumsResponse\x12F\n" +
 	"\tGetReport\x12\x1b.ledger.v1.GetReportRequest\x1a\x1c.ledger.v1.GetReportResponse\x12L\n" +
 	"\vClosePeriod\x12\x1d.ledger.v1.ClosePeriodRequest\x1a\x1e.ledger.v1.ClosePeriodResponse\x12^\n" +
 	"\x11ListClosedPeriods\x12#.ledger.v1.ListClosedPeriodsRequest\x1a$.ledger.v1.ListClosedPeriodsResponse\x12X\n" +
@@ -4192,7 +4573,7 @@ func file_ledger_v1_accounting_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_accounting_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_ledger_v1_accounting_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_ledger_v1_accounting_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_ledger_v1_accounting_proto_goTypes = []any{
 	(ReportKind)(0),                   // 0: ledger.v1.ReportKind
 	(*ListLedgersRequest)(nil),        // 1: ledger.v1.ListLedgersRequest
@@ -4204,147 +4585,163 @@ var file_ledger_v1_accounting_proto_goTypes = []any{
 	(*ChartResponse)(nil),             // 7: ledger.v1.ChartResponse
 	(*GetTotalsRequest)(nil),          // 8: ledger.v1.GetTotalsRequest
 	(*GetTotalsResponse)(nil),         // 9: ledger.v1.GetTotalsResponse
-	(*GetStatementRequest)(nil),       // 10: ledger.v1.GetStatementRequest
-	(*StatementRow)(nil),              // 11: ledger.v1.StatementRow
-	(*GetStatementResponse)(nil),      // 12: ledger.v1.GetStatementResponse
-	(*GetDailyBalancesRequest)(nil),   // 13: ledger.v1.GetDailyBalancesRequest
-	(*DailyBalance)(nil),              // 14: ledger.v1.DailyBalance
-	(*GetDailyBalancesResponse)(nil),  // 15: ledger.v1.GetDailyBalancesResponse
-	(*GetReportRequest)(nil),          // 16: ledger.v1.GetReportRequest
-	(*Conversion)(nil),                // 17: ledger.v1.Conversion
-	(*ExchangeRate)(nil),              // 18: ledger.v1.ExchangeRate
-	(*ReportRow)(nil),                 // 19: ledger.v1.ReportRow
-	(*GetReportResponse)(nil),         // 20: ledger.v1.GetReportResponse
-	(*UncoveredAccounts)(nil),         // 21: ledger.v1.UncoveredAccounts
-	(*Earnings)(nil),                  // 22: ledger.v1.Earnings
-	(*ClosePeriodRequest)(nil),        // 23: ledger.v1.ClosePeriodRequest
-	(*ClosePreview)(nil),              // 24: ledger.v1.ClosePreview
-	(*SignedSeal)(nil),                // 25: ledger.v1.SignedSeal
-	(*TypeTotal)(nil),                 // 26: ledger.v1.TypeTotal
-	(*ClosedPeriodInfo)(nil),          // 27: ledger.v1.ClosedPeriodInfo
-	(*ClosePeriodResponse)(nil),       // 28: ledger.v1.ClosePeriodResponse
-	(*ListClosedPeriodsRequest)(nil),  // 29: ledger.v1.ListClosedPeriodsRequest
-	(*ListClosedPeriodsResponse)(nil), // 30: ledger.v1.ListClosedPeriodsResponse
-	(*GetBalanceProofRequest)(nil),    // 31: ledger.v1.GetBalanceProofRequest
-	(*GetBalanceProofResponse)(nil),   // 32: ledger.v1.GetBalanceProofResponse
-	(*ReconcileRequest)(nil),          // 33: ledger.v1.ReconcileRequest
-	(*ManualMatch)(nil),               // 34: ledger.v1.ManualMatch
-	(*ReconcileResponse)(nil),         // 35: ledger.v1.ReconcileResponse
-	(*ReconciliationSummary)(nil),     // 36: ledger.v1.ReconciliationSummary
-	(*ReconciliationReport)(nil),      // 37: ledger.v1.ReconciliationReport
-	(*ReconciledBalances)(nil),        // 38: ledger.v1.ReconciledBalances
-	(*AppliedCounts)(nil),             // 39: ledger.v1.AppliedCounts
-	(*MatchedLine)(nil),               // 40: ledger.v1.MatchedLine
-	(*UnmatchedLine)(nil),             // 41: ledger.v1.UnmatchedLine
-	(*UnmatchedTransfer)(nil),         // 42: ledger.v1.UnmatchedTransfer
-	(*RefusedLine)(nil),               // 43: ledger.v1.RefusedLine
-	(*ExportJournalRequest)(nil),      // 44: ledger.v1.ExportJournalRequest
-	(*JournalChunk)(nil),              // 45: ledger.v1.JournalChunk
-	(*Consistency)(nil),               // 46: ledger.v1.Consistency
-	(Rounding)(0),                     // 47: ledger.v1.Rounding
-	(*ReadPosition)(nil),              // 48: ledger.v1.ReadPosition
-	(AccountType)(0),                  // 49: ledger.v1.AccountType
-	(*SpendingLimit)(nil),             // 50: ledger.v1.SpendingLimit
-	(*PointInTime)(nil),               // 51: ledger.v1.PointInTime
-	(TimeBasis)(0),                    // 52: ledger.v1.TimeBasis
-	(*Label)(nil),                     // 53: ledger.v1.Label
-	(*StatementEntry)(nil),            // 54: ledger.v1.StatementEntry
-	(*Balance)(nil),                   // 55: ledger.v1.Balance
-	(Side)(0),                         // 56: ledger.v1.Side
+	(*GetSumsRequest)(nil),            // 10: ledger.v1.GetSumsRequest
+	(*SumValue)(nil),                  // 11: ledger.v1.SumValue
+	(*Sum)(nil),                       // 12: ledger.v1.Sum
+	(*GetSumsResponse)(nil),           // 13: ledger.v1.GetSumsResponse
+	(*GetStatementRequest)(nil),       // 14: ledger.v1.GetStatementRequest
+	(*StatementRow)(nil),              // 15: ledger.v1.StatementRow
+	(*GetStatementResponse)(nil),      // 16: ledger.v1.GetStatementResponse
+	(*GetDailyBalancesRequest)(nil),   // 17: ledger.v1.GetDailyBalancesRequest
+	(*DailyBalance)(nil),              // 18: ledger.v1.DailyBalance
+	(*GetDailyBalancesResponse)(nil),  // 19: ledger.v1.GetDailyBalancesResponse
+	(*GetReportRequest)(nil),          // 20: ledger.v1.GetReportRequest
+	(*Conversion)(nil),                // 21: ledger.v1.Conversion
+	(*ExchangeRate)(nil),              // 22: ledger.v1.ExchangeRate
+	(*ReportRow)(nil),                 // 23: ledger.v1.ReportRow
+	(*GetReportResponse)(nil),         // 24: ledger.v1.GetReportResponse
+	(*UncoveredAccounts)(nil),         // 25: ledger.v1.UncoveredAccounts
+	(*Earnings)(nil),                  // 26: ledger.v1.Earnings
+	(*ClosePeriodRequest)(nil),        // 27: ledger.v1.ClosePeriodRequest
+	(*ClosePreview)(nil),              // 28: ledger.v1.ClosePreview
+	(*SignedSeal)(nil),                // 29: ledger.v1.SignedSeal
+	(*TypeTotal)(nil),                 // 30: ledger.v1.TypeTotal
+	(*ClosedPeriodInfo)(nil),          // 31: ledger.v1.ClosedPeriodInfo
+	(*ClosePeriodResponse)(nil),       // 32: ledger.v1.ClosePeriodResponse
+	(*ListClosedPeriodsRequest)(nil),  // 33: ledger.v1.ListClosedPeriodsRequest
+	(*ListClosedPeriodsResponse)(nil), // 34: ledger.v1.ListClosedPeriodsResponse
+	(*GetBalanceProofRequest)(nil),    // 35: ledger.v1.GetBalanceProofRequest
+	(*GetBalanceProofResponse)(nil),   // 36: ledger.v1.GetBalanceProofResponse
+	(*ReconcileRequest)(nil),          // 37: ledger.v1.ReconcileRequest
+	(*ManualMatch)(nil),               // 38: ledger.v1.ManualMatch
+	(*ReconcileResponse)(nil),         // 39: ledger.v1.ReconcileResponse
+	(*ReconciliationSummary)(nil),     // 40: ledger.v1.ReconciliationSummary
+	(*ReconciliationReport)(nil),      // 41: ledger.v1.ReconciliationReport
+	(*ReconciledBalances)(nil),        // 42: ledger.v1.ReconciledBalances
+	(*AppliedCounts)(nil),             // 43: ledger.v1.AppliedCounts
+	(*MatchedLine)(nil),               // 44: ledger.v1.MatchedLine
+	(*UnmatchedLine)(nil),             // 45: ledger.v1.UnmatchedLine
+	(*UnmatchedTransfer)(nil),         // 46: ledger.v1.UnmatchedTransfer
+	(*RefusedLine)(nil),               // 47: ledger.v1.RefusedLine
+	(*ExportJournalRequest)(nil),      // 48: ledger.v1.ExportJournalRequest
+	(*JournalChunk)(nil),              // 49: ledger.v1.JournalChunk
+	(*Consistency)(nil),               // 50: ledger.v1.Consistency
+	(Rounding)(0),                     // 51: ledger.v1.Rounding
+	(*ReadPosition)(nil),              // 52: ledger.v1.ReadPosition
+	(AccountType)(0),                  // 53: ledger.v1.AccountType
+	(*SpendingLimit)(nil),             // 54: ledger.v1.SpendingLimit
+	(*PointInTime)(nil),               // 55: ledger.v1.PointInTime
+	(*Label)(nil),                     // 56: ledger.v1.Label
+	(TimeBasis)(0),                    // 57: ledger.v1.TimeBasis
+	(*StatementEntry)(nil),            // 58: ledger.v1.StatementEntry
+	(*Balance)(nil),                   // 59: ledger.v1.Balance
+	(Side)(0),                         // 60: ledger.v1.Side
 }
 var file_ledger_v1_accounting_proto_depIdxs = []int32{
-	46, // 0: ledger.v1.ListLedgersRequest.consistency:type_name -> ledger.v1.Consistency
-	47, // 1: ledger.v1.LedgerInfo.rounding:type_name -> ledger.v1.Rounding
+	50, // 0: ledger.v1.ListLedgersRequest.consistency:type_name -> ledger.v1.Consistency
+	51, // 1: ledger.v1.LedgerInfo.rounding:type_name -> ledger.v1.Rounding
 	2,  // 2: ledger.v1.ListLedgersResponse.ledgers:type_name -> ledger.v1.LedgerInfo
-	48, // 3: ledger.v1.ListLedgersResponse.position:type_name -> ledger.v1.ReadPosition
-	49, // 4: ledger.v1.ChartEntrySpec.type:type_name -> ledger.v1.AccountType
-	50, // 5: ledger.v1.ChartEntrySpec.spending_limits:type_name -> ledger.v1.SpendingLimit
+	52, // 3: ledger.v1.ListLedgersResponse.position:type_name -> ledger.v1.ReadPosition
+	53, // 4: ledger.v1.ChartEntrySpec.type:type_name -> ledger.v1.AccountType
+	54, // 5: ledger.v1.ChartEntrySpec.spending_limits:type_name -> ledger.v1.SpendingLimit
 	4,  // 6: ledger.v1.SetChartRequest.accounts:type_name -> ledger.v1.ChartEntrySpec
-	46, // 7: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
+	50, // 7: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
 	4,  // 8: ledger.v1.ChartResponse.accounts:type_name -> ledger.v1.ChartEntrySpec
-	48, // 9: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
-	51, // 10: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
-	46, // 11: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
-	48, // 12: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
-	52, // 13: ledger.v1.GetStatementRequest.by:type_name -> ledger.v1.TimeBasis
-	53, // 14: ledger.v1.GetStatementRequest.labels:type_name -> ledger.v1.Label
-	46, // 15: ledger.v1.GetStatementRequest.consistency:type_name -> ledger.v1.Consistency
-	53, // 16: ledger.v1.StatementRow.labels:type_name -> ledger.v1.Label
-	54, // 17: ledger.v1.StatementRow.entry:type_name -> ledger.v1.StatementEntry
-	11, // 18: ledger.v1.GetStatementResponse.rows:type_name -> ledger.v1.StatementRow
-	48, // 19: ledger.v1.GetStatementResponse.position:type_name -> ledger.v1.ReadPosition
-	55, // 20: ledger.v1.GetStatementResponse.opening:type_name -> ledger.v1.Balance
-	55, // 21: ledger.v1.GetStatementResponse.closing:type_name -> ledger.v1.Balance
-	52, // 22: ledger.v1.GetDailyBalancesRequest.by:type_name -> ledger.v1.TimeBasis
-	46, // 23: ledger.v1.GetDailyBalancesRequest.consistency:type_name -> ledger.v1.Consistency
-	14, // 24: ledger.v1.GetDailyBalancesResponse.days:type_name -> ledger.v1.DailyBalance
-	48, // 25: ledger.v1.GetDailyBalancesResponse.position:type_name -> ledger.v1.ReadPosition
-	0,  // 26: ledger.v1.GetReportRequest.kind:type_name -> ledger.v1.ReportKind
-	52, // 27: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
-	46, // 28: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
-	17, // 29: ledger.v1.GetReportRequest.conversion:type_name -> ledger.v1.Conversion
-	18, // 30: ledger.v1.Conversion.rates:type_name -> ledger.v1.ExchangeRate
-	49, // 31: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
-	19, // 32: ledger.v1.GetReportResponse.rows:type_name -> ledger.v1.ReportRow
-	19, // 33: ledger.v1.GetReportResponse.types:type_name -> ledger.v1.ReportRow
-	19, // 34: ledger.v1.GetReportResponse.total:type_name -> ledger.v1.ReportRow
-	48, // 35: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
-	21, // 36: ledger.v1.GetReportResponse.uncovered:type_name -> ledger.v1.UncoveredAccounts
-	22, // 37: ledger.v1.GetReportResponse.earnings:type_name -> ledger.v1.Earnings
-	17, // 38: ledger.v1.GetReportResponse.conversion:type_name -> ledger.v1.Conversion
-	26, // 39: ledger.v1.ClosePreview.totals:type_name -> ledger.v1.TypeTotal
-	49, // 40: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
-	25, // 41: ledger.v1.ClosedPeriodInfo.seal:type_name -> ledger.v1.SignedSeal
-	26, // 42: ledger.v1.ClosedPeriodInfo.totals:type_name -> ledger.v1.TypeTotal
-	27, // 43: ledger.v1.ClosePeriodResponse.period:type_name -> ledger.v1.ClosedPeriodInfo
-	48, // 44: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
-	24, // 45: ledger.v1.ClosePeriodResponse.preview:type_name -> ledger.v1.ClosePreview
-	46, // 46: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
-	27, // 47: ledger.v1.ListClosedPeriodsResponse.periods:type_name -> ledger.v1.ClosedPeriodInfo
-	48, // 48: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
-	25, // 49: ledger.v1.GetBalanceProofResponse.seal:type_name -> ledger.v1.SignedSeal
-	56, // 50: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
-	34, // 51: ledger.v1.ReconcileRequest.match:type_name -> ledger.v1.ManualMatch
-	36, // 52: ledger.v1.ReconcileResponse.summary:type_name -> ledger.v1.ReconciliationSummary
-	40, // 53: ledger.v1.ReconcileResponse.matched:type_name -> ledger.v1.MatchedLine
-	41, // 54: ledger.v1.ReconcileResponse.only_at_bank:type_name -> ledger.v1.UnmatchedLine
-	42, // 55: ledger.v1.ReconcileResponse.only_in_ledger:type_name -> ledger.v1.UnmatchedTransfer
-	43, // 56: ledger.v1.ReconcileResponse.refused:type_name -> ledger.v1.RefusedLine
-	48, // 57: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
-	56, // 58: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
-	38, // 59: ledger.v1.ReconciliationSummary.balances:type_name -> ledger.v1.ReconciledBalances
-	39, // 60: ledger.v1.ReconciliationSummary.applied:type_name -> ledger.v1.AppliedCounts
-	37, // 61: ledger.v1.ReconciliationSummary.report:type_name -> ledger.v1.ReconciliationReport
-	46, // 62: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
-	1,  // 63: ledger.v1.Accounting.ListLedgers:input_type -> ledger.v1.ListLedgersRequest
-	5,  // 64: ledger.v1.Accounting.SetChart:input_type -> ledger.v1.SetChartRequest
-	6,  // 65: ledger.v1.Accounting.GetChart:input_type -> ledger.v1.GetChartRequest
-	8,  // 66: ledger.v1.Accounting.GetTotals:input_type -> ledger.v1.GetTotalsRequest
-	16, // 67: ledger.v1.Accounting.GetReport:input_type -> ledger.v1.GetReportRequest
-	23, // 68: ledger.v1.Accounting.ClosePeriod:input_type -> ledger.v1.ClosePeriodRequest
-	29, // 69: ledger.v1.Accounting.ListClosedPeriods:input_type -> ledger.v1.ListClosedPeriodsRequest
-	31, // 70: ledger.v1.Accounting.GetBalanceProof:input_type -> ledger.v1.GetBalanceProofRequest
-	33, // 71: ledger.v1.Accounting.Reconcile:input_type -> ledger.v1.ReconcileRequest
-	44, // 72: ledger.v1.Accounting.ExportJournal:input_type -> ledger.v1.ExportJournalRequest
-	10, // 73: ledger.v1.Accounting.GetStatement:input_type -> ledger.v1.GetStatementRequest
-	13, // 74: ledger.v1.Accounting.GetDailyBalances:input_type -> ledger.v1.GetDailyBalancesRequest
-	3,  // 75: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
-	7,  // 76: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
-	7,  // 77: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
-	9,  // 78: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
-	20, // 79: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
-	28, // 80: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
-	30, // 81: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
-	32, // 82: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
-	35, // 83: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
-	45, // 84: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
-	12, // 85: ledger.v1.Accounting.GetStatement:output_type -> ledger.v1.GetStatementResponse
-	15, // 86: ledger.v1.Accounting.GetDailyBalances:output_type -> ledger.v1.GetDailyBalancesResponse
-	75, // [75:87] is the sub-list for method output_type
-	63, // [63:75] is the sub-list for method input_type
-	63, // [63:63] is the sub-list for extension type_name
-	63, // [63:63] is the sub-list for extension extendee
-	0,  // [0:63] is the sub-list for field type_name
+	52, // 9: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
+	55, // 10: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
+	50, // 11: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
+	52, // 12: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
+	56, // 13: ledger.v1.GetSumsRequest.labels:type_name -> ledger.v1.Label
+	57, // 14: ledger.v1.GetSumsRequest.by:type_name -> ledger.v1.TimeBasis
+	21, // 15: ledger.v1.GetSumsRequest.conversion:type_name -> ledger.v1.Conversion
+	50, // 16: ledger.v1.GetSumsRequest.consistency:type_name -> ledger.v1.Consistency
+	11, // 17: ledger.v1.Sum.values:type_name -> ledger.v1.SumValue
+	12, // 18: ledger.v1.GetSumsResponse.rows:type_name -> ledger.v1.Sum
+	12, // 19: ledger.v1.GetSumsResponse.rounding:type_name -> ledger.v1.Sum
+	12, // 20: ledger.v1.GetSumsResponse.total:type_name -> ledger.v1.Sum
+	21, // 21: ledger.v1.GetSumsResponse.conversion:type_name -> ledger.v1.Conversion
+	52, // 22: ledger.v1.GetSumsResponse.position:type_name -> ledger.v1.ReadPosition
+	57, // 23: ledger.v1.GetStatementRequest.by:type_name -> ledger.v1.TimeBasis
+	56, // 24: ledger.v1.GetStatementRequest.labels:type_name -> ledger.v1.Label
+	50, // 25: ledger.v1.GetStatementRequest.consistency:type_name -> ledger.v1.Consistency
+	56, // 26: ledger.v1.StatementRow.labels:type_name -> ledger.v1.Label
+	58, // 27: ledger.v1.StatementRow.entry:type_name -> ledger.v1.StatementEntry
+	15, // 28: ledger.v1.GetStatementResponse.rows:type_name -> ledger.v1.StatementRow
+	52, // 29: ledger.v1.GetStatementResponse.position:type_name -> ledger.v1.ReadPosition
+	59, // 30: ledger.v1.GetStatementResponse.opening:type_name -> ledger.v1.Balance
+	59, // 31: ledger.v1.GetStatementResponse.closing:type_name -> ledger.v1.Balance
+	57, // 32: ledger.v1.GetDailyBalancesRequest.by:type_name -> ledger.v1.TimeBasis
+	50, // 33: ledger.v1.GetDailyBalancesRequest.consistency:type_name -> ledger.v1.Consistency
+	18, // 34: ledger.v1.GetDailyBalancesResponse.days:type_name -> ledger.v1.DailyBalance
+	52, // 35: ledger.v1.GetDailyBalancesResponse.position:type_name -> ledger.v1.ReadPosition
+	0,  // 36: ledger.v1.GetReportRequest.kind:type_name -> ledger.v1.ReportKind
+	57, // 37: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
+	50, // 38: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
+	21, // 39: ledger.v1.GetReportRequest.conversion:type_name -> ledger.v1.Conversion
+	22, // 40: ledger.v1.Conversion.rates:type_name -> ledger.v1.ExchangeRate
+	53, // 41: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
+	23, // 42: ledger.v1.GetReportResponse.rows:type_name -> ledger.v1.ReportRow
+	23, // 43: ledger.v1.GetReportResponse.types:type_name -> ledger.v1.ReportRow
+	23, // 44: ledger.v1.GetReportResponse.total:type_name -> ledger.v1.ReportRow
+	52, // 45: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
+	25, // 46: ledger.v1.GetReportResponse.uncovered:type_name -> ledger.v1.UncoveredAccounts
+	26, // 47: ledger.v1.GetReportResponse.earnings:type_name -> ledger.v1.Earnings
+	21, // 48: ledger.v1.GetReportResponse.conversion:type_name -> ledger.v1.Conversion
+	30, // 49: ledger.v1.ClosePreview.totals:type_name -> ledger.v1.TypeTotal
+	53, // 50: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
+	29, // 51: ledger.v1.ClosedPeriodInfo.seal:type_name -> ledger.v1.SignedSeal
+	30, // 52: ledger.v1.ClosedPeriodInfo.totals:type_name -> ledger.v1.TypeTotal
+	31, // 53: ledger.v1.ClosePeriodResponse.period:type_name -> ledger.v1.ClosedPeriodInfo
+	52, // 54: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
+	28, // 55: ledger.v1.ClosePeriodResponse.preview:type_name -> ledger.v1.ClosePreview
+	50, // 56: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
+	31, // 57: ledger.v1.ListClosedPeriodsResponse.periods:type_name -> ledger.v1.ClosedPeriodInfo
+	52, // 58: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
+	29, // 59: ledger.v1.GetBalanceProofResponse.seal:type_name -> ledger.v1.SignedSeal
+	60, // 60: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
+	38, // 61: ledger.v1.ReconcileRequest.match:type_name -> ledger.v1.ManualMatch
+	40, // 62: ledger.v1.ReconcileResponse.summary:type_name -> ledger.v1.ReconciliationSummary
+	44, // 63: ledger.v1.ReconcileResponse.matched:type_name -> ledger.v1.MatchedLine
+	45, // 64: ledger.v1.ReconcileResponse.only_at_bank:type_name -> ledger.v1.UnmatchedLine
+	46, // 65: ledger.v1.ReconcileResponse.only_in_ledger:type_name -> ledger.v1.UnmatchedTransfer
+	47, // 66: ledger.v1.ReconcileResponse.refused:type_name -> ledger.v1.RefusedLine
+	52, // 67: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
+	60, // 68: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
+	42, // 69: ledger.v1.ReconciliationSummary.balances:type_name -> ledger.v1.ReconciledBalances
+	43, // 70: ledger.v1.ReconciliationSummary.applied:type_name -> ledger.v1.AppliedCounts
+	41, // 71: ledger.v1.ReconciliationSummary.report:type_name -> ledger.v1.ReconciliationReport
+	50, // 72: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
+	1,  // 73: ledger.v1.Accounting.ListLedgers:input_type -> ledger.v1.ListLedgersRequest
+	5,  // 74: ledger.v1.Accounting.SetChart:input_type -> ledger.v1.SetChartRequest
+	6,  // 75: ledger.v1.Accounting.GetChart:input_type -> ledger.v1.GetChartRequest
+	8,  // 76: ledger.v1.Accounting.GetTotals:input_type -> ledger.v1.GetTotalsRequest
+	10, // 77: ledger.v1.Accounting.GetSums:input_type -> ledger.v1.GetSumsRequest
+	20, // 78: ledger.v1.Accounting.GetReport:input_type -> ledger.v1.GetReportRequest
+	27, // 79: ledger.v1.Accounting.ClosePeriod:input_type -> ledger.v1.ClosePeriodRequest
+	33, // 80: ledger.v1.Accounting.ListClosedPeriods:input_type -> ledger.v1.ListClosedPeriodsRequest
+	35, // 81: ledger.v1.Accounting.GetBalanceProof:input_type -> ledger.v1.GetBalanceProofRequest
+	37, // 82: ledger.v1.Accounting.Reconcile:input_type -> ledger.v1.ReconcileRequest
+	48, // 83: ledger.v1.Accounting.ExportJournal:input_type -> ledger.v1.ExportJournalRequest
+	14, // 84: ledger.v1.Accounting.GetStatement:input_type -> ledger.v1.GetStatementRequest
+	17, // 85: ledger.v1.Accounting.GetDailyBalances:input_type -> ledger.v1.GetDailyBalancesRequest
+	3,  // 86: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
+	7,  // 87: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
+	7,  // 88: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
+	9,  // 89: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
+	13, // 90: ledger.v1.Accounting.GetSums:output_type -> ledger.v1.GetSumsResponse
+	24, // 91: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
+	32, // 92: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
+	34, // 93: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
+	36, // 94: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
+	39, // 95: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
+	49, // 96: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
+	16, // 97: ledger.v1.Accounting.GetStatement:output_type -> ledger.v1.GetStatementResponse
+	19, // 98: ledger.v1.Accounting.GetDailyBalances:output_type -> ledger.v1.GetDailyBalancesResponse
+	86, // [86:99] is the sub-list for method output_type
+	73, // [73:86] is the sub-list for method input_type
+	73, // [73:73] is the sub-list for extension type_name
+	73, // [73:73] is the sub-list for extension extendee
+	0,  // [0:73] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_accounting_proto_init() }
@@ -4359,24 +4756,27 @@ func file_ledger_v1_accounting_proto_init() {
 	file_ledger_v1_accounting_proto_msgTypes[7].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[8].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[9].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[11].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[10].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[12].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[13].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[15].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[19].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[23].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[30].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[32].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[27].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[34].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[36].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[37].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[39].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[40].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[41].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[43].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[44].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[47].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_accounting_proto_rawDesc), len(file_ledger_v1_accounting_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   45,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

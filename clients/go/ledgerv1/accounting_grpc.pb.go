@@ -27,6 +27,7 @@ const (
 	Accounting_SetChart_FullMethodName          = "/ledger.v1.Accounting/SetChart"
 	Accounting_GetChart_FullMethodName          = "/ledger.v1.Accounting/GetChart"
 	Accounting_GetTotals_FullMethodName         = "/ledger.v1.Accounting/GetTotals"
+	Accounting_GetSums_FullMethodName           = "/ledger.v1.Accounting/GetSums"
 	Accounting_GetReport_FullMethodName         = "/ledger.v1.Accounting/GetReport"
 	Accounting_ClosePeriod_FullMethodName       = "/ledger.v1.Accounting/ClosePeriod"
 	Accounting_ListClosedPeriods_FullMethodName = "/ledger.v1.Accounting/ListClosedPeriods"
@@ -48,6 +49,8 @@ type AccountingClient interface {
 	GetChart(ctx context.Context, in *GetChartRequest, opts ...grpc.CallOption) (*ChartResponse, error)
 	// Sums the balances of the accounts whose names match a pattern. It needs the projection.
 	GetTotals(ctx context.Context, in *GetTotalsRequest, opts ...grpc.CallOption) (*GetTotalsResponse, error)
+	// Sums the transfers of such accounts by label, day and month. It needs the projection.
+	GetSums(ctx context.Context, in *GetSumsRequest, opts ...grpc.CallOption) (*GetSumsResponse, error)
 	// Returns a trial balance, a balance sheet or an income statement. It needs the projection.
 	GetReport(ctx context.Context, in *GetReportRequest, opts ...grpc.CallOption) (*GetReportResponse, error)
 	// Refuses transfers with an earlier effective time from now on, and seals the closing balances. It is safe to retry.
@@ -107,6 +110,16 @@ func (c *accountingClient) GetTotals(ctx context.Context, in *GetTotalsRequest, 
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(GetTotalsResponse)
 	err := c.cc.Invoke(ctx, Accounting_GetTotals_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *accountingClient) GetSums(ctx context.Context, in *GetSumsRequest, opts ...grpc.CallOption) (*GetSumsResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetSumsResponse)
+	err := c.cc.Invoke(ctx, Accounting_GetSums_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -222,6 +235,8 @@ type AccountingServer interface {
 	GetChart(context.Context, *GetChartRequest) (*ChartResponse, error)
 	// Sums the balances of the accounts whose names match a pattern. It needs the projection.
 	GetTotals(context.Context, *GetTotalsRequest) (*GetTotalsResponse, error)
+	// Sums the transfers of such accounts by label, day and month. It needs the projection.
+	GetSums(context.Context, *GetSumsRequest) (*GetSumsResponse, error)
 	// Returns a trial balance, a balance sheet or an income statement. It needs the projection.
 	GetReport(context.Context, *GetReportRequest) (*GetReportResponse, error)
 	// Refuses transfers with an earlier effective time from now on, and seals the closing balances. It is safe to retry.
@@ -258,6 +273,9 @@ func (UnimplementedAccountingServer) GetChart(context.Context, *GetChartRequest)
 }
 func (UnimplementedAccountingServer) GetTotals(context.Context, *GetTotalsRequest) (*GetTotalsResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetTotals not implemented")
+}
+func (UnimplementedAccountingServer) GetSums(context.Context, *GetSumsRequest) (*GetSumsResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetSums not implemented")
 }
 func (UnimplementedAccountingServer) GetReport(context.Context, *GetReportRequest) (*GetReportResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetReport not implemented")
@@ -372,6 +390,24 @@ func _Accounting_GetTotals_Handler(srv interface{}, ctx context.Context, dec fun
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(AccountingServer).GetTotals(ctx, req.(*GetTotalsRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Accounting_GetSums_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetSumsRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountingServer).GetSums(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounting_GetSums_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountingServer).GetSums(ctx, req.(*GetSumsRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -528,6 +564,10 @@ var Accounting_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GetTotals",
 			Handler:    _Accounting_GetTotals_Handler,
+		},
+		{
+			MethodName: "GetSums",
+			Handler:    _Accounting_GetSums_Handler,
 		},
 		{
 			MethodName: "GetReport",

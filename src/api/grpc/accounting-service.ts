@@ -7,11 +7,14 @@ import * as wire from '../../proto/generated/ledger-v1';
 import { type ChartEntrySpec, getChart, setChart, type StoredChartSpec } from '../../service/accounting/charts';
 import { previewClose } from '../../service/accounting/close-preview';
 import { readConvertedReport } from '../../service/accounting/converted-reports';
+import { type LabelSumsRequest, readLabelSums } from '../../service/accounting/label-sums';
 import { type ListedLedger, listLedgers } from '../../service/accounting/ledger-list';
 import { closePeriod, listClosedPeriods, type PeriodView, proveBalance } from '../../service/accounting/periods';
 import { REPORT_KINDS, type ReportRow } from '../../service/accounting/report-rows';
 import { readReport, type ReportRequest } from '../../service/accounting/reports';
 import { readTotals } from '../../service/accounting/totals';
+import { type CallContext } from '../../service/call-context';
+import { labelFilterOf } from '../../service/ledger/label-items';
 import { invalid } from '../../service/errors';
 import { type Read } from '../../service/ledger/reads';
 import { accountingStreams } from './streams/accounting-streams';
@@ -55,6 +58,7 @@ function accountingCalls(api: GrpcApi): UnaryHandlers<'partial'> {
       const { value, position } = await readTotals(node.ledger, query, decodeConsistency(request.consistency), context);
       return { ...value, position };
     },
+    GetSums: (request, context) => getSums(api, request, context),
     async GetReport(request, context) {
       const query = parseReportRequest(request);
       const consistency = decodeConsistency(request.consistency);
@@ -93,6 +97,42 @@ function accountingCalls(api: GrpcApi): UnaryHandlers<'partial'> {
   };
 }
 
+async function getSums(
+  { node }: GrpcApi,
+  request: wire.GetSumsRequest,
+  context: CallContext,
+): Promise<wire.GetSumsResponseOut> {
+  const { name: pattern, subaccounts } = accountOrParent('pattern', request.pattern, request.parent_account);
+  const question = {
+    ...parseRange(request),
+    ledger: request.ledger,
+    pattern,
+    subaccounts,
+    sumBy: request.sum_by,
+    labels: labelFilterOf(request.labels),
+    conversion: request.conversion ?? undefined,
+  };
+  const { value, position } = await readLabelSums(
+    node.ledger,
+    question,
+    decodeConsistency(request.consistency),
+    context,
+  );
+  const rows = value.rows.map((row) => ({ ...row, values: row.values.map((text) => (text === null ? {} : { text })) }));
+  return { ...value, rows, position };
+}
+
+function parseRange(
+  request: wire.GetReportRequest | wire.GetSumsRequest,
+): Pick<LabelSumsRequest, 'from' | 'to' | 'by' | 'timeZone'> {
+  return {
+    from: parseTimestamp(request.from, 'from'),
+    to: parseTimestamp(request.to, 'to'),
+    by: parseTimeBasis(request.by ?? wire.TimeBasis.BY_EFFECT),
+    timeZone: request.time_zone,
+  };
+}
+
 function ledgerToWire(ledger: ListedLedger): wire.LedgerInfoOut {
   const { code, scale, autoOpen, rounding, defaultMinBalance: min, defaultMaxBalance: max, closedBefore } = ledger;
   return {
@@ -109,9 +149,7 @@ function ledgerToWire(ledger: ListedLedger): wire.LedgerInfoOut {
 function parseReportRequest(request: wire.GetReportRequest): ReportRequest {
   const kind = REPORT_KINDS[request.kind];
   if (kind === undefined) throw invalid('kind', 'FILTER_INVALID', `There is no report of kind ${request.kind}.`);
-  const range = { from: parseTimestamp(request.from, 'from'), to: parseTimestamp(request.to, 'to') };
-  const year = { fiscalYearStart: request.fiscal_year_start, timeZone: request.time_zone };
-  return { ...request, ...range, ...year, kind, by: parseTimeBasis(request.by ?? wire.TimeBasis.BY_EFFECT) };
+  return { ...request, ...parseRange(request), fiscalYearStart: request.fiscal_year_start, kind };
 }
 
 function rowToWire(row: ReportRow): wire.ReportRowOut {

@@ -31,6 +31,7 @@ import {
   type ManualMatch,
   type ReconcileOptions,
   type ReportOptions,
+  type SumsOptions,
   type TotalsOptions,
 } from './accounting-types';
 
@@ -107,18 +108,24 @@ const ledgers = plain<readonly string[]>(
   (value) => Array.isArray(value) && value.length > 0 && listOf(name)(value) === undefined,
 );
 
-export const reportOptions = optionsOf<ReportOptions & BalanceSheetOptions>({
+const RANGE_FIELDS = {
   ...COMMON_OPTION_FIELDS,
   from: time,
   to: time,
   by: oneOf('posting', 'effective'),
-  depth: uint32,
-  prefix: text,
   rates,
   ledgers,
-  fiscalYearStart: text,
   timeZone: text,
+};
+
+export const reportOptions = optionsOf<ReportOptions & BalanceSheetOptions>({
+  ...RANGE_FIELDS,
+  depth: uint32,
+  prefix: text,
+  fiscalYearStart: text,
 });
+
+export const sumsOptions = optionsOf<SumsOptions>({ ...RANGE_FIELDS, sumBy: listOf(text), labels, subaccounts: flag });
 
 export const balanceProofOptions = optionsOf<BalanceProofOptions & ReadOptions>({
   ...COMMON_OPTION_FIELDS,

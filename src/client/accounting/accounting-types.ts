@@ -198,6 +198,33 @@ export interface ReportOptions extends ReadOptions {
   readonly ledgers?: readonly string[];
 }
 
+export interface SumsOptions extends Omit<ReportOptions, 'depth' | 'prefix'> {
+  /** Up to three keys of labels, and `day` or `month`. Write `label.day` for a label that has the key `day`. */
+  readonly sumBy: readonly string[];
+  /** Only transfers that have all these labels count. */
+  readonly labels?: Readonly<Record<string, string>>;
+  /** If true, the pattern is the name of an account, and the accounts below it count too. */
+  readonly subaccounts?: boolean;
+}
+
+export interface Sum {
+  /** The number of transfers. */
+  readonly count: number;
+  readonly debits: string;
+  readonly credits: string;
+  /** Credits minus debits. */
+  readonly change: string;
+}
+
+export interface Sums extends Pick<Report, 'conversion'> {
+  readonly ledger: string;
+  /** All groups. `values` follows the order of `sumBy`, and has null for the transfers without that label. */
+  readonly rows: readonly (Sum & { readonly values: readonly (string | null)[] })[];
+  /** With `rates`: what the rounded rows lack of the total. */
+  readonly rounding?: Sum;
+  readonly total: Sum;
+}
+
 export interface BalanceSheetOptions extends Omit<ReportOptions, 'from'> {
   /** The month and day on which the fiscal year begins. Default: `01-01`. */
   readonly fiscalYearStart?: string;

@@ -13,6 +13,11 @@ import { SEPARATOR_COUNT_SQL, type Parameters } from './sql-parameters';
  */
 export type PastBalanceMethod = 'lookup' | 'scan';
 
+type AccountSelection = Pick<
+  SumsQuery,
+  'ledger' | 'pattern' | 'prefix' | 'name' | 'parent' | 'afterName' | 'onlyOpen' | 'inTransitPrefix'
+>;
+
 const MAX_LOOKED_UP_HOLDS = 1_000;
 
 /**
@@ -20,19 +25,13 @@ const MAX_LOOKED_UP_HOLDS = 1_000;
  * @param groups undefined if the groups are not used
  */
 export function selectedAccountsSql(
-  query: SumsQuery,
+  query: AccountSelection,
   groups: GroupSelection | undefined,
   { end }: RangeEnds,
   values: Parameters,
 ): string {
-  const { ledger, pattern, prefix, name, parent, afterName, onlyOpen } = query;
-  const conditions = [`ledger = ${values.text(ledger)}`];
-  if (pattern !== undefined) conditions.push(values.nameMatches(pattern));
-  if (prefix) conditions.push(values.nameBeginsWith(prefix));
-  if (pattern !== undefined || prefix) conditions.push(`NOT ${isInTransitSql(query, values)}`);
-  if (name !== undefined) conditions.push(`name = ${values.text(name)}`);
-  if (parent !== undefined)
-    conditions.push(`(name = ${values.text(parent)} OR ${values.nameBeginsWith(parent + SEPARATOR)})`);
+  const { ledger, afterName, onlyOpen } = query;
+  const conditions = [`ledger = ${values.text(ledger)}`, isSelectedNameSql(query, values)];
   if (afterName !== undefined) conditions.push(`name > ${values.text(afterName)}`);
   if (onlyOpen && end) conditions.push(isOpenSql(end));
   if (groups) {
@@ -42,6 +41,19 @@ export function selectedAccountsSql(
   }
   return `SELECT handle, name, debits_posted, credits_posted, debits_pending, credits_pending, as_of_offset
             FROM ledger.accounts JOIN ledger.balances ON account = handle WHERE ${conditions.join(' AND ')}`;
+}
+
+/** Returns the condition that the query selects the account whose name is in the column `name`. */
+export function isSelectedNameSql(query: AccountSelection, values: Parameters): string {
+  const { pattern, prefix, name, parent } = query;
+  const conditions = [];
+  if (pattern !== undefined) conditions.push(values.nameMatches(pattern));
+  if (prefix) conditions.push(values.nameBeginsWith(prefix));
+  if (pattern !== undefined || prefix) conditions.push(`NOT ${isInTransitSql(query, values)}`);
+  if (name !== undefined) conditions.push(`name = ${values.text(name)}`);
+  if (parent !== undefined)
+    conditions.push(`(name = ${values.text(parent)} OR ${values.nameBeginsWith(parent + SEPARATOR)})`);
+  return conditions.join(' AND ') || 'true';
 }
 
 /**
@@ -130,7 +142,7 @@ function isOpenSql({ offset, corrections }: RangeEnd): string {
   return `(${atOffsetSql}) <> (handle IN (SELECT x.account FROM ${corrections} x WHERE x.opened <> 0))`;
 }
 
-function isInTransitSql({ inTransitPrefix }: SumsQuery, values: Parameters): string {
+function isInTransitSql({ inTransitPrefix }: AccountSelection, values: Parameters): string {
   return inTransitPrefix ? values.nameBeginsWith(inTransitPrefix) : 'false';
 }
 

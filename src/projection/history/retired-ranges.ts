@@ -45,6 +45,7 @@ async function isKept(partition: Partition, query: HistoryQuery, horizon: Horizo
     case 'balances':
       return hasStateAt(horizon, query.asOf?.offset);
     case 'activity':
+    case 'labelSums':
       return hasTransfersFrom(horizon, query.from);
     case 'eventRecords':
     case 'balance':

@@ -57,3 +57,9 @@ export function cutSql(moment: string, offset: string, group: string): string {
 export function integersSql(values: readonly number[]): string {
   return `'{${values.join()}}'::integer[]`;
 }
+
+/** Returns SQL for the labels of the transfer `t` that the first change after an offset replaced, or null without such a change. */
+export function labelsBeforeChangeSql(offset: string): string {
+  return `(SELECT coalesce(c.labels_before, '{}') FROM ledger.label_changes c
+   WHERE c.kind = 'transfer' AND c.key = t.log_offset AND c.log_offset > ${offset} ORDER BY c.log_offset LIMIT 1)`;
+}

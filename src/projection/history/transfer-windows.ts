@@ -16,7 +16,7 @@ import { type QueryRange, STATE_COLUMNS_SQL } from './query-range';
 import { transferInScopeSql } from './read-scope';
 import { parseRowLiterals } from './row-literals';
 import { sparseWindowSql } from './sparse-scans';
-import { cutSql, microsSql, offsetBeforeSql, timestampOfSql } from './sql-fragments';
+import { labelsBeforeChangeSql, cutSql, microsSql, offsetBeforeSql, timestampOfSql } from './sql-fragments';
 import { asText, type NumberedSql } from './sql-parameters';
 import { COLUMN, type StoredRow, storedRowSql, timeIn } from './transfer-row';
 import { isInTreeSql, isLargeTree, treeWindowSql } from './tree-scans';
@@ -82,11 +82,7 @@ function rowsOfIdsSql(index: 'ids' | 'transactions'): string {
     LATERAL (SELECT * FROM ledger.transfers t WHERE t.${column} = wanted.id OFFSET 0) t)`;
 }
 
-/** The labels that the first change after the offset `labelsAt` replaced. Null if there was no such change. */
-const EARLIER_LABELS_SQL = `CASE WHEN ${asText(LABELS_AT)} IS NOT NULL THEN (
-  SELECT coalesce(c.labels_before, '{}')::text FROM ledger.label_changes c
-   WHERE c.kind = 'transfer' AND c.key = t.log_offset AND c.log_offset > ${LABELS_AT}
-   ORDER BY c.log_offset LIMIT 1) END`;
+const EARLIER_LABELS_SQL = `CASE WHEN ${asText(LABELS_AT)} IS NOT NULL THEN ${labelsBeforeChangeSql(LABELS_AT)}::text END`;
 
 /**
  * Whether one aggregate can count a window and return its rows, which halves the work of Postgres. The window then

@@ -1517,6 +1517,52 @@ export interface GetStatementResponseOut {
   accounts?: number;
 }
 
+export interface GetSumsRequest<N = string> {
+  ledger: string;
+  pattern: string;
+  parent_account: string;
+  sum_by: string[];
+  labels: Label[];
+  from?: N;
+  to?: N;
+  by?: number;
+  time_zone: string;
+  conversion?: Conversion | null;
+  consistency: Consistency<N> | null;
+}
+
+export interface GetSumsRequestOut {
+  ledger?: string;
+  pattern?: string;
+  parent_account?: string;
+  sum_by?: string[];
+  labels?: LabelOut[];
+  from?: Int64;
+  to?: Int64;
+  by?: number;
+  time_zone?: string;
+  conversion?: ConversionOut | null;
+  consistency?: ConsistencyOut | null;
+}
+
+export interface GetSumsResponse<N = string> {
+  ledger: string;
+  rows: Sum<N>[];
+  rounding: Sum<N> | null;
+  total: Sum<N> | null;
+  conversion?: Conversion | null;
+  position: ReadPosition<N> | null;
+}
+
+export interface GetSumsResponseOut {
+  ledger?: string;
+  rows?: SumOut[];
+  rounding?: SumOut | null;
+  total?: SumOut | null;
+  conversion?: ConversionOut | null;
+  position?: ReadPositionOut | null;
+}
+
 export interface GetTotalsRequest<N = string> {
   ledger: string;
   pattern: string;
@@ -3355,6 +3401,30 @@ export interface SubmitBatchResponseOut {
   amounts?: RowAmountOut[];
 }
 
+export interface Sum<N = string> {
+  values: SumValue[];
+  count: N;
+  debits: string;
+  credits: string;
+  change: string;
+}
+
+export interface SumOut {
+  values?: SumValueOut[];
+  count?: Int64;
+  debits?: string;
+  credits?: string;
+  change?: string;
+}
+
+export interface SumValue {
+  text?: string;
+}
+
+export interface SumValueOut {
+  text?: string;
+}
+
 export interface TransactionLeg<N = string> {
   id: string;
   debit_account: string;
@@ -3759,6 +3829,7 @@ export interface AccountingDefinition extends ServiceDefinition {
   GetDailyBalances: MethodDefinition<GetDailyBalancesRequestOut, GetDailyBalancesResponse>;
   GetReport: MethodDefinition<GetReportRequestOut, GetReportResponse>;
   GetStatement: MethodDefinition<GetStatementRequestOut, GetStatementResponse>;
+  GetSums: MethodDefinition<GetSumsRequestOut, GetSumsResponse>;
   GetTotals: MethodDefinition<GetTotalsRequestOut, GetTotalsResponse>;
   ListClosedPeriods: MethodDefinition<ListClosedPeriodsRequestOut, ListClosedPeriodsResponse>;
   ListLedgers: MethodDefinition<ListLedgersRequestOut, ListLedgersResponse>;
@@ -3890,6 +3961,8 @@ export interface Messages {
   'ledger.v1.GetReportResponse': MessageTypeDefinition<GetReportResponseOut, GetReportResponse>;
   'ledger.v1.GetStatementRequest': MessageTypeDefinition<GetStatementRequestOut, GetStatementRequest>;
   'ledger.v1.GetStatementResponse': MessageTypeDefinition<GetStatementResponseOut, GetStatementResponse>;
+  'ledger.v1.GetSumsRequest': MessageTypeDefinition<GetSumsRequestOut, GetSumsRequest>;
+  'ledger.v1.GetSumsResponse': MessageTypeDefinition<GetSumsResponseOut, GetSumsResponse>;
   'ledger.v1.GetTotalsRequest': MessageTypeDefinition<GetTotalsRequestOut, GetTotalsRequest>;
   'ledger.v1.GetTotalsResponse': MessageTypeDefinition<GetTotalsResponseOut, GetTotalsResponse>;
   'ledger.v1.GetTransactionRequest': MessageTypeDefinition<GetTransactionRequestOut, GetTransactionRequest>;
@@ -3990,6 +4063,8 @@ export interface Messages {
   'ledger.v1.StatementRow': MessageTypeDefinition<StatementRowOut, StatementRow>;
   'ledger.v1.SubmitBatchRequest': MessageTypeDefinition<SubmitBatchRequestOut, SubmitBatchRequest>;
   'ledger.v1.SubmitBatchResponse': MessageTypeDefinition<SubmitBatchResponseOut, SubmitBatchResponse>;
+  'ledger.v1.Sum': MessageTypeDefinition<SumOut, Sum>;
+  'ledger.v1.SumValue': MessageTypeDefinition<SumValueOut, SumValue>;
   'ledger.v1.TransactionLeg': MessageTypeDefinition<TransactionLegOut, TransactionLeg>;
   'ledger.v1.TransactionMember': MessageTypeDefinition<TransactionMemberOut, TransactionMember>;
   'ledger.v1.TransactionResponse': MessageTypeDefinition<TransactionResponseOut, TransactionResponse>;

@@ -27,6 +27,7 @@ export interface UnaryMethods {
   GetDailyBalances: { request: ledger.GetDailyBalancesRequest; complete: ledger.GetDailyBalancesResponse<log.Int64>; partial: ledger.GetDailyBalancesResponseOut };
   GetReport: { request: ledger.GetReportRequest; complete: ledger.GetReportResponse<log.Int64>; partial: ledger.GetReportResponseOut };
   GetStatement: { request: ledger.GetStatementRequest; complete: ledger.GetStatementResponse<log.Int64>; partial: ledger.GetStatementResponseOut };
+  GetSums: { request: ledger.GetSumsRequest; complete: ledger.GetSumsResponse<log.Int64>; partial: ledger.GetSumsResponseOut };
   GetTotals: { request: ledger.GetTotalsRequest; complete: ledger.GetTotalsResponse<log.Int64>; partial: ledger.GetTotalsResponseOut };
   ListClosedPeriods: { request: ledger.ListClosedPeriodsRequest; complete: ledger.ListClosedPeriodsResponse<log.Int64>; partial: ledger.ListClosedPeriodsResponseOut };
   ListLedgers: { request: ledger.ListLedgersRequest; complete: ledger.ListLedgersResponse<log.Int64>; partial: ledger.ListLedgersResponseOut };

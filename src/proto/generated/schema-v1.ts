@@ -2349,6 +2349,7 @@ export const SCHEMA: object = {
                 SetChart: {"requestType":"SetChartRequest","responseType":"ChartResponse"},
                 GetChart: {"requestType":"GetChartRequest","responseType":"ChartResponse"},
                 GetTotals: {"requestType":"GetTotalsRequest","responseType":"GetTotalsResponse"},
+                GetSums: {"requestType":"GetSumsRequest","responseType":"GetSumsResponse"},
                 GetReport: {"requestType":"GetReportRequest","responseType":"GetReportResponse"},
                 ClosePeriod: {"requestType":"ClosePeriodRequest","responseType":"ClosePeriodResponse"},
                 ListClosedPeriods: {"requestType":"ListClosedPeriodsRequest","responseType":"ListClosedPeriodsResponse"},
@@ -2473,6 +2474,69 @@ export const SCHEMA: object = {
                 debits_pending: {"type":"string","id":6,"options":{"proto3_optional":true}},
                 credits_pending: {"type":"string","id":7,"options":{"proto3_optional":true}},
                 available: {"type":"string","id":8,"options":{"proto3_optional":true}},
+              },
+            },
+            GetSumsRequest: {
+              oneofs: {
+                _from: {
+                  oneof: ["from"],
+                },
+                _to: {
+                  oneof: ["to"],
+                },
+                _by: {
+                  oneof: ["by"],
+                },
+                _conversion: {
+                  oneof: ["conversion"],
+                },
+              },
+              fields: {
+                ledger: {"type":"string","id":1},
+                pattern: {"type":"string","id":2},
+                parent_account: {"type":"string","id":3},
+                sum_by: {"rule":"repeated","type":"string","id":4},
+                labels: {"rule":"repeated","type":"Label","id":5},
+                from: {"type":"int64","id":6,"options":{"proto3_optional":true}},
+                to: {"type":"int64","id":7,"options":{"proto3_optional":true}},
+                by: {"type":"TimeBasis","id":8,"options":{"proto3_optional":true}},
+                time_zone: {"type":"string","id":9},
+                conversion: {"type":"Conversion","id":10,"options":{"proto3_optional":true}},
+                consistency: {"type":"Consistency","id":11},
+              },
+            },
+            SumValue: {
+              oneofs: {
+                _text: {
+                  oneof: ["text"],
+                },
+              },
+              fields: {
+                text: {"type":"string","id":1,"options":{"proto3_optional":true}},
+              },
+            },
+            Sum: {
+              fields: {
+                values: {"rule":"repeated","type":"SumValue","id":1},
+                count: {"type":"uint64","id":2},
+                debits: {"type":"string","id":3},
+                credits: {"type":"string","id":4},
+                change: {"type":"string","id":5},
+              },
+            },
+            GetSumsResponse: {
+              oneofs: {
+                _conversion: {
+                  oneof: ["conversion"],
+                },
+              },
+              fields: {
+                ledger: {"type":"string","id":1},
+                rows: {"rule":"repeated","type":"Sum","id":2},
+                rounding: {"type":"Sum","id":3},
+                total: {"type":"Sum","id":4},
+                conversion: {"type":"Conversion","id":5,"options":{"proto3_optional":true}},
+                position: {"type":"ReadPosition","id":6},
               },
             },
             GetStatementRequest: {
@@ -3592,6 +3656,10 @@ export const FILES = [
       "ChartResponse",
       "GetTotalsRequest",
       "GetTotalsResponse",
+      "GetSumsRequest",
+      "SumValue",
+      "Sum",
+      "GetSumsResponse",
       "GetStatementRequest",
       "StatementRow",
       "GetStatementResponse",

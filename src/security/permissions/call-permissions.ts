@@ -120,6 +120,7 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Accounting/SetChart': CREATE_LEDGERS,
   'ledger.v1.Accounting/GetChart': READ_ACCOUNTS,
   'ledger.v1.Accounting/GetTotals': READ_ACCOUNTS,
+  'ledger.v1.Accounting/GetSums': READ_ACCOUNTS,
   'ledger.v1.Accounting/GetStatement': READ_ACCOUNTS,
   'ledger.v1.Accounting/GetDailyBalances': READ_ACCOUNTS,
   'ledger.v1.Accounting/GetReport': READ_ACCOUNTS,

@@ -48,6 +48,13 @@ export function conversionError(field: string, message: string): ApiError {
   return invalid(field, 'CONVERSION_INVALID', message);
 }
 
+export function missingRatesError(codes: readonly string[], base: string): ApiError {
+  const message =
+    `These ledgers have postings but no rate: ${codes.join(', ')}. Give the value of one unit of each in ${base}, ` +
+    'or choose the ledgers of the report with "ledgers".';
+  return invalid('rates', 'RATE_MISSING', message);
+}
+
 function checkCode(code: string, field: string): void {
   if (isLedgerCode(code)) return;
   const example = { rates: 'JPY:0.0061,USD:0.92', ledgers: 'EUR,JPY' }[field] ?? 'EUR';

@@ -9,9 +9,8 @@ import { type Access } from '../../security/access';
 import { accountObject } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
 import { withoutDeadline } from '../deadline';
-import { invalid } from '../errors';
 import { type Read, readAt } from '../ledger/reads';
-import { checkedRates, checkLedgerCount, type Conversion, conversionError } from './conversion';
+import { checkedRates, checkLedgerCount, type Conversion, conversionError, missingRatesError } from './conversion';
 import { addConverted, NO_EXACT_SUMS, roundSums } from './converted-sums';
 import { existingLedger } from './ledger-lookup';
 import { authorizeNames } from './readable-names';
@@ -67,12 +66,7 @@ export async function readConvertedReport(
     );
     if (sumsOf(undefined).accounts > 0) missing.push(code);
   }
-  if (missing.length > 0) {
-    const message =
-      `These ledgers have postings but no rate: ${missing.join(', ')}. Give the value of one unit of each in ${base}, ` +
-      'or choose the ledgers of the report with "ledgers".';
-    throw invalid('rates', 'RATE_MISSING', message);
-  }
+  if (missing.length > 0) throw missingRatesError(missing, base);
   const converted = await reportWithBranches(query, async (part) => {
     let exact = NO_EXACT_SUMS;
     for (const each of rated) {
@@ -95,7 +89,7 @@ export async function readConvertedReport(
  * Returns the ledgers of a report, ordered by code. A ledger in which the caller may read nothing under the prefix is
  * left out unless the request names it. One that the caller may read only in part is refused, as in its own report.
  */
-function coveredLedgers(
+export function coveredLedgers(
   reader: LedgerReader,
   access: Access,
   { base, rates, ledgers }: Conversion,

@@ -185,13 +185,15 @@ function withRetainedEarnings(sums: readonly TypedSums[], earlier: readonly Type
   return mergeRows([...sums, ...moved, retained], ({ name, type }) => `${type} ${name}`);
 }
 
+export function checkRange(from = -Infinity, to = Infinity): void {
+  if (from > to) throw invalid('from', 'FILTER_INVALID', '"from" is later than "to".');
+}
+
 function checkedPrefix({ kind, from, to, depth, prefix }: ReportRequest): string {
   if (from !== undefined && kind === 'balance-sheet') {
     throw invalid('from', 'FILTER_INVALID', 'A balance sheet shows one moment, so it takes "to" but not "from".');
   }
-  if (from !== undefined && to !== undefined && from > to) {
-    throw invalid('from', 'FILTER_INVALID', '"from" is later than "to".');
-  }
+  checkRange(from, to);
   if (depth > MAX_REPORT_DEPTH) throw invalid('depth', 'FILTER_INVALID', `The depth is at most ${MAX_REPORT_DEPTH}.`);
   const normalisedPrefix = prefix === '' ? '' : normaliseName(prefix);
   if (normalisedPrefix !== undefined) return normalisedPrefix;

@@ -46,8 +46,7 @@ export async function readTotals(
   context: CallContext,
 ): Promise<Read<Totals>> {
   const { budget, quotaOwner } = context;
-  const select = request.subaccounts ? selectTree : selectPattern;
-  const { accounts, scale, position } = await select(ledger, request, consistency, context);
+  const { accounts, scale, position } = await selectAccounts(ledger, request, consistency, context);
   const withHeld = request.withHeld === true && request.at === undefined;
   const query = { ...queryEndOf(request.at, ledger), ...accounts, withHeld, depth: 0, limit: 1 };
   const partitionResults = await withTimeout(
@@ -80,9 +79,21 @@ interface Selection {
   readonly position: ReadPosition;
 }
 
+type SelectionRequest = Pick<TotalsRequest, 'ledger' | 'pattern' | 'subaccounts'>;
+
+/** Refuses the call unless the caller may read all accounts that the request covers. */
+export function selectAccounts(
+  ledger: Ledger,
+  request: SelectionRequest,
+  consistency: Consistency,
+  context: CallContext,
+): Promise<Selection> {
+  return (request.subaccounts ? selectTree : selectPattern)(ledger, request, consistency, context);
+}
+
 async function selectPattern(
   ledger: Ledger,
-  request: TotalsRequest,
+  request: SelectionRequest,
   consistency: Consistency,
   { access, budget }: CallContext,
 ): Promise<Selection> {
@@ -98,7 +109,7 @@ async function selectPattern(
 
 async function selectTree(
   ledger: Ledger,
-  { ledger: code, pattern }: TotalsRequest,
+  { ledger: code, pattern }: SelectionRequest,
   consistency: Consistency,
   context: CallContext,
 ): Promise<Selection> {

@@ -5,7 +5,7 @@ same id, and resume streams on another node. A call raises `Refused` if the ledg
 if there was no decision.
 """
 
-from ._accounting import DailyBalance, Earnings, Report, ReportRow, StatementRow, Totals
+from ._accounting import DailyBalance, Earnings, Report, ReportRow, StatementRow, Sum, Sums, Totals
 from ._async_client import AsyncClient
 from ._books import AccountType, Chart, ChartEntry, ClosedPeriod, ClosePreview
 from ._client import Client
@@ -88,6 +88,8 @@ __all__ = [
     "SpendingStatus",
     "SqlRows",
     "StatementRow",
+    "Sum",
+    "Sums",
     "Time",
     "Tls",
     "Totals",

@@ -32,6 +32,30 @@ class Totals:
 
 
 @dataclass(slots=True)
+class Sum:
+    values: tuple[str | None, ...]
+    """One for each element of `sum_by`. None stands for the transfers without that label."""
+    count: int
+    debits: Decimal
+    credits: Decimal
+    change: Decimal
+    """Credits minus debits."""
+
+
+@dataclass(slots=True)
+class Sums:
+    rows: list[Sum]
+    total: Sum
+    rounding: Sum | None
+    """With `rates`: what the rounded rows lack of the total."""
+
+
+def _sum_of(m: pb.Sum) -> Sum:
+    values = tuple(value.text if value.HasField("text") else None for value in m.values)
+    return Sum(values, m.count, Decimal(m.debits), Decimal(m.credits), Decimal(m.change))
+
+
+@dataclass(slots=True)
 class StatementRow:
     """The net effect of a transfer or a transaction on an account."""
 
@@ -181,6 +205,43 @@ class AccountingCalls:
         m = await self._caller.call(ACCOUNTING + "GetTotals", request, pb.GetTotalsResponse, "read", timeout)
         held = map(optional_decimal, (m.debits_pending, m.credits_pending, m.available))
         return Totals(m.accounts, Decimal(m.posted), Decimal(m.debits_posted), Decimal(m.credits_posted), *held)
+
+    async def sums(
+        self,
+        ledger: str,
+        pattern: str,
+        *,
+        sum_by: Iterable[str],
+        subaccounts: bool = False,
+        labels: Mapping[str, str] | None = None,
+        since: Time | None = None,
+        before: Time | None = None,
+        time_zone: str = "",
+        by_effective_time: bool = True,
+        rates: Mapping[str, Amount] | None = None,
+        ledgers: Iterable[str] | None = None,
+        consistency: Consistency | None = None,
+        timeout: float | None = None,
+    ) -> Sums:
+        """Sums the transfers of the accounts that match a pattern, by up to three labels and by "day" or "month"."""
+        conversion = _conversion(ledger, rates, ledgers)
+        request = pb.GetSumsRequest(
+            ledger=ledger if conversion is None else None,
+            conversion=conversion,
+            pattern=None if subaccounts else pattern,
+            parent_account=pattern if subaccounts else None,
+            sum_by=names(sum_by),
+            labels=label_list(labels),
+            to=microseconds(before, time_zone),
+            by=BY_EFFECT if by_effective_time else BY_POSTING,
+            time_zone=time_zone,
+            consistency=consistency,
+        )
+        if since is not None:
+            setattr(request, "from", microseconds(since, time_zone))
+        m = await self._caller.call(ACCOUNTING + "GetSums", request, pb.GetSumsResponse, "read", timeout)
+        rounding = _sum_of(m.rounding) if m.HasField("rounding") else None
+        return Sums([_sum_of(row) for row in m.rows], _sum_of(m.total), rounding)
 
     async def statement(
         self,

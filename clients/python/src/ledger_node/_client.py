@@ -131,6 +131,7 @@ class Client:
     produce = _blocking(AsyncClient.produce)
     list_events = _blocking(AsyncClient.list_events)
     totals = _blocking(AsyncClient.totals)
+    sums = _blocking(AsyncClient.sums)
     statement = _iterating(AsyncClient.statement)
     daily_balances = _iterating(AsyncClient.daily_balances)
     report = _blocking(AsyncClient.report)

@@ -21,6 +21,7 @@ import { PRODUCE_ROUTES } from './produce';
 import { PROOF_ROUTES } from './proofs';
 import { SAGA_ROUTES } from './sagas';
 import { STREAM_ROUTES } from './streams';
+import { SUM_ROUTES } from './sums';
 import { SETTLEMENT_ROUTES } from './settlements';
 import { TRANSACTION_ROUTES } from './transactions';
 import { TRANSFER_BATCH_ROUTES } from './transfer-batches';
@@ -46,7 +47,7 @@ const GROUPS: readonly RouteGroup[] = [
   {
     name: 'accounting',
     description: 'Charts, reports, closed periods and reconciliation.',
-    routes: [...CHART_ROUTES, ...REPORT_ROUTES, ...PERIOD_ROUTES, ...RECONCILIATION_ROUTES],
+    routes: [...CHART_ROUTES, ...REPORT_ROUTES, ...SUM_ROUTES, ...PERIOD_ROUTES, ...RECONCILIATION_ROUTES],
   },
   { name: 'accounts', description: 'Accounts and their balances.', routes: [...ACCOUNT_ROUTES, ...BALANCE_ROUTES] },
   {

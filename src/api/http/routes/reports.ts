@@ -4,9 +4,9 @@ import { READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { type Conversion } from '../../../service/accounting/conversion';
 import { readConvertedReport } from '../../../service/accounting/converted-reports';
 import { type ReportKind } from '../../../service/accounting/report-rows';
-import { readReport } from '../../../service/accounting/reports';
+import { readReport, type ReportRequest } from '../../../service/accounting/reports';
 import { readTotals } from '../../../service/accounting/totals';
-import { splitLedgerCodes, splitRates } from '../../../text/rates';
+import { splitList, splitRates } from '../../../text/rates';
 import {
   POINT_IN_TIME_PARAMETERS,
   parsePointInTime,
@@ -22,6 +22,12 @@ import { Decimal, Integer, Microseconds, namedSchema, POSITION_FIELDS, Text } fr
 import { AccountType } from './charts';
 
 const LEDGER_PARAMETER = { ledger: Text.meta({ description: 'Code of the ledger.', examples: ['USD'] }) };
+export const PATTERN_PARAMETER = {
+  pattern: Text.meta({
+    description: 'A name in which `*` stands for one segment.',
+    examples: ['sellers:*:payable'],
+  }),
+};
 
 export const TotalsSchema = namedSchema(
   'Totals',
@@ -55,6 +61,13 @@ const ReportRowSchema = namedSchema(
   }),
 );
 
+export const CONVERSION_FIELD = {
+  conversion: z
+    .object({ base: Text, rates: z.array(z.object({ ledger: Text, rate: Decimal })) })
+    .optional()
+    .describe('In a report in a base currency, the rate of each ledger that it covers.'),
+};
+
 export const ReportSchema = namedSchema(
   'Report',
   z.object({
@@ -73,10 +86,7 @@ export const ReportSchema = namedSchema(
       .object({ year_start: Microseconds, retained: Decimal, current_year: Decimal })
       .optional()
       .describe('In a report with a fiscal year, the net income from before that year and from within it.'),
-    conversion: z
-      .object({ base: Text, rates: z.array(z.object({ ledger: Text, rate: Decimal })) })
-      .optional()
-      .describe('In a report in a base currency, the rate of each ledger that it covers.'),
+    ...CONVERSION_FIELD,
     branches: z
       .array(
         z.object({
@@ -93,7 +103,7 @@ export const ReportSchema = namedSchema(
   }),
 );
 
-const END_TIME_PARAMETERS = {
+export const RANGE_PARAMETERS = {
   ledger: Text.optional().meta({ description: 'Code of the ledger. Give this or `base`.', examples: ['USD'] }),
   base: optionalText('Code of the ledger into whose currency several ledgers are converted.'),
   rates: optionalList('With `base`: what one unit of each other ledger is worth, such as `JPY:0.0061,USD:0.92`.'),
@@ -101,20 +111,36 @@ const END_TIME_PARAMETERS = {
   to: optionalText('End of the range, exclusive: a date or a time.'),
   time_zone: optionalText('The zone of dates, and of times without an offset, such as Europe/Paris. Default: UTC.'),
   by: z.enum(['posting', 'effective']).default('effective').describe('Which time of a transfer counts.'),
+  ...CONSISTENCY_PARAMETERS,
+};
+
+const END_TIME_PARAMETERS = {
+  ...RANGE_PARAMETERS,
   depth: z.int().min(0).max(64).optional().describe('Groups accounts by this many segments of their names.'),
   prefix: optionalText('Only accounts whose names begin with this text.'),
   expand: optionalList(
     'With `depth`: up to 50 rows, of the report or of a branch, whose parts are added as `branches`.',
   ),
-  ...CONSISTENCY_PARAMETERS,
 };
 
-function parseConversion(query: URLSearchParams): Conversion | undefined {
+export function parseRange(
+  query: URLSearchParams,
+): Pick<ReportRequest, 'ledger' | 'from' | 'to' | 'by'> & { timeZone: string } {
+  return {
+    ledger: query.get('ledger') ?? '',
+    from: parseTime(query.get('from'), 'from', query.get('time_zone')),
+    to: parseTime(query.get('to'), 'to', query.get('time_zone')),
+    timeZone: query.get('time_zone') ?? '',
+    by: query.has('by') ? parseTimeBasis(query) : 'effective',
+  };
+}
+
+export function parseConversion(query: URLSearchParams): Conversion | undefined {
   if (!['base', 'rates', 'ledgers'].some((name) => query.has(name))) return undefined;
   return {
     base: query.get('base') ?? '',
     rates: query.getAll('rates').flatMap(splitRates),
-    ledgers: query.getAll('ledgers').flatMap(splitLedgerCodes),
+    ledgers: query.getAll('ledgers').flatMap(splitList),
   };
 }
 
@@ -143,11 +169,7 @@ function reportRoute(kind: ReportKind, id: string, summary: string): Route {
       const { query } = request;
       const reportRequest = {
         kind,
-        ledger: query.get('ledger') ?? '',
-        from: parseTime(query.get('from'), 'from', query.get('time_zone')),
-        to: parseTime(query.get('to'), 'to', query.get('time_zone')),
-        timeZone: query.get('time_zone') ?? '',
-        by: query.has('by') ? parseTimeBasis(query) : 'effective',
+        ...parseRange(query),
         fiscalYearStart: query.get('fiscal_year_start') ?? '',
         depth: wholeNumber(query, 'depth'),
         prefix: query.get('prefix') ?? '',
@@ -169,10 +191,7 @@ export const REPORT_ROUTES = [
     permission: READ_ACCOUNTS,
     query: {
       ...LEDGER_PARAMETER,
-      pattern: Text.meta({
-        description: 'A name in which `*` stands for one segment.',
-        examples: ['sellers:*:payable'],
-      }),
+      ...PATTERN_PARAMETER,
       ...SUBACCOUNTS_PARAMETER,
       ...POINT_IN_TIME_PARAMETERS,
       ...CONSISTENCY_PARAMETERS,

@@ -1,16 +1,25 @@
 /** The `totals` and `report` commands. */
 import { type Command } from 'commander';
-import { type Accounting, type BalanceSheetOptions, type Report, type ReportOptions } from '../../../client';
+import {
+  type Accounting,
+  type BalanceSheetOptions,
+  type Labels,
+  type LedgerClient,
+  type Report,
+  type ReportOptions,
+} from '../../../client';
 import { definedFields } from '../../../platform/values';
-import { formatRates, splitLedgerCodes, splitRates } from '../../../text/rates';
+import { formatRates, splitList, splitRates } from '../../../text/rates';
 import { wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, consistencyOf, type ConsistencyOptions } from '../consistency';
 import { noteEffectiveBalance } from '../effective-balance-note';
 import { DETAILS_OPTION } from '../export-rows';
+import { addLabel } from '../label-options';
 import { chosenLedger, LEDGER_OPTION, ledgerOfParent } from '../ledger-choice';
 import { type Cell, type Output } from '../output';
 import { readReportDetails, type ReportDetails } from '../report-details';
 import { oneOf, type Session } from '../session';
+import { printSums } from '../sums-output';
 import { UsageError } from '../terminal';
 import {
   BEFORE_OPTION,
@@ -24,18 +33,23 @@ import {
 const BY_OPTION = '--by <posting|effective>';
 const parseTimeBasis = oneOf('--by', ['posting', 'effective']);
 
-interface TotalsFlags extends ConsistencyOptions, PastPointFlags {
-  readonly subaccounts?: boolean;
+interface ConversionFlags {
   readonly ledger?: string;
+  readonly base?: string;
+  readonly rates?: readonly string[];
+  readonly ledgers?: readonly string[];
+}
+
+interface TotalsFlags extends ConsistencyOptions, PastPointFlags, ZonedRangeFlags, ConversionFlags {
+  readonly subaccounts?: boolean;
+  readonly sumBy?: readonly string[];
+  readonly label?: Labels;
 }
 
 type ReportFlags = ConsistencyOptions &
   ZonedRangeFlags &
+  ConversionFlags &
   Pick<BalanceSheetOptions, 'fiscalYearStart' | 'by' | 'depth' | 'prefix'> & {
-    readonly ledger?: string;
-    readonly base?: string;
-    readonly rates?: readonly string[];
-    readonly ledgers?: readonly string[];
     readonly details: boolean;
   };
 
@@ -56,19 +70,29 @@ const REPORTS: Readonly<Record<string, ReportDefinition>> = {
 };
 
 export function addReportCommands(program: Command, session: () => Session): void {
-  addConsistencyOptions(
-    program
-      .command('totals')
-      .description('sum the balances of the accounts whose names match a pattern')
-      .argument('<pattern>', "account name in which * stands for one segment, such as 'sellers:*:payable'")
-      .option(...LEDGER_OPTION)
-      .option('--at <time|offset>', 'point in the past (default: now)')
-      .option(...BEFORE_OPTION)
-      .option(...TIME_ZONE_OPTION)
-      .option(BY_OPTION, 'which time of a transfer --at or --before refers to (default: posting)', parseTimeBasis),
-  )
+  const totals = program
+    .command('totals')
+    .description(
+      'sum the balances of the accounts whose names match a pattern, or their transfers by label, day and month',
+    )
+    .argument('<pattern>', "account name in which * stands for one segment, such as 'sellers:*:payable'")
+    .option(...LEDGER_OPTION)
     .option('--subaccounts', 'sum the account that the pattern names and those below it, such as NAME:bonus')
-    .action((pattern: string, flags: TotalsFlags) => printTotals(session(), pattern, flags));
+    .option('--at <time|offset>', 'point in the past (default: now)')
+    .option(...BEFORE_OPTION)
+    .option(...TIME_ZONE_OPTION)
+    .option(
+      BY_OPTION,
+      'which time of a transfer counts (default: posting, but effective with --sum-by)',
+      parseTimeBasis,
+    )
+    .option('--sum-by <list>', 'sum transfers by up to three labels, and by day or month, such as product,day', append)
+    .option('--from <time>', 'with --sum-by: start of the range')
+    .option('--to <time>', 'with --sum-by: time before which the range ends')
+    .option('--label <key=value>', 'with --sum-by: only transfers with this label; may be repeated', addLabel);
+  addConsistencyOptions(addConversionOptions(totals)).action((pattern: string, flags: TotalsFlags) =>
+    (flags.sumBy ? sumTransfers : printTotals)(session(), pattern, flags),
+  );
   const reportCommand = program.command('report').description('print financial reports');
   for (const [name, definition] of Object.entries(REPORTS)) {
     const command = reportCommand
@@ -88,32 +112,57 @@ export function addReportCommands(program: Command, session: () => Session): voi
         'group accounts by this many segments of their names',
         wholeNumberParser('--depth', 1, 64),
       )
-      .option('--prefix <text>', 'only accounts whose names begin with this text')
-      .option('--base <code>', 'instead of --ledger: convert several ledgers to the currency of this one')
-      .option(
-        '--rates <list>',
-        'with --base: what one unit of each ledger is worth, such as JPY:0.0061,USD:0.92',
-        append,
-      )
-      .option('--ledgers <list>', 'with --base: the ledgers to cover, such as EUR,JPY (default: all)', append)
-      .option(...DETAILS_OPTION);
+      .option('--prefix <text>', 'only accounts whose names begin with this text');
+    addConversionOptions(command).option(...DETAILS_OPTION);
     addConsistencyOptions(command).action((flags: ReportFlags) => report(session(), definition, flags));
   }
+}
+
+function addConversionOptions(command: Command): Command {
+  return command
+    .option('--base <code>', 'instead of --ledger: convert several ledgers to the currency of this one')
+    .option('--rates <list>', 'with --base: what one unit of each ledger is worth, such as JPY:0.0061,USD:0.92', append)
+    .option('--ledgers <list>', 'with --base: the ledgers to cover, such as EUR,JPY (default: all)', append);
 }
 
 function append(value: string, earlier: readonly string[] = []): string[] {
   return [...earlier, value];
 }
 
+async function ledgerOfTotals(client: LedgerClient, pattern: string, flags: TotalsFlags): Promise<string> {
+  const code = flags.base ?? flags.ledger;
+  return code ?? (flags.subaccounts ? ledgerOfParent(client, pattern) : (await chosenLedger(client, undefined)).code);
+}
+
+async function sumTransfers(session: Session, pattern: string, flags: TotalsFlags): Promise<void> {
+  if ((flags.at ?? flags.before) !== undefined)
+    throw new UsageError('totals: --sum-by takes a range; give --from and --to instead of --at or --before');
+  const { by, subaccounts, label: labels } = flags;
+  const sumBy = (flags.sumBy ?? []).flatMap(splitList);
+  const options = {
+    ...zonedRange(flags),
+    ...definedFields({ by, subaccounts, labels }),
+    ...conversionOf('totals', flags),
+    sumBy,
+    consistency: consistencyOf(flags),
+  };
+  const sums = await session.withClient(async (client) =>
+    client.accounting.sums(await ledgerOfTotals(client, pattern, flags), pattern, options),
+  );
+  printSums(session.output, sumBy, sums);
+}
+
 async function printTotals(session: Session, pattern: string, flags: TotalsFlags): Promise<void> {
+  const given = (['from', 'to', 'label', 'base', 'rates', 'ledgers'] as const).find(
+    (name) => flags[name] !== undefined,
+  );
+  if (given) throw new UsageError(`totals: --${given} needs --sum-by, such as --sum-by month`);
   const { point, options: past } = pastPointOf(flags);
   if (flags.by !== undefined && !(point && 'time' in point))
     throw new UsageError('totals: --by needs a time in --at or --before');
   const consistency = consistencyOf(flags);
   const [ledger, sums] = await session.withClient(async (client) => {
-    const code =
-      flags.ledger ??
-      (flags.subaccounts ? await ledgerOfParent(client, pattern) : (await chosenLedger(client, undefined)).code);
+    const code = await ledgerOfTotals(client, pattern, flags);
     const read = (when: typeof past) =>
       client.accounting.totals(code, pattern, { consistency, subaccounts: flags.subaccounts ?? false, ...when });
     const totals = await read(past);
@@ -142,7 +191,7 @@ async function report(session: Session, { method, print }: ReportDefinition, fla
   const options = {
     ...zonedRange(flags),
     ...definedFields({ by, depth, prefix, fiscalYearStart }),
-    ...conversionOf(flags),
+    ...conversionOf('report', flags),
     consistency: consistencyOf(flags),
   };
   const [ledger, result] = await session.withClient(async (client) => {
@@ -161,18 +210,21 @@ async function report(session: Session, { method, print }: ReportDefinition, fla
     session.output.line(`Amounts are in ${conversion.base}, at the rates ${formatRates(conversion.rates)}.`);
 }
 
-function conversionOf({ ledger, base, rates, ledgers }: ReportFlags): Pick<ReportOptions, 'rates' | 'ledgers'> {
+function conversionOf(
+  command: string,
+  { ledger, base, rates, ledgers }: ConversionFlags,
+): Pick<ReportOptions, 'rates' | 'ledgers'> {
   if (base === undefined) {
-    if (rates ?? ledgers) throw new UsageError('report: --rates and --ledgers need --base');
+    if (rates ?? ledgers) throw new UsageError(`${command}: --rates and --ledgers need --base`);
     return {};
   }
-  if (ledger !== undefined) throw new UsageError('report: give --ledger or --base, but not both');
+  if (ledger !== undefined) throw new UsageError(`${command}: give --ledger or --base, but not both`);
   const rateOf = new Map<string, string>();
   for (const { ledger: code, rate } of (rates ?? []).flatMap(splitRates)) {
-    if (rateOf.has(code)) throw new UsageError(`report: --rates has more than one rate for ${code}`);
+    if (rateOf.has(code)) throw new UsageError(`${command}: --rates has more than one rate for ${code}`);
     rateOf.set(code, rate);
   }
-  return { rates: Object.fromEntries(rateOf), ...(ledgers && { ledgers: ledgers.flatMap(splitLedgerCodes) }) };
+  return { rates: Object.fromEntries(rateOf), ...(ledgers && { ledgers: ledgers.flatMap(splitList) }) };
 }
 
 /** A CSV file has no place for a note, so each of its rows names the rates. */

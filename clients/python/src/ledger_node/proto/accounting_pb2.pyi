@@ -132,6 +132,67 @@ class GetTotalsResponse(_message.Message):
     available: str
     def __init__(self, accounts: _Optional[int] = ..., debits_posted: _Optional[str] = ..., credits_posted: _Optional[str] = ..., posted: _Optional[str] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ..., debits_pending: _Optional[str] = ..., credits_pending: _Optional[str] = ..., available: _Optional[str] = ...) -> None: ...
 
+class GetSumsRequest(_message.Message):
+    __slots__ = ("ledger", "pattern", "parent_account", "sum_by", "labels", "to", "by", "time_zone", "conversion", "consistency")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    PATTERN_FIELD_NUMBER: _ClassVar[int]
+    PARENT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
+    SUM_BY_FIELD_NUMBER: _ClassVar[int]
+    LABELS_FIELD_NUMBER: _ClassVar[int]
+    FROM_FIELD_NUMBER: _ClassVar[int]
+    TO_FIELD_NUMBER: _ClassVar[int]
+    BY_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    CONVERSION_FIELD_NUMBER: _ClassVar[int]
+    CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    pattern: str
+    parent_account: str
+    sum_by: _containers.RepeatedScalarFieldContainer[str]
+    labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
+    to: int
+    by: _ledger_pb2.TimeBasis
+    time_zone: str
+    conversion: Conversion
+    consistency: _ledger_pb2.Consistency
+    def __init__(self, ledger: _Optional[str] = ..., pattern: _Optional[str] = ..., parent_account: _Optional[str] = ..., sum_by: _Optional[_Iterable[str]] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., to: _Optional[int] = ..., by: _Optional[_Union[_ledger_pb2.TimeBasis, str]] = ..., time_zone: _Optional[str] = ..., conversion: _Optional[_Union[Conversion, _Mapping]] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ..., **kwargs) -> None: ...
+
+class SumValue(_message.Message):
+    __slots__ = ("text",)
+    TEXT_FIELD_NUMBER: _ClassVar[int]
+    text: str
+    def __init__(self, text: _Optional[str] = ...) -> None: ...
+
+class Sum(_message.Message):
+    __slots__ = ("values", "count", "debits", "credits", "change")
+    VALUES_FIELD_NUMBER: _ClassVar[int]
+    COUNT_FIELD_NUMBER: _ClassVar[int]
+    DEBITS_FIELD_NUMBER: _ClassVar[int]
+    CREDITS_FIELD_NUMBER: _ClassVar[int]
+    CHANGE_FIELD_NUMBER: _ClassVar[int]
+    values: _containers.RepeatedCompositeFieldContainer[SumValue]
+    count: int
+    debits: str
+    credits: str
+    change: str
+    def __init__(self, values: _Optional[_Iterable[_Union[SumValue, _Mapping]]] = ..., count: _Optional[int] = ..., debits: _Optional[str] = ..., credits: _Optional[str] = ..., change: _Optional[str] = ...) -> None: ...
+
+class GetSumsResponse(_message.Message):
+    __slots__ = ("ledger", "rows", "rounding", "total", "conversion", "position")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    ROWS_FIELD_NUMBER: _ClassVar[int]
+    ROUNDING_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_FIELD_NUMBER: _ClassVar[int]
+    CONVERSION_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    rows: _containers.RepeatedCompositeFieldContainer[Sum]
+    rounding: Sum
+    total: Sum
+    conversion: Conversion
+    position: _ledger_pb2.ReadPosition
+    def __init__(self, ledger: _Optional[str] = ..., rows: _Optional[_Iterable[_Union[Sum, _Mapping]]] = ..., rounding: _Optional[_Union[Sum, _Mapping]] = ..., total: _Optional[_Union[Sum, _Mapping]] = ..., conversion: _Optional[_Union[Conversion, _Mapping]] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
+
 class GetStatementRequest(_message.Message):
     __slots__ = ("account", "group", "by", "from_offset", "to_offset", "from_time", "to_time", "newest_first", "labels", "page_size", "page_token", "consistency", "parent_account", "ledger")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]

@@ -1,0 +1,148 @@
+/** Sums the transfers of some accounts by label, day and month. No totals are stored for that, so it reads each transfer. */
+import { type LabelSumsQuery, type LabelSumsResult, type SumKey } from '../../partitions/history';
+import { accountScanSql } from './account-scans';
+import { isSelectedNameSql, selectedAccountsSql } from './account-sums';
+import { type HistoryDatabase } from './history-database';
+import { parseSafeInteger } from './number-parsing';
+import { labelsBeforeChangeSql, offsetBeforeSql, timestampOfSql } from './sql-fragments';
+import { Parameters } from './sql-parameters';
+
+/** For more accounts than this, reading all transfers of the range is cheaper than a search for each account. */
+const MAX_LOOKED_UP_ACCOUNTS = 30_000;
+const OPEN_RANGE = { start: undefined, end: undefined };
+const COLUMNS = 't.log_offset, t.time, t.effective_time, t.amount_moved, t.labels, t.debit_account, t.unknown_debit';
+
+/** Where the transfers of a query are. */
+interface Scope {
+  /** The offsets between which, inclusively, the transfers lie whose posting time is in the range. */
+  readonly first: number;
+  readonly last: number;
+  readonly visible: number;
+  /** An array of the accounts' handles, or undefined if they are too many to look each one up. */
+  readonly handles: string | undefined;
+}
+
+/** Returns undefined if nothing has been projected for this partition yet. */
+export async function queryLabelSums(
+  database: HistoryDatabase,
+  partition: number,
+  query: LabelSumsQuery,
+): Promise<LabelSumsResult | undefined> {
+  const scan = (sqlOf: (values: Parameters) => string): ReturnType<HistoryDatabase['scan']> => {
+    const values = new Parameters();
+    const { sql, valuesOf } = values.build(sqlOf(values));
+    return database.scan(sql, valuesOf());
+  };
+  const [row] = await scan((values) => scopeSql(query, partition, values));
+  if (!row) return undefined;
+  const asOf = { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['log_offset']) };
+  const visible = Math.min(asOf.offset, query.visibleOffset ?? Infinity);
+  const scope = {
+    first: parseSafeInteger(row['first']),
+    last: Math.min(parseSafeInteger(row['last']), visible),
+    visible,
+    handles: row['handles'] ?? undefined,
+  };
+  const rows = await scan((values) => sumsSql(query, scope, values));
+  const sums = rows.map((sum) => ({
+    values: query.keys.map((_, i) => sum[`key${i}`] ?? null),
+    count: parseSafeInteger(sum['count']),
+    debits: sum['debits'] ?? '0',
+    credits: sum['credits'] ?? '0',
+  }));
+  return { asOf, sums };
+}
+
+/** The offsets leave room for shifted records, whose time lies on the other side of an end than their batch. */
+function scopeSql(query: LabelSumsQuery, partition: number, values: Parameters): string {
+  const endSql = (time: number, pick: string, shifted: string, step: number): string =>
+    `${pick}(${offsetBeforeSql(values.time(time), String(partition))} + ${step},
+             (SELECT ${shifted} FROM ledger.shifted_across(${values.time(time)})))`;
+  const { from, to } = query;
+  return `
+SELECT c.raft_index::text, c.log_offset::text,
+       (${from === undefined ? '0' : endSql(from, 'least', 'min(first_offset)', 1)})::text AS first,
+       (${to === undefined ? 'c.log_offset' : endSql(to, 'greatest', 'max(last_offset)', 0)})::text AS last,
+       (SELECT coalesce(array_agg(handle), '{}')::text
+          FROM (${selectedAccountsSql(query, undefined, OPEN_RANGE, values)} LIMIT ${MAX_LOOKED_UP_ACCOUNTS + 1}) a
+        HAVING count(*) <= ${MAX_LOOKED_UP_ACCOUNTS}) AS handles
+  FROM ledger.checkpoint c WHERE c.partition = ${partition}`;
+}
+
+function sumsSql(query: LabelSumsQuery, scope: Scope, values: Parameters): string {
+  const { keys, labels, limit } = query;
+  const timeSql = query.by === 'effective' ? 'coalesce(t.effective_time, t.time)' : 't.time';
+  const keysSql = keys.map((key, i) => `${keySql(key, timeSql, query, values)} AS key${i}`);
+  const accountsSql =
+    scope.handles === undefined
+      ? selectedAccountsSql(query, undefined, OPEN_RANGE, values)
+      : `SELECT unnest(${values.text(scope.handles)}::bigint[]) AS handle`;
+  // The payee's partition knows a remote payer only by name.
+  const isCountedSql = `t.is_debit OR NOT (t.debit_account IN (SELECT handle FROM selected)
+    OR (t.unknown_debit IS NOT NULL AND (SELECT ${isSelectedNameSql(query, values)} FROM (SELECT t.unknown_debit AS name) payer)))`;
+  return `
+WITH selected AS (${accountsSql})
+SELECT ${keysSql.join(', ')}, count(*) FILTER (WHERE ${isCountedSql})::text AS count,
+       sum(t.amount_moved) FILTER (WHERE t.is_debit)::text AS debits,
+       sum(t.amount_moved) FILTER (WHERE NOT t.is_debit)::text AS credits
+  FROM (SELECT t.*, ${labelsSql(query, scope, values)} AS labels_then FROM (${postingsSql(query, scope, values)}) t OFFSET 0) t
+ ${labels ? `WHERE t.labels_then @> ${values.text(JSON.stringify(labels))}::jsonb` : ''}
+ GROUP BY ${keys.map((_, i) => i + 1).join()} LIMIT ${limit + 1}`;
+}
+
+/** Returns SQL for a row for each side of a transfer that has moved money of the relation `selected` within the range. */
+function postingsSql({ by, from, to }: LabelSumsQuery, scope: Scope, values: Parameters): string {
+  const withinSql = (column: string): string[] => [
+    ...(from === undefined ? [] : [`${column} >= ${values.time(from)}`]),
+    ...(to === undefined ? [] : [`${column} < ${values.time(to)}`]),
+  ];
+  const recorded = [`t.log_offset BETWEEN ${scope.first} AND ${scope.last}`, ...withinSql('t.time')];
+  // IS TRUE keeps the planner from using the index of offsets.
+  const dated = ['t.effective_time IS NOT NULL', `(t.log_offset <= ${scope.visible}) IS TRUE`];
+  const ranges =
+    by === 'posting'
+      ? [{ conditions: recorded, hasEffectiveTime: false }]
+      : [
+          { conditions: [...recorded, 't.effective_time IS NULL'], hasEffectiveTime: false },
+          { conditions: [...dated, ...withinSql('t.effective_time')], hasEffectiveTime: true },
+        ];
+  const parts = ranges.flatMap(({ conditions, hasEffectiveTime }) =>
+    (['debit', 'credit'] as const).map((side) => {
+      const range = [...conditions, `(t.result = 'ok' AND t.amount_moved > 0) IS TRUE`].join(' AND ');
+      const columns = `${COLUMNS}, ${side === 'debit'} AS is_debit`;
+      if (scope.handles === undefined)
+        return `SELECT ${columns} FROM ledger.transfers t WHERE ${range} AND t.${side}_account IN (SELECT handle FROM selected)`;
+      const scan = { columns, account: 'a.handle', side, range, hasEffectiveTime, newestFirst: false };
+      return `SELECT t.* FROM selected a, LATERAL ${accountScanSql({ ...scan, limit: 'ALL OFFSET 0' })} t`;
+    }),
+  );
+  return parts.join(' UNION ALL ');
+}
+
+/** Returns SQL for the labels that a transfer had at the close of its period, or else at the position of the query. */
+function labelsSql({ closes }: LabelSumsQuery, { visible }: Scope, values: Parameters): string {
+  const offsets = [...closes.map(({ offset }) => offset), visible];
+  const periodSql = `width_bucket(coalesce(t.effective_time, t.time), ${timesSql(
+    closes.map(({ before }) => before),
+    values,
+  )})`;
+  const offsetSql = `(${integersSql(offsets, values)})[1 + ${periodSql}]`;
+  return `CASE WHEN EXISTS (SELECT FROM ledger.label_changes WHERE log_offset > ${Math.min(...offsets)})
+               THEN coalesce(${labelsBeforeChangeSql(offsetSql)}, t.labels) ELSE t.labels END`;
+}
+
+function keySql(key: SumKey, timeSql: string, { zone }: LabelSumsQuery, values: Parameters): string {
+  if ('label' in key) return `t.labels_then ->> ${values.text(key.label)}`;
+  const offsetSql = `(${integersSql(zone.offsets, values)})[1 + width_bucket(${timeSql}, ${timesSql(zone.changes, values)})]`;
+  const localSql = `(${timeSql} AT TIME ZONE 'UTC') + ${offsetSql} * interval '1 microsecond'`;
+  return `to_char(${localSql}, '${key.period === 'day' ? 'YYYY-MM-DD' : 'YYYY-MM'}')`;
+}
+
+/** As subqueries, these two arrays are parsed once instead of for every row. */
+function integersSql(integers: readonly number[], values: Parameters): string {
+  return `SELECT ${values.text(`{${integers.join()}}`)}::bigint[]`;
+}
+
+function timesSql(times: readonly number[], values: Parameters): string {
+  return `ARRAY(SELECT ${timestampOfSql('micros')} FROM unnest((${integersSql(times, values)})) micros)`;
+}

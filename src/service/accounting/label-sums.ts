@@ -1,0 +1,204 @@
+/** Sums the transfers of the accounts that match a pattern, by label, day and month. */
+import { type Consistency } from '../../group/node-port';
+import { WILDCARD } from '../../ledger/accounting/name-pattern';
+import { formatMinor } from '../../ledger/commands/amounts';
+import { type Labels } from '../../ledger/labels/labels';
+import { type LabelSumsQuery, type TimeBasis } from '../../partitions/history';
+import { type Ledger } from '../../partitions/ledger';
+import { lastOffsetsOf } from '../../partitions/reads/committed-view';
+import { IN_TRANSIT_PREFIX } from '../../placement/account-placement';
+import { definedFields } from '../../platform/values';
+import { parseMinorUnits } from '../../projection/history/number-parsing';
+import { type CallContext } from '../call-context';
+import { remainingTimeoutMs, remainingWorkMs, withoutDeadline, withTimeout } from '../deadline';
+import { invalid } from '../errors';
+import { queryPartition } from '../history/every-partition';
+import { type Read, readAt } from '../ledger/reads';
+import { checkedPattern } from './charts';
+import { checkedRates, type Conversion, conversionError, missingRatesError } from './conversion';
+import { coveredLedgers } from './converted-reports';
+import { addConverted, NO_EXACT_SUMS, roundSums } from './converted-sums';
+import { existingLedger } from './ledger-lookup';
+import { addSums, NO_SUMS, type Sums } from './partition-sums';
+import { MAX_REPORT_ROWS, mergeRows, type Report, type TypedSums } from './report-rows';
+import { catchUpWithClose, chartOfRange, checkRange } from './reports';
+import { checkedSumKeys, compareValues, zoneOffsets } from './sum-keys';
+import { selectAccounts, type TotalsRequest } from './totals';
+
+export interface LabelSumsRequest extends Pick<TotalsRequest, 'ledger' | 'pattern' | 'subaccounts'> {
+  /** Keys of labels, and `day` or `month`. */
+  readonly sumBy: readonly string[];
+  /** Only transfers that have all these labels count. */
+  readonly labels: Labels | undefined;
+  readonly from: number | undefined;
+  readonly to: number | undefined;
+  readonly by: TimeBasis;
+  readonly timeZone: string;
+  readonly conversion: Conversion | undefined;
+}
+
+export interface LabelSum {
+  readonly count: number;
+  readonly debits: string;
+  readonly credits: string;
+  /** Credits minus debits. */
+  readonly change: string;
+}
+
+export interface LabelSums extends Pick<Report, 'conversion'> {
+  readonly ledger: string;
+  /** A row has a value for each element of `sumBy`. It is null for the transfers without that label. */
+  readonly rows: readonly (LabelSum & { readonly values: readonly (string | null)[] })[];
+  /** What the rounded rows of converted sums lack of the total. */
+  readonly rounding?: LabelSum;
+  readonly total: LabelSum;
+}
+
+/** What the queries of all ledgers and partitions have in common. */
+type Question = Pick<LabelSumsQuery, 'keys' | 'labels' | 'from' | 'to' | 'by' | 'zone' | 'pattern' | 'parent'>;
+
+interface SummedLedger {
+  readonly code: string;
+  readonly scale: number;
+  /** Undefined if the range is closed. It cannot change then, and needs all that `catchUpWithClose` has waited for. */
+  readonly visibleOffsets: readonly number[] | undefined;
+}
+
+export async function readLabelSums(
+  ledger: Ledger,
+  request: LabelSumsRequest,
+  consistency: Consistency,
+  context: CallContext,
+): Promise<Read<LabelSums>> {
+  const { from, to, by, labels, conversion } = request;
+  const keys = checkedSumKeys(request.sumBy);
+  checkRange(from, to);
+  const question = { keys, by, zone: zoneOffsets(request.timeZone, from, to), ...definedFields({ from, to, labels }) };
+  if (conversion) return readConvertedSums(ledger, request, conversion, question, consistency, context);
+  const { accounts, scale } = await selectAccounts(ledger, request, consistency, context);
+  const code = accounts.ledger;
+  const { value, position } = await readAt(ledger, consistency, context.budget, (reader) => ({
+    closed: chartOfRange(reader.books(code), to).closed,
+    lastOffsets: lastOffsetsOf(reader),
+  }));
+  if (value.closed) await catchUpWithClose(ledger, consistency, context.budget);
+  const summed = { code, scale, visibleOffsets: value.closed ? undefined : value.lastOffsets };
+  const groups = await readGroups(ledger, summed, { ...question, ...accounts }, context);
+  return { value: formatSums(code, groups, totalOf(groups), scale), position };
+}
+
+async function readConvertedSums(
+  ledger: Ledger,
+  request: LabelSumsRequest,
+  conversion: Conversion,
+  question: Question,
+  consistency: Consistency,
+  { access, budget, quotaOwner }: CallContext,
+): Promise<Read<LabelSums>> {
+  if (request.ledger !== '') throw conversionError('ledger', 'Give a ledger or a base currency, but not both.');
+  const { base } = conversion;
+  const rates = checkedRates(conversion);
+  const pattern = checkedPattern(request.pattern, 'pattern');
+  if (request.subaccounts && pattern.includes(WILDCARD))
+    throw invalid('pattern', 'FILTER_INVALID', 'Sums with subaccounts take the name of one account, without `*`.');
+  const { value, position } = await readAt(ledger, consistency, budget, (reader) => ({
+    covered: coveredLedgers(reader, access, conversion, pattern.split(WILDCARD)[0] ?? ''),
+    scale: existingLedger(reader, base).scale,
+    lastOffsets: lastOffsetsOf(reader),
+  }));
+  const steps = { budget: budget.isDefault ? withoutDeadline(budget) : budget, quotaOwner };
+  const selection = request.subaccounts ? { parent: pattern } : { pattern };
+  const missing: string[] = [];
+  let exact = NO_EXACT_SUMS;
+  for (const { code, scale, books } of value.covered) {
+    const { closed } = chartOfRange(books, question.to);
+    if (closed) await catchUpWithClose(ledger, consistency, steps.budget);
+    const summed = { code, scale, visibleOffsets: closed ? undefined : value.lastOffsets };
+    const sums = await readGroups(ledger, summed, { ...question, ...selection }, steps);
+    const rate = rates.get(code);
+    if (rate !== undefined) exact = addConverted(exact, { sums, retained: 0n, scale }, rate);
+    else if (sums.length > 0) missing.push(code);
+    checkGroupCount(exact.sums);
+  }
+  if (missing.length > 0) throw missingRatesError(missing, base);
+  const rounded = (sums: readonly TypedSums[]): readonly TypedSums[] =>
+    roundSums('income', { sums, retained: 0n }, value.scale).sums;
+  const total = totalOf(rounded([{ ...totalOf(exact.sums), name: '', type: undefined }]));
+  const used = value.covered.flatMap(({ code }) => (rates.has(code) ? [{ ledger: code, rate: rates.get(code)! }] : []));
+  const sums = formatSums(base, rounded(exact.sums), total, value.scale);
+  return { value: { ...sums, conversion: { base, rates: used } }, position };
+}
+
+/**
+ * Returns the groups as rows of a report, so that they are merged and converted like those. A row's name is the JSON of its
+ * values, and `accounts` is its number of transfers.
+ */
+async function readGroups(
+  ledger: Ledger,
+  { code, scale, visibleOffsets }: SummedLedger,
+  question: Question,
+  { budget, quotaOwner }: Pick<CallContext, 'budget' | 'quotaOwner'>,
+): Promise<TypedSums[]> {
+  const { partitionCount } = ledger;
+  const closes = await ledger.lookUp(remainingWorkMs(budget), () =>
+    Array.from({ length: partitionCount }, (_, partition) =>
+      ledger
+        .readerOf(partition)
+        .books(code)
+        // By posting time, the range can have backdated transfers of any period.
+        .periods.filter(({ before }) => question.by === 'posting' || before > (question.from ?? 0))
+        .map(({ before, offset }) => ({ before, offset })),
+    ),
+  );
+  const common = {
+    ...question,
+    kind: 'labelSums',
+    ledger: code,
+    limit: MAX_REPORT_ROWS,
+    caller: quotaOwner,
+    ...(partitionCount > 1 && { inTransitPrefix: IN_TRANSIT_PREFIX }),
+  } as const;
+  const reads = closes.map(async (own, partition) => {
+    const visibleOffset = visibleOffsets?.[partition];
+    const query = { ...common, closes: own, ...definedFields({ visibleOffset }) };
+    return (await queryPartition(ledger, partition, query, remainingWorkMs(budget), visibleOffset)).sums;
+  });
+  const parts = await withTimeout(Promise.all(reads), remainingTimeoutMs(budget), 'read');
+  const rows = parts.flat().map(({ values, count, debits, credits }) => ({
+    name: JSON.stringify(values),
+    type: undefined,
+    accounts: count,
+    opening: 0n,
+    debits: parseMinorUnits(debits, scale),
+    credits: parseMinorUnits(credits, scale),
+  }));
+  const groups = mergeRows(rows, ({ name }) => name);
+  checkGroupCount(groups);
+  return groups;
+}
+
+function checkGroupCount({ length }: readonly unknown[]): void {
+  if (length <= MAX_REPORT_ROWS) return;
+  const message = `The sums would have more than ${MAX_REPORT_ROWS} groups. Sum by fewer labels or by month, or narrow the range or the accounts.`;
+  throw invalid('sum_by', 'REPORT_TOO_LARGE', message);
+}
+
+function totalOf(groups: readonly Sums[]): Sums {
+  return groups.reduce(addSums, NO_SUMS);
+}
+
+function formatSums(ledger: string, groups: readonly TypedSums[], total: Sums, scale: number): LabelSums {
+  const format = ({ accounts, debits, credits }: Sums): LabelSum => ({
+    count: accounts,
+    debits: formatMinor(debits, scale),
+    credits: formatMinor(credits, scale),
+    change: formatMinor(credits - debits, scale),
+  });
+  const rows = groups
+    .map((group) => ({ values: JSON.parse(group.name) as (string | null)[], ...format(group) }))
+    .sort((a, b) => compareValues(a.values, b.values));
+  const { debits, credits } = totalOf(groups);
+  const rest = { ...NO_SUMS, debits: total.debits - debits, credits: total.credits - credits };
+  const isExact = rest.debits === 0n && rest.credits === 0n;
+  return { ledger, rows, ...(!isExact && { rounding: format(rest) }), total: format(total) };
+}

@@ -1,0 +1,54 @@
+/** Validates what sums are grouped by, and orders the groups. */
+import { isValidKey, isValidPair } from '../../ledger/labels/labels';
+import { type LabelSumsQuery, type SumKey } from '../../partitions/history';
+import { compareText } from '../../platform/values';
+import { offsetChangesOf } from '../../text/zone-names';
+import { type ApiError, invalid } from '../errors';
+import { checkedZone } from './calendar';
+
+const MAX_LABEL_KEYS = 3;
+/** Marks a key as that of a label, so that labels may be called `day` and `month` too. */
+const LABEL_PREFIX = 'label.';
+const MICROS_PER_MS = 1_000;
+
+export function checkedSumKeys(sumBy: readonly string[]): SumKey[] {
+  if (sumBy.length === 0) throw keyError('Say what to sum by: up to three keys of labels, and day or month.');
+  const keys = sumBy.slice(0, MAX_LABEL_KEYS + 2).map(keyOf);
+  const labels = keys.flatMap((key) => ('label' in key ? [key.label] : []));
+  if (labels.length > MAX_LABEL_KEYS)
+    throw keyError(`Sum by at most ${MAX_LABEL_KEYS} labels. Filter by the values of the others.`);
+  if (keys.length - labels.length > 1) throw keyError('Sum by day or by month, but only by one of them.');
+  if (new Set(labels).size < labels.length) throw keyError('Name each label only once.');
+  return keys;
+}
+
+function keyOf(text: string): SumKey {
+  if (text === 'day' || text === 'month') return { period: text };
+  const label = text.startsWith(LABEL_PREFIX) ? text.slice(LABEL_PREFIX.length) : text;
+  if (isValidKey(label) && isValidPair(label, '')) return { label };
+  throw keyError(
+    `${JSON.stringify(text.slice(0, 80))} cannot be the key of a label. Write a list such as product,day.`,
+  );
+}
+
+function keyError(message: string): ApiError {
+  return invalid('sum_by', 'FILTER_INVALID', message);
+}
+
+/** Postgres is given the offsets instead of the zone, because it knows other names and may have older rules. */
+export function zoneOffsets(name: string, from = 0, to = Number.MAX_SAFE_INTEGER): LabelSumsQuery['zone'] {
+  const zone = checkedZone(name);
+  const changes = offsetChangesOf(name || 'UTC', Math.floor(from / MICROS_PER_MS), to / MICROS_PER_MS).map(
+    (ms) => ms * MICROS_PER_MS,
+  );
+  return { changes, offsets: [from, ...changes].map((time) => zone.localTime(time) - time) };
+}
+
+/** Orders groups by their values, and puts those that lack a label last. */
+export function compareValues(a: readonly (string | null)[], b: readonly (string | null)[]): number {
+  for (const [i, first] of a.entries()) {
+    const second = b[i] ?? null;
+    if (first !== second) return first === null ? 1 : second === null ? -1 : compareText(first, second);
+  }
+  return 0;
+}
