@@ -49,6 +49,8 @@ export interface FileSystem {
    * @throws FileSystemError with code ENOENT
    */
   list(directory: string): Promise<string[]>;
+  /** Like `list`, for a folder whose names may not fit into memory together. See `listWhere`. */
+  listWhere?(directory: string, isWanted: (name: string) => boolean): Promise<string[]>;
   exists(path: string): Promise<boolean>;
   /** Durably creates the folder and its parents, unless they exist. */
   makeDirectory(directory: string): Promise<void>;
@@ -148,6 +150,15 @@ export async function replaceFile(files: FileSystem, path: string, content: Buff
   });
   await files.rename(temporaryPath, path);
   await files.syncDirectory(dirname(path));
+}
+
+/** Returns the wanted names in a folder, in ascending order. Each name is tested once, in any order. */
+export async function listWhere(
+  files: FileSystem,
+  directory: string,
+  isWanted: (name: string) => boolean,
+): Promise<string[]> {
+  return files.listWhere?.(directory, isWanted) ?? (await files.list(directory)).filter((name) => isWanted(name));
 }
 
 /** Lists a folder. A folder that does not exist is empty. */

@@ -12,6 +12,7 @@ const FLAGS: Readonly<Record<OpenMode, string>> = { read: 'r', update: 'r+', cre
 /** Mode of new files. Only the owner can read and write them, since they hold financial data. */
 const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
+const NAMES_PER_READ = 1_024;
 
 /**
  * Milliseconds between two `stat` calls on the path of an open file. Only a `stat` call detects a changed symbolic link
@@ -38,6 +39,19 @@ export class NodeFiles implements FileSystem {
 
   async list(directory: string): Promise<string[]> {
     const names = await runFileOperation<string[]>('list', directory, (done) => fs.readdir(directory, done));
+    return names.sort();
+  }
+
+  async listWhere(directory: string, isWanted: (name: string) => boolean): Promise<string[]> {
+    const options = { bufferSize: NAMES_PER_READ };
+    const folder = await runFileOperation<fs.Dir>('list', directory, (done) => fs.opendir(directory, options, done));
+    const next = () => runFileOperation<fs.Dirent | null>('list', directory, (done) => folder.read(done));
+    const names: string[] = [];
+    try {
+      for (let entry = await next(); entry; entry = await next()) if (isWanted(entry.name)) names.push(entry.name);
+    } finally {
+      await folder.close();
+    }
     return names.sort();
   }
 

@@ -15,7 +15,7 @@ import {
   isDiskFull,
   isMissing,
   isUnreadable,
-  listIfExists,
+  listWhere,
   unlinkIfExists,
   withFile,
 } from '../platform/files';
@@ -121,12 +121,20 @@ export class BlockChecksums {
   }
 }
 
-/** Removes the checksums of the runs that no longer exist. */
-export async function removeUnusedChecksums({ files, directory }: Folder): Promise<void> {
+/**
+ * Removes the checksums of the runs that no longer exist.
+ * @param isCandidate gets the file name of a run, and spares a long history from being listed in memory
+ */
+export async function removeUnusedChecksums(
+  { files, directory }: Folder,
+  isCandidate: (runFile: string) => boolean = () => true,
+): Promise<void> {
   const folder = checksumsDirectory(directory);
-  const runs = new Set(await files.list(directory));
-  for (const file of await listIfExists(files, folder))
-    if (!runs.has(file.slice(0, -SUFFIX.length))) await unlinkIfExists(files, join(folder, file));
+  const runs = new Set(await listWhere(files, directory, isCandidate));
+  const isUnused = (run: string): boolean => isCandidate(run) && !runs.has(run);
+  if (!(await files.exists(folder))) return;
+  for (const file of await listWhere(files, folder, (name) => isUnused(name.slice(0, -SUFFIX.length))))
+    await unlinkIfExists(files, join(folder, file));
 }
 
 function pathOf({ directory }: Folder, name: RunName): string {

@@ -1,12 +1,13 @@
 import { join } from 'node:path';
 import { checkAt, type Pace, pacedFile, type ScrubPass } from '../log/repair/scrub';
-import { type FileSystem, listIfExists } from '../platform/files';
+import type { FileSystem } from '../platform/files';
 import { withIdFile } from './cached-file';
 import type { IdRun } from './id-run';
 import { isCompressed } from './plain-view';
 import type { SpilledRuns } from './spilled-runs';
+import { namesWithoutFile } from './missing-files';
 import { FileIndex } from './id-index';
-import { indexFile } from './index-format';
+import { indexFile, parseIndexFileName } from './index-format';
 import { levelScrubPasses } from './levels/level-scrub';
 import { asIdFileDamage, IdFileDamageError, runBytes, runFile, type RunName } from './run-format';
 import type { RunFolder } from './run-writer';
@@ -44,9 +45,11 @@ export function idScrubPasses(
     const { runs } = spillStore();
     if (runs.length === 0) return;
     // A file that is written during the listing may not be in it. Its check then finds it intact.
-    const present = new Set(await listIfExists(files, directory));
-    for (const list of [runFiles, indexFiles])
-      for (const file of list(spillStore)) if (!present.has(file.name)) await check(file, pace);
+    const indexes = new Set<string>();
+    const onOtherFile = (file: string): void => void (parseIndexFileName(file) && indexes.add(file));
+    for (const number of await namesWithoutFile({ files, directory }, runs.packed, runFile, onOtherFile))
+      await check(fileOfRun(spillStore, runs.nameAt(number)), pace);
+    for (const file of indexFiles(spillStore)) if (!indexes.has(file.name)) await check(file, pace);
     await pace((runs.length + indexFiles(spillStore).length) * LISTING_BYTES);
   }
   const passOver = (list: (store: typeof spillStore) => Iterable<IdFile>): ScrubPass =>
@@ -86,14 +89,16 @@ async function scrubRun(run: IdRun, files: FileSystem, path: string, pace: Pace)
 /** Yields the runs that exist when the iteration begins, so that a pass ends although runs are added. */
 function* runFiles(spillStore: () => SpilledRuns): Generator<IdFile, void, undefined> {
   const { runs } = spillStore();
-  for (const name of runs.names().take(runs.length)) {
-    yield {
-      name: runFile(name),
-      firstRow: name.first,
-      verify: (...source) => scrubRun(spillStore().runNamed(name)!, ...source),
-      isInUse: () => spillStore().runs.has(name),
-    };
-  }
+  for (const name of runs.names().take(runs.length)) yield fileOfRun(spillStore, name);
+}
+
+function fileOfRun(spillStore: () => SpilledRuns, name: RunName): IdFile {
+  return {
+    name: runFile(name),
+    firstRow: name.first,
+    verify: (...source) => scrubRun(spillStore().runNamed(name)!, ...source),
+    isInUse: () => spillStore().runs.has(name),
+  };
 }
 
 function indexFiles(spillStore: () => SpilledRuns): IdFile[] {

@@ -1,7 +1,7 @@
 import { basename, join } from 'node:path';
 import { FileRepairs } from '../log/repair/file-repairs';
 import type { ScrubPass } from '../log/repair/scrub';
-import { isDiskFull, listIfExists } from '../platform/files';
+import { isDiskFull, listWhere } from '../platform/files';
 import { invariant } from '../ledger/invariant';
 import { CHAIN_ROWS } from '../ledger/tables/row-chain';
 import type { SpilledRow } from '../ledger/tables/spill-store';
@@ -18,6 +18,7 @@ import { IndexManager, type OpenIndexes } from './index-manager';
 import { LevelKeeper, type LevelOptions } from './levels/level-keeper';
 import { temporaryLevels } from './levels/temporary-levels';
 import { IdFileDamageError, runBytes, runFile, parseRunFileName, type RunName } from './run-format';
+import { namesWithoutFile } from './missing-files';
 import { PackedNames } from './packed-names';
 import { chainBefore, numberOfRun, RunList } from './run-list';
 import { openRunList, packRunNames } from './run-list-opening';
@@ -137,9 +138,8 @@ export class IdStore {
       throw new RangeError(`The rows of a run must be a multiple of ${CHAIN_ROWS}, not ${runRows}.`);
     }
     await files.makeDirectory(directory);
-    for (const file of await files.list(directory)) {
-      if (file.endsWith(TEMPORARY_SUFFIX)) await files.unlink(join(directory, file));
-    }
+    for (const file of await listWhere(files, directory, (name) => name.endsWith(TEMPORARY_SUFFIX)))
+      await files.unlink(join(directory, file));
     return new IdStore(options);
   }
 
@@ -391,10 +391,9 @@ export class IdStore {
   /** A run of an older version has no recorded checksums, so its first reader would wait until all of it is verified. */
   private async recordMissingChecksums(spilledRuns: SpilledRuns): Promise<void> {
     const { files, directory } = this.options;
-    const recorded = new Set(await listIfExists(files, checksumsDirectory(directory)));
     const { runs } = spilledRuns;
-    for (let number = runs.length - 1; number >= 0; number--) {
-      if (recorded.has(checksumsFile(runs.nameAt(number)))) continue;
+    const folder = { files, directory: checksumsDirectory(directory) };
+    for (const number of (await namesWithoutFile(folder, runs.packed, checksumsFile)).reverse()) {
       if (this.stopped || this.spilledRuns !== spilledRuns) return;
       const run = runs.at(number)!;
       try {
@@ -438,16 +437,23 @@ export class IdStore {
   async removeOrphans(needed: Pick<ReadonlySet<string>, 'has'>): Promise<void> {
     const { files, directory } = this.options;
     const indexFiles = new Set(this.spilledRuns.indexList.map(({ name }) => indexFile(name)));
-    for (const file of await files.list(directory)) {
+    const { runs } = this.spilledRuns;
+    const isReplaced = (run: RunName): boolean => run.first + run.count <= runs.rows && !runs.has(run);
+    const isUnused = (file: string): boolean => {
       const run = parseRunFileName(file);
-      if (run ? this.spilledRuns.runs.has(run) || needed.has(file) : indexFiles.has(file)) continue;
-      if (run ? await this.hasIntactRows(run) : parseIndexFileName(file)) await files.unlink(join(directory, file));
+      return run ? isReplaced(run) && !needed.has(file) : !indexFiles.has(file) && !!parseIndexFileName(file);
+    };
+    for (const file of await listWhere(files, directory, isUnused)) {
+      const run = parseRunFileName(file);
+      if (!run || (await this.hasIntactRows(run))) await files.unlink(join(directory, file));
     }
-    await removeUnusedChecksums(this.options);
+    await removeUnusedChecksums(this.options, (file) => {
+      const run = parseRunFileName(file);
+      return !run || isReplaced(run);
+    });
   }
 
   private async hasIntactRows({ first, count }: RunName): Promise<boolean> {
-    if (first + count > this.spilledRuns.rows) return false;
     try {
       for (const run of this.spilledRuns.runs.between(first, first + count)) await run.verify(() => undefined);
       return true;

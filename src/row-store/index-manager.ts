@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { unlinkIfExists } from '../platform/files';
+import { listWhere, unlinkIfExists } from '../platform/files';
 import type { EventLog } from '../platform/environment';
 import type { SpilledRuns } from './spilled-runs';
 import { FileIndex, type IdIndex } from './id-index';
@@ -137,7 +137,7 @@ export class IndexManager {
   /** Returns the names of the index files that belong to these runs, in the order of their first rows. */
   private async storedNames(runs: RunList): Promise<RunName[]> {
     return (
-      (await this.folder.files.list(this.folder.directory))
+      (await listWhere(this.folder.files, this.folder.directory, (file) => parseIndexFileName(file) !== undefined))
         .flatMap((file) => parseIndexFileName(file) ?? [])
         // If the chain hashes are equal, then all rows up to the end of the run are identical.
         .filter((name) => runs.endingAt(endOf(name))?.name.chain === name.chain)

@@ -1,9 +1,9 @@
 /** Checks the runs of a snapshot as far as a start can afford. The scrub and the first read of a run find any other damage. */
 import { join } from 'node:path';
 import { FIRST_NUMBER } from '../ledger/tables/first-number';
-import { listIfExists } from '../platform/files';
 import type { Attachment } from '../raft/snapshot';
 import { IdRun } from './id-run';
+import { namesWithoutFile } from './missing-files';
 import { PackedNames } from './packed-names';
 import { IdFileDamageError, newerRunFormatError, parseRunFileName, runFile } from './run-format';
 import { chainBefore, RunList } from './run-list';
@@ -37,13 +37,13 @@ export async function openRunList(
   if (names.length === 0) return new RunList(folder, names);
   const gap = names.firstAt(0) === FIRST_NUMBER ? names.firstGap() : 0;
   if (gap >= 0) throw discontinuityError(folder, names, gap);
-  const listed = new Set(await listIfExists(folder.files, folder.directory));
+  const missing = new Set(await namesWithoutFile(folder, names));
   let lengthsFrom: number | undefined;
   for (let number = names.length - 1; number >= 0; number--) {
     const name = names.at(number);
     const isNew = isThorough || number >= names.length - CHECKED_RUNS;
     const givesLengths = name.extras > 0 && lengthsFrom === undefined;
-    if (!isNew && !givesLengths && listed.has(runFile(name))) continue;
+    if (!isNew && !givesLengths && !missing.has(number)) continue;
     const { header } = await withRepair(() => checkRun(folder, names, number));
     if (givesLengths) lengthsFrom = header.lengthsFrom;
   }

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { allocate, FileSystemError, type FileSystem, isDiskFull, isMissing } from '../../src/platform/files';
+import { allocate, FileSystemError, type FileSystem, isDiskFull, isMissing, listWhere } from '../../src/platform/files';
 
 /**
  * Tests the `FileSystem` behavior that is observable without a power loss. `make` returns a file system and an empty
@@ -129,6 +129,19 @@ function describeFiles({ files, folder, path }: Context): void {
 }
 
 function describeNames({ files, folder, path }: Context): void {
+  test('a listing with a condition tests each name once, and sorts the wanted ones', async () => {
+    const names = ['b', 'd', 'a', 'c'];
+    for (const name of names) await (await files().open(path(name), 'create')).close();
+    const tested: string[] = [];
+    expect(await listWhere(files(), folder(), (name) => tested.push(name) > 0 && name !== 'c')).toEqual([
+      'a',
+      'b',
+      'd',
+    ]);
+    expect(tested.sort()).toEqual(names.sort());
+    await expect(listWhere(files(), path('missing'), () => true)).rejects.toMatchObject({ code: 'ENOENT' });
+  });
+
   test('files can be created, renamed and removed, and a rename replaces its target', async () => {
     for (const name of ['b', 'a']) await (await files().open(path(name), 'create')).close();
     expect(await files().list(folder())).toEqual(['a', 'b']);

@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import type { FileRepairs } from '../../log/repair/file-repairs';
 import { type Pace, pacedFile } from '../../log/repair/scrub';
 import { messageOf } from '../../platform/error-text';
-import { type FileSystem, listIfExists, readBytes, readFileStart, replaceFile } from '../../platform/files';
+import { type FileSystem, listWhere, readBytes, readFileStart, replaceFile } from '../../platform/files';
 import { asIdFileDamage, IdFileDamageError } from '../../row-store/run-format';
 import { isPageContent, MAX_PAGE_BYTES, pageFile, type PageName } from './page-format';
 
@@ -42,8 +42,9 @@ export class PageFiles {
     return join(this.options.directory, pageFile(name));
   }
 
-  list(): Promise<string[]> {
-    return listIfExists(this.options.files, this.options.directory);
+  async list(isWanted: (file: string) => boolean): Promise<string[]> {
+    const { files, directory } = this.options;
+    return (await files.exists(directory)) ? listWhere(files, directory, isWanted) : [];
   }
 
   /** Whether the page is in use, exists, and is not known to be damaged. */

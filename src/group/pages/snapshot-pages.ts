@@ -5,6 +5,7 @@ import { listIfExists, unlinkIfExists } from '../../platform/files';
 import type { MerkleTree, TreePages } from '../../proof/merkle-tree';
 import { type Attachment, SnapshotError } from '../../raft/snapshot';
 import { IDS_DIRECTORY } from '../../row-store/id-store';
+import { namesWithoutFile } from '../../row-store/missing-files';
 import { PACKED_NAME_BYTES, PackedNames } from '../../row-store/packed-names';
 import { IdFileDamageError, newerRunFormatError, parseRunFileName, type RunName } from '../../row-store/run-format';
 import { numberOfRun } from '../../row-store/run-list';
@@ -149,8 +150,7 @@ export class SnapshotPages {
   async removeOrphans(needed: readonly Attachment[]): Promise<void> {
     const { files, directory } = this.files.options;
     const neededFiles = new Set(needed.map(({ name }) => name));
-    for (const file of await this.files.list()) {
-      if (file.endsWith('.tree') || neededFiles.has(file)) continue;
+    for (const file of await this.files.list((other) => !other.endsWith('.tree') && !neededFiles.has(other))) {
       const name = parsePageFile(file);
       const isReplaced = name && name.kind !== 'tree' && name.first + name.count <= this.history[name.kind].listedEnd;
       if (name ? isReplaced && !this.needs(name) : file.endsWith('.new'))
@@ -229,9 +229,10 @@ export class SnapshotPages {
     const { runs, trees } = this.history;
     for (const list of [...runs.lists, ...trees.lists]) await this.scrub(list, pace);
     if (trees.names.length === 0) return;
-    const present = new Set(await this.files.list());
-    for (const name of trees.names.values().map(treePageOf))
-      if (!present.has(pageFile(name))) await this.scrub(name, pace);
+    for (const number of await namesWithoutFile(this.files.options, trees.names, (entry) =>
+      pageFile(treePageOf(entry)),
+    ))
+      await this.scrub(treePageOf(trees.names.at(number)), pace);
   }
 
   private *treePageChecks(pace: Pace): Generator<ScrubCheck, void, undefined> {
@@ -262,8 +263,8 @@ export class SnapshotPages {
     const { files, folder } = this.options;
     if (kind === 'runs')
       return (await listIfExists(files, join(folder, IDS_DIRECTORY))).flatMap((file) => parseRunFileName(file) ?? []);
-    const pages = (await this.files.list()).flatMap((file) => parsePageFile(file) ?? []);
-    return pages.filter((page) => page.kind === 'tree').map(entryOfTreePage);
+    const pages = await this.files.list((file) => file.endsWith('.tree'));
+    return pages.flatMap((file) => parsePageFile(file) ?? []).map(entryOfTreePage);
   }
 }
 
