@@ -107,6 +107,7 @@ function randomQueries(): [HistoryQuery, boolean][] {
       [{ kind: 'balances', account, scale: 18, by, ends: [time] }, isClose],
       [{ ...sums, by, to: time, withPostings: true }, isClose],
       [{ ...sums, by, from: time }, isClose],
+      [{ ...sums, by, from: Date.UTC(2023, 0) * 1_000 }, true],
       [{ ...sums, by: 'posting', lastOffset: offset, onlyOpen: true }, false],
     ]);
   });

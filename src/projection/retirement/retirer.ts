@@ -91,7 +91,10 @@ export class Retirer {
     // Until the rows have reached a close, the offset of its end is not known.
     const { batchTime = 0 } = (await readCheckpoint(database, partition)) ?? {};
     const last = wanted.findLast(({ closedAt }) => closedAt <= batchTime)?.before ?? 0;
-    const closes = wanted.map(({ before }) => before).filter((time) => time > this.horizon.before && time <= last);
+    // A balance sheet of any later day of that year reads the year's start, whether or not a period ended there.
+    const yearStart = Date.UTC(new Date(last / 1_000).getUTCFullYear(), 0) * 1_000;
+    const times = new Set([yearStart, ...wanted.map(({ before }) => before)]);
+    const closes = [...times].filter((time) => time > this.horizon.before && time <= last).sort((a, b) => a - b);
     if (closes.length === 0) return false;
     await database.transaction(async (transaction) => {
       source?.onMoving?.();
