@@ -32,9 +32,9 @@ export async function expectRestorable(logs: readonly (readonly Buffer[])[], ran
   // Partition 0 may be cut before it switched to rules that have cross-partition transfers. Its leader then does that.
   const first = partitions[0]!.state;
   if (first.rulesVersion < firstRulesOf(1)) first.switchRules(firstRulesOf(1));
-  // The leaders of the other partitions follow partition 0 to the rules of the coordinator.
+  // The leaders of the other partitions follow partition 0 to its rules.
   if (first.rulesVersion >= COORDINATOR_VERSION)
-    for (const { state } of partitions) state.switchRules(COORDINATOR_VERSION);
+    for (const { state } of partitions) state.switchRules(first.rulesVersion);
   const readers = partitions.map(({ state }) => state.reader);
   const time = new VirtualTime();
   const errors: unknown[] = [];
