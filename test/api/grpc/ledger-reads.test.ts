@@ -81,6 +81,7 @@ describe('a read', () => {
         labels: [],
       },
       balance: BALANCE,
+      funds: null,
       position: { token: port.position().token, offset: '5' },
     });
   });
