@@ -11,7 +11,7 @@ import {
   TIMEOUT_MS,
   withLargeHistory,
 } from './large-history/large-history';
-import { bank, BUYERS, FEES, LEDGER, reportFile, statementFile } from './large-history/marketplace';
+import { bank, BUYERS, CUSTOMER, FEES, LEDGER, reportFile, statementFile } from './large-history/marketplace';
 import { median, medianRatio, type Rounds, runAlternating } from './load/alternating-runs';
 import { sendCall, transactionCall } from './load/client-calls';
 
@@ -88,6 +88,8 @@ function queriesOf(client: LedgerClient, { from, to, order }: LargeHistory): Rec
     'first page of sellers by balance': () =>
       client.listAccounts({ ledger: LEDGER, pattern: 'sellers:*:payable', minAvailable: '0.01', order: '-available' }),
     'the same for all accounts': () => client.listAccounts({ ledger: LEDGER, order: '-available' }),
+    "one customer's 3,000 transfers by label and day": () =>
+      accounting.sums(LEDGER, CUSTOMER, { subaccounts: true, sumBy: ['model', 'day'], timeZone: 'America/New_York' }),
     'totals of all buyers': () => accounting.totals(LEDGER, BUYERS),
     'the same after two thirds of the history, by posting time': totalsBy('posting'),
     'the same by effective time': totalsBy('effective'),

@@ -10,6 +10,9 @@ import { expectOk } from '../load/client-calls';
 export const LEDGER = 'EUR';
 export const BUYERS = 'buyers:*:cash';
 export const FEES = 'income:fees';
+/** This customer has the same number of transfers, however long the history is. */
+export const CUSTOMER = 'buyers:metered';
+const CUSTOMER_TRANSFERS = 3_000;
 export const buyer = (n: number): string => `buyers:${n}:cash`;
 const seller = (n: number): string => `sellers:${n}:payable`;
 export const bank = (lines: number): string => `bank:${lines}`;
@@ -31,6 +34,7 @@ const CHART = [
   { pattern: 'bank:*', type: 'asset', minBalance: null, autoOpen: true },
   { pattern: BUYERS, type: 'liability', minBalance: null },
   { pattern: 'sellers:*:payable', type: 'liability', minBalance: null },
+  { pattern: CUSTOMER, type: 'liability', minBalance: null, autoOpen: true },
   { pattern: FEES, type: 'income' },
 ] as const;
 
@@ -70,11 +74,21 @@ export async function writeMarketplace(
     signal.throwIfAborted();
     const count = Math.min(BATCH, sizes.transfers - first);
     await market.trade(client, first, count, first / sizes.transfers);
+    const usageAt = (transfers: number): number => Math.floor((CUSTOMER_TRANSFERS * transfers) / sizes.transfers);
+    await writeUsage(client, usageAt(first), usageAt(first + count));
     times.push(Date.now() * 1_000);
   }
   for (const lines of sizes.statements) await writeStatement(client, lines, statementFile(folder, lines));
   const timeAt = (share: number): number => times[Math.floor(times.length * share)] ?? 0;
   return { from: timeAt(1 / 3), to: timeAt(2 / 3), order: 'order-0' };
+}
+
+async function writeUsage(client: LedgerClient, first: number, end: number): Promise<void> {
+  const usage = { debitAccount: CUSTOMER, creditAccount: FEES, ledger: LEDGER, amount: '0.07' };
+  const written = Array.from({ length: end - first }, async (_, n) => {
+    expectOk('transfer', (await client.transfer({ ...usage, labels: { model: `m${(first + n) % 7}` } })).result);
+  });
+  await Promise.all(written);
 }
 
 /** Returns the accounts' handles. */

@@ -113,6 +113,22 @@ function expectedRows(by: string, group: string): [string, number, number][] {
   return rows;
 }
 
+test('sums by label and day are the same if the accounts are too many to look each one up', async () => {
+  const options = { sumBy: ['checked', 'day'], from: dateOf(1), to: dateOf(DAYS - 1) };
+  const pattern = BUYERS[0]!.split(':').fill('*').join(':');
+  const { rows } = await node.client.accounting.sums('L', pattern, options);
+  const own = postings.filter(
+    ({ from, to, day }) => day >= 1 && day < DAYS - 1 && [from, to].some((name) => BUYERS.includes(name)),
+  );
+  const groups = Map.groupBy(own, ({ isChecked, day }) =>
+    [isChecked && day >= CLOSED_DAYS ? 'yes' : '', dateOf(day).toISOString().slice(0, 10)].join(),
+  );
+  const changeOfBuyers = (posting: Posting) => sumOf(BUYERS.map((name) => changeOf(name, posting)));
+  expect(new Map(rows.map(({ values, count, change }) => [values.join(), [count, Number(change)]]))).toEqual(
+    new Map([...groups].map(([key, group]) => [key, [group.length, sumOf(group.map(changeOfBuyers))]])),
+  );
+});
+
 describe.each(['posting', 'effective'] as const)('by %s time', (by) => {
   test.each([
     ['transfer', false, 5],

@@ -27,6 +27,7 @@ const PIECE_SIZES = {
 
   // Seals, statements and lists
   'service/accounting/period-sealer.ts': { ACCOUNTS_PER_QUERY: 3, ACCOUNTS_PER_TURN: 2 },
+  'projection/history/label-sums-query.ts': { MAX_LOOKED_UP_ACCOUNTS: 3 },
   'proof/merkle-tree.ts': { LEAVES_PER_BLOCK: 4 },
   'projection/history/': {
     INITIAL_WINDOW_ROWS: 2,
