@@ -42,6 +42,7 @@ const UPGRADE_STEPS: readonly (readonly [string, string])[] = [
   ["client.proof('invoice-1')", "client.proof('invoice-1', { wholeBatch: true })"],
   ['--ledger USD --minor-units 2', '--ledger USD --minor-units 2 --credits plus'],
   ['{"id": "back-6", "amount": null}', '{"id": "back-6"}'],
+  ['import - --refused grants.refused', 'import - --refused grants.refused --ledger USD'],
 ];
 
 const upgraded = (text: string): string => UPGRADE_STEPS.reduce((page, [from, to]) => page.replaceAll(from, to), text);

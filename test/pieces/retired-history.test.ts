@@ -212,6 +212,7 @@ function someRead(): [string, boolean] {
     [`reports/trial-balance?ledger=L&${range}&depth=${random.below(2)}`, (!hasStart || isClose(from)) && isClose(to)],
     [`daily-balances?account=${name}&${by}&${days}`, from - 24 * HOUR >= horizon()],
     [`ledgers/L/activity?from=${horizonText(from)}`, from >= horizon()],
+    [`sums?ledger=L&pattern=users:*&sum_by=tag,day&${range}`, isKept],
   ]);
 }
 
