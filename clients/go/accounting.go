@@ -55,6 +55,18 @@ func (c *Client) Report(ctx context.Context, request *ledgerv1.GetReportRequest)
 	return call[ledgerv1.GetReportResponse](ctx, c, plan{method: ledgerv1.Accounting_GetReport_FullMethodName}, request)
 }
 
+// TrialBalanceCSV writes a trial balance of any size as CSV. The file is complete only if the error is nil, and its last
+// row is then called "(end of N rows)". It needs a projection, and only the context limits its time.
+func (c *Client) TrialBalanceCSV(ctx context.Context, request *ledgerv1.ExportTrialBalanceRequest, out io.Writer) error {
+	open := func(ctx context.Context, l *link) (ledgerv1.Accounting_ExportTrialBalanceClient, error) {
+		return ledgerv1.NewAccountingClient(l).ExportTrialBalance(ctx, request)
+	}
+	return receiveAll(ctx, c, read, open, func(chunk *ledgerv1.CsvChunk) error {
+		_, err := out.Write(chunk.Data)
+		return err
+	})
+}
+
 // Journal writes the transfers of a ledger for hledger or Beancount. The text is complete only if the error is nil.
 // It needs a projection, and only the context limits its time.
 func (c *Client) Journal(ctx context.Context, request *ledgerv1.ExportJournalRequest, out io.Writer) error {

@@ -233,6 +233,8 @@ export interface SumsResult {
   readonly asOf: AsOf;
   /** The sums, sorted by the bytes of their names. */
   readonly sums: readonly SumRow[];
+  /** With `afterName`: the last selected name, whether or not it has a row, or null if the page is not full. */
+  readonly pageEnd?: string | null;
 }
 
 export type SumKey = { readonly label: string } | { readonly period: 'day' | 'month' };

@@ -46,6 +46,7 @@ async function checkPages(language: string, execute: typeof runGo): Promise<void
       expect(await execute(parts, cwd)).toBe(outputOf(page));
     }
     expect(readFileSync(join(cwd, 'books.journal'), 'utf8')).toContain('top-up-1');
+    expect(readFileSync(join(cwd, 'trial-balance.csv'), 'utf8')).toMatch(/^account,.*\nbank,.*\n\(end of \d+ rows\),/s);
   } finally {
     await node.stop();
   }

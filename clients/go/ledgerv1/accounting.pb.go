@@ -4131,6 +4131,106 @@ func (x *JournalChunk) GetFiscalYearStart() string {
 	return ""
 }
 
+type ExportTrialBalanceRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Its kind must be TRIAL_BALANCE.
+	Report *GetReportRequest `protobuf:"bytes,1,opt,name=report,proto3" json:"report,omitempty"`
+	// Adds the columns "description" and "labels".
+	Details       bool `protobuf:"varint,2,opt,name=details,proto3" json:"details,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ExportTrialBalanceRequest) Reset() {
+	*x = ExportTrialBalanceRequest{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[49]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ExportTrialBalanceRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ExportTrialBalanceRequest) ProtoMessage() {}
+
+func (x *ExportTrialBalanceRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[49]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ExportTrialBalanceRequest.ProtoReflect.Descriptor instead.
+func (*ExportTrialBalanceRequest) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{49}
+}
+
+func (x *ExportTrialBalanceRequest) GetReport() *GetReportRequest {
+	if x != nil {
+		return x.Report
+	}
+	return nil
+}
+
+func (x *ExportTrialBalanceRequest) GetDetails() bool {
+	if x != nil {
+		return x.Details
+	}
+	return false
+}
+
+// The chunks together are UTF-8 text. The file is complete only if the call ends with OK. Its last row then has the name
+// "(end of N rows)", and amounts of zero.
+type CsvChunk struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Data          []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CsvChunk) Reset() {
+	*x = CsvChunk{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[50]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CsvChunk) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CsvChunk) ProtoMessage() {}
+
+func (x *CsvChunk) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[50]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CsvChunk.ProtoReflect.Descriptor instead.
+func (*CsvChunk) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{50}
+}
+
+func (x *CsvChunk) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
 var File_ledger_v1_accounting_proto protoreflect.FileDescriptor
 
 const file_ledger_v1_accounting_proto_rawDesc = "" +
@@ -4537,12 +4637,17 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\fJournalChunk\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\x12\x1b\n" +
 	"\ttime_zone\x18\x02 \x01(\tR\btimeZone\x12*\n" +
-	"\x11fiscal_year_start\x18\x03 \x01(\tR\x0ffiscalYearStart*H\n" +
+	"\x11fiscal_year_start\x18\x03 \x01(\tR\x0ffiscalYearStart\"j\n" +
+	"\x19ExportTrialBalanceRequest\x123\n" +
+	"\x06report\x18\x01 \x01(\v2\x1b.ledger.v1.GetReportRequestR\x06report\x12\x18\n" +
+	"\adetails\x18\x02 \x01(\bR\adetails\"\x1e\n" +
+	"\bCsvChunk\x12\x12\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data*H\n" +
 	"\n" +
 	"ReportKind\x12\x11\n" +
 	"\rTRIAL_BALANCE\x10\x00\x12\x11\n" +
 	"\rBALANCE_SHEET\x10\x01\x12\x14\n" +
-	"\x10INCOME_STATEMENT\x10\x022\xfd\a\n" +
+	"\x10INCOME_STATEMENT\x10\x022\xd0\b\n" +
 	"\n" +
 	"Accounting\x12L\n" +
 	"\vListLedgers\x12\x1d.ledger.v1.ListLedgersRequest\x1a\x1e.ledger.v1.ListLedgersResponse\x12@\n" +
@@ -4550,7 +4655,8 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\bGetChart\x12\x1a.ledger.v1.GetChartRequest\x1a\x18.ledger.v1.ChartResponse\x12F\n" +
 	"\tGetTotals\x12\x1b.ledger.v1.GetTotalsRequest\x1a\x1c.ledger.v1.GetTotalsResponse\x12@\n" +
 	"\aGetSums\x12\x19.ledger.v1.GetSumsRequest\x1a\x1a.ledger.v1.GetSumsResponse\x12F\n" +
-	"\tGetReport\x12\x1b.ledger.v1.GetReportRequest\x1a\x1c.ledger.v1.GetReportResponse\x12L\n" +
+	"\tGetReport\x12\x1b.ledger.v1.GetReportRequest\x1a\x1c.ledger.v1.GetReportResponse\x12Q\n" +
+	"\x12ExportTrialBalance\x12$.ledger.v1.ExportTrialBalanceRequest\x1a\x13.ledger.v1.CsvChunk0\x01\x12L\n" +
 	"\vClosePeriod\x12\x1d.ledger.v1.ClosePeriodRequest\x1a\x1e.ledger.v1.ClosePeriodResponse\x12^\n" +
 	"\x11ListClosedPeriods\x12#.ledger.v1.ListClosedPeriodsRequest\x1a$.ledger.v1.ListClosedPeriodsResponse\x12X\n" +
 	"\x0fGetBalanceProof\x12!.ledger.v1.GetBalanceProofRequest\x1a\".ledger.v1.GetBalanceProofResponse\x12H\n" +
@@ -4573,7 +4679,7 @@ func file_ledger_v1_accounting_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_accounting_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_ledger_v1_accounting_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_ledger_v1_accounting_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
 var file_ledger_v1_accounting_proto_goTypes = []any{
 	(ReportKind)(0),                   // 0: ledger.v1.ReportKind
 	(*ListLedgersRequest)(nil),        // 1: ledger.v1.ListLedgersRequest
@@ -4625,123 +4731,128 @@ var file_ledger_v1_accounting_proto_goTypes = []any{
 	(*RefusedLine)(nil),               // 47: ledger.v1.RefusedLine
 	(*ExportJournalRequest)(nil),      // 48: ledger.v1.ExportJournalRequest
 	(*JournalChunk)(nil),              // 49: ledger.v1.JournalChunk
-	(*Consistency)(nil),               // 50: ledger.v1.Consistency
-	(Rounding)(0),                     // 51: ledger.v1.Rounding
-	(*ReadPosition)(nil),              // 52: ledger.v1.ReadPosition
-	(AccountType)(0),                  // 53: ledger.v1.AccountType
-	(*SpendingLimit)(nil),             // 54: ledger.v1.SpendingLimit
-	(*PointInTime)(nil),               // 55: ledger.v1.PointInTime
-	(*Label)(nil),                     // 56: ledger.v1.Label
-	(TimeBasis)(0),                    // 57: ledger.v1.TimeBasis
-	(*StatementEntry)(nil),            // 58: ledger.v1.StatementEntry
-	(*Balance)(nil),                   // 59: ledger.v1.Balance
-	(Side)(0),                         // 60: ledger.v1.Side
+	(*ExportTrialBalanceRequest)(nil), // 50: ledger.v1.ExportTrialBalanceRequest
+	(*CsvChunk)(nil),                  // 51: ledger.v1.CsvChunk
+	(*Consistency)(nil),               // 52: ledger.v1.Consistency
+	(Rounding)(0),                     // 53: ledger.v1.Rounding
+	(*ReadPosition)(nil),              // 54: ledger.v1.ReadPosition
+	(AccountType)(0),                  // 55: ledger.v1.AccountType
+	(*SpendingLimit)(nil),             // 56: ledger.v1.SpendingLimit
+	(*PointInTime)(nil),               // 57: ledger.v1.PointInTime
+	(*Label)(nil),                     // 58: ledger.v1.Label
+	(TimeBasis)(0),                    // 59: ledger.v1.TimeBasis
+	(*StatementEntry)(nil),            // 60: ledger.v1.StatementEntry
+	(*Balance)(nil),                   // 61: ledger.v1.Balance
+	(Side)(0),                         // 62: ledger.v1.Side
 }
 var file_ledger_v1_accounting_proto_depIdxs = []int32{
-	50, // 0: ledger.v1.ListLedgersRequest.consistency:type_name -> ledger.v1.Consistency
-	51, // 1: ledger.v1.LedgerInfo.rounding:type_name -> ledger.v1.Rounding
+	52, // 0: ledger.v1.ListLedgersRequest.consistency:type_name -> ledger.v1.Consistency
+	53, // 1: ledger.v1.LedgerInfo.rounding:type_name -> ledger.v1.Rounding
 	2,  // 2: ledger.v1.ListLedgersResponse.ledgers:type_name -> ledger.v1.LedgerInfo
-	52, // 3: ledger.v1.ListLedgersResponse.position:type_name -> ledger.v1.ReadPosition
-	53, // 4: ledger.v1.ChartEntrySpec.type:type_name -> ledger.v1.AccountType
-	54, // 5: ledger.v1.ChartEntrySpec.spending_limits:type_name -> ledger.v1.SpendingLimit
+	54, // 3: ledger.v1.ListLedgersResponse.position:type_name -> ledger.v1.ReadPosition
+	55, // 4: ledger.v1.ChartEntrySpec.type:type_name -> ledger.v1.AccountType
+	56, // 5: ledger.v1.ChartEntrySpec.spending_limits:type_name -> ledger.v1.SpendingLimit
 	4,  // 6: ledger.v1.SetChartRequest.accounts:type_name -> ledger.v1.ChartEntrySpec
-	50, // 7: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
+	52, // 7: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
 	4,  // 8: ledger.v1.ChartResponse.accounts:type_name -> ledger.v1.ChartEntrySpec
-	52, // 9: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
-	55, // 10: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
-	50, // 11: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
-	52, // 12: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
-	56, // 13: ledger.v1.GetSumsRequest.labels:type_name -> ledger.v1.Label
-	57, // 14: ledger.v1.GetSumsRequest.by:type_name -> ledger.v1.TimeBasis
+	54, // 9: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
+	57, // 10: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
+	52, // 11: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
+	54, // 12: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
+	58, // 13: ledger.v1.GetSumsRequest.labels:type_name -> ledger.v1.Label
+	59, // 14: ledger.v1.GetSumsRequest.by:type_name -> ledger.v1.TimeBasis
 	21, // 15: ledger.v1.GetSumsRequest.conversion:type_name -> ledger.v1.Conversion
-	50, // 16: ledger.v1.GetSumsRequest.consistency:type_name -> ledger.v1.Consistency
+	52, // 16: ledger.v1.GetSumsRequest.consistency:type_name -> ledger.v1.Consistency
 	11, // 17: ledger.v1.Sum.values:type_name -> ledger.v1.SumValue
 	12, // 18: ledger.v1.GetSumsResponse.rows:type_name -> ledger.v1.Sum
 	12, // 19: ledger.v1.GetSumsResponse.rounding:type_name -> ledger.v1.Sum
 	12, // 20: ledger.v1.GetSumsResponse.total:type_name -> ledger.v1.Sum
 	21, // 21: ledger.v1.GetSumsResponse.conversion:type_name -> ledger.v1.Conversion
-	52, // 22: ledger.v1.GetSumsResponse.position:type_name -> ledger.v1.ReadPosition
-	57, // 23: ledger.v1.GetStatementRequest.by:type_name -> ledger.v1.TimeBasis
-	56, // 24: ledger.v1.GetStatementRequest.labels:type_name -> ledger.v1.Label
-	50, // 25: ledger.v1.GetStatementRequest.consistency:type_name -> ledger.v1.Consistency
-	56, // 26: ledger.v1.StatementRow.labels:type_name -> ledger.v1.Label
-	58, // 27: ledger.v1.StatementRow.entry:type_name -> ledger.v1.StatementEntry
+	54, // 22: ledger.v1.GetSumsResponse.position:type_name -> ledger.v1.ReadPosition
+	59, // 23: ledger.v1.GetStatementRequest.by:type_name -> ledger.v1.TimeBasis
+	58, // 24: ledger.v1.GetStatementRequest.labels:type_name -> ledger.v1.Label
+	52, // 25: ledger.v1.GetStatementRequest.consistency:type_name -> ledger.v1.Consistency
+	58, // 26: ledger.v1.StatementRow.labels:type_name -> ledger.v1.Label
+	60, // 27: ledger.v1.StatementRow.entry:type_name -> ledger.v1.StatementEntry
 	15, // 28: ledger.v1.GetStatementResponse.rows:type_name -> ledger.v1.StatementRow
-	52, // 29: ledger.v1.GetStatementResponse.position:type_name -> ledger.v1.ReadPosition
-	59, // 30: ledger.v1.GetStatementResponse.opening:type_name -> ledger.v1.Balance
-	59, // 31: ledger.v1.GetStatementResponse.closing:type_name -> ledger.v1.Balance
-	57, // 32: ledger.v1.GetDailyBalancesRequest.by:type_name -> ledger.v1.TimeBasis
-	50, // 33: ledger.v1.GetDailyBalancesRequest.consistency:type_name -> ledger.v1.Consistency
+	54, // 29: ledger.v1.GetStatementResponse.position:type_name -> ledger.v1.ReadPosition
+	61, // 30: ledger.v1.GetStatementResponse.opening:type_name -> ledger.v1.Balance
+	61, // 31: ledger.v1.GetStatementResponse.closing:type_name -> ledger.v1.Balance
+	59, // 32: ledger.v1.GetDailyBalancesRequest.by:type_name -> ledger.v1.TimeBasis
+	52, // 33: ledger.v1.GetDailyBalancesRequest.consistency:type_name -> ledger.v1.Consistency
 	18, // 34: ledger.v1.GetDailyBalancesResponse.days:type_name -> ledger.v1.DailyBalance
-	52, // 35: ledger.v1.GetDailyBalancesResponse.position:type_name -> ledger.v1.ReadPosition
+	54, // 35: ledger.v1.GetDailyBalancesResponse.position:type_name -> ledger.v1.ReadPosition
 	0,  // 36: ledger.v1.GetReportRequest.kind:type_name -> ledger.v1.ReportKind
-	57, // 37: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
-	50, // 38: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
+	59, // 37: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
+	52, // 38: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
 	21, // 39: ledger.v1.GetReportRequest.conversion:type_name -> ledger.v1.Conversion
 	22, // 40: ledger.v1.Conversion.rates:type_name -> ledger.v1.ExchangeRate
-	53, // 41: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
+	55, // 41: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
 	23, // 42: ledger.v1.GetReportResponse.rows:type_name -> ledger.v1.ReportRow
 	23, // 43: ledger.v1.GetReportResponse.types:type_name -> ledger.v1.ReportRow
 	23, // 44: ledger.v1.GetReportResponse.total:type_name -> ledger.v1.ReportRow
-	52, // 45: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
+	54, // 45: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
 	25, // 46: ledger.v1.GetReportResponse.uncovered:type_name -> ledger.v1.UncoveredAccounts
 	26, // 47: ledger.v1.GetReportResponse.earnings:type_name -> ledger.v1.Earnings
 	21, // 48: ledger.v1.GetReportResponse.conversion:type_name -> ledger.v1.Conversion
 	30, // 49: ledger.v1.ClosePreview.totals:type_name -> ledger.v1.TypeTotal
-	53, // 50: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
+	55, // 50: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
 	29, // 51: ledger.v1.ClosedPeriodInfo.seal:type_name -> ledger.v1.SignedSeal
 	30, // 52: ledger.v1.ClosedPeriodInfo.totals:type_name -> ledger.v1.TypeTotal
 	31, // 53: ledger.v1.ClosePeriodResponse.period:type_name -> ledger.v1.ClosedPeriodInfo
-	52, // 54: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
+	54, // 54: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
 	28, // 55: ledger.v1.ClosePeriodResponse.preview:type_name -> ledger.v1.ClosePreview
-	50, // 56: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
+	52, // 56: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
 	31, // 57: ledger.v1.ListClosedPeriodsResponse.periods:type_name -> ledger.v1.ClosedPeriodInfo
-	52, // 58: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
+	54, // 58: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
 	29, // 59: ledger.v1.GetBalanceProofResponse.seal:type_name -> ledger.v1.SignedSeal
-	60, // 60: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
+	62, // 60: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
 	38, // 61: ledger.v1.ReconcileRequest.match:type_name -> ledger.v1.ManualMatch
 	40, // 62: ledger.v1.ReconcileResponse.summary:type_name -> ledger.v1.ReconciliationSummary
 	44, // 63: ledger.v1.ReconcileResponse.matched:type_name -> ledger.v1.MatchedLine
 	45, // 64: ledger.v1.ReconcileResponse.only_at_bank:type_name -> ledger.v1.UnmatchedLine
 	46, // 65: ledger.v1.ReconcileResponse.only_in_ledger:type_name -> ledger.v1.UnmatchedTransfer
 	47, // 66: ledger.v1.ReconcileResponse.refused:type_name -> ledger.v1.RefusedLine
-	52, // 67: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
-	60, // 68: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
+	54, // 67: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
+	62, // 68: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
 	42, // 69: ledger.v1.ReconciliationSummary.balances:type_name -> ledger.v1.ReconciledBalances
 	43, // 70: ledger.v1.ReconciliationSummary.applied:type_name -> ledger.v1.AppliedCounts
 	41, // 71: ledger.v1.ReconciliationSummary.report:type_name -> ledger.v1.ReconciliationReport
-	50, // 72: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
-	1,  // 73: ledger.v1.Accounting.ListLedgers:input_type -> ledger.v1.ListLedgersRequest
-	5,  // 74: ledger.v1.Accounting.SetChart:input_type -> ledger.v1.SetChartRequest
-	6,  // 75: ledger.v1.Accounting.GetChart:input_type -> ledger.v1.GetChartRequest
-	8,  // 76: ledger.v1.Accounting.GetTotals:input_type -> ledger.v1.GetTotalsRequest
-	10, // 77: ledger.v1.Accounting.GetSums:input_type -> ledger.v1.GetSumsRequest
-	20, // 78: ledger.v1.Accounting.GetReport:input_type -> ledger.v1.GetReportRequest
-	27, // 79: ledger.v1.Accounting.ClosePeriod:input_type -> ledger.v1.ClosePeriodRequest
-	33, // 80: ledger.v1.Accounting.ListClosedPeriods:input_type -> ledger.v1.ListClosedPeriodsRequest
-	35, // 81: ledger.v1.Accounting.GetBalanceProof:input_type -> ledger.v1.GetBalanceProofRequest
-	37, // 82: ledger.v1.Accounting.Reconcile:input_type -> ledger.v1.ReconcileRequest
-	48, // 83: ledger.v1.Accounting.ExportJournal:input_type -> ledger.v1.ExportJournalRequest
-	14, // 84: ledger.v1.Accounting.GetStatement:input_type -> ledger.v1.GetStatementRequest
-	17, // 85: ledger.v1.Accounting.GetDailyBalances:input_type -> ledger.v1.GetDailyBalancesRequest
-	3,  // 86: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
-	7,  // 87: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
-	7,  // 88: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
-	9,  // 89: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
-	13, // 90: ledger.v1.Accounting.GetSums:output_type -> ledger.v1.GetSumsResponse
-	24, // 91: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
-	32, // 92: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
-	34, // 93: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
-	36, // 94: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
-	39, // 95: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
-	49, // 96: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
-	16, // 97: ledger.v1.Accounting.GetStatement:output_type -> ledger.v1.GetStatementResponse
-	19, // 98: ledger.v1.Accounting.GetDailyBalances:output_type -> ledger.v1.GetDailyBalancesResponse
-	86, // [86:99] is the sub-list for method output_type
-	73, // [73:86] is the sub-list for method input_type
-	73, // [73:73] is the sub-list for extension type_name
-	73, // [73:73] is the sub-list for extension extendee
-	0,  // [0:73] is the sub-list for field type_name
+	52, // 72: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
+	20, // 73: ledger.v1.ExportTrialBalanceRequest.report:type_name -> ledger.v1.GetReportRequest
+	1,  // 74: ledger.v1.Accounting.ListLedgers:input_type -> ledger.v1.ListLedgersRequest
+	5,  // 75: ledger.v1.Accounting.SetChart:input_type -> ledger.v1.SetChartRequest
+	6,  // 76: ledger.v1.Accounting.GetChart:input_type -> ledger.v1.GetChartRequest
+	8,  // 77: ledger.v1.Accounting.GetTotals:input_type -> ledger.v1.GetTotalsRequest
+	10, // 78: ledger.v1.Accounting.GetSums:input_type -> ledger.v1.GetSumsRequest
+	20, // 79: ledger.v1.Accounting.GetReport:input_type -> ledger.v1.GetReportRequest
+	50, // 80: ledger.v1.Accounting.ExportTrialBalance:input_type -> ledger.v1.ExportTrialBalanceRequest
+	27, // 81: ledger.v1.Accounting.ClosePeriod:input_type -> ledger.v1.ClosePeriodRequest
+	33, // 82: ledger.v1.Accounting.ListClosedPeriods:input_type -> ledger.v1.ListClosedPeriodsRequest
+	35, // 83: ledger.v1.Accounting.GetBalanceProof:input_type -> ledger.v1.GetBalanceProofRequest
+	37, // 84: ledger.v1.Accounting.Reconcile:input_type -> ledger.v1.ReconcileRequest
+	48, // 85: ledger.v1.Accounting.ExportJournal:input_type -> ledger.v1.ExportJournalRequest
+	14, // 86: ledger.v1.Accounting.GetStatement:input_type -> ledger.v1.GetStatementRequest
+	17, // 87: ledger.v1.Accounting.GetDailyBalances:input_type -> ledger.v1.GetDailyBalancesRequest
+	3,  // 88: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
+	7,  // 89: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
+	7,  // 90: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
+	9,  // 91: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
+	13, // 92: ledger.v1.Accounting.GetSums:output_type -> ledger.v1.GetSumsResponse
+	24, // 93: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
+	51, // 94: ledger.v1.Accounting.ExportTrialBalance:output_type -> ledger.v1.CsvChunk
+	32, // 95: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
+	34, // 96: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
+	36, // 97: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
+	39, // 98: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
+	49, // 99: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
+	16, // 100: ledger.v1.Accounting.GetStatement:output_type -> ledger.v1.GetStatementResponse
+	19, // 101: ledger.v1.Accounting.GetDailyBalances:output_type -> ledger.v1.GetDailyBalancesResponse
+	88, // [88:102] is the sub-list for method output_type
+	74, // [74:88] is the sub-list for method input_type
+	74, // [74:74] is the sub-list for extension type_name
+	74, // [74:74] is the sub-list for extension extendee
+	0,  // [0:74] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_accounting_proto_init() }
@@ -4776,7 +4887,7 @@ func file_ledger_v1_accounting_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_accounting_proto_rawDesc), len(file_ledger_v1_accounting_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   49,
+			NumMessages:   51,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

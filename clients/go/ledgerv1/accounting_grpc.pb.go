@@ -23,19 +23,20 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Accounting_ListLedgers_FullMethodName       = "/ledger.v1.Accounting/ListLedgers"
-	Accounting_SetChart_FullMethodName          = "/ledger.v1.Accounting/SetChart"
-	Accounting_GetChart_FullMethodName          = "/ledger.v1.Accounting/GetChart"
-	Accounting_GetTotals_FullMethodName         = "/ledger.v1.Accounting/GetTotals"
-	Accounting_GetSums_FullMethodName           = "/ledger.v1.Accounting/GetSums"
-	Accounting_GetReport_FullMethodName         = "/ledger.v1.Accounting/GetReport"
-	Accounting_ClosePeriod_FullMethodName       = "/ledger.v1.Accounting/ClosePeriod"
-	Accounting_ListClosedPeriods_FullMethodName = "/ledger.v1.Accounting/ListClosedPeriods"
-	Accounting_GetBalanceProof_FullMethodName   = "/ledger.v1.Accounting/GetBalanceProof"
-	Accounting_Reconcile_FullMethodName         = "/ledger.v1.Accounting/Reconcile"
-	Accounting_ExportJournal_FullMethodName     = "/ledger.v1.Accounting/ExportJournal"
-	Accounting_GetStatement_FullMethodName      = "/ledger.v1.Accounting/GetStatement"
-	Accounting_GetDailyBalances_FullMethodName  = "/ledger.v1.Accounting/GetDailyBalances"
+	Accounting_ListLedgers_FullMethodName        = "/ledger.v1.Accounting/ListLedgers"
+	Accounting_SetChart_FullMethodName           = "/ledger.v1.Accounting/SetChart"
+	Accounting_GetChart_FullMethodName           = "/ledger.v1.Accounting/GetChart"
+	Accounting_GetTotals_FullMethodName          = "/ledger.v1.Accounting/GetTotals"
+	Accounting_GetSums_FullMethodName            = "/ledger.v1.Accounting/GetSums"
+	Accounting_GetReport_FullMethodName          = "/ledger.v1.Accounting/GetReport"
+	Accounting_ExportTrialBalance_FullMethodName = "/ledger.v1.Accounting/ExportTrialBalance"
+	Accounting_ClosePeriod_FullMethodName        = "/ledger.v1.Accounting/ClosePeriod"
+	Accounting_ListClosedPeriods_FullMethodName  = "/ledger.v1.Accounting/ListClosedPeriods"
+	Accounting_GetBalanceProof_FullMethodName    = "/ledger.v1.Accounting/GetBalanceProof"
+	Accounting_Reconcile_FullMethodName          = "/ledger.v1.Accounting/Reconcile"
+	Accounting_ExportJournal_FullMethodName      = "/ledger.v1.Accounting/ExportJournal"
+	Accounting_GetStatement_FullMethodName       = "/ledger.v1.Accounting/GetStatement"
+	Accounting_GetDailyBalances_FullMethodName   = "/ledger.v1.Accounting/GetDailyBalances"
 )
 
 // AccountingClient is the client API for Accounting service.
@@ -53,6 +54,8 @@ type AccountingClient interface {
 	GetSums(ctx context.Context, in *GetSumsRequest, opts ...grpc.CallOption) (*GetSumsResponse, error)
 	// Returns a trial balance, a balance sheet or an income statement. It needs the projection.
 	GetReport(ctx context.Context, in *GetReportRequest, opts ...grpc.CallOption) (*GetReportResponse, error)
+	// Returns a trial balance of any size as CSV, from one position of the log. It needs the projection.
+	ExportTrialBalance(ctx context.Context, in *ExportTrialBalanceRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CsvChunk], error)
 	// Refuses transfers with an earlier effective time from now on, and seals the closing balances. It is safe to retry.
 	ClosePeriod(ctx context.Context, in *ClosePeriodRequest, opts ...grpc.CallOption) (*ClosePeriodResponse, error)
 	ListClosedPeriods(ctx context.Context, in *ListClosedPeriodsRequest, opts ...grpc.CallOption) (*ListClosedPeriodsResponse, error)
@@ -136,6 +139,25 @@ func (c *accountingClient) GetReport(ctx context.Context, in *GetReportRequest, 
 	return out, nil
 }
 
+func (c *accountingClient) ExportTrialBalance(ctx context.Context, in *ExportTrialBalanceRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[CsvChunk], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Accounting_ServiceDesc.Streams[0], Accounting_ExportTrialBalance_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[ExportTrialBalanceRequest, CsvChunk]{ClientStream: stream}
+	if err := x.ClientStream.SendMsg(in); err != nil {
+		return nil, err
+	}
+	if err := x.ClientStream.CloseSend(); err != nil {
+		return nil, err
+	}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Accounting_ExportTrialBalanceClient = grpc.ServerStreamingClient[CsvChunk]
+
 func (c *accountingClient) ClosePeriod(ctx context.Context, in *ClosePeriodRequest, opts ...grpc.CallOption) (*ClosePeriodResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ClosePeriodResponse)
@@ -168,7 +190,7 @@ func (c *accountingClient) GetBalanceProof(ctx context.Context, in *GetBalancePr
 
 func (c *accountingClient) Reconcile(ctx context.Context, in *ReconcileRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ReconcileResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Accounting_ServiceDesc.Streams[0], Accounting_Reconcile_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Accounting_ServiceDesc.Streams[1], Accounting_Reconcile_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -187,7 +209,7 @@ type Accounting_ReconcileClient = grpc.ServerStreamingClient[ReconcileResponse]
 
 func (c *accountingClient) ExportJournal(ctx context.Context, in *ExportJournalRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[JournalChunk], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &Accounting_ServiceDesc.Streams[1], Accounting_ExportJournal_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &Accounting_ServiceDesc.Streams[2], Accounting_ExportJournal_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -239,6 +261,8 @@ type AccountingServer interface {
 	GetSums(context.Context, *GetSumsRequest) (*GetSumsResponse, error)
 	// Returns a trial balance, a balance sheet or an income statement. It needs the projection.
 	GetReport(context.Context, *GetReportRequest) (*GetReportResponse, error)
+	// Returns a trial balance of any size as CSV, from one position of the log. It needs the projection.
+	ExportTrialBalance(*ExportTrialBalanceRequest, grpc.ServerStreamingServer[CsvChunk]) error
 	// Refuses transfers with an earlier effective time from now on, and seals the closing balances. It is safe to retry.
 	ClosePeriod(context.Context, *ClosePeriodRequest) (*ClosePeriodResponse, error)
 	ListClosedPeriods(context.Context, *ListClosedPeriodsRequest) (*ListClosedPeriodsResponse, error)
@@ -279,6 +303,9 @@ func (UnimplementedAccountingServer) GetSums(context.Context, *GetSumsRequest) (
 }
 func (UnimplementedAccountingServer) GetReport(context.Context, *GetReportRequest) (*GetReportResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetReport not implemented")
+}
+func (UnimplementedAccountingServer) ExportTrialBalance(*ExportTrialBalanceRequest, grpc.ServerStreamingServer[CsvChunk]) error {
+	return status.Error(codes.Unimplemented, "method ExportTrialBalance not implemented")
 }
 func (UnimplementedAccountingServer) ClosePeriod(context.Context, *ClosePeriodRequest) (*ClosePeriodResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ClosePeriod not implemented")
@@ -429,6 +456,17 @@ func _Accounting_GetReport_Handler(srv interface{}, ctx context.Context, dec fun
 	}
 	return interceptor(ctx, in, info, handler)
 }
+
+func _Accounting_ExportTrialBalance_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(ExportTrialBalanceRequest)
+	if err := stream.RecvMsg(m); err != nil {
+		return err
+	}
+	return srv.(AccountingServer).ExportTrialBalance(m, &grpc.GenericServerStream[ExportTrialBalanceRequest, CsvChunk]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Accounting_ExportTrialBalanceServer = grpc.ServerStreamingServer[CsvChunk]
 
 func _Accounting_ClosePeriod_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(ClosePeriodRequest)
@@ -595,6 +633,11 @@ var Accounting_ServiceDesc = grpc.ServiceDesc{
 		},
 	},
 	Streams: []grpc.StreamDesc{
+		{
+			StreamName:    "ExportTrialBalance",
+			Handler:       _Accounting_ExportTrialBalance_Handler,
+			ServerStreams: true,
+		},
 		{
 			StreamName:    "Reconcile",
 			Handler:       _Accounting_Reconcile_Handler,

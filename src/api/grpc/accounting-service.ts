@@ -7,11 +7,11 @@ import * as wire from '../../proto/generated/ledger-v1';
 import { type ChartEntrySpec, getChart, setChart, type StoredChartSpec } from '../../service/accounting/charts';
 import { previewClose } from '../../service/accounting/close-preview';
 import { readConvertedReport } from '../../service/accounting/converted-reports';
-import { type LabelSumsRequest, readLabelSums } from '../../service/accounting/label-sums';
+import { readLabelSums } from '../../service/accounting/label-sums';
 import { type ListedLedger, listLedgers } from '../../service/accounting/ledger-list';
 import { closePeriod, listClosedPeriods, type PeriodView, proveBalance } from '../../service/accounting/periods';
-import { REPORT_KINDS, type ReportRow } from '../../service/accounting/report-rows';
-import { readReport, type ReportRequest } from '../../service/accounting/reports';
+import { type ReportRow } from '../../service/accounting/report-rows';
+import { readReport } from '../../service/accounting/reports';
 import { readTotals } from '../../service/accounting/totals';
 import { type CallContext } from '../../service/call-context';
 import { labelFilterOf } from '../../service/ledger/label-items';
@@ -19,15 +19,9 @@ import { invalid } from '../../service/errors';
 import { type Read } from '../../service/ledger/reads';
 import { accountingStreams } from './streams/accounting-streams';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
-import {
-  accountOrParent,
-  getDailyBalances,
-  getStatement,
-  parsePoint,
-  parseTimeBasis,
-  parseTimestamp,
-} from './history-calls';
+import { accountOrParent, getDailyBalances, getStatement, parsePoint, parseTimestamp } from './history-calls';
 import { decodeConsistency } from './ledger-codec';
+import { parseRange, parseReportRequest } from './report-request';
 
 export function accountingService(api: GrpcApi): UntypedServiceImplementation {
   return { ...accountingStreams(api), ...api.unaryMethods(accountingCalls(api)) };
@@ -122,17 +116,6 @@ async function getSums(
   return { ...value, rows, position };
 }
 
-function parseRange(
-  request: wire.GetReportRequest | wire.GetSumsRequest,
-): Pick<LabelSumsRequest, 'from' | 'to' | 'by' | 'timeZone'> {
-  return {
-    from: parseTimestamp(request.from, 'from'),
-    to: parseTimestamp(request.to, 'to'),
-    by: parseTimeBasis(request.by ?? wire.TimeBasis.BY_EFFECT),
-    timeZone: request.time_zone,
-  };
-}
-
 function ledgerToWire(ledger: ListedLedger): wire.LedgerInfoOut {
   const { code, scale, autoOpen, rounding, defaultMinBalance: min, defaultMaxBalance: max, closedBefore } = ledger;
   return {
@@ -144,12 +127,6 @@ function ledgerToWire(ledger: ListedLedger): wire.LedgerInfoOut {
     ...(max !== undefined && { default_max_balance: formatMinor(max, scale) }),
     ...(closedBefore !== undefined && { closed_before: closedBefore }),
   };
-}
-
-function parseReportRequest(request: wire.GetReportRequest): ReportRequest {
-  const kind = REPORT_KINDS[request.kind];
-  if (kind === undefined) throw invalid('kind', 'FILTER_INVALID', `There is no report of kind ${request.kind}.`);
-  return { ...request, ...parseRange(request), fiscalYearStart: request.fiscal_year_start, kind };
 }
 
 function rowToWire(row: ReportRow): wire.ReportRowOut {

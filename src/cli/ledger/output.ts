@@ -1,12 +1,11 @@
 import { once } from 'node:events';
 import Table from 'cli-table3';
 import { createColors } from 'picocolors';
-import { csvCell } from '../../text/csv-cell';
-import { escapeUnlessNumber } from '../../text/spreadsheet-text';
+import { csvRow, type CsvValue } from '../../text/csv-cell';
 import { printable } from './printable';
 import { type Terminal } from './terminal';
 
-export type Cell = string | number | boolean | bigint | undefined;
+export type Cell = CsvValue;
 
 export type OutputFormat = 'table' | 'json' | 'csv';
 
@@ -89,6 +88,12 @@ export class Output {
     }
   }
 
+  /** Prints text part by part, respecting backpressure. */
+  async longText(parts: AsyncIterable<string>): Promise<void> {
+    const { stdout } = this.terminal;
+    for await (const text of parts) if (!stdout.write(text)) await once(stdout, 'drain');
+  }
+
   line(line: string): void {
     this.terminal.stdout.write(`${line}\n`);
   }
@@ -125,14 +130,8 @@ const BORDERS = [
   ...['left', 'mid', 'right'].flatMap((edge) => [edge, `${edge}-mid`]),
 ];
 
-/**
- * Formats CSV lines. A missing value is an empty field, and an empty string is `""`. Values are escaped so that a
- * spreadsheet does not run user-supplied text as a formula.
- */
 export function csvLines(head: readonly string[], rows: readonly (readonly Cell[])[]): string[] {
-  const cell = (value: Cell): string =>
-    value === '' ? '""' : csvCell(escapeUnlessNumber(value === undefined ? '' : String(value)));
-  return [head, ...rows].map((row) => row.map(cell).join(','));
+  return [head, ...rows].map(csvRow);
 }
 
 /** Removes the padding of the last column. */

@@ -33,6 +33,7 @@ import {
   type ReportOptions,
   type SumsOptions,
   type TotalsOptions,
+  type TrialBalanceCsvOptions,
 } from './accounting-types';
 
 const chartEntry = objectOf<ChartEntryInput>(
@@ -118,12 +119,9 @@ const RANGE_FIELDS = {
   timeZone: text,
 };
 
-export const reportOptions = optionsOf<ReportOptions & BalanceSheetOptions>({
-  ...RANGE_FIELDS,
-  depth: uint32,
-  prefix: text,
-  fiscalYearStart: text,
-});
+const REPORT_FIELDS = { ...RANGE_FIELDS, depth: uint32, prefix: text, fiscalYearStart: text };
+export const reportOptions = optionsOf<ReportOptions & BalanceSheetOptions>(REPORT_FIELDS);
+export const trialBalanceCsvOptions = optionsOf<TrialBalanceCsvOptions>({ ...REPORT_FIELDS, details: flag });
 
 export const sumsOptions = optionsOf<SumsOptions>({ ...RANGE_FIELDS, sumBy: listOf(text), labels, subaccounts: flag });
 

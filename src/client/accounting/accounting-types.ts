@@ -230,6 +230,11 @@ export interface BalanceSheetOptions extends Omit<ReportOptions, 'from'> {
   readonly fiscalYearStart?: string;
 }
 
+export interface TrialBalanceCsvOptions extends ReportOptions, BalanceSheetOptions {
+  /** Adds each account's description and current labels. */
+  readonly details?: boolean;
+}
+
 export interface ReportRow {
   readonly name: string;
   /** The type of the row's accounts. Null if they have no type, or different types. */

@@ -1,5 +1,5 @@
 /** Saves a report as CSV. A file has no place for a heading, so each line names the period and the unit. */
-import { apiPath, get, getIfExists, saveAsDownload } from '../api/http';
+import { apiPath, CallError, download, get, getIfExists, saveAsDownload } from '../api/http';
 import { inParallel } from '../api/in-parallel';
 import { type Account, type Report, type ReportRow } from '../api/types';
 import { csvLine } from '../format/csv';
@@ -52,8 +52,13 @@ function linesOf(kind: string, report: Report): Line[] {
 
 export async function exportReport(tree: Tree, query: Route['query'], withDetails: boolean): Promise<void> {
   const { report: kind, ledger } = tree;
-  const report = await get<Report>(reportPath(tree));
+  const report = await get<Report>(reportPath(tree)).catch((error: unknown) => {
+    if (kind === 'trial-balance' && error instanceof CallError && error.code === 'report_too_large') return undefined;
+    throw error;
+  });
   const period = periodOf(kind, query);
+  const fileName = `${kind}-${ledger}-${period.inFileName}.csv`;
+  if (!report) return download(reportPath(tree, { format: 'csv', details: withDetails }), fileName);
   const amounts = kind === 'trial-balance' ? TRIAL_BALANCE_FIELDS : (['amount'] as const);
   const fields = ['name', 'type', ...amounts] as const;
   const detailColumns = withDetails ? ['description', 'labels'] : [];
@@ -70,5 +75,5 @@ export async function exportReport(tree: Tree, query: Route['query'], withDetail
       row.line,
     ]),
   );
-  saveAsDownload(new Blob([header, ...lines], { type: 'text/csv' }), `${kind}-${ledger}-${period.inFileName}.csv`);
+  saveAsDownload(new Blob([header, ...lines], { type: 'text/csv' }), fileName);
 }

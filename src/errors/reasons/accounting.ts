@@ -13,8 +13,8 @@ export const ACCOUNTING_REASONS = {
   ],
   REPORT_TOO_LARGE: [
     'INVALID_ARGUMENT',
-    'The report would have more than 10,000 rows.',
-    'Give a smaller depth, or a prefix.',
+    'The report or the sums would have more than 10,000 rows.',
+    'Give a smaller depth or a prefix, or sum by fewer labels. A trial balance as CSV has no limit.',
   ],
   CONVERSION_INVALID: [
     'INVALID_ARGUMENT',

@@ -65,7 +65,7 @@ export async function querySums(
     else if (first['is_cut'] === 'true' && sums.length <= query.limit) plan = { ...plan, method: 'scan' };
     else {
       const asOf = { index: parseSafeInteger(first['raft_index']), offset: parseSafeInteger(first['log_offset']) };
-      return { asOf, sums };
+      return { asOf, sums, ...(query.afterName !== undefined && { pageEnd: first['page_end'] ?? null }) };
     }
   }
 }
@@ -117,6 +117,7 @@ function sumsSql(
 WITH selected AS (${selectedAccountsSql(query, groups, ends, values)} ${mayBeTruncated ? `LIMIT ${maxLookups + 1}` : pageClauseSql})
 SELECT c.raft_index::text, c.log_offset::text, (${GROUPS_ARE_CURRENT_SQL} AND ${hasSpansSql(ends)})::text AS groups_are_current,
        ${mayBeTruncated ? `(SELECT count(*) > ${maxLookups} FROM selected)` : 'false'}::text AS is_cut,
+       ${isPage ? `(SELECT max(name) FROM selected HAVING count(*) = ${values.integer(query.limit)}) AS page_end,` : ''}
        s.node, s.entry::text, s.accounts::text, s.opening::text, s.debits::text, s.credits::text
        ${query.withHeld ? ', h.debits::text AS held_debits, h.credits::text AS held_credits' : ''}
   FROM ledger.checkpoint c ${query.withHeld ? `CROSS JOIN (${heldSumsSql(query, ends, values)}) h` : ''}

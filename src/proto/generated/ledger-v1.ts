@@ -745,6 +745,14 @@ export interface CreateWebhookOut {
   guard?: ChangeGuardOut | null;
 }
 
+export interface CsvChunk {
+  data: Buffer;
+}
+
+export interface CsvChunkOut {
+  data?: Buffer;
+}
+
 export interface DailyBalance {
   day: string;
   posted: string;
@@ -1123,6 +1131,16 @@ export interface ExportJournalRequestOut {
   consistency?: ConsistencyOut | null;
   time_zone?: string;
   fiscal_year_start?: string;
+}
+
+export interface ExportTrialBalanceRequest<N = string> {
+  report: GetReportRequest<N> | null;
+  details: boolean;
+}
+
+export interface ExportTrialBalanceRequestOut {
+  report?: GetReportRequestOut | null;
+  details?: boolean;
 }
 
 export interface FinishCrossings<N = string> {
@@ -3824,6 +3842,7 @@ export interface WatchBalancesResponseOut {
 export interface AccountingDefinition extends ServiceDefinition {
   ClosePeriod: MethodDefinition<ClosePeriodRequestOut, ClosePeriodResponse>;
   ExportJournal: MethodDefinition<ExportJournalRequestOut, JournalChunk>;
+  ExportTrialBalance: MethodDefinition<ExportTrialBalanceRequestOut, CsvChunk>;
   GetBalanceProof: MethodDefinition<GetBalanceProofRequestOut, GetBalanceProofResponse>;
   GetChart: MethodDefinition<GetChartRequestOut, ChartResponse>;
   GetDailyBalances: MethodDefinition<GetDailyBalancesRequestOut, GetDailyBalancesResponse>;
@@ -3914,6 +3933,7 @@ export interface Messages {
   'ledger.v1.CreateTransfersRequest': MessageTypeDefinition<CreateTransfersRequestOut, CreateTransfersRequest>;
   'ledger.v1.CreateTransfersResponse': MessageTypeDefinition<CreateTransfersResponseOut, CreateTransfersResponse>;
   'ledger.v1.CreateWebhook': MessageTypeDefinition<CreateWebhookOut, CreateWebhook>;
+  'ledger.v1.CsvChunk': MessageTypeDefinition<CsvChunkOut, CsvChunk>;
   'ledger.v1.DailyBalance': MessageTypeDefinition<DailyBalanceOut, DailyBalance>;
   'ledger.v1.DecideCrossing': MessageTypeDefinition<DecideCrossingOut, DecideCrossing>;
   'ledger.v1.DeleteConsumer': MessageTypeDefinition<DeleteConsumerOut, DeleteConsumer>;
@@ -3936,6 +3956,7 @@ export interface Messages {
   'ledger.v1.ExchangeRate': MessageTypeDefinition<ExchangeRateOut, ExchangeRate>;
   'ledger.v1.ExpireHold': MessageTypeDefinition<ExpireHoldOut, ExpireHold>;
   'ledger.v1.ExportJournalRequest': MessageTypeDefinition<ExportJournalRequestOut, ExportJournalRequest>;
+  'ledger.v1.ExportTrialBalanceRequest': MessageTypeDefinition<ExportTrialBalanceRequestOut, ExportTrialBalanceRequest>;
   'ledger.v1.FinishCrossings': MessageTypeDefinition<FinishCrossingsOut, FinishCrossings>;
   'ledger.v1.FollowUpRequest': MessageTypeDefinition<FollowUpRequestOut, FollowUpRequest>;
   'ledger.v1.Funds': MessageTypeDefinition<FundsOut, Funds>;

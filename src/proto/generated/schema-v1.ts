@@ -2351,6 +2351,7 @@ export const SCHEMA: object = {
                 GetTotals: {"requestType":"GetTotalsRequest","responseType":"GetTotalsResponse"},
                 GetSums: {"requestType":"GetSumsRequest","responseType":"GetSumsResponse"},
                 GetReport: {"requestType":"GetReportRequest","responseType":"GetReportResponse"},
+                ExportTrialBalance: {"requestType":"ExportTrialBalanceRequest","responseType":"CsvChunk","responseStream":true},
                 ClosePeriod: {"requestType":"ClosePeriodRequest","responseType":"ClosePeriodResponse"},
                 ListClosedPeriods: {"requestType":"ListClosedPeriodsRequest","responseType":"ListClosedPeriodsResponse"},
                 GetBalanceProof: {"requestType":"GetBalanceProofRequest","responseType":"GetBalanceProofResponse"},
@@ -2996,6 +2997,17 @@ export const SCHEMA: object = {
                 data: {"type":"bytes","id":1},
                 time_zone: {"type":"string","id":2},
                 fiscal_year_start: {"type":"string","id":3},
+              },
+            },
+            ExportTrialBalanceRequest: {
+              fields: {
+                report: {"type":"GetReportRequest","id":1},
+                details: {"type":"bool","id":2},
+              },
+            },
+            CsvChunk: {
+              fields: {
+                data: {"type":"bytes","id":1},
               },
             },
             Events: {
@@ -3696,7 +3708,9 @@ export const FILES = [
       "UnmatchedTransfer",
       "RefusedLine",
       "ExportJournalRequest",
-      "JournalChunk"
+      "JournalChunk",
+      "ExportTrialBalanceRequest",
+      "CsvChunk"
     ]
   },
   {

@@ -20,7 +20,9 @@ import {
   chartOfRange,
   checkedQuery,
   readReportSums,
+  type ReportedLedger,
   type ReportRequest,
+  type ReportSetup,
   reportWithBranches,
 } from './reports';
 import { typeSums } from './type-sums';
@@ -31,14 +33,51 @@ interface CoveredLedger {
   readonly books: Books;
 }
 
-/** Throws RATE_MISSING if a covered ledger has no rate, but has postings before the end of the range. */
+interface RatedLedger extends ReportedLedger {
+  readonly closed: boolean;
+  readonly rate: string;
+}
+
 export async function readConvertedReport(
   ledger: Ledger,
   request: ReportRequest,
   conversion: Conversion,
   consistency: Consistency,
-  { access, budget, quotaOwner }: CallContext,
+  context: CallContext,
 ): Promise<Read<Report>> {
+  const { value, position } = await readRatedLedgers(ledger, request, conversion, consistency, context);
+  const { query, rated } = value;
+  const steps = stepsOf(context);
+  const converted = await reportWithBranches(query, async (part) => {
+    let exact = NO_EXACT_SUMS;
+    for (const each of rated) {
+      // A closed period cannot change, and needs all that `catchUpWithClose` has waited for.
+      const visibleOffsets = each.closed ? undefined : value.lastOffsets;
+      exact = addConverted(exact, await readReportSums(ledger, { ...each, visibleOffsets }, part, steps), each.rate);
+      checkRowCount(exact.sums.filter(({ accounts }) => accounts > 0));
+    }
+    return roundSums(query.kind, exact, value.scale);
+  });
+  const report = {
+    ...converted,
+    closed: rated.length > 0 && rated.every(({ closed }) => closed),
+    conversion: { base: conversion.base, rates: rated.map(({ code, rate }) => ({ ledger: code, rate })) },
+  };
+  return { value: report, position };
+}
+
+/**
+ * Validates and authorizes a request. Throws RATE_MISSING if a covered ledger has no rate, but has postings before the end
+ * of the range.
+ */
+export async function readRatedLedgers(
+  ledger: Ledger,
+  request: ReportRequest,
+  conversion: Conversion,
+  consistency: Consistency,
+  context: CallContext,
+): Promise<Read<ReportSetup & { readonly rated: readonly RatedLedger[] }>> {
+  const { access, budget } = context;
   if (request.ledger !== '') throw conversionError('ledger', 'Give a ledger or a base currency, but not both.');
   const { base } = conversion;
   const rates = checkedRates(conversion);
@@ -49,8 +88,7 @@ export async function readConvertedReport(
     // The ledgers are read one after another, and an exchange that is made meanwhile must not appear in only one.
     lastOffsets: lastOffsetsOf(reader),
   }));
-  // Each query may need most of the default time, and an HTTP caller cannot ask for more.
-  const steps = { budget: budget.isDefault ? withoutDeadline(budget) : budget, quotaOwner };
+  const steps = stepsOf(context);
   const rated = value.covered.flatMap((each) => {
     const rate = rates.get(each.code);
     return rate === undefined ? [] : [{ ...each, ...chartOfRange(each.books, request.to), rate }];
@@ -67,22 +105,12 @@ export async function readConvertedReport(
     if (sumsOf(undefined).accounts > 0) missing.push(code);
   }
   if (missing.length > 0) throw missingRatesError(missing, base);
-  const converted = await reportWithBranches(query, async (part) => {
-    let exact = NO_EXACT_SUMS;
-    for (const each of rated) {
-      // A closed period cannot change, and needs all that `catchUpWithClose` has waited for.
-      const visibleOffsets = each.closed ? undefined : value.lastOffsets;
-      exact = addConverted(exact, await readReportSums(ledger, { ...each, visibleOffsets }, part, steps), each.rate);
-      checkRowCount(exact.sums.filter(({ accounts }) => accounts > 0));
-    }
-    return roundSums(query.kind, exact, value.scale);
-  });
-  const report = {
-    ...converted,
-    closed: rated.length > 0 && rated.every(({ closed }) => closed),
-    conversion: { base, rates: rated.map(({ code, rate }) => ({ ledger: code, rate })) },
-  };
-  return { value: report, position };
+  return { value: { query, rated, scale: value.scale, lastOffsets: value.lastOffsets }, position };
+}
+
+/** Each query may need most of the default time, and an HTTP caller cannot ask for more. */
+function stepsOf({ budget, quotaOwner }: CallContext): Pick<CallContext, 'budget' | 'quotaOwner'> {
+  return { budget: budget.isDefault ? withoutDeadline(budget) : budget, quotaOwner };
 }
 
 /**

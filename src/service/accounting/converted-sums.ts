@@ -47,27 +47,48 @@ export function addConverted(exact: ExactSums, { sums, retained, scale }: Report
  * agree on them and a ledger still sums to zero. What the rows then lack becomes an income row and an equity row.
  */
 export function roundSums(kind: ReportKind, exact: ExactSums, scale: number): ReportSums {
-  const unit = powerOfTen(EXACT_SCALE - scale);
-  const round = (value: bigint): bigint => (value < 0n ? -round(-value) : (value + unit / 2n) / unit);
-  // Only two of the opening balance, the change and the closing balance can be rounded. The third follows from them.
-  const byChange = (row: Sums): Movement => ({ opening: round(row.opening), change: round(row.credits - row.debits) });
-  const byClosing = (row: Sums): Movement => ({
-    opening: round(row.opening),
-    change: round(closingOf(row)) - round(row.opening),
-  });
-  const sums = sortRows(exact.sums).map((row) => {
+  const sums = roundedRows(kind, sortRows(exact.sums), scale);
+  const retained = roundersOf(scale).round(exact.retained);
+  return { sums, rounding: roundingRows(kind, exact, sums, scale), retained, scale };
+}
+
+/** Rounds each row on its own. */
+export function roundedRows(kind: ReportKind, exact: readonly TypedSums[], scale: number): TypedSums[] {
+  const { round, byChange, byClosing } = roundersOf(scale);
+  return exact.map((row) => {
     const smallerSide = round(row.debits < row.credits ? row.debits : row.credits);
     return { ...row, ...sidesOf(kind === 'income' ? byChange(row) : byClosing(row), smallerSide) };
   });
-  const retained = round(exact.retained);
+}
+
+/** Returns what the rounded rows lack. That depends only on the sums of each type, so rows of one type may be merged. */
+export function roundingRows(
+  kind: ReportKind,
+  exact: ExactSums,
+  rounded: readonly TypedSums[],
+  scale: number,
+): TypedSums[] {
+  const { round, byChange, byClosing } = roundersOf(scale);
   const earnings =
     kind === 'balance-sheet'
-      ? { opening: 0n, change: retained + round(earningsOf(exact.sums) - exact.retained) }
+      ? { opening: 0n, change: round(exact.retained) + round(earningsOf(exact.sums) - exact.retained) }
       : byChange(totalOf(exact.sums.filter(isIncomeOrExpense)));
-  const income = roundingRow('income', earnings, sums.filter(isIncomeOrExpense));
-  const equity = roundingRow('equity', byClosing(totalOf(exact.sums)), [...sums, income]);
-  const rounding = [income, equity].filter(({ opening, debits, credits }) => opening !== 0n || debits !== credits);
-  return { sums, rounding, retained, scale };
+  const income = roundingRow('income', earnings, rounded.filter(isIncomeOrExpense));
+  const equity = roundingRow('equity', byClosing(totalOf(exact.sums)), [...rounded, income]);
+  return [income, equity].filter(({ opening, debits, credits }) => opening !== 0n || debits !== credits);
+}
+
+/** Only two of the opening balance, the change and the closing balance can be rounded. The third follows from them. */
+function roundersOf(scale: number): Record<'byChange' | 'byClosing', (row: Sums) => Movement> & {
+  round: (value: bigint) => bigint;
+} {
+  const unit = powerOfTen(EXACT_SCALE - scale);
+  const round = (value: bigint): bigint => (value < 0n ? -round(-value) : (value + unit / 2n) / unit);
+  return {
+    round,
+    byChange: (row) => ({ opening: round(row.opening), change: round(row.credits - row.debits) }),
+    byClosing: (row) => ({ opening: round(row.opening), change: round(closingOf(row)) - round(row.opening) }),
+  };
 }
 
 /** Both are credits minus debits. */

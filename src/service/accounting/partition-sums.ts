@@ -1,5 +1,5 @@
 /** Runs the same sums query on the projection of every partition. */
-import { type SumRow, type SumsQuery } from '../../partitions/history';
+import { type SumRow, type SumsQuery, type SumsResult } from '../../partitions/history';
 import { IN_TRANSIT_PREFIX } from '../../placement/account-placement';
 import { type Ledger } from '../../partitions/ledger';
 import { definedFields } from '../../platform/values';
@@ -48,31 +48,40 @@ export interface LedgerSumsQuery extends Omit<SumsQuery, 'kind' | 'inTransitPref
   readonly visibleOffsets?: readonly number[] | undefined;
 }
 
-export async function partitionSums(
+export function partitionSums(
   ledger: Ledger,
-  { visibleOffsets, ...query }: LedgerSumsQuery,
+  query: LedgerSumsQuery,
   scale: number,
   timeoutMs: number,
 ): Promise<AccountSums[][]> {
-  const { partitionCount } = ledger;
+  return Promise.all(
+    Array.from(
+      { length: ledger.partitionCount },
+      async (_, partition) => (await sumsOfPartition(ledger, partition, query, scale, timeoutMs)).sums,
+    ),
+  );
+}
+
+export async function sumsOfPartition(
+  ledger: Ledger,
+  partition: number,
+  { visibleOffsets, ...query }: LedgerSumsQuery,
+  scale: number,
+  timeoutMs: number,
+): Promise<{ sums: AccountSums[]; pageEnd: SumsResult['pageEnd'] }> {
+  const visibleOffset = visibleOffsets?.[partition];
   const sumsQuery: SumsQuery = {
     ...query,
     kind: 'sums',
-    ...(partitionCount > 1 && { inTransitPrefix: IN_TRANSIT_PREFIX }),
+    ...(ledger.partitionCount > 1 && { inTransitPrefix: IN_TRANSIT_PREFIX }),
+    ...definedFields({ visibleOffset }),
   };
-  const partitionResults = await Promise.all(
-    Array.from({ length: partitionCount }, async (_, partition) => {
-      const visibleOffset = visibleOffsets?.[partition];
-      const own = { ...sumsQuery, ...definedFields({ visibleOffset }) };
-      return queryPartition(ledger, partition, own, timeoutMs, visibleOffset);
-    }),
-  );
-  return partitionResults.map(({ sums }) =>
-    sums.map(({ opening, debits, credits, ...rest }) => ({
-      ...rest,
-      opening: parseMinorUnits(opening, scale),
-      debits: parseMinorUnits(debits, scale),
-      credits: parseMinorUnits(credits, scale),
-    })),
-  );
+  const { sums, pageEnd } = await queryPartition(ledger, partition, sumsQuery, timeoutMs, visibleOffset);
+  const parsed = sums.map(({ opening, debits, credits, ...rest }) => ({
+    ...rest,
+    opening: parseMinorUnits(opening, scale),
+    debits: parseMinorUnits(debits, scale),
+    credits: parseMinorUnits(credits, scale),
+  }));
+  return { sums: parsed, pageEnd };
 }

@@ -65,7 +65,9 @@ export interface ReportSums {
 
 export function checkRowCount({ length }: readonly unknown[]): void {
   if (length <= MAX_REPORT_ROWS) return;
-  const message = `The report would have more than ${MAX_REPORT_ROWS} rows. Give a smaller depth, or a prefix.`;
+  const message =
+    `The report would have more than ${MAX_REPORT_ROWS} rows. Give a smaller depth or a prefix, or export the trial ` +
+    'balance as CSV, which has no limit: "ledger report trial-balance --output csv", format=csv or ExportTrialBalance.';
   throw invalid('depth', 'REPORT_TOO_LARGE', message);
 }
 

@@ -44,7 +44,7 @@ export const MAX_REPORT_DEPTH = 64;
  * Name of the report row for money in transit. At the end of the range, this money has left the payer's partition but
  * has not reached the payee's partition.
  */
-const IN_TRANSIT_ROW = 'in-transit';
+export const IN_TRANSIT_ROW = 'in-transit';
 
 export interface ReportRequest {
   readonly ledger: string;
@@ -66,14 +66,14 @@ export interface ReportRequest {
 }
 
 /** A validated request, with the defaults of its range filled in. */
-interface ReportQuery extends Pick<ReportRequest, 'kind' | 'from' | 'to' | 'by' | 'depth' | 'prefix'> {
+export interface ReportQuery extends Pick<ReportRequest, 'kind' | 'from' | 'to' | 'by' | 'depth' | 'prefix'> {
   readonly yearStart?: number;
   readonly expand: readonly string[];
   /** Selects only the account with this name. */
   readonly name?: string;
 }
 
-interface ReportedLedger extends Pick<LedgerSumsQuery, 'visibleOffsets'> {
+export interface ReportedLedger extends Pick<LedgerSumsQuery, 'visibleOffsets'> {
   readonly code: string;
   readonly scale: number;
   readonly chart: Chart | undefined;
@@ -85,21 +85,37 @@ export async function readReport(
   consistency: Consistency,
   context: CallContext,
 ): Promise<Read<Report>> {
-  const { access, budget } = context;
+  const { value, position } = await readReportedLedger(ledger, request, consistency, context);
+  const { query, closed } = value;
+  const reported = { ...value, visibleOffsets: closed || query.expand.length === 0 ? undefined : value.lastOffsets };
+  const report = await reportWithBranches(query, (part) => readReportSums(ledger, reported, part, context));
+  return { value: { ...report, closed }, position };
+}
+
+/** What a report needs to know before it reads any sums. */
+export interface ReportSetup {
+  readonly query: ReportQuery;
+  readonly scale: number;
+  readonly lastOffsets: readonly number[];
+}
+
+/** Validates and authorizes a request for the report of one ledger. */
+export async function readReportedLedger(
+  ledger: Ledger,
+  request: ReportRequest,
+  consistency: Consistency,
+  { access, budget }: CallContext,
+): Promise<Read<ReportSetup & ReportedLedger & { readonly closed: boolean }>> {
   const code = request.ledger;
   const query = checkedQuery(request);
   authorizeNames(access, code, query.prefix);
   const { value, position } = await readAt(ledger, consistency, budget, (reader) => ({
     scale: existingLedger(reader, code).scale,
-    books: reader.books(code),
+    ...chartOfRange(reader.books(code), request.to),
     lastOffsets: lastOffsetsOf(reader),
   }));
-  const { chart, closed } = chartOfRange(value.books, request.to);
-  if (closed) await catchUpWithClose(ledger, consistency, budget);
-  const visibleOffsets = closed || query.expand.length === 0 ? undefined : value.lastOffsets;
-  const reported = { code, scale: value.scale, chart, visibleOffsets };
-  const report = await reportWithBranches(query, (part) => readReportSums(ledger, reported, part, context));
-  return { value: { ...report, closed }, position };
+  if (value.closed) await catchUpWithClose(ledger, consistency, budget);
+  return { value: { ...value, code, query }, position };
 }
 
 /** @param read must see the same transfers in every call if the query expands rows */
@@ -179,7 +195,7 @@ function timesOf(request: ReportRequest): Pick<ReportRequest, 'from' | 'to'> & {
 }
 
 /** Moves the income and expenses of earlier years from the opening balances to a row of equity. */
-function withRetainedEarnings(sums: readonly TypedSums[], earlier: readonly TypedSums[]): TypedSums[] {
+export function withRetainedEarnings(sums: readonly TypedSums[], earlier: readonly TypedSums[]): TypedSums[] {
   const moved = earlier.filter(isIncomeOrExpense).map((row) => ({ ...row, ...NO_SUMS, opening: -closingOf(row) }));
   const retained: TypedSums = { ...NO_SUMS, name: RETAINED_EARNINGS, type: 'equity', opening: earningsOf(earlier) };
   return mergeRows([...sums, ...moved, retained], ({ name, type }) => `${type} ${name}`);
@@ -213,7 +229,7 @@ export function chartOfRange(
 }
 
 /** Merges the sums of all partitions into one row per name and account type. */
-function typedSums(ledger: Ledger, sums: readonly AccountSums[], chart: Chart | undefined): TypedSums[] {
+export function typedSums(ledger: Ledger, sums: readonly AccountSums[], chart: Chart | undefined): TypedSums[] {
   const ordinaryAccountSums = sums.filter(({ name }) => !isInTransit(ledger, name));
   const rows = mergeRows(
     ordinaryAccountSums.map((part) => ({ ...part, type: chart?.entries[part.entry]?.type })),

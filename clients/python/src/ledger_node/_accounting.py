@@ -168,6 +168,38 @@ def _conversion(base: str, rates: Mapping[str, Amount] | None, ledgers: Iterable
     return pb.Conversion(base=base, rates=messages, ledgers=codes)
 
 
+def _report_request(
+    ledger: str,
+    kind: str,
+    since: Time | None,
+    before: Time | None,
+    by_effective_time: bool,
+    depth: int,
+    prefix: str,
+    rates: Mapping[str, Amount] | None,
+    ledgers: Iterable[str] | None,
+    fiscal_year_start: str,
+    time_zone: str,
+    consistency: Consistency | None,
+) -> pb.GetReportRequest:
+    conversion = _conversion(ledger, rates, ledgers)
+    request = pb.GetReportRequest(
+        ledger=ledger if conversion is None else None,
+        conversion=conversion,
+        kind=kind.upper(),
+        to=microseconds(before, time_zone),
+        by=BY_EFFECT if by_effective_time else BY_POSTING,
+        depth=depth,
+        prefix=prefix,
+        fiscal_year_start=fiscal_year_start,
+        time_zone=time_zone,
+        consistency=consistency,
+    )
+    if since is not None:
+        setattr(request, "from", microseconds(since, time_zone))
+    return request
+
+
 def _row_of(m: pb.ReportRow) -> ReportRow:
     type = account_type_of(m.type)
     return ReportRow(m.name, type, m.accounts, *map(Decimal, (m.opening, m.debits, m.credits, m.closing, m.amount)))
@@ -347,24 +379,65 @@ class AccountingCalls:
         With `rates`, such as {"JPY": "0.0061"}, it converts `ledgers` to the currency of `ledger`. By default, these
         are all that the caller may read. A last row "rounding" then has what the rounded rows lack.
         """
-        conversion = _conversion(ledger, rates, ledgers)
-        request = pb.GetReportRequest(
-            ledger=ledger if conversion is None else None,
-            conversion=conversion,
-            kind=kind.upper(),
-            to=microseconds(before, time_zone),
-            by=BY_EFFECT if by_effective_time else BY_POSTING,
-            depth=depth,
-            prefix=prefix,
-            fiscal_year_start=fiscal_year_start,
-            time_zone=time_zone,
-            consistency=consistency,
+        request = _report_request(
+            ledger,
+            kind,
+            since,
+            before,
+            by_effective_time,
+            depth,
+            prefix,
+            rates,
+            ledgers,
+            fiscal_year_start,
+            time_zone,
+            consistency,
         )
-        if since is not None:
-            setattr(request, "from", microseconds(since, time_zone))
         m = await self._caller.call(ACCOUNTING + "GetReport", request, pb.GetReportResponse, "read", timeout)
         rows, types = list(map(_row_of, m.rows)), list(map(_row_of, m.types))
         return Report(rows, types, _row_of(m.total), Decimal(m.net_income), m.closed, m)
+
+    async def trial_balance_csv(
+        self,
+        ledger: str,
+        *,
+        since: Time | None = None,
+        before: Time | None = None,
+        by_effective_time: bool = True,
+        depth: int = 0,
+        prefix: str = "",
+        rates: Mapping[str, Amount] | None = None,
+        ledgers: Iterable[str] | None = None,
+        fiscal_year_start: str = "",
+        time_zone: str = "",
+        details: bool = False,
+        consistency: Consistency | None = None,
+        timeout: float | None = None,
+    ) -> AsyncGenerator[str]:
+        """Yields a trial balance of any size as pieces of CSV. It takes the options of `report`.
+
+        The file is complete only if the loop ends without an error. Its last row is then called "(end of N rows)".
+        """
+        report = _report_request(
+            ledger,
+            "trial_balance",
+            since,
+            before,
+            by_effective_time,
+            depth,
+            prefix,
+            rates,
+            ledgers,
+            fiscal_year_start,
+            time_zone,
+            consistency,
+        )
+        request = pb.ExportTrialBalanceRequest(report=report, details=details)
+        decoder = codecs.getincrementaldecoder("utf-8")()
+        chunks = self._caller.stream(ACCOUNTING + "ExportTrialBalance", request, pb.CsvChunk, "read", timeout)
+        async with aclosing(chunks):
+            async for chunk in chunks:
+                yield decoder.decode(chunk.data)
 
     async def journal(
         self,

@@ -148,6 +148,7 @@ class Client:
     watch_balances = _iterating(AsyncClient.watch_balances)
     transfers = _iterating(AsyncClient.transfers)
     holds = _iterating(AsyncClient.holds)
+    trial_balance_csv = _iterating(AsyncClient.trial_balance_csv)
     journal = _iterating(AsyncClient.journal)
     call_stream = _iterating(AsyncClient.call_stream)
     consume = _iterating(AsyncClient.consume)

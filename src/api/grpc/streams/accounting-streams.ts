@@ -5,10 +5,12 @@ import { invalid } from '../../../service/errors';
 import { type JobContext } from '../../../books/jobs/job';
 import { exportJournal } from '../../../books/journal/export-journal';
 import { DEFAULT_DAYS, reconcile, type ReconciliationPart } from '../../../books/reconciliation/reconcile';
+import { exportTrialBalance } from '../../../books/trial-balance/export-trial-balance';
 import { serveStream, type SubscriptionCall, writeAndFlush } from '../calls/subscription-stream';
 import { type GrpcApi, requireDecoded } from '../grpc-api';
 import { parseTimestamp } from '../history-calls';
 import { decodeConsistency } from '../ledger-codec';
+import { parseReportRequest } from '../report-request';
 
 /** Maximum size of one response, well below the 4 MiB limit of a gRPC message. */
 const CHUNK_BYTES = 1024 * 1024;
@@ -46,14 +48,32 @@ export function accountingStreams(api: GrpcApi): UntypedServiceImplementation {
           fiscalYearStart: fiscal_year_start,
           consistency: decodeConsistency(request.consistency),
         };
-        for await (const text of exportJournal(api.node, query, context)) {
-          const bytes = Buffer.from(text);
-          for (let at = 0; at < bytes.length; at += CHUNK_BYTES)
-            yield { data: bytes.subarray(at, at + CHUNK_BYTES), time_zone, fiscal_year_start };
-        }
+        for await (const data of chunksOf(exportJournal(api.node, query, context)))
+          yield { data, time_zone, fiscal_year_start };
+      },
+    ),
+    ExportTrialBalance: finiteStreamHandler(
+      api,
+      'ExportTrialBalance',
+      async function* ({ report, details }: wire.ExportTrialBalanceRequest, context) {
+        if (!report) throw invalid('report', 'FILTER_INVALID', 'The request needs a report that names the ledger.');
+        const request = {
+          report: parseReportRequest(report),
+          conversion: report.conversion ?? undefined,
+          details,
+          consistency: decodeConsistency(report.consistency),
+        };
+        for await (const data of chunksOf(exportTrialBalance(api.node.ledger, request, context))) yield { data };
       },
     ),
   };
+}
+
+async function* chunksOf(parts: AsyncIterable<string>): AsyncGenerator<Buffer> {
+  for await (const text of parts) {
+    const bytes = Buffer.from(text);
+    for (let at = 0; at < bytes.length; at += CHUNK_BYTES) yield bytes.subarray(at, at + CHUNK_BYTES);
+  }
 }
 
 function finiteStreamHandler<Request, Response>(

@@ -1,11 +1,13 @@
 /** Totals over a pattern of names, and the financial reports. */
 import { z } from 'zod';
+import { exportTrialBalance } from '../../../books/trial-balance/export-trial-balance';
 import { READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { type Conversion } from '../../../service/accounting/conversion';
 import { readConvertedReport } from '../../../service/accounting/converted-reports';
 import { type ReportKind } from '../../../service/accounting/report-rows';
 import { readReport, type ReportRequest } from '../../../service/accounting/reports';
 import { readTotals } from '../../../service/accounting/totals';
+import { invalid } from '../../../service/errors';
 import { splitList, splitRates } from '../../../text/rates';
 import {
   POINT_IN_TIME_PARAMETERS,
@@ -15,7 +17,14 @@ import {
   parseTime,
   parseTimeBasis,
 } from '../history-query';
-import { CONSISTENCY_PARAMETERS, consistencyOf, optionalList, optionalText, wholeNumber } from '../query';
+import {
+  CONSISTENCY_PARAMETERS,
+  consistencyOf,
+  enumParameter,
+  optionalList,
+  optionalText,
+  wholeNumber,
+} from '../query';
 import { ok } from '../reply';
 import { route, type Route } from '../route';
 import { Decimal, Integer, Microseconds, namedSchema, POSITION_FIELDS, Text } from '../schemas';
@@ -162,9 +171,22 @@ function reportRoute(kind: ReportKind, id: string, summary: string): Route {
               fiscal_year_start: optionalText(
                 'A month and day, such as 01-01. Earlier years become retained earnings.',
               ),
+              format: z
+                .enum(['json', 'csv'])
+                .default('json')
+                .describe(
+                  'CSV has any number of rows. Its last row has the name `(end of N rows)`, and amounts of zero.',
+                ),
+              details: z.boolean().default(false).describe('Adds the columns `description` and `labels` to CSV.'),
             }),
           },
-    responses: { 200: ['The report.', ReportSchema], 404: 'There is no such ledger.' },
+    responses: {
+      200:
+        kind === 'trial-balance'
+          ? ['The report. The connection is closed early if a CSV file cannot be completed.', ReportSchema, 'text/csv']
+          : ['The report.', ReportSchema],
+      404: 'There is no such ledger.',
+    },
     async handle(request, { node }) {
       const { query } = request;
       const reportRequest = {
@@ -176,6 +198,15 @@ function reportRoute(kind: ReportKind, id: string, summary: string): Route {
         expand: query.getAll('expand'),
       };
       const conversion = parseConversion(query);
+      const details = enumParameter(query, 'details', ['false', 'true']) === 'true';
+      if (enumParameter(query, 'format', ['json', 'csv']) === 'csv') {
+        const file = { report: reportRequest, conversion, details, consistency: consistencyOf(query) };
+        return {
+          contentType: 'text/csv; charset=utf-8',
+          parts: (signal: AbortSignal) => exportTrialBalance(node.ledger, file, { ...request, signal }),
+        };
+      }
+      if (details) throw invalid('details', 'FILTER_INVALID', 'Only CSV has details. Add format=csv.');
       const { value, position } = await (conversion
         ? readConvertedReport(node.ledger, reportRequest, conversion, consistencyOf(query), request)
         : readReport(node.ledger, reportRequest, consistencyOf(query), request));

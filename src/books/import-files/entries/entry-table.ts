@@ -1,5 +1,6 @@
 /** Reads a table in which each row has one account and an amount. */
 import { type Decimal } from 'decimal.js';
+import { isEndRowName } from '../../../text/end-row';
 import { normaliseName } from '../../../ledger/commands/identifiers';
 import { requireUnstoredDescriptions } from '../descriptions';
 import { type FilePasses } from '../file-passes';
@@ -79,7 +80,7 @@ export class EntryTable {
       const texts = this.textsOf(cells);
       // hledger's total of balances can have several currencies, or a sign after the currency.
       if (this.isTotal(cells, texts) || texts.get('account') === 'total') return skip?.('total', line);
-      if (this.isFooter(cells, texts)) return skip?.('text', line);
+      if (this.isFooter(cells, texts) || isEndRowName(cells[0] ?? '')) return skip?.('text', line);
       this.check(cells, texts);
       visit(texts, line);
     };

@@ -1,5 +1,4 @@
 /** The commands for ledgers, charts of accounts, closed periods, journals and reconciliation. */
-import { once } from 'node:events';
 import { type Command } from 'commander';
 import { type ClosedPeriod, type ManualMatch, sealJson } from '../../../client';
 import { STILL_SEALING } from '../../../errors/endings';
@@ -94,12 +93,10 @@ async function exportJournal(session: Session, { ledger, format, ...flags }: Exp
   if (session.output.json)
     throw new UsageError('export: --format chooses the output, so --output json is not possible');
   const range = { ...zonedRange(flags), fiscalYearStart: flags.fiscalYearStart ?? '' };
-  const { stdout, signal } = session.terminal;
+  const { signal } = session.terminal;
   await session.connected(async (client) => {
     const { code } = await chosenLedger(client, ledger);
-    for await (const text of client.accounting.journal(code, format, { ...range, signal })) {
-      if (!stdout.write(text)) await once(stdout, 'drain');
-    }
+    await session.output.longText(client.accounting.journal(code, format, { ...range, signal }));
   });
 }
 

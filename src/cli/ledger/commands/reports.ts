@@ -3,6 +3,7 @@ import { type Command } from 'commander';
 import {
   type Accounting,
   type BalanceSheetOptions,
+  LedgerError,
   type Labels,
   type LedgerClient,
   type Report,
@@ -194,10 +195,20 @@ async function report(session: Session, { method, print }: ReportDefinition, fla
     ...conversionOf('report', flags),
     consistency: consistencyOf(flags),
   };
+  const mayStream = method === 'trialBalance' && session.output.format === 'csv';
   const [ledger, result] = await session.withClient(async (client) => {
     const code = flags.base ?? flags.ledger ?? (await chosenLedger(client, undefined)).code;
-    return [code, await client.accounting[method](code, options)] as const;
+    try {
+      return [code, await client.accounting[method](code, options)] as const;
+    } catch (error) {
+      if (mayStream && error instanceof LedgerError && error.reason === 'REPORT_TOO_LARGE') return [code] as const;
+      throw error;
+    }
   });
+  if (result === undefined) {
+    const file = { ...options, details: flags.details, signal: session.terminal.signal };
+    return session.connected((client) => session.output.longText(client.accounting.trialBalanceCsv(ledger, file)));
+  }
   const ledgers = result.conversion?.rates.map((rate) => rate.ledger) ?? [ledger];
   const details =
     flags.details && session.output.format === 'csv'

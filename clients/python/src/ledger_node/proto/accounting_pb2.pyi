@@ -746,3 +746,17 @@ class JournalChunk(_message.Message):
     time_zone: str
     fiscal_year_start: str
     def __init__(self, data: _Optional[bytes] = ..., time_zone: _Optional[str] = ..., fiscal_year_start: _Optional[str] = ...) -> None: ...
+
+class ExportTrialBalanceRequest(_message.Message):
+    __slots__ = ("report", "details")
+    REPORT_FIELD_NUMBER: _ClassVar[int]
+    DETAILS_FIELD_NUMBER: _ClassVar[int]
+    report: GetReportRequest
+    details: bool
+    def __init__(self, report: _Optional[_Union[GetReportRequest, _Mapping]] = ..., details: _Optional[bool] = ...) -> None: ...
+
+class CsvChunk(_message.Message):
+    __slots__ = ("data",)
+    DATA_FIELD_NUMBER: _ClassVar[int]
+    data: bytes
+    def __init__(self, data: _Optional[bytes] = ...) -> None: ...
