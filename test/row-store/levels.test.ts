@@ -1,4 +1,5 @@
 import { readdirSync } from 'node:fs';
+import { IdHashes } from '../../src/row-store/id-hashes';
 import { IdStore, type IdStoreOptions } from '../../src/row-store/id-store';
 import { IdMemory } from '../../src/row-store/levels/id-memory';
 import type { FaultyFiles } from '../support/faulty-files';
@@ -238,6 +239,24 @@ test('the filters of all partitions stay within one budget, and reject fewer ids
   expect(reads[0]).toBe(1_000);
   expect(reads[1]).toBeLessThan(400);
   expect(reads[2]).toBeLessThan(10);
+});
+
+test('new ids cause hardly any reads at any moment of a conversion', async () => {
+  const written = await history();
+  const store = await written.open(TINY);
+  const ids = new IdHashes(20, 11);
+  while (ids.count < 20) ids.add(written.newId(), 0);
+  let [probed, passed] = [0, 0];
+  written.files.intercept = async () => {
+    for (const level of store.spillStore.levels.active) level.probe(ids, () => passed++);
+    probed += ids.count;
+  };
+  store.allowNewFormats();
+  store.beginMerging();
+  await store.idle();
+  expect(store.spillStore.levels.end).toBe(1_280);
+  expect(passed / probed).toBeLessThan(0.01);
+  await store.stop();
 });
 
 test('without any filter, a UUIDv7 is read only in the level that has its time', async () => {

@@ -111,7 +111,15 @@ export class IdLevel {
   }
 
   async loadPlane(plane: number, shard: number): Promise<void> {
-    const words = await this.fileOf(shard).readPlane(plane);
+    this.offerPlane(plane, shard, await this.readPlane(plane, shard));
+  }
+
+  readPlane(plane: number, shard: number): Promise<Int32Array> {
+    return this.fileOf(shard).readPlane(plane);
+  }
+
+  /** Keeps the plane if it may be in memory. */
+  offerPlane(plane: number, shard: number, words: Int32Array): void {
     if (!this.isAllowed(plane, shard) || this.planes[plane]?.[shard]) return;
     while (this.planes.length <= plane)
       this.planes.push(Array<Int32Array | undefined>(this.layout.shards).fill(undefined));

@@ -136,8 +136,9 @@ export class LevelKeeper implements IdMemoryUser {
   /** Resolves once the file is intact or no longer needed. Rejects with IdFileDamageError if it needs a damaged run. */
   async repair(file: string): Promise<void> {
     const { signal } = this.activity;
-    signal.throwIfAborted();
-    const repair = this.repairNow(file, this.owner!, signal);
+    // The levels are being opened again, and whatever is still needed of the file will be found damaged again.
+    if (signal.aborted || !this.owner) return;
+    const repair = this.repairNow(file, this.owner, signal);
     this.repairing = Promise.allSettled([repair]);
     await repair;
     this.loadPlanes();

@@ -5,13 +5,14 @@ import type { IdLevels, LevelMerge } from './id-levels';
 import type { LevelSizes } from './id-memory';
 import { endOf, type LevelName } from './level-format';
 import { MARKED_RUNS, markOf } from './level-summary';
+import { PLANES } from './ribbon-filter';
 import type { ShardJob } from './shard-job';
 
 export interface StepOptions {
   readonly seed: number;
   readonly sizes: () => LevelSizes;
   readonly write: (job: ShardJob) => Promise<void>;
-  /** Called after the levels have changed. Resolves when no lookup that began before the change is in progress. */
+  /** Called after the levels have changed. It divides the memory at once, and resolves when no lookup that began before the change is in progress. */
   readonly onChange: () => Promise<void>;
 }
 
@@ -29,8 +30,7 @@ export class LevelSteps {
     const level = await this.newLevel(runs, 0);
     await options.write({ level: level.name, shard: 0, from: { runs }, marks: this.marksOf(level.name) });
     await levels.loadSummary(level);
-    levels.append(level);
-    await options.onChange();
+    await this.publish(level, 0, () => levels.append(level));
   }
 
   async beginMerge(sources: readonly IdLevel[]): Promise<void> {
@@ -50,8 +50,7 @@ export class LevelSteps {
     await options.write({ level: target.name, shard, from: { levels: sources.map(({ name }) => name) }, marks });
     if (marks) await levels.loadSummary(target);
     const previousShards = sources.map(({ fromShard }) => fromShard);
-    levels.advance(merge, shard + 1);
-    await options.onChange();
+    await this.publish(target, shard, () => levels.advance(merge, shard + 1));
     for (const [at, source] of sources.entries()) {
       if (source.liveShards === 0) await this.remove(source);
       else if (source.fromShard > previousShards[at]!) {
@@ -86,6 +85,20 @@ export class LevelSteps {
     const dropped = this.levels.dropAhead();
     await this.options.onChange();
     for (const level of dropped) await this.remove(level);
+  }
+
+  /** A new shard gets its filter in the same moment as its first lookup. Until then, every new id would read a page. */
+  private async publish(level: IdLevel, shard: number, change: () => void): Promise<void> {
+    const planes: Int32Array[] = [];
+    try {
+      while (planes.length < PLANES) planes.push(await level.readPlane(planes.length, shard));
+    } finally {
+      await level.closeShard(shard);
+    }
+    change();
+    const changed = this.options.onChange();
+    for (const [plane, words] of planes.entries()) level.offerPlane(plane, shard, words);
+    await changed;
   }
 
   private async remove(level: IdLevel): Promise<void> {
