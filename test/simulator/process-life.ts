@@ -21,7 +21,7 @@ export class ProcessLife {
       /** Returns how far the wall clock is ahead. */
       readonly skewMicros: () => number;
       /** Called with each message that the server logs. */
-      readonly logged: (message: string) => void;
+      readonly logged: (message: string, group: unknown) => void;
       /** Called whenever the process runs any code. */
       readonly ran: () => void;
     },
@@ -113,7 +113,7 @@ export class ProcessLife {
   };
 
   private log(fields: Readonly<Record<string, unknown>>, message: string): void {
-    this.machine.logged(message);
+    this.machine.logged(message, fields['group']);
     const { err } = fields;
     this.trace.add(this.name, err instanceof Error ? `${message}: ${err.message}` : message);
   }

@@ -68,6 +68,8 @@ export type Duty = 'spare' | 'serving' | 'leaving' | 'removed';
 
 /** One machine: a disk, a clock, and at most one process of the real server, which can be killed at any moment. */
 export class SimNode {
+  /** The groups whose log this node has removed. If one moves back, the node withholds its vote until it has caught up. */
+  readonly leftGroups = new Set<unknown>();
   disk = new FaultyFiles();
   /** The node id stored on the disk. Empty while the disk is blank. */
   id: NodeId = '';
@@ -161,7 +163,7 @@ export class SimNode {
     const { time, touched, trace } = this.world;
     const life = new ProcessLife(this.name, time, trace, {
       skewMicros: () => this.skewMicros,
-      logged: (message) => this.logged(message),
+      logged: (message, group) => this.logged(message, group),
       ran: () => touched.includes(this) || touched.push(this),
     });
     this.life = life;
@@ -248,7 +250,8 @@ export class SimNode {
     });
   }
 
-  private logged(message: string): void {
+  private logged(message: string, group: unknown): void {
+    if (message.includes('has moved to other nodes')) this.leftGroups.add(group);
     for (const [kind, words] of REPAIRS) {
       if (!message.includes(words)) continue;
       this.world.counts.add(kind);

@@ -289,7 +289,8 @@ export class Simulation implements SimWorld {
     raft.opened(member, { end, hardState, mayHaveLost }, this.damage.isHurt(node));
     if (index > 0) committed.expectState(member.name, index, machine.hash());
     // A crash alone must never make a node suspect that it lost acknowledged entries.
-    if (mayHaveLost && !this.damage.isHurt(node) && !this.damage.hasAbandoned(member))
+    if (!mayHaveLost) node.leftGroups.delete(member.group);
+    else if (!node.leftGroups.has(member.group) && !this.damage.isHurt(node) && !this.damage.hasAbandoned(member))
       violated('durability', `${member.name} believes that it lost entry ${mayHaveLost.index}`);
   }
 
