@@ -266,6 +266,35 @@ export interface LabelSumsResult {
   }[];
 }
 
+/** Lists what one group of a `LabelSumsQuery` adds up. */
+export interface SumEntriesQuery extends Omit<LabelSumsQuery, 'kind'> {
+  readonly kind: 'sumEntries';
+  readonly values: readonly (string | null)[];
+  /** The list is in descending order of these three numbers. */
+  readonly after?: { readonly time: number; readonly partition: number; readonly place: number };
+}
+
+/** One side of a transfer. A transfer between two selected accounts has two entries. */
+export interface SumEntry {
+  readonly time: number;
+  /** Orders the entries of a partition that have the same time. */
+  readonly place: number;
+  readonly id: string;
+  readonly transaction: string | null;
+  readonly side: 'debit' | 'credit';
+  readonly account: string;
+  readonly otherAccount: string;
+  readonly amount: string;
+}
+
+export interface SumEntriesResult {
+  readonly asOf: AsOf;
+  /** The sums of the whole group, whatever the page. */
+  readonly total: Omit<LabelSumsResult['sums'][number], 'values'>;
+  /** The newest `limit` entries, in any order. */
+  readonly entries: readonly SumEntry[];
+}
+
 export interface ActivityQuery extends CallerQuery {
   readonly kind: 'activity';
   readonly ledger: string;
@@ -329,7 +358,14 @@ export interface SearchResult {
 
 export type AccountHistoryQuery = PastBalanceQuery | BalancesQuery | PastTransfersQuery;
 export type HistoryQuery =
-  AccountHistoryQuery | SumsQuery | LabelSumsQuery | ActivityQuery | SearchQuery | EventRecordsQuery | TreeQuery;
+  | AccountHistoryQuery
+  | SumsQuery
+  | LabelSumsQuery
+  | SumEntriesQuery
+  | ActivityQuery
+  | SearchQuery
+  | EventRecordsQuery
+  | TreeQuery;
 
 export interface PastBalance {
   readonly debitsPosted: string;
@@ -438,6 +474,7 @@ export interface HistoryResults {
   readonly transfers: PastTransfersResult;
   readonly sums: SumsResult;
   readonly labelSums: LabelSumsResult;
+  readonly sumEntries: SumEntriesResult;
   readonly tree: TreeResult;
 }
 

@@ -1,5 +1,5 @@
 /** Sums the transfers of some accounts by label, day and month. No totals are stored for that, so it reads each transfer. */
-import { type LabelSumsQuery, type LabelSumsResult, type SumKey } from '../../partitions/history';
+import { type AsOf, type LabelSumsQuery, type LabelSumsResult, type SumKey } from '../../partitions/history';
 import { accountScanSql } from './account-scans';
 import { isSelectedNameSql, selectedAccountsSql } from './account-sums';
 import { type HistoryDatabase } from './history-database';
@@ -12,8 +12,15 @@ const MAX_LOOKED_UP_ACCOUNTS = 30_000;
 const OPEN_RANGE = { start: undefined, end: undefined };
 const COLUMNS = 't.log_offset, t.time, t.effective_time, t.amount_moved, t.labels, t.debit_account, t.unknown_debit';
 
+/** The columns count, debits and credits over rows `t` of `groupedPostingsSql`. */
+export const SUMS_SQL = `count(*) FILTER (WHERE t.is_counted)::text AS count,
+  sum(t.amount_moved) FILTER (WHERE t.is_debit)::text AS debits, sum(t.amount_moved) FILTER (WHERE NOT t.is_debit)::text AS credits`;
+
+type Question = Omit<LabelSumsQuery, 'kind'>;
+
 /** Where the transfers of a query are. */
-interface Scope {
+export interface Scope {
+  readonly asOf: AsOf;
   /** The offsets between which, inclusively, the transfers lie whose posting time is in the range. */
   readonly first: number;
   readonly last: number;
@@ -28,33 +35,53 @@ export async function queryLabelSums(
   partition: number,
   query: LabelSumsQuery,
 ): Promise<LabelSumsResult | undefined> {
-  const scan = (sqlOf: (values: Parameters) => string): ReturnType<HistoryDatabase['scan']> => {
-    const values = new Parameters();
-    const { sql, valuesOf } = values.build(sqlOf(values));
-    return database.scan(sql, valuesOf());
-  };
-  const [row] = await scan((values) => scopeSql(query, partition, values));
-  if (!row) return undefined;
-  const asOf = { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['log_offset']) };
-  const visible = Math.min(asOf.offset, query.visibleOffset ?? Infinity);
-  const scope = {
-    first: parseSafeInteger(row['first']),
-    last: Math.min(parseSafeInteger(row['last']), visible),
-    visible,
-    handles: row['handles'] ?? undefined,
-  };
-  const rows = await scan((values) => sumsSql(query, scope, values));
+  const scope = await readScope(database, partition, query);
+  if (!scope) return undefined;
+  const keysSql = query.keys.map((_, i) => `key${i}`).join();
+  const rows = await scanWith(
+    database,
+    (values) => `SELECT ${keysSql}, ${SUMS_SQL} FROM (${groupedPostingsSql(query, scope, values, [])}) t
+                  GROUP BY ${keysSql} LIMIT ${query.limit + 1}`,
+  );
   const sums = rows.map((sum) => ({
     values: query.keys.map((_, i) => sum[`key${i}`] ?? null),
     count: parseSafeInteger(sum['count']),
     debits: sum['debits'] ?? '0',
     credits: sum['credits'] ?? '0',
   }));
-  return { asOf, sums };
+  return { asOf: scope.asOf, sums };
+}
+
+export function scanWith(
+  database: HistoryDatabase,
+  sqlOf: (values: Parameters) => string,
+): ReturnType<HistoryDatabase['scan']> {
+  const values = new Parameters();
+  const { sql, valuesOf } = values.build(sqlOf(values));
+  return database.scan(sql, valuesOf());
+}
+
+/** Returns undefined if nothing has been projected for this partition yet. */
+export async function readScope(
+  database: HistoryDatabase,
+  partition: number,
+  query: Question,
+): Promise<Scope | undefined> {
+  const [row] = await scanWith(database, (values) => scopeSql(query, partition, values));
+  if (!row) return undefined;
+  const asOf = { index: parseSafeInteger(row['raft_index']), offset: parseSafeInteger(row['log_offset']) };
+  const visible = Math.min(asOf.offset, query.visibleOffset ?? Infinity);
+  return {
+    asOf,
+    first: parseSafeInteger(row['first']),
+    last: Math.min(parseSafeInteger(row['last']), visible),
+    visible,
+    handles: row['handles'] ?? undefined,
+  };
 }
 
 /** The offsets leave room for shifted records, whose time lies on the other side of an end than their batch. */
-function scopeSql(query: LabelSumsQuery, partition: number, values: Parameters): string {
+function scopeSql(query: Question, partition: number, values: Parameters): string {
   const endSql = (time: number, pick: string, shifted: string, step: number): string =>
     `${pick}(${offsetBeforeSql(values.time(time), String(partition))} + ${step},
              (SELECT ${shifted} FROM ledger.shifted_across(${values.time(time)})))`;
@@ -69,8 +96,17 @@ SELECT c.raft_index::text, c.log_offset::text,
   FROM ledger.checkpoint c WHERE c.partition = ${partition}`;
 }
 
-function sumsSql(query: LabelSumsQuery, scope: Scope, values: Parameters): string {
-  const { keys, labels, limit } = query;
+/**
+ * Returns SQL for a row for each side of a transfer that counts, with its group in the columns key0, key1 and so on.
+ * @param columns the further columns of the transfer `t` that the caller needs
+ */
+export function groupedPostingsSql(
+  query: Question,
+  scope: Scope,
+  values: Parameters,
+  columns: readonly string[],
+): string {
+  const { keys, labels } = query;
   const timeSql = query.by === 'effective' ? 'coalesce(t.effective_time, t.time)' : 't.time';
   const keysSql = keys.map((key, i) => `${keySql(key, timeSql, query, values)} AS key${i}`);
   const accountsSql =
@@ -82,16 +118,13 @@ function sumsSql(query: LabelSumsQuery, scope: Scope, values: Parameters): strin
     OR (t.unknown_debit IS NOT NULL AND (SELECT ${isSelectedNameSql(query, values)} FROM (SELECT t.unknown_debit AS name) payer)))`;
   return `
 WITH selected AS (${accountsSql})
-SELECT ${keysSql.join(', ')}, count(*) FILTER (WHERE ${isCountedSql})::text AS count,
-       sum(t.amount_moved) FILTER (WHERE t.is_debit)::text AS debits,
-       sum(t.amount_moved) FILTER (WHERE NOT t.is_debit)::text AS credits
-  FROM (SELECT t.*, ${labelsSql(query, scope, values)} AS labels_then FROM (${postingsSql(query, scope, values)}) t OFFSET 0) t
- ${labels ? `WHERE t.labels_then @> ${values.text(JSON.stringify(labels))}::jsonb` : ''}
- GROUP BY ${keys.map((_, i) => i + 1).join()} LIMIT ${limit + 1}`;
+SELECT t.*, ${keysSql.join(', ')}, ${timeSql} AS moment, (${isCountedSql}) AS is_counted
+  FROM (SELECT t.*, ${labelsSql(query, scope, values)} AS labels_then FROM (${postingsSql(query, scope, values, columns)}) t OFFSET 0) t
+ ${labels ? `WHERE t.labels_then @> ${values.text(JSON.stringify(labels))}::jsonb` : ''}`;
 }
 
 /** Returns SQL for a row for each side of a transfer that has moved money of the relation `selected` within the range. */
-function postingsSql({ by, from, to }: LabelSumsQuery, scope: Scope, values: Parameters): string {
+function postingsSql({ by, from, to }: Question, scope: Scope, values: Parameters, further: readonly string[]): string {
   const withinSql = (column: string): string[] => [
     ...(from === undefined ? [] : [`${column} >= ${values.time(from)}`]),
     ...(to === undefined ? [] : [`${column} < ${values.time(to)}`]),
@@ -109,7 +142,7 @@ function postingsSql({ by, from, to }: LabelSumsQuery, scope: Scope, values: Par
   const parts = ranges.flatMap(({ conditions, hasEffectiveTime }) =>
     (['debit', 'credit'] as const).map((side) => {
       const range = [...conditions, `(t.result = 'ok' AND t.amount_moved > 0) IS TRUE`].join(' AND ');
-      const columns = `${COLUMNS}, ${side === 'debit'} AS is_debit`;
+      const columns = [COLUMNS, ...further, `${side === 'debit'} AS is_debit`].join(', ');
       if (scope.handles === undefined)
         return `SELECT ${columns} FROM ledger.transfers t WHERE ${range} AND t.${side}_account IN (SELECT handle FROM selected)`;
       const scan = { columns, account: 'a.handle', side, range, hasEffectiveTime, newestFirst: false };
@@ -120,7 +153,7 @@ function postingsSql({ by, from, to }: LabelSumsQuery, scope: Scope, values: Par
 }
 
 /** Returns SQL for the labels that a transfer had at the close of its period, or else at the position of the query. */
-function labelsSql({ closes }: LabelSumsQuery, { visible }: Scope, values: Parameters): string {
+function labelsSql({ closes }: Question, { visible }: Scope, values: Parameters): string {
   const offsets = [...closes.map(({ offset }) => offset), visible];
   const periodSql = `width_bucket(coalesce(t.effective_time, t.time), ${timesSql(
     closes.map(({ before }) => before),
@@ -131,7 +164,7 @@ function labelsSql({ closes }: LabelSumsQuery, { visible }: Scope, values: Param
                THEN coalesce(${labelsBeforeChangeSql(offsetSql)}, t.labels) ELSE t.labels END`;
 }
 
-function keySql(key: SumKey, timeSql: string, { zone }: LabelSumsQuery, values: Parameters): string {
+function keySql(key: SumKey, timeSql: string, { zone }: Question, values: Parameters): string {
   if ('label' in key) return `t.labels_then ->> ${values.text(key.label)}`;
   const offsetSql = `(${integersSql(zone.offsets, values)})[1 + width_bucket(${timeSql}, ${timesSql(zone.changes, values)})]`;
   const localSql = `(${timeSql} AT TIME ZONE 'UTC') + ${offsetSql} * interval '1 microsecond'`;

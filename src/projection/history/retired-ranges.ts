@@ -46,6 +46,7 @@ async function isKept(partition: Partition, query: HistoryQuery, horizon: Horizo
       return hasStateAt(horizon, query.asOf?.offset);
     case 'activity':
     case 'labelSums':
+    case 'sumEntries':
       return hasTransfersFrom(horizon, query.from);
     case 'eventRecords':
     case 'balance':

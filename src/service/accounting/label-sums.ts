@@ -70,10 +70,8 @@ export async function readLabelSums(
   consistency: Consistency,
   context: CallContext,
 ): Promise<Read<LabelSums>> {
-  const { from, to, by, labels, conversion } = request;
-  const keys = checkedSumKeys(request.sumBy);
-  checkRange(from, to);
-  const question = { keys, by, zone: zoneOffsets(request.timeZone, from, to), ...definedFields({ from, to, labels }) };
+  const { to, conversion } = request;
+  const question = checkedQuestion(request);
   if (conversion) return readConvertedSums(ledger, request, conversion, question, consistency, context);
   const { accounts, scale } = await selectAccounts(ledger, request, consistency, context);
   const code = accounts.ledger;
@@ -85,6 +83,19 @@ export async function readLabelSums(
   const summed = { code, scale, visibleOffsets: value.closed ? undefined : value.lastOffsets };
   const groups = await readGroups(ledger, summed, { ...question, ...accounts }, context);
   return { value: formatSums(code, groups, totalOf(groups), scale), position };
+}
+
+export function checkedQuestion({
+  sumBy,
+  from,
+  to,
+  by,
+  labels,
+  timeZone,
+}: Omit<LabelSumsRequest, 'conversion'>): Question {
+  const keys = checkedSumKeys(sumBy);
+  checkRange(from, to);
+  return { keys, by, zone: zoneOffsets(timeZone, from, to), ...definedFields({ from, to, labels }) };
 }
 
 async function readConvertedSums(
@@ -139,42 +150,66 @@ async function readGroups(
   question: Question,
   { budget, quotaOwner }: Pick<CallContext, 'budget' | 'quotaOwner'>,
 ): Promise<TypedSums[]> {
+  const questions = await partitionQuestions(ledger, code, visibleOffsets, question, { budget, quotaOwner });
+  const reads = questions.map(async (common, partition) => {
+    const query = { ...common, kind: 'labelSums', limit: MAX_REPORT_ROWS } as const;
+    return (await queryPartition(ledger, partition, query, remainingWorkMs(budget), query.visibleOffset)).sums;
+  });
+  const parts = await withTimeout(Promise.all(reads), remainingTimeoutMs(budget), 'read');
+  const rows = parts
+    .flat()
+    .map((sum) => ({ ...parseSum(sum, scale), name: JSON.stringify(sum.values), type: undefined }));
+  const groups = mergeRows(rows, ({ name }) => name);
+  checkGroupCount(groups);
+  return groups;
+}
+
+/** Adds to a question what each partition needs to answer it. */
+export function partitionQuestions(
+  ledger: Ledger,
+  code: string,
+  visibleOffsets: readonly number[] | undefined,
+  question: Question,
+  { budget, quotaOwner }: Pick<CallContext, 'budget' | 'quotaOwner'>,
+): Promise<Omit<LabelSumsQuery, 'kind' | 'limit'>[]> {
   const { partitionCount } = ledger;
-  const closes = await ledger.lookUp(remainingWorkMs(budget), () =>
-    Array.from({ length: partitionCount }, (_, partition) =>
-      ledger
+  return ledger.lookUp(remainingWorkMs(budget), () =>
+    Array.from({ length: partitionCount }, (_, partition) => {
+      const visibleOffset = visibleOffsets?.[partition];
+      const closes = ledger
         .readerOf(partition)
         .books(code)
         // By posting time, the range can have backdated transfers of any period.
         .periods.filter(({ before }) => question.by === 'posting' || before > (question.from ?? 0))
-        .map(({ before, offset }) => ({ before, offset })),
-    ),
+        .map(({ before, offset }) => ({ before, offset: Math.min(offset, visibleOffset ?? offset) }));
+      return {
+        ...question,
+        ledger: code,
+        closes,
+        caller: quotaOwner,
+        ...(partitionCount > 1 && { inTransitPrefix: IN_TRANSIT_PREFIX }),
+        ...definedFields({ visibleOffset }),
+      };
+    }),
   );
-  const common = {
-    ...question,
-    kind: 'labelSums',
-    ledger: code,
-    limit: MAX_REPORT_ROWS,
-    caller: quotaOwner,
-    ...(partitionCount > 1 && { inTransitPrefix: IN_TRANSIT_PREFIX }),
-  } as const;
-  const reads = closes.map(async (own, partition) => {
-    const visibleOffset = visibleOffsets?.[partition];
-    const query = { ...common, closes: own, ...definedFields({ visibleOffset }) };
-    return (await queryPartition(ledger, partition, query, remainingWorkMs(budget), visibleOffset)).sums;
-  });
-  const parts = await withTimeout(Promise.all(reads), remainingTimeoutMs(budget), 'read');
-  const rows = parts.flat().map(({ values, count, debits, credits }) => ({
-    name: JSON.stringify(values),
-    type: undefined,
+}
+
+export function parseSum({ count, debits, credits }: Omit<LabelSum, 'change'>, scale: number): Sums {
+  return {
     accounts: count,
     opening: 0n,
     debits: parseMinorUnits(debits, scale),
     credits: parseMinorUnits(credits, scale),
-  }));
-  const groups = mergeRows(rows, ({ name }) => name);
-  checkGroupCount(groups);
-  return groups;
+  };
+}
+
+export function formatSum({ accounts, debits, credits }: Sums, scale: number): LabelSum {
+  return {
+    count: accounts,
+    debits: formatMinor(debits, scale),
+    credits: formatMinor(credits, scale),
+    change: formatMinor(credits - debits, scale),
+  };
 }
 
 function checkGroupCount({ length }: readonly unknown[]): void {
@@ -188,12 +223,7 @@ function totalOf(groups: readonly Sums[]): Sums {
 }
 
 function formatSums(ledger: string, groups: readonly TypedSums[], total: Sums, scale: number): LabelSums {
-  const format = ({ accounts, debits, credits }: Sums): LabelSum => ({
-    count: accounts,
-    debits: formatMinor(debits, scale),
-    credits: formatMinor(credits, scale),
-    change: formatMinor(credits - debits, scale),
-  });
+  const format = (sums: Sums): LabelSum => formatSum(sums, scale);
   const rows = groups
     .map((group) => ({ values: JSON.parse(group.name) as (string | null)[], ...format(group) }))
     .sort((a, b) => compareValues(a.values, b.values));
