@@ -157,16 +157,19 @@ test(`a retired period is exported up to its close, and refused within it (${REP
   }
 });
 
-test('an export fails if a node cannot page through accounts', async () => {
+test('an export that fails after its first page is an error in both APIs', async () => {
   const { ledger } = node.partitions;
   const history = ledger.history.bind(ledger);
   // A node of an older release does not say where its page ends, and must not be taken for one that has no more.
   const withoutEnd = jest.spyOn(ledger, 'history').mockImplementation(async (...call) => {
     const { pageEnd: _, ...rest } = (await history(...call)) as { pageEnd?: unknown };
-    return rest as never;
+    return ('afterName' in call[1] && call[1].afterName === '' ? { ...rest, pageEnd: 's' } : rest) as never;
   });
-  await expect(Array.fromAsync(node.client.accounting.trialBalanceCsv('EUR'))).rejects.toThrow('Upgrade all nodes');
+  const parts = node.client.accounting.trialBalanceCsv('EUR');
+  expect((await parts.next()).value).toMatch(/^account,/);
+  await expect(Array.fromAsync(parts)).rejects.toThrow('Upgrade all nodes');
   const response = await fetch(`${node.http.url}/api/v1/reports/trial-balance?ledger=EUR&format=csv`);
-  expect(await response.json()).toMatchObject({ code: 'rules_too_old' });
+  expect(response.status).toBe(200);
+  await expect(response.text()).rejects.toThrow('terminated');
   withoutEnd.mockRestore();
 });

@@ -37,7 +37,7 @@ function Bars({ sums: { ledger, rows }, keys }: { sums: Sums; keys: readonly Sum
       <ul class="bars" aria-label="Change of each row">
         {shown.map((row, i) => (
           <li key={i}>
-            <bdi title={rowTitle(keys, row.values)}>{rowTitle(keys, row.values)}</bdi>
+            <bdi>{rowTitle(keys, row.values)}</bdi>
             <span class="track">
               <span
                 class={changes[i]! < 0 ? 'negative' : undefined}
