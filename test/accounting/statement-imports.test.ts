@@ -32,6 +32,7 @@ const deposit = (reference: string, opening: number): string =>
   `:20:S\n:25:77\n:60F:C250504EUR${opening},\n:61:2505040504C25,NTRFNONREF//${reference}\n:86:Cash\n:62F:C250504EUR${opening + 25},\n`;
 const BERLIN = ['--time-zone', 'Europe/Berlin'];
 const OPENING = ['--opening-balance', 'equity'];
+const KEEP = ['--overlap', 'take', '--opening-balance', 'none'];
 const MARCH = running('03-05,Wages,150,200');
 const APRIL = running('04-05,Wages,900,1100|04-20,Rent,-100,1000');
 const MAY = running('05-05,Shop,-100,900|05-20,Shop,-50,850');
@@ -123,6 +124,32 @@ const STORIES: Record<string, Step[]> = {
     [running('04-01,Wages,100,100'), /already closes at 100.00/, '--closing-balance', '90'],
     [plain('04-01,Wages,100'), 100, '--closing-balance', '100'],
     [plain('05-01,Tea,-1'), /would hold 99.00/, '--closing-balance', '90', '--opening-balance', 'none'],
+  ],
+  'the opening balance follows from a closing balance that is given': [
+    [plain('04-01,Wages,100|04-02,Tea,-1'), /add --opening-balance ACCOUNT/, '--closing-balance', '599'],
+    [plain('04-01,Wages,100|04-02,Tea,-1'), 599, '--closing-balance', '599', ...OPENING],
+    [plain('04-01,Wages,100|04-02,Tea,-1'), 599, '--closing-balance', '599', ...OPENING],
+    [plain('05-01,Wages,100'), /would hold 699.00.*ledger transfer/, '--closing-balance', '700', ...OPENING],
+    [plain('05-01,Wages,100'), 699, '--closing-balance', '699', ...OPENING],
+  ],
+  'the closing balance of the previous statement does not hide recurring payments': [
+    [plain('03-03,Fee,5|03-04,Fee,5'), 10, '--closing-balance', '10'],
+    [plain('03-05,Fee,5|03-06,Fee,5'), /previous statement's balance/, '--closing-balance', '10'],
+    [plain('03-05,Fee,5|03-06,Fee,5'), 10, '--closing-balance', '10', '--overlap', 'skip=2,3'],
+    [plain('03-05,Fee,5|03-06,Fee,5'), 20, '--closing-balance', '20'],
+  ],
+  'a command that takes one row and skips another does not pay again when it is repeated': [
+    [plain('01-01,Rent,400|01-31,Fee,3'), 403],
+    [plain('02-01,Rent,400|02-01,Fee,3'), 803, '--overlap', 'take=2', '--overlap', 'skip=3'],
+    [plain('02-01,Rent,400|02-01,Fee,3'), /line 2: an earlier run/, '--overlap', 'take=2', '--overlap', 'skip=3'],
+    [plain('02-01,Rent,400|02-01,Fee,3'), 803, '--overlap', 'skip=2,3'],
+  ],
+  'keeping a transfer that the file lacks does not pay its first row again': [
+    [plain('03-01,Shop,20|03-02,Tea,2|03-03,Bus,1|03-05,Book,9'), 32],
+    [plain('03-01,Shop,20|03-02,Tea,3|03-03,Bus,1|03-05,Book,9'), /mistakes: \n {2}line 3: the statement lacks/],
+    [plain('03-01,Shop,20|03-02,Tea,3|03-03,Bus,1|03-05,Book,9'), 35, ...KEEP],
+    [plain('03-05,Book,9|03-07,Pen,4'), /line 2: a row with the same date/, ...KEEP],
+    [plain('03-05,Book,9|03-07,Pen,4'), 39, ...KEEP, '--overlap', 'skip=2'],
   ],
   'a changed amount stops the import': [
     [running('05-01,Wages,100,100|05-04,Meal,-20,80'), 80],

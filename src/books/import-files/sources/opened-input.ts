@@ -63,6 +63,10 @@ async function isZip(path: string): Promise<boolean> {
   });
   try {
     const { buffer, bytesRead } = await handle.read(Buffer.alloc(4), 0, 4, 0).catch((error: NodeJS.ErrnoException) => {
+      if (error.code === 'ESPIPE')
+        throw new UsageError(
+          `import: ${path} is a pipe; save it to a file, or send it to stdin and name - as the file`,
+        );
       throw new UsageError(error.code === 'EISDIR' ? `import: ${path} is a folder` : `import: ${error.message}`);
     });
     return bytesRead === 4 && buffer.toString('latin1') === 'PK\x03\x04';

@@ -40,8 +40,7 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
   const { passes, skipped, check, errors, notes, figures: accountFigures } = scannedFile;
   if (options.force && !passes.file.omissions && (accountFigures || check.hasAccountRows))
     throw new UsageError('import --force: the file must have transfers or journal entries');
-  if (accountFigures)
-    return new CheckedStatement(scannedFile, withClosingBalances(accountFigures, options.closingBalance), context);
+  if (accountFigures) return new CheckedStatement(scannedFile, withClosingBalances(accountFigures, options), context);
   if (passes.file.omissions) return checkedExport(scannedFile, passes.file.omissions, context);
   // Columns that all have the names of their fields need no explanation.
   const isMapped = check.columnUses.some(({ column, usedAs }) => usedAs.join() !== columnName(column));

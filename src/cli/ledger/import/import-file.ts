@@ -70,7 +70,7 @@ async function importFile(session: Session, program: Command, file: string, opti
   if (options.dryRun && options.controls)
     throw new UsageError('import --dry-run: a dry run cannot change accounts, so --controls cannot be used with it');
   const { terminal } = session;
-  const refusedPath = options.refused ?? (options.dryRun ? undefined : siblingPath(file, 'refused', '--refused'));
+  const refusedPath = options.refused ?? (options.dryRun || file === '-' ? undefined : `${file}.refused`);
   await withInput(terminal, file, options.sheet, async (path, sheet, folder) => {
     try {
       await importInput(session, file, { path, sheet, folder }, options, refusedPath);
@@ -113,6 +113,8 @@ async function importInput(
     checkJournalOptions(options, false);
     return importUsedIds(session, text, options);
   }
+  if (refusedPath === undefined && !options.dryRun)
+    throw missingOption('an import from stdin needs a file for its refused rows', { '--refused NAME': '' });
   const checked = await checkInput(session, input, text, options).catch((error: unknown) => {
     const need = providerNeed(text.text, options.profile);
     // Whoever has described the columns may want other accounts or ids than the profile gives.
@@ -294,16 +296,12 @@ function rejectResumeOptions({ resume, state }: ImportOptions): void {
   throw new UsageError('import --dry-run: a dry run changes nothing, so --resume and --state cannot be used with it');
 }
 
-function siblingPath(file: string, suffix: string, option: string): string {
-  if (file === '-') throw new UsageError(`import: name a file with ${option} when importing from stdin`);
-  return `${file}.${suffix}`;
-}
-
 /** Returns the state file of the import. An import from stdin saves its progress only if `--state` is given. */
 function stateOf(file: string, { state, resume }: ImportOptions): ImportState | undefined {
   if (state !== undefined) return new ImportState(state);
-  if (file === '-' && !resume) return undefined;
-  return new ImportState(siblingPath(file, 'import-state', '--state'));
+  if (file !== '-') return new ImportState(`${file}.import-state`);
+  if (resume) throw new UsageError('import: name a file with --state when importing from stdin');
+  return undefined;
 }
 
 function requireNoSavedState(state: ImportState | undefined): undefined {

@@ -11,7 +11,7 @@ import { CommandRefusedError, UsageError } from '../terminal';
 import { type ImportOptions } from './import-options';
 
 const CONCURRENT_WRITES = 200;
-/** The time zone can come from the environment, and every import from stdin needs `--refused`. */
+/** The time zone can come from the environment, and other imports from stdin need `--refused`. */
 const APPLICABLE_OPTIONS = ['json', 'yes', 'timeZone', 'refused', 'encoding'];
 /** After these results, no request with the id can pay. */
 const USED_UP_PATTERN = /^(?:ok|debit_account_not_found|exists_with_different_\w+|id_expired|id_must_carry_time)$/;

@@ -166,7 +166,7 @@ describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions
     await stops(later, message);
     await stops(later, message, '--overlap', 'take');
     await stops(later, /line 6: similar/, '--overlap', 'take=2');
-    await undo(await stops('4@20=900', /would hold 1821.00[^]*to undo it/, ...trialBalance(921)));
+    await undo(await stops('4@20=900', /would hold 1821.00[^]*to undo it[^]*of the same moment/, ...trialBalance(921)));
     await books('4@20=900', 921);
     await books(later, 1828, ...trialBalance(1828));
     await books('7@25=900', 2728, '--overlap', 'take=2');

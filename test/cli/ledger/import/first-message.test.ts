@@ -1,5 +1,6 @@
 /** A user who copies the command of the first message, and fills its gaps truthfully, gets the books of the file. */
-import { readFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { closeSync, openSync, readFileSync } from 'node:fs';
 import { wordsOf } from '../../../../src/cli/ledger/command-line';
 import { ledger, matching } from '../run-command';
 import { StatementNode } from './statement-node';
@@ -42,7 +43,21 @@ async function attempt(content: string, options = '--ledger USD') {
   };
 }
 
+test('a pipe that is named as the file is refused with the way to read it', async () => {
+  const path = `${node.file('')}.pipe`;
+  execFileSync('mkfifo', [path]);
+  // Opening a pipe waits until it has a writer.
+  const writer = openSync(path, 'r+');
+  const result = await node.run('import', path).finally(() => closeSync(writer));
+  expect(result).toMatchObject({ exitCode: 2, stderr: matching(/is a pipe; .* name - as the file/) });
+});
+
 describe('one message names everything', () => {
+  test('for stdin', async () => {
+    const { stderr } = await node.runWith({ stdin: 'from,to,amount,ledger\na,b,1,USD\n' }, 'import', '-');
+    expect(stderr).toMatch(/ import - --refused '<NAME>' --derive-ids '<NAMESPACE>'\n$/);
+  });
+
   test('for transfers', async () => {
     const { follow, posted, timeOf } = await attempt(
       'ID;Sender;Recipient;Amount;Paid at;Status;Currency;Memo;Branch|@1;@a;@Zoë;1.500;05/06/2024;paid;USD;Rent;north|' +

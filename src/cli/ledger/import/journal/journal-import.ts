@@ -26,6 +26,7 @@ import { TrialBalance } from './trial-balance';
 const MAX_DRY_RUNS = 50;
 const MAX_IDS_PER_DRY_RUN = 1_000_000;
 
+const SAME_MOMENT_ADVICE = '. Before you undo anything, check that the trial balance is of the same moment as the file';
 const TRIAL_BALANCE_ADVICE =
   '\nNothing was done and no id was used. The source has changed imported transactions, or its trial balance is not ' +
   'of the same moment as the file. Import all days of the books without --trial-balance, to find those transactions';
@@ -92,7 +93,7 @@ class CheckedJournal implements CheckedFile {
     const missing = steps.filter(({ finding }) => finding === 'missing');
     const similar = steps.filter(({ finding, booked }) => finding === 'similar' && booked);
     const suspects = missing.length > 0 ? missing : similar;
-    const cause = suspects.length > 0 ? await describe(suspects) : TRIAL_BALANCE_ADVICE;
+    const cause = suspects.length > 0 ? (await describe(suspects)) + SAME_MOMENT_ADVICE : TRIAL_BALANCE_ADVICE;
     throw new CommandRefusedError('file_has_mistakes', differences + cause);
   }
 

@@ -13,7 +13,7 @@ const MAX_DESCRIBED_TRANSFERS = 3;
 
 const UNREAD = 'a transaction that lies too far back in the history to be compared';
 const UNDO = 'undo it with the command in its line, and import the file again';
-const TRIAL_BALANCE = "add --trial-balance FILE with the source's present balances";
+const TRIAL_BALANCE = "add --trial-balance FILE with the source's balances at the end of the export";
 const DELETED = `If the source has deleted, changed or moved such a transaction, ${UNDO}`;
 const LACKED = `If the file is only a part of the books, such as one month, undo nothing, and ${TRIAL_BALANCE}`;
 const CHANGED =

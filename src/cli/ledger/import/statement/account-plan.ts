@@ -28,6 +28,7 @@ import {
   type OtherTransfer,
   type Period,
   type Problem,
+  type Twin,
 } from './overlap';
 import { RowChanges } from './planned-rows';
 import { restoringRow, reversalsInForce } from './undone-rows';
@@ -103,11 +104,12 @@ export class AccountPlan {
     this.difference = difference;
     this.problems = [...this.problems, ...problems];
     this.skip(skipped.map(({ row }) => row));
-    const hasNewRows = rows.some(({ id, isPaid }) => !isPaid && !this.changes.skipped.has(id));
-    await this.renumber(figures.closing ? repeated : this.checkIdenticalRows(history, hasNewRows));
-    this.noteLines(repeated, 'the balance shows that these rows are new, although identical rows were imported before');
     const matched = [...openings.ids, ...skipped.map(({ transfer }) => transfer.id)];
     if (!this.difference?.isZero()) await this.checkMovedRows(new Set(matched));
+    const hasNewRows = rows.some(({ id, isPaid }) => !isPaid && !this.changes.skipped.has(id));
+    if (figures.isClosingGiven && !hasNewRows) this.checkStaleClosing(skipped);
+    await this.renumber(figures.closing ? repeated : this.checkIdenticalRows(history, hasNewRows));
+    this.noteLines(repeated, 'the balance shows that these rows are new, although identical rows were imported before');
     if (this.problems.length > 0) return;
     const isFirst = hasNewRows && !/[1-9]/.test(atEnd.debitsPosted + atEnd.creditsPosted) && !openings.current;
     if (isFirst && options.overlap?.rest !== 'take') await this.checkManualOpening();
@@ -144,6 +146,17 @@ export class AccountPlan {
       const earlier = transfer ? describePayment(transfer) : 'a transfer of a history that is too long to compare';
       const message = `the bank may have moved this from another day, as ${earlier}`;
       this.problems.push({ line: row.line, message, needsClosing: !this.difference });
+    }
+  }
+
+  /** The previous statement's closing balance, left in the command, makes recurring payments look like moved ones. */
+  private checkStaleClosing(skipped: readonly Twin[]): void {
+    const lastPaid = this.rows.findLast(({ isPaid }) => isPaid)?.time ?? -Infinity;
+    for (const { row, transfer } of skipped) {
+      const isLater = row.time > lastPaid && midnightOf(row.time) > midnightOf(transfer.time);
+      if (!isLater || this.options.overlap?.lines?.get(row.line) === 'skip') continue;
+      const message = `--closing-balance is right only if this is ${describePayment(transfer)}; check that it is not the previous statement's balance, and then add --overlap skip=${row.line}`;
+      this.problems.push({ line: row.line, message, hasOwnAdvice: true });
     }
   }
 
@@ -308,22 +321,38 @@ export class AccountPlan {
     const onEdges = rows.filter(({ time }) => time < period.start + DAY_MICROS || time >= period.end - DAY_MICROS);
     const others = new Set(rowsOfOtherParties(onEdges, history, PARTY_LABEL));
     const namedKeys = new Set([...others].map(({ contentKey }) => contentKey));
+    const knownDays = new Set(history.map((view) => midnightOf(this.timeOf(view))));
+    const identical = (options.resume ? [] : identicalRows(rows, period, knownDays)).filter(
+      ({ contentKey }) => !namedKeys.has(contentKey),
+    );
+    const answerFor = ({ line }: FileRow): string | undefined =>
+      // Beside `--opening-balance none`, `take` is there to keep the transfers that the file lacks.
+      this.acceptsDifference && options.overlap?.rest === 'take'
+        ? options.overlap.lines?.get(line)
+        : answerAt(options.overlap, line);
+    if (!hasNewRows && rows.some((row) => !row.isPaid && answerFor(row) === 'skip'))
+      for (const { line } of identical.filter((row) => answerFor(row) === 'take')) {
+        const message = `an earlier run of this command may have paid this row; answer with --overlap skip=${line} instead, and book it with ledger transfer if it is a further payment`;
+        this.problems.push({ line, message, hasOwnAdvice: true });
+      }
     // A file that is repeated or resumed finds its own rows, and must not pay them again.
-    const identical = hasNewRows && !options.resume ? identicalRows(rows, period) : [];
-    const doubtful = [...others, ...identical.filter(({ contentKey }) => !namedKeys.has(contentKey))];
-    for (const row of doubtful.filter(({ line }) => !answerAt(options.overlap, line))) {
+    const doubtful = [...others, ...(hasNewRows ? identical : [])];
+    for (const row of doubtful.filter((one) => !answerFor(one))) {
       const doubt = others.has(row) ? 'but under another name' : 'and no balance shows whether this is another payment';
       const message = `a row with the same date, amount and text was imported before, ${doubt}`;
       this.problems.push({ line: row.line, message });
     }
-    return doubtful.filter(({ line }) => answerAt(options.overlap, line) === 'take');
+    return doubtful.filter((row) => answerFor(row) === 'take');
   }
 
   private checkClosingBalance(): void {
     const { closing, isClosingGiven } = this.account.figures;
     const { difference = ZERO } = this;
     if (!closing || difference.isZero() || this.acceptsDifference) return;
-    const message = `${this.name} would hold ${formatDecimal(closing.minus(difference))}, but the statement closes at ${formatDecimal(closing)}; a row is wrong, or an earlier statement or the opening balance is missing${isClosingGiven ? '' : ' (--opening-balance none accepts that)'}`;
+    const advice = isClosingGiven
+      ? ' (book a missing opening balance with ledger transfer, at an --effective-time before the first statement)'
+      : ' (--opening-balance none accepts that)';
+    const message = `${this.name} would hold ${formatDecimal(closing.minus(difference))}, but the statement closes at ${formatDecimal(closing)}; a row is wrong, or an earlier statement or the opening balance is missing${advice}`;
     this.problems.push({ line: this.rows.at(-1)!.line, message, hasOwnAdvice: true });
   }
 

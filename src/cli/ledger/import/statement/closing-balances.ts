@@ -18,7 +18,10 @@ export function collectClosingBalance(value: string, earlier: ClosingBalances = 
 /** Throws a UsageError if a balance belongs to none of the accounts, or contradicts the file. */
 export function withClosingBalances(
   figures: readonly AccountFigures[],
-  given: ClosingBalances = new Map(),
+  {
+    closingBalance: given = new Map(),
+    openingBalance = 'none',
+  }: { readonly closingBalance?: ClosingBalances | undefined; readonly openingBalance?: string | undefined },
 ): AccountFigures[] {
   const result = [...figures];
   for (const [name, closing] of given) {
@@ -31,7 +34,9 @@ export function withClosingBalances(
       );
     if (stated.closing?.equals(closing) === false)
       throw new UsageError(`--closing-balance: ${stated.account} already closes at ${formatDecimal(stated.closing)}`);
-    result[at] = { ...stated, closing, isClosingGiven: true };
+    // An implied opening balance fits any closing balance, so it is used only if the user asks to book it.
+    const implied = openingBalance === 'none' ? undefined : closing.minus(stated.moneyIn).plus(stated.moneyOut);
+    result[at] = { ...stated, opening: stated.opening ?? implied, closing, isClosingGiven: true };
   }
   return result;
 }

@@ -3,8 +3,18 @@ import { isAmbiguousKey } from '../../../../books/import-files/statement/stateme
 import { DAY_MICROS, midnightOf } from '../../../../text/calendar';
 import { type FileRow, type Period } from './overlap';
 
-/** Only the first and the last day can be divided between two exports. */
-export function identicalRows(rows: readonly FileRow[], { start, end }: Period): FileRow[] {
+/**
+ * Only the first and the last day can be divided between two exports.
+ * @param knownDays the days on which the account has transfers
+ */
+export function identicalRows(
+  rows: readonly FileRow[],
+  { start, end }: Period,
+  knownDays: ReadonlySet<number>,
+): FileRow[] {
+  const hasPaidInside = rows.some(
+    ({ time, isPaid }) => isPaid && time >= start + DAY_MICROS && time < end - DAY_MICROS,
+  );
   return [...new Set([start, end - DAY_MICROS])].flatMap((day) => {
     const fromEdge = day === start ? rows : [...rows].reverse();
     const nextDay = midnightOf(fromEdge.find(({ time }) => midnightOf(time) !== day)?.time ?? NaN);
@@ -15,6 +25,8 @@ export function identicalRows(rows: readonly FileRow[], { start, end }: Period):
     const repeatsSequence =
       new Set(paid.map(({ contentKey }) => contentKey)).size > 1 &&
       fromEdge.slice(0, paid.length).every(({ isPaid }) => isPaid);
-    return !isAmbiguous || repeatsSequence || paidOn(nextDay).length > 0 ? [] : paid;
+    // The bank may have changed the rows of the next day, but further days then show that the exports overlap.
+    const repeatsDays = paidOn(nextDay).length > 0 || (hasPaidInside && knownDays.has(nextDay));
+    return !isAmbiguous || repeatsSequence || repeatsDays ? [] : paid;
   });
 }

@@ -36,6 +36,9 @@ const OVERLAP_ADVICE =
   'Without lines, the answer applies to all rows that resemble a transfer of their own days';
 const CLOSING_ADVICE =
   ". Or let the balance decide: add --closing-balance with the bank's balance after the last row, negative for a debt";
+const GIVEN_CLOSING_ADVICE =
+  'Check the amount and the sign of --closing-balance. If they are right and this is the first statement of the ' +
+  'account, add --opening-balance ACCOUNT to book the difference from that account';
 const UNCOMPARED_ADVICE =
   'The rows cannot be compared with the history, because they are too many or have no dates. If they are all new, add ' +
   '--overlap take, and also --opening-balance none if an earlier statement is missing';
@@ -122,7 +125,7 @@ export class CheckedStatement implements CheckedFile {
     const { hint } = this.scanned.errors;
     const advice = hint && `; add --map balance=COLUMN if it has one; ${hint}`;
     throw new UsageError(
-      `--opening-balance: the file states no balance from which the opening balance follows${advice}`,
+      `--opening-balance: the file states no balance from which the opening balance follows${advice}; --closing-balance can supply one`,
     );
   }
 
@@ -257,11 +260,8 @@ export class CheckedStatement implements CheckedFile {
         (!isResumed && isUncompared(account) && additions.has(account)),
     );
     const balances = await ifReadable(this.sides.balances(client, figures));
-    const errors = new ValidationErrors(
-      checkBalance || closingBalance
-        ? `--${checkBalance ? 'check' : 'closing'}-balance requires the closing balance`
-        : UNCOMPARED_ADVICE,
-    );
+    const advice = closingBalance ? GIVEN_CLOSING_ADVICE : UNCOMPARED_ADVICE;
+    const errors = new ValidationErrors(checkBalance ? '--check-balance requires the closing balance' : advice);
     for (const { account, closing, isClosingGiven } of figures) {
       const isRequired = checkBalance || isClosingGiven;
       const { line = 1, amount = ZERO } = additions.get(account) ?? {};
