@@ -137,11 +137,14 @@ function pagesAndLayout(): void {
 
 function trialBalanceAndTenant(): void {
   test('a trial balance that is too large for a report is downloaded whole', async () => {
-    await page.route(/trial-balance\?ledger=GBP$/, (route) =>
+    await visit('books/trial-balance?ledger=GBP&to=2026-12-31');
+    const small = await download('Export CSV');
+    await page.route(/trial-balance.*ledger=GBP$/, (route) =>
       route.fulfill({ status: 400, json: { code: 'report_too_large', message: 'Too many rows.' } }),
     );
-    await visit('books/trial-balance?ledger=GBP');
-    expect(await download('CSV with labels')).toMatch(/^account,.*,labels\ncards,.*\n\(end of 12 rows\),/s);
+    const [streamed] = await Promise.all([download('Export CSV'), page.waitForRequest(/format=csv/)]);
+    expect(streamed).toBe(small);
+    expect(await download('CSV with labels')).toMatch(/^name,.*,closing,ledger,description,labels,period,line\ncards,/);
     await page.unrouteAll({ behavior: 'wait' });
   });
 

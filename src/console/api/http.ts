@@ -166,6 +166,11 @@ export async function downloadPages(path: string, name: string): Promise<void> {
   saveAsDownload(new Blob(parts, { type: 'text/csv' }), name);
 }
 
+/** Reads a response of any length. Rejects if the response is cut off. */
+export async function getText(path: string): Promise<string> {
+  return (await request(path, {})).text();
+}
+
 /** Saves a response as a file. Nothing is saved if the response is cut off. */
 export async function download(path: string, name: string): Promise<void> {
   saveAsDownload(await (await request(path, {})).blob(), name);

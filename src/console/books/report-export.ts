@@ -1,8 +1,9 @@
 /** Saves a report as CSV. A file has no place for a heading, so each line names the period and the unit. */
-import { apiPath, CallError, download, get, getIfExists, saveAsDownload } from '../api/http';
+import { apiPath, CallError, get, getIfExists, getText, saveAsDownload } from '../api/http';
 import { inParallel } from '../api/in-parallel';
 import { type Account, type Report, type ReportRow } from '../api/types';
 import { csvLine } from '../format/csv';
+import { sum } from '../format/money';
 import { decodeBase64 } from '../format/text';
 import { dayOf } from '../format/time';
 import { TIME_ZONE } from '../format/time-zone';
@@ -50,6 +51,30 @@ function linesOf(kind: string, report: Report): Line[] {
   ];
 }
 
+/** Gives the node's file the columns and the total of a small report. Its cells are escaped already, and have no line breaks. */
+function wholeTrialBalance(streamed: string, { ledger, conversion }: Tree, period: string): string[] {
+  const rows = streamed
+    .trimEnd()
+    .split('\n')
+    .map((line) => Array.from(`${line},`.matchAll(/("(?:[^"]|"")*"|[^,]*),/g), ([, cell = '']) => cell));
+  const [[, ...columns] = [], end = []] = [rows.shift(), rows.pop()];
+  if (end[0] !== `(end of ${rows.length} rows)`) throw new Error('The file is incomplete. Export it again.');
+  const afterAmounts = 2 + TRIAL_BALANCE_FIELDS.length;
+  const lineOf = (cells: readonly string[], ledgerCell: string, last: readonly string[]): string => {
+    const further = cells.slice(afterAmounts);
+    const unit = conversion ? further.splice(-2) : [ledgerCell];
+    return `${[...cells.slice(0, afterAmounts), ...unit, ...further].join()},${csvLine(last)}`;
+  };
+  const totals = TRIAL_BALANCE_FIELDS.map((_, i) =>
+    rows.reduce((total, row) => sum([total, row[2 + i]!]), end[2 + i]!),
+  );
+  return [
+    lineOf(['name', ...columns], 'ledger', ['period', 'line']),
+    ...rows.map((cells) => lineOf(cells, ledger, [period, 'item'])),
+    lineOf(['Total', '', ...totals, ...end.slice(afterAmounts)], ledger, [period, 'total']),
+  ];
+}
+
 export async function exportReport(tree: Tree, query: Route['query'], withDetails: boolean): Promise<void> {
   const { report: kind, ledger } = tree;
   const report = await get<Report>(reportPath(tree)).catch((error: unknown) => {
@@ -58,7 +83,10 @@ export async function exportReport(tree: Tree, query: Route['query'], withDetail
   });
   const period = periodOf(kind, query);
   const fileName = `${kind}-${ledger}-${period.inFileName}.csv`;
-  if (!report) return download(reportPath(tree, { format: 'csv', details: withDetails }), fileName);
+  if (!report) {
+    const streamed = await getText(reportPath(tree, { format: 'csv', details: withDetails }));
+    return saveAsDownload(new Blob(wholeTrialBalance(streamed, tree, period.text), { type: 'text/csv' }), fileName);
+  }
   const amounts = kind === 'trial-balance' ? TRIAL_BALANCE_FIELDS : (['amount'] as const);
   const fields = ['name', 'type', ...amounts] as const;
   const detailColumns = withDetails ? ['description', 'labels'] : [];
