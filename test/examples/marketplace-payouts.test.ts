@@ -34,10 +34,11 @@ afterAll(async () => {
   rmSync(bank, { recursive: true });
 });
 
-async function sell(seller: string, amount: string, day: string): Promise<void> {
+async function sell(seller: string, amount: string, day: string): Promise<string> {
   const accounts = { ledger: 'EUR', debitAccount: 'bank:eur', creditAccount: `sellers:${seller}:payable` };
-  const { result } = await client.transfer({ ...accounts, amount, effectiveTime: new Date(`${day}T12:00:00Z`) });
+  const { id, result } = await client.transfer({ ...accounts, amount, effectiveTime: new Date(`${day}T12:00:00Z`) });
   expect(result).toBe('ok');
+  return id;
 }
 
 /** Resolves to the signal that has ended the job, or to its status. */
@@ -71,4 +72,45 @@ test('a payout job that is killed after each of its effects pays each seller onc
     ['sellers:b:payable', '90.00', '10.00'],
     ['sellers:small:payable', '0.00', '4.00'],
   ]);
+});
+
+/** Runs the job to its end, and resolves to what the seller has been paid in all, and has on hold. */
+async function payOut(day: string, seller: string): Promise<unknown> {
+  const program = [join(EXAMPLE, 'lib', 'pay-out.mjs'), '--addr', node.rpc, '--day', day, '--bank', bank];
+  const job = spawn(process.execPath, program, {
+    env: { ...process.env, EXAMPLE_TIMEOUT_MS: '60000' },
+    stdio: 'inherit',
+  });
+  expect(await once(job, 'exit')).toEqual([0, null]);
+  const account = `sellers:${seller}:payable`;
+  const orders = readdirSync(bank).map((name) => readFileSync(join(bank, name), 'utf8').trim().split(' to '));
+  const paid = orders.filter(([, payee]) => payee === account).map(([amount]) => amount);
+  return { paid: paid.sort(), held: (await client.balance(account)).debitsPending };
+}
+
+test('a seller whose name is longer than an id is paid', async () => {
+  const seller = 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'.repeat(2);
+  await sell(seller, '100', '2026-01-01');
+  expect(await payOut('2026-01-01', seller)).toEqual({ paid: ['90.00'], held: '10.00' });
+});
+
+test('the job leaves a payout that was put on hold by hand', async () => {
+  await sell('by-hand', '200', '2026-01-02');
+  await client.hold({ debitAccount: 'sellers:by-hand:payable', creditAccount: 'bank:eur', amount: '100' });
+  expect(await payOut('2026-01-02', 'by-hand')).toEqual({ paid: ['80.00'], held: '120.00' });
+});
+
+test('the reserve covers a night on which the job did not run, and covers it once', async () => {
+  await sell('missed', '100', '2026-01-03');
+  expect(await payOut('2026-01-03', 'missed')).toEqual({ paid: ['90.00'], held: '10.00' });
+  await sell('missed', '1000', '2026-01-04');
+  await sell('missed', '100', '2026-01-05');
+  for (const day of ['2026-01-05', '2026-01-04'])
+    expect(await payOut(day, 'missed')).toEqual({ paid: ['90.00', '990.00'], held: '120.00' });
+});
+
+test('the reserve leaves out what was refunded', async () => {
+  const sale = await sell('refunded', '200', '2026-01-06');
+  await client.reverse(sale, { amount: '190', effectiveTime: new Date('2026-01-06T13:00:00Z') });
+  expect(await payOut('2026-01-06', 'refunded')).toEqual({ paid: [], held: '1.00' });
 });

@@ -1,5 +1,6 @@
 // The nightly job that pays the sellers. It keeps no state of its own: each write has an id made of the day and the seller,
 // and each step finds its work in the ledger. It can therefore be killed at any point and started again.
+import { hash } from 'node:crypto';
 import { BANK, LEDGER as ledger, payable } from './marketplace.mjs';
 
 const THRESHOLD = '50.00';
@@ -10,7 +11,8 @@ const PAYOUT = { kind: 'payout' };
 
 const cents = (amount) => BigInt(amount.replace('.', ''));
 const euros = (minor) => `${minor}`.replace(/\d+/, (digits) => digits.padStart(3, '0').replace(/..$/, '.$&'));
-const payoutId = (day, account) => `payout-${day}-${account}`;
+// An id has at most 64 bytes, which a seller's name can exceed.
+const idOf = (kind, day, account) => `${kind}-${day}-${hash('sha256', account).slice(0, 32)}`;
 
 export class Payouts {
   /**
@@ -39,31 +41,41 @@ export class Payouts {
     const sellers = (filter) => this.client.iterateAccounts({ ledger, pattern: payable('*'), ...filter });
 
     for await (const { account } of sellers({ minPosted: '0.01' }))
-      note(account.name, await this.#reserve(account.name, day, start, end));
+      note(account.name, await this.#reserve(account.name, day, end));
     // The largest payouts come first. Paying a seller does not disturb the later pages.
     for await (const { account, funds } of sellers({ minAvailable: THRESHOLD, order: '-available' }))
       if (!refusals.has(account.name)) note(account.name, await this.#hold(account.name, funds, day, end));
     // The open holds include those of a run that was killed, whose sellers are no longer above the threshold.
     for await (const hold of this.client.iterateHolds(BANK, { side: 'credit' }))
-      if (hold.labels.kind === PAYOUT.kind) note(hold.debitAccount, await this.#send(hold));
+      if (hold.labels?.kind === PAYOUT.kind) note(hold.debitAccount, await this.#send(hold));
     return refusals;
   }
 
-  /** Holds a share of the day's income. The hold expires by itself, and is never posted. */
-  async #reserve(account, day, fromTime, toTime) {
-    const amount = ((await this.#received(account, { fromTime, toTime })) * RESERVE_PERCENT) / 100n;
-    if (amount === 0n) return { result: 'ok' };
+  /**
+   * Holds a share of the sales less the refunds since the seller's latest reserve, so it also covers a night on which
+   * the job did not run. The hold expires by itself, and is never posted.
+   */
+  async #reserve(account, day, end) {
+    const { client } = this;
+    let from = new Date(end.getTime() - RESERVE_MS);
+    for await (const { labels } of client.iterateHolds(account, { side: 'debit' }))
+      if (labels?.kind === 'reserve' && new Date(labels.until) > from) from = new Date(labels.until);
+    if (from >= end) return { result: 'ok' };
+    const { rows } = await client.accounting.sums(ledger, account, { sumBy: ['kind'], from, to: end });
+    const income = rows.filter(({ values }) => values[0] !== PAYOUT.kind);
+    const amount = (income.reduce((sum, { change }) => sum + cents(change), 0n) * RESERVE_PERCENT) / 100n;
+    if (amount <= 0n) return { result: 'ok' };
     const accounts = { ledger, debitAccount: account, creditAccount: 'reserves' };
-    const id = `reserve-${day}-${account}`;
-    return this.client.hold({ id, ...accounts, amount: euros(amount), timeoutMs: RESERVE_MS, force: true });
+    const terms = { labels: { kind: 'reserve', until: end.toISOString() }, timeoutMs: RESERVE_MS, force: true };
+    return client.hold({ id: idOf('reserve', day, account), ...accounts, amount: euros(amount), ...terms });
   }
 
   /** Later sales have no reserve yet, so they wait for the next day's payout. `keep` allows for a refund meanwhile. */
   async #hold(account, funds, day, end) {
-    const due = cents(funds.available) - (await this.#received(account, { fromTime: end }));
+    const due = cents(funds.available) - (await this.#receivedSince(account, end));
     if (due < cents(THRESHOLD)) return { result: 'ok' };
     const accounts = { from: [{ account, max: euros(due), keep: '0' }], to: [{ account: BANK }] };
-    const id = payoutId(day, account);
+    const id = idOf('payout', day, account);
     return this.client.send({ id, ledger, labels: PAYOUT, amount: 'all', ...accounts, pending: true });
   }
 
@@ -73,12 +85,9 @@ export class Payouts {
     return this.client.postTransaction(transaction, { id: `${transaction}-paid`, force: true });
   }
 
-  async #received(account, range) {
-    const { opening, closing } = await this.client.accounting.statement(account, {
-      ...range,
-      by: 'effective',
-      pageSize: 1,
-    });
+  async #receivedSince(account, fromTime) {
+    const range = { fromTime, by: 'effective', pageSize: 1 };
+    const { opening, closing } = await this.client.accounting.statement(account, range);
     return cents(closing.creditsPosted) - cents(opening.creditsPosted);
   }
 
@@ -94,7 +103,7 @@ export class Payouts {
     for await (const hold of client.iterateTransfers(newestFirst)) {
       if (payout) previous = hold;
       if (previous) break;
-      if (hold.transaction === payoutId(day, account)) payout = hold;
+      if (hold.transaction === idOf('payout', day, account)) payout = hold;
     }
     if (!payout) throw new Error(`${seller} had no payout for ${day}.`);
     const range = { fromOffset: previous ? previous.offset + 1 : 0, toOffset: payout.offset + 1, group: 'transaction' };
