@@ -79,7 +79,9 @@ async function writeRandomRequest(random: SeededRandom, id: string, closedBefore
     const dated = kind < 6 ? closedBefore + random.below(600) * (HOUR / 2) : undefined;
     const request = { ...transfer, ...(dated && { effectiveTime: dated }) };
     // A transaction takes another way across partitions than a single transfer.
-    const { result } = await (kind % 2 ? client.transfer(request) : client.transaction({ id: `g${id}`, transfers: [request] }));
+    const { result } = await (kind % 2
+      ? client.transfer(request)
+      : client.transaction({ id: `g${id}`, transfers: [request] }));
     expect(result).toBe('ok');
     await note(id, from, to, cents, labels, dated);
   }
@@ -137,7 +139,8 @@ function get(who: string, query: string): Promise<Response> {
   return fetch(`${node.url}/api/v1/sums?${query}`, { headers: { authorization: `Bearer ${keys[who]}` } });
 }
 
-const command = (...args: string[]) => ledger(['--addr', node.address, '--access-token', keys['root']!, 'totals', ...args]);
+const command = (...args: string[]) =>
+  ledger(['--addr', node.address, '--access-token', keys['root']!, 'totals', ...args]);
 
 describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- label-sums)`, (partitions) => {
   beforeAll(async () => {
@@ -219,6 +222,17 @@ describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- 
       expect([query, (await get('ann', `${query}&sum_by=day`)).status]).toEqual([query, 403]);
   });
 
+  test('a tenant converts the sums of its own accounts, and of no others', async () => {
+    for (const subaccounts of [false, true]) {
+      const own = await get('ann', `base=EUR&pattern=c:1&subaccounts=${subaccounts}&sum_by=model`);
+      expect(await own.json()).toMatchObject(
+        await root.accounting.sums('EUR', 'c:1', { subaccounts, sumBy: ['model'] }),
+      );
+    }
+    for (const query of ['pattern=c:2', 'pattern=c:10', 'pattern=c&subaccounts=true', 'pattern=c:1&rates=JPY:1'])
+      expect([query, (await get('ann', `base=EUR&${query}&sum_by=day`)).status]).toEqual([query, 403]);
+  });
+
   test.each([
     ['', 'Say what to sum by'],
     ['sum_by=a,b,c,d', 'at most 3 labels'],
@@ -244,7 +258,17 @@ describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- 
       'total|3|0|3|3',
       '',
     ]);
-    const csv = await command('*', '--ledger', 'EUR', '--sum-by', 'product', '--label', 'product==1+1', '--output', 'csv');
+    const csv = await command(
+      '*',
+      '--ledger',
+      'EUR',
+      '--sum-by',
+      'product',
+      '--label',
+      'product==1+1',
+      '--output',
+      'csv',
+    );
     expect(csv.stdout).toMatch(/^product,count,debits,credits,change\n"?'=1\+1"?,\d+,[^\n]*\n$/);
     expect((await command('*', '--ledger', 'EUR', '--from', '2026-01-01')).stderr).toContain('--from needs --sum-by');
   });

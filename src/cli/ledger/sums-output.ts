@@ -5,11 +5,16 @@ import { type Cell, type Output } from './output';
 
 const NO_LABEL = '(no label)';
 
+/** An apostrophe marks text, as in a spreadsheet, so that no value can pass for the missing label. */
+function textOf(value: string | null | undefined): string {
+  return value === NO_LABEL ? `'${value}` : (value ?? NO_LABEL);
+}
+
 /** CSV has no row of totals, because summing a column would then count everything twice. */
 export function printSums(output: Output, sumBy: readonly string[], sums: Sums): void {
   const isCsv = output.format === 'csv';
   const cells = (values: readonly (string | null)[], { count, debits, credits, change }: Sum): Cell[] => [
-    ...sumBy.map((_, i) => (i < values.length ? (values[i] ?? NO_LABEL) : '')),
+    ...sumBy.map((_, i) => (i < values.length ? textOf(values[i]) : '')),
     count,
     debits,
     credits,

@@ -12,7 +12,7 @@ import { withoutDeadline } from '../deadline';
 import { type Read, readAt } from '../ledger/reads';
 import { checkedRates, checkLedgerCount, type Conversion, conversionError, missingRatesError } from './conversion';
 import { addConverted, NO_EXACT_SUMS, roundSums } from './converted-sums';
-import { existingLedger } from './ledger-lookup';
+import { checkLedgerCode, existingLedger } from './ledger-lookup';
 import { authorizeNames } from './readable-names';
 import { checkRowCount, type Report } from './report-rows';
 import {
@@ -31,6 +31,12 @@ interface CoveredLedger {
   readonly code: string;
   readonly scale: number;
   readonly books: Books;
+}
+
+/** The accounts that a request covers: the one with this name, and those whose names have this prefix. */
+export interface CoveredNames {
+  readonly name?: string;
+  readonly prefix?: string;
 }
 
 interface RatedLedger extends ReportedLedger {
@@ -83,7 +89,7 @@ export async function readRatedLedgers(
   const rates = checkedRates(conversion);
   const query = checkedQuery(request);
   const { value, position } = await readAt(ledger, consistency, budget, (reader) => ({
-    covered: coveredLedgers(reader, access, conversion, query.prefix),
+    covered: coveredLedgers(reader, access, conversion, { prefix: query.prefix }),
     scale: existingLedger(reader, base).scale,
     // The ledgers are read one after another, and an exchange that is made meanwhile must not appear in only one.
     lastOffsets: lastOffsetsOf(reader),
@@ -114,26 +120,34 @@ function stepsOf({ budget, quotaOwner }: CallContext): Pick<CallContext, 'budget
 }
 
 /**
- * Returns the ledgers of a report, ordered by code. A ledger in which the caller may read nothing under the prefix is
+ * Returns the ledgers of a report, ordered by code. A ledger in which the caller may read none of the names is
  * left out unless the request names it. One that the caller may read only in part is refused, as in its own report.
  */
 export function coveredLedgers(
   reader: LedgerReader,
   access: Access,
   { base, rates, ledgers }: Conversion,
-  prefix: string,
+  { name, prefix }: CoveredNames,
 ): CoveredLedger[] {
   const mayReadSome = (code: string, start: string): boolean =>
     access.grants.allowsAnyWithPrefix('read', accountObject('read', code, start));
+  const mayReadAnyName = (code: string): boolean =>
+    (name !== undefined && access.grants.allows('read', accountObject('read', code, name))) ||
+    (prefix !== undefined && mayReadSome(code, prefix));
+  const authorize = (code: string): void => {
+    checkLedgerCode(code);
+    if (name !== undefined) access.authorize('read', accountObject('read', code, name));
+    if (prefix !== undefined) authorizeNames(access, code, prefix);
+  };
   // The report reveals that the base exists, and its scale, even if it does not cover that ledger.
-  if (!mayReadSome(base, '')) authorizeNames(access, base, prefix);
-  const readable = reader.ledgers().filter(({ code }) => mayReadSome(code, prefix));
+  if (!mayReadSome(base, '')) authorize(base);
+  const readable = reader.ledgers().filter(({ code }) => mayReadAnyName(code));
   const named = rates.map(({ ledger }) => ledger).filter((code) => code !== base);
   const codes = new Set(ledgers.length > 0 ? ledgers : [...readable.map(({ code }) => code), ...named]);
   // An empty report would tell this caller that there are no postings.
   if (codes.size === 0) codes.add(base);
   checkLedgerCount(codes.size);
-  for (const code of codes) authorizeNames(access, code, prefix);
+  for (const code of codes) authorize(code);
   return [...codes]
     .sort()
     .map((code) => ({ code, scale: existingLedger(reader, code).scale, books: reader.books(code) }));

@@ -16,7 +16,7 @@ import { queryPartition } from '../history/every-partition';
 import { type Read, readAt } from '../ledger/reads';
 import { checkedPattern } from './charts';
 import { checkedRates, type Conversion, conversionError, missingRatesError } from './conversion';
-import { coveredLedgers } from './converted-reports';
+import { coveredLedgers, type CoveredNames } from './converted-reports';
 import { addConverted, NO_EXACT_SUMS, roundSums } from './converted-sums';
 import { existingLedger } from './ledger-lookup';
 import { addSums, NO_SUMS, type Sums } from './partition-sums';
@@ -113,7 +113,7 @@ async function readConvertedSums(
   if (request.subaccounts && pattern.includes(WILDCARD))
     throw invalid('pattern', 'FILTER_INVALID', 'Sums with subaccounts take the name of one account, without `*`.');
   const { value, position } = await readAt(ledger, consistency, budget, (reader) => ({
-    covered: coveredLedgers(reader, access, conversion, pattern.split(WILDCARD)[0] ?? ''),
+    covered: coveredLedgers(reader, access, conversion, namesOf(pattern, request.subaccounts)),
     scale: existingLedger(reader, base).scale,
     lastOffsets: lastOffsetsOf(reader),
   }));
@@ -138,6 +138,11 @@ async function readConvertedSums(
   const used = value.covered.flatMap(({ code }) => (rates.has(code) ? [{ ledger: code, rate: rates.get(code)! }] : []));
   const sums = formatSums(base, rounded(exact.sums), total, value.scale);
   return { value: { ...sums, conversion: { base, rates: used } }, position };
+}
+
+function namesOf(pattern: string, withSubaccounts = false): CoveredNames {
+  if (pattern.includes(WILDCARD)) return { prefix: pattern.slice(0, pattern.indexOf(WILDCARD)) };
+  return { name: pattern, ...(withSubaccounts && { prefix: `${pattern}:` }) };
 }
 
 /**
