@@ -13,6 +13,7 @@ import { readHistory } from '../../service/history/history-reads';
 import { type PageFilter, scanTransfers, type ScannedPage, withRetries } from '../jobs/history-pages';
 import { type Job, type JobContext } from '../jobs/job';
 import { type CompareOptions } from './comparison';
+import { KeptPages, type Pages } from './kept-pages';
 import { comparedFieldsOf } from './ledger-transfers';
 import { type Reconciler, type StatementRange } from './reconciler';
 import { type ReconciledAccount } from './reconciliation-types';
@@ -40,7 +41,6 @@ const LIMITS: SearchLimits = {
 };
 
 type Calls = Pick<Job<Reconciler>, 'call'>;
-type Pages = (filter: PageFilter) => AsyncGenerator<ScannedPage>;
 
 /** How far one side of the statement was read. `reached` is undefined if the search got to the end of the history. */
 interface Search {
@@ -59,9 +59,12 @@ export async function readAccount(
 ): Promise<Omit<CompareOptions, 'days' | 'sides'>> {
   const { start, end } = range;
   const matched = { key: reconciledLabel(name), isMatched: true };
-  const pages: Pages = (filter) =>
+  const allPages: Pages = (filter) =>
     scanTransfers(ledger, { pageSize: limits.pageSize, ...filter, account: name }, LINEARIZABLE, context);
-  for await (const { transfers } of pages({ fromTime: start, toTime: end }))
+  const kept = new KeptPages(allPages);
+  const pages: Pages = (filter) => kept.pages(filter);
+  // Around the statement, retired history ends the search like a limit. Its own days must be complete.
+  for await (const { transfers } of allPages({ fromTime: start, toTime: end }))
     await job.call('addTransfers', transfers.map(comparedFieldsOf));
   const search = new SideSearch(name, pages, job, range, limits);
   const earlier = start === undefined ? undefined : await search.outwardsFrom(start, range.fromTime, true);
@@ -79,7 +82,11 @@ export async function readAccount(
   const query: PastBalanceQuery = { kind: 'balance', account: handle, at };
   const { answer } = await withRetries(context, () => readHistory(ledger, LINEARIZABLE, context, () => query));
   return {
-    searched: { start: (earlier?.reached ?? -Infinity) + 1, end: later?.reached ?? Infinity },
+    searched: {
+      start: Math.max((earlier?.reached ?? -Infinity) + 1, kept.horizon ?? -Infinity),
+      end: later?.reached ?? Infinity,
+    },
+    hasRetired: kept.horizon !== undefined,
     firstMatchTime: firstMatch && (firstMatch.effectiveTime || firstMatch.timestamp),
     balance: parseMinorUnits(answer.balance?.posted ?? '0', scale),
   };

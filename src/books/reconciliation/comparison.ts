@@ -50,6 +50,8 @@ export interface CompareOptions {
   readonly firstMatchTime?: number | undefined;
   /** The times at which every unmatched transfer was read. */
   readonly searched?: Period | undefined;
+  /** Whether older transfers were retired, so that not even their ids have found them. */
+  readonly hasRetired?: boolean;
 }
 
 /**
@@ -110,7 +112,7 @@ function readingsOf(
 function compareLines(
   { lines, period, closing }: Statement,
   readings: readonly Reading[],
-  { days, sides, balance, firstMatchTime = Infinity, searched = ALL_TIME }: CompareOptions,
+  { days, sides, balance, firstMatchTime = Infinity, searched = ALL_TIME, hasRetired = false }: CompareOptions,
   hasWholeDays: boolean,
 ): Comparison {
   const windowMicros = days * DAY_MICROS;
@@ -146,7 +148,7 @@ function compareLines(
   const result = { ...certain, onlyInLedger: [...carried, ...certain.onlyInLedger].sort((a, b) => a.time - b.time) };
   const balances = closing === undefined ? undefined : differenceOf(closing, result);
   const evidence = { ranks, possiblyStored, windowMicros, period, balances, carried: new Set(carried), searched };
-  return { ...result, doubts: findDoubts(result.onlyAtBank, unmatched, evidence) };
+  return { ...result, doubts: findDoubts(result.onlyAtBank, unmatched, { ...evidence, hasRetired }) };
 }
 
 function differenceOf(

@@ -37,6 +37,8 @@ export interface Evidence {
   readonly carried: ReadonlySet<LedgerItem>;
   /** The times at which every unmatched transfer was read. */
   readonly searched: Period;
+  /** Whether older transfers were retired, so that not even their ids have found them. */
+  readonly hasRetired?: boolean;
   /** The bank's closing balance minus the ledger's, and the part of that from before the statement, if known. */
   readonly balances: { readonly difference: bigint; readonly unexplained: bigint } | undefined;
 }
@@ -82,9 +84,12 @@ function withoutOtherEvents(lines: readonly StatementLine[], transfers: readonly
 }
 
 /** A provider's event is recorded close to its time, whereas a cheque can be of any age. */
-function mayBeUnread({ time, event }: StatementLine, { searched, windowMicros, balances }: Evidence): boolean {
+function mayBeUnread(
+  { time, event }: StatementLine,
+  { searched, windowMicros, balances, hasRetired }: Evidence,
+): boolean {
   if (!covers(searched, daysAround(time, windowMicros))) return true;
-  if (event?.isFromProvider) return false;
+  if (event?.isFromProvider && !hasRetired) return false;
   const hasUnreadEarlier = searched.start > -Infinity && balances?.unexplained !== 0n;
   return hasUnreadEarlier || searched.end < daysAround(time, NEARBY_DAYS * DAY_MICROS).end;
 }

@@ -5,8 +5,9 @@ import { type Ledger } from '../../partitions/ledger';
 import { ZERO } from '../import-files/statement/exact';
 import { chartSide, isDerivedId, provenSide } from '../import-files/statement/money-in';
 import { openingId } from '../import-files/statement/statement-ids';
-import { transferPages } from '../jobs/history-pages';
+import { scanTransfers } from '../jobs/history-pages';
 import { type JobContext } from '../jobs/job';
+import { KeptPages } from './kept-pages';
 import { type MoneyIn } from './reconciliation-types';
 
 export interface SideFacts {
@@ -29,9 +30,11 @@ export async function likelySides(
   if (side) return [side];
   if (!type) return [];
   if (chartSide(type, showsDebt) === 'credit') return CREDIT_FIRST;
-  const filter = { account: name, fromTime: undefined, toTime: undefined };
-  const firstPage = await transferPages(ledger, filter, { level: 'LINEARIZABLE' }, context).next();
-  return sidesInUse(name, firstPage.done ? [] : firstPage.value, showsDebt);
+  const kept = new KeptPages((filter) =>
+    scanTransfers(ledger, { ...filter, account: name }, { level: 'LINEARIZABLE' }, context),
+  );
+  const firstPage = await kept.pages({}).next();
+  return sidesInUse(name, firstPage.done ? [] : firstPage.value.transfers, showsDebt);
 }
 
 /** Imports that preceded the chart credited the account, and left no label on it. */

@@ -110,7 +110,9 @@ export class GrantSweeper {
     const oldest = Math.max(expiresAt - 1, closedBefore);
     const shares: Share[] = [];
     let rest = free;
-    for (const [effectiveTime, change] of [...(await this.changesSince(name, expiresAt))].sort(([a], [b]) => b - a)) {
+    // The changes in closed periods make no difference, and may have been retired.
+    const changes = await this.changesSince(name, Math.max(expiresAt, closedBefore));
+    for (const [effectiveTime, change] of [...changes].sort(([a], [b]) => b - a)) {
       const minor = smaller(change, rest);
       if (minor <= 0n || effectiveTime <= oldest) continue;
       shares.push({ minor, effectiveTime });

@@ -91,9 +91,10 @@ export class Retirer {
     // Until the rows have reached a close, the offset of its end is not known.
     const { batchTime = 0 } = (await readCheckpoint(database, partition)) ?? {};
     const last = wanted.findLast(({ closedAt }) => closedAt <= batchTime)?.before ?? 0;
-    // A balance sheet of any later day of that year reads the year's start, whether or not a period ended there.
-    const yearStart = Date.UTC(new Date(last / 1_000).getUTCFullYear(), 0) * 1_000;
-    const times = new Set([yearStart, ...wanted.map(({ before }) => before)]);
+    // A balance sheet at a close, or after the last one, reads the start of its year, even if no period ended there.
+    const yearStart = (time: number): number =>
+      Date.UTC(new Date(Math.floor(time / 1_000)).getUTCFullYear(), 0) * 1_000;
+    const times = new Set([yearStart(last), ...wanted.flatMap(({ before }) => [yearStart(before - 1), before])]);
     const closes = [...times].filter((time) => time > this.horizon.before && time <= last).sort((a, b) => a - b);
     if (closes.length === 0) return false;
     await database.transaction(async (transaction) => {

@@ -40,8 +40,8 @@ export async function untilHorizon<T>(
 }
 
 /** Returns 0 for any other error. */
-function horizonOf(error: unknown): number {
-  const text = error instanceof NodeError ? error.details['retired_before'] : undefined;
+export function horizonOf(error: unknown): number {
+  const text = error instanceof NodeError || error instanceof ApiError ? error.details['retired_before'] : undefined;
   return text === undefined ? 0 : Number(readTime(text));
 }
 

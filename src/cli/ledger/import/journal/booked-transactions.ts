@@ -119,7 +119,8 @@ export class BookedTransactions {
     );
     if (!isComplete) this.state = isComplete === undefined ? 'unavailable' : 'too long';
     else {
-      const hasEarlier = await this.read({ toTime: fromTime, newestFirst: true }, MAX_OUTSIDE_TRANSFERS, add);
+      const hasEarlier =
+        (await ifReadable(this.read({ toTime: fromTime, newestFirst: true }, MAX_OUTSIDE_TRANSFERS, add))) ?? false;
       this.hasAllDays = (await this.read({ fromTime: toTime }, MAX_OUTSIDE_TRANSFERS, add)) && hasEarlier;
       if (!this.hasAllDays) await this.findDistantParts(toTime);
     }

@@ -3,7 +3,12 @@ import { type LedgerClient, LedgerError, type TransferFilter, type TransferView 
 import { provenSide, type Side } from '../../../../books/import-files/statement/money-in';
 
 const PAGE_SIZE = 1000;
-const NO_HISTORY_REASONS: ReadonlySet<string> = new Set(['NO_PROJECTION', 'PROJECTION_PAUSED', 'PROJECTION_FAILED']);
+const NO_HISTORY_REASONS: ReadonlySet<string> = new Set([
+  'NO_PROJECTION',
+  'PROJECTION_PAUSED',
+  'PROJECTION_FAILED',
+  'HISTORY_RETIRED',
+]);
 
 /** Returns undefined if the object does not exist, the caller may not read it, or no node can provide a history. */
 export async function ifReadable<T>(read: Promise<T>): Promise<T | undefined> {

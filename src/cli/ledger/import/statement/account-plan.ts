@@ -360,7 +360,10 @@ export class AccountPlan {
   private async checkManualOpening(): Promise<void> {
     const { closing } = this.account.figures;
     if (!closing || netOf(this.rows).isZero()) return;
-    const [first] = (await this.client.listTransfers({ account: this.name, by: 'effective', pageSize: 1 })).transfers;
+    // The account has no turnover until then, and its earlier history may have been retired.
+    const fromTime = Math.max(1, this.account.calendar.timeAt(this.period.end));
+    const filter = { account: this.name, by: 'effective', fromTime, pageSize: 1 } as const;
+    const [first] = (await this.client.listTransfers(filter)).transfers;
     if (!first || provenSideOf(this.name, first) || !this.amountOf(first).equals(closing)) return;
     const message = `${this.name} starts with transfer ${first.id} of ${formatDecimal(closing)}, the closing balance of this statement, so the rows would count twice`;
     this.problems = [{ line: this.rows.at(-1)!.line, message }];
