@@ -12,7 +12,7 @@ test('rows round-trip without carrying other bytes of their blocks', () => {
   ];
   const packed = packFoundRows(found);
   const memory = [packed.rows, packed.words, packed.lengths, packed.extras].map(({ buffer }) => buffer);
-  expect(memory.map(({ byteLength }) => byteLength)).toEqual([12, 12 * TRANSFER_WORDS, 12, 5]);
+  expect(memory.map(({ byteLength }) => byteLength)).toEqual([24, 12 * TRANSFER_WORDS, 12, 5]);
   expect(unpackFoundRows(structuredClone(packed))).toEqual(
     found.map((row) => ({ ...row, extras: row.extras && Uint8Array.from(row.extras) })),
   );
