@@ -51,8 +51,8 @@ module.exports = class PlainGlobalEnvironment extends TestEnvironment {
     super(config, context);
     this.testPath = context.testPath;
     this.processorSeconds = measureProcessorTime();
-    // Jest silently runs a file again if its worker exits. The report notices that from this line.
-    noteTime(this.testPath, null);
+    // Jest replaces a worker that has too much memory only after it has given it the next file, and then repeats that file.
+    this.isWorkerDoomed = process.memoryUsage().heapUsed > (config.globalConfig.workerIdleMemoryLimit ?? Infinity);
     const prepared = this.global;
     this.context = createContext(constants.DONT_CONTEXTIFY);
     this.global = runInContext('globalThis', this.context);
@@ -69,6 +69,8 @@ module.exports = class PlainGlobalEnvironment extends TestEnvironment {
 
   /** Reports the failures that a tear-down has noted instead of throwing them; see final-audit.ts. */
   handleTestEvent(event, state) {
+    // Jest silently runs a file again if its worker exits. The report notices that from this line.
+    if (event.name === 'run_start' && !this.isWorkerDoomed) noteTime(this.testPath, null);
     const endsHook = event.name === 'hook_success' || event.name === 'hook_failure';
     if (event.name === 'test_done') event.test.errors.push(...this.lateFailures.splice(0));
     else if (event.name === 'run_finish' || (endsHook && !event.test))
