@@ -27,6 +27,8 @@ export interface Scope {
   readonly visible: number;
   /** An array of the accounts' handles, or undefined if they are too many to look each one up. */
   readonly handles: string | undefined;
+  /** False if the accounts have no transfer with an effective time. Those can be in any part, so their search is dear to plan. */
+  readonly hasDated: boolean;
 }
 
 /** Returns undefined if nothing has been projected for this partition yet. */
@@ -77,6 +79,7 @@ export async function readScope(
     last: Math.min(parseSafeInteger(row['last']), visible),
     visible,
     handles: row['handles'] ?? undefined,
+    hasDated: row['has_dated'] !== 'false',
   };
 }
 
@@ -90,10 +93,13 @@ function scopeSql(query: Question, partition: number, values: Parameters): strin
 SELECT c.raft_index::text, c.log_offset::text,
        (${from === undefined ? '0' : endSql(from, 'least', 'min(first_offset)', 1)})::text AS first,
        (${to === undefined ? 'c.log_offset' : endSql(to, 'greatest', 'max(last_offset)', 0)})::text AS last,
-       (SELECT coalesce(array_agg(handle), '{}')::text
-          FROM (${selectedAccountsSql(query, undefined, OPEN_RANGE, values)} LIMIT ${MAX_LOOKED_UP_ACCOUNTS + 1}) a
-        HAVING count(*) <= ${MAX_LOOKED_UP_ACCOUNTS}) AS handles
-  FROM ledger.checkpoint c WHERE c.partition = ${partition}`;
+       s.handles, s.has_dated
+  FROM ledger.checkpoint c LEFT JOIN (
+    SELECT coalesce(array_agg(handle), '{}')::text AS handles,
+           bool_or((SELECT true FROM ledger.dated_totals d WHERE d.account = a.handle LIMIT 1) IS TRUE)::text AS has_dated
+      FROM (${selectedAccountsSql(query, undefined, OPEN_RANGE, values)} LIMIT ${MAX_LOOKED_UP_ACCOUNTS + 1}) a
+    HAVING count(*) <= ${MAX_LOOKED_UP_ACCOUNTS}) s ON true
+ WHERE c.partition = ${partition}`;
 }
 
 /**
@@ -133,7 +139,7 @@ function postingsSql({ by, from, to }: Question, scope: Scope, values: Parameter
   // IS TRUE keeps the planner from using the index of offsets.
   const dated = ['t.effective_time IS NOT NULL', `(t.log_offset <= ${scope.visible}) IS TRUE`];
   const ranges =
-    by === 'posting'
+    by === 'posting' || !scope.hasDated
       ? [{ conditions: recorded, hasEffectiveTime: false }]
       : [
           { conditions: [...recorded, 't.effective_time IS NULL'], hasEffectiveTime: false },
