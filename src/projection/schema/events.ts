@@ -21,7 +21,7 @@ const EXPIRED_TOGETHER_SQL = `
   JOIN ledger.holds g ON g.partition = m.partition AND g.number = m.hold AND g.expires_at = h.expires_at
   JOIN ledger.transfer_history x ON x.partition = g.partition AND x.log_offset = g.ended_offset AND x.kind = 'expiry'`;
 
-/** Of the retired history, only single rows remain, which are no whole events. */
+/** Retired history leaves only single rows, which do not form whole events. */
 const IS_KEPT_SQL = '(t.time < (SELECT ledger.retired_before())) IS NOT TRUE';
 
 function idSql(partition: string, offset: string, time: string): string {
