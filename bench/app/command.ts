@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type Command } from 'commander';
 import { Client } from 'pg';
-import { parseBaseline, parseInteger, parseNames, parseSeconds } from '../arguments';
+import { parseBaseline, parseInteger, parseNames, parseSeconds, usage } from '../arguments';
 import { startServerProcess } from '../ceilings/server-process';
 import { findProgram } from '../comparison/command';
 import { type Rounds, median, medianRatio, runAlternating } from '../load/alternating-runs';
@@ -19,7 +19,18 @@ import { onStep, sayResult } from '../progress';
 import { machine, machineText } from '../report';
 import { allEvents, walletEvents, webhookRate, whileWatching } from './event-loads';
 import { HISTORY_COST_COLUMNS, type ShopWithHistory, historyCostRows } from './history-costs';
-import { addCustomers, CLIENT_IN_FLIGHT, CUSTOMER_PAGES, customerPages, ordersWithHistory } from './history-loads';
+import { addCustomers, CUSTOMER_PAGES, customerPages, ordersWithHistory, writeHistory } from './history-loads';
+import {
+  ledgerMeters,
+  metered,
+  type Meters,
+  PEER_LOADS,
+  type PeerLoadName,
+  peerMeters,
+  PROCESSOR_COLUMNS,
+  processorCells,
+} from './peer-comparison';
+import { RepeatedReads } from './repeated-reads';
 import {
   type Application,
   type LedgerApplication,
@@ -42,21 +53,14 @@ const [HISTORY_ORDERS_PART, BURST_PART] = ['history-orders', 'burst'] as const;
 /** These parts read the pages of a customer with subaccounts, and search after new writes. */
 const [CUSTOMERS_PART, SEARCHES_PART] = ['customers', 'searches'] as const;
 const SEARCH_ROUNDS = 5;
-/** This part has the rows of `requests` that only write. */
-const ORDERS_PART = 'orders';
 /** This part needs nginx. */
 const PROXY_PART = 'proxy';
 /** This part has clusters of its own, without history. */
 const SINGLE_PART = 'single';
 /** These parts have clusters of their own, and a table of times instead of rates. */
 const COST_PARTS = ['history', 'embedded-history'];
-const COMPARISONS = [
-  ['newest 20 transfers', 'newest', 16],
-  ['search by label', 'search', 16],
-  ['orders', 'order', 64],
-  ['orders', 'order', 1],
-  ['ten reads per order', 'mix', 64],
-] as const;
+const LOAD_NAMES = Object.keys(PEER_LOADS) as PeerLoadName[];
+const PEER_TITLE = 'the service over PostgreSQL';
 const GROWING_READS = [
   ["a wallet's newest 20 transfers", 'newest'],
   ["a wallet's newest 20 transactions", 'grouped'],
@@ -64,12 +68,14 @@ const GROWING_READS = [
 ] as const;
 
 type AppFlags = Record<
-  'nodes' | 'partitions' | 'transfers' | 'buyers' | 'watchers' | 'parts' | 'rounds' | 'seconds',
+  'nodes' | 'partitions' | 'transfers' | 'buyers' | 'watchers' | 'parts' | 'loads' | 'rounds' | 'seconds',
   string
-> & { readonly baseline?: string };
+> & { readonly baseline?: string; readonly embedded?: true; readonly warmUp?: string };
 type AppOptions = Rounds &
   Sizes &
-  Record<'nodes' | 'partitions' | 'watchers', number> & {
+  Record<'nodes' | 'partitions' | 'watchers' | 'warmUpSeconds', number> & {
+    readonly isEmbedded: boolean;
+    readonly loads: readonly PeerLoadName[];
     readonly parts: readonly string[];
     readonly baselineProgram: string | undefined;
   };
@@ -78,16 +84,19 @@ export function addAppOptions(command: Command): Command {
   return command
     .description('history, orders and events of an application over HTTP, beside a small service over PostgreSQL')
     .option('--nodes <n>', 'nodes, which share one Postgres server', '3')
+    .option('--embedded', 'gives each node an embedded database instead')
     .option('--partitions <n>', 'partitions of the ledger', '1')
     .option('--transfers <n>', 'transfers in the history before the first round', '1000000')
-    .option('--buyers <n>', 'buyers, with two accounts each', '5000')
+    .option('--buyers <n>', 'buyers, with two accounts each; every ninth has holds and refunds', '20000')
     .option('--watchers <n>', 'event streams, each for one wallet', '1000')
     .option(
       '--parts <list>',
-      `the groups of loads to run; ${ORDERS_PART} runs only those rows of requests, ${PROXY_PART} sends orders through nginx, and ${SINGLE_PART} measures new connections and followers; ${COST_PARTS.join(' and ')} measure the cost of history at a low rate; ${CUSTOMERS_PART} reads pages with subaccounts, and ${SEARCHES_PART} compares rounds of searches; ${HISTORY_ORDERS_PART} and ${BURST_PART} need --baseline`,
+      `the groups of loads to run; ${PROXY_PART} sends orders through nginx, and ${SINGLE_PART} measures new connections and followers; ${COST_PARTS.join(' and ')} measure the cost of history at a low rate; ${CUSTOMERS_PART} reads pages with subaccounts, and ${SEARCHES_PART} compares rounds of searches; ${HISTORY_ORDERS_PART} and ${BURST_PART} need --baseline`,
       PARTS.join(),
     )
+    .option('--loads <list>', 'the loads of the part requests', LOAD_NAMES.join())
     .option('--baseline <folder>', 'a built checkout of another version, whose newest 20 transfers are compared too')
+    .option('--warm-up <n>', `seconds per load before its rounds (default: one round, up to ${MAX_WARM_UP_SECONDS})`)
     .option('--rounds <n>', 'rounds, after the warm-up', '3')
     .option('--seconds <n>', 'seconds per load and round', '10');
 }
@@ -96,11 +105,13 @@ export async function measureApp(flags: AppFlags, signal: AbortSignal): Promise<
   const buyers = parseInteger('--buyers', flags.buyers, 10, 1_000_000);
   const transfers = parseInteger('--transfers', flags.transfers, TRANSFERS_PER_ORDER * buyers, 100_000_000);
   const baselineProgram = parseBaseline(flags.baseline);
+  const seconds = parseSeconds('--seconds', flags.seconds);
   const options = {
     baselineProgram,
+    isEmbedded: flags.embedded === true,
+    loads: parseNames('--loads', flags.loads, LOAD_NAMES),
     parts: parseNames('--parts', flags.parts, [
       ...PARTS,
-      ORDERS_PART,
       PROXY_PART,
       SINGLE_PART,
       ...COST_PARTS,
@@ -114,12 +125,16 @@ export async function measureApp(flags: AppFlags, signal: AbortSignal): Promise<
     partitions: parseInteger('--partitions', flags.partitions, 1, 64),
     watchers: parseInteger('--watchers', flags.watchers, 1, 1_900),
     rounds: parseInteger('--rounds', flags.rounds, 1, 100),
-    seconds: parseSeconds('--seconds', flags.seconds),
+    seconds,
+    warmUpSeconds:
+      flags.warmUp === undefined ? Math.min(seconds, MAX_WARM_UP_SECONDS) : parseSeconds('--warm-up', flags.warmUp),
     signal,
   };
-  const { rounds, seconds, nodes, partitions } = options;
+  const { rounds, nodes, partitions, isEmbedded } = options;
+  if (isEmbedded && options.parts.includes(BURST_PART))
+    throw usage(`The part ${BURST_PART} needs a Postgres server. Leave out --embedded.`);
   const table = await new AppRun(options).measure();
-  const setting = `Nodes: ${nodes}; partitions: ${partitions}; ${figure(transfers)} transfers; ${machineText(machine())}.`;
+  const setting = `Nodes: ${nodes}; partitions: ${partitions}; ${isEmbedded ? 'embedded databases; ' : ''}${figure(buyers)} wallets; ${figure(transfers)} transfers; ${machineText(machine())}.`;
   return `${table}\n\nMedians of ${rounds} alternating rounds of ${seconds} s. ${setting}`;
 }
 
@@ -130,6 +145,7 @@ function tenthOf({ buyers, orders }: Sizes): Sizes {
 class AppRun {
   private readonly cleanUps: (() => unknown)[] = [];
   private readonly rows: string[][] = [];
+  private readonly processorRows: string[][] = [];
 
   constructor(private readonly options: AppOptions) {}
 
@@ -143,9 +159,12 @@ class AppRun {
       if (options.parts.includes(BURST_PART)) await this.measureAfterBurst();
       if (options.parts.some((part) => part !== SINGLE_PART && part !== BURST_PART && !COST_PARTS.includes(part)))
         await this.measureWithHistory();
-      const rates = markdownTable(['load', 'per second', 'compared with', 'per second', 'ratio'], this.rows);
-      if (costRows.length === 0) return rates;
-      return (this.rows.length > 0 ? `${rates}\n\n` : '') + markdownTable(HISTORY_COST_COLUMNS, costRows);
+      const tables: [string[], string[][]][] = [
+        [['load', 'per second', 'compared with', 'per second', 'ratio'], this.rows],
+        [PROCESSOR_COLUMNS, this.processorRows],
+        [HISTORY_COST_COLUMNS, costRows],
+      ];
+      return tables.flatMap(([columns, rows]) => (rows.length > 0 ? [markdownTable(columns, rows)] : [])).join('\n\n');
     } finally {
       for (const cleanUp of this.cleanUps.reverse()) await cleanUp();
     }
@@ -153,14 +172,14 @@ class AppRun {
 
   private async measureWithHistory(): Promise<void> {
     const { options } = this;
-    const { shop, firstCursor } = await this.startShop(options);
+    const { shop, firstCursor, meters } = await this.startShop(options);
     const ledger = ledgerApplication(shop, options);
     if (options.baselineProgram !== undefined) await this.measureBaseline(shop, options.baselineProgram);
     if (options.parts.includes(CUSTOMERS_PART)) await this.measureCustomers(shop);
     if (options.parts.includes(SEARCHES_PART)) await this.measureSearches(shop, ledger);
     if (options.parts.includes('statements')) await this.measureStatements(ledger);
     if (options.parts.includes('growth')) await this.measureGrowth(shop);
-    if (options.parts.includes('requests') || options.parts.includes(ORDERS_PART)) await this.measureRequests(ledger);
+    if (options.parts.includes('requests')) await this.measureRequests(shop, ledger, meters);
     if (options.parts.includes(PROXY_PART)) await this.measureProxy(shop);
     if (options.parts.includes('events')) await this.measureEvents(shop, ledger, firstCursor);
   }
@@ -280,12 +299,25 @@ class AppRun {
     for (const cleanUp of this.cleanUps.splice(earlierCleanUps).reverse()) await cleanUp();
   }
 
-  private async measureRequests(ledger: Application): Promise<void> {
-    const peer = peerApplication(await this.startPeer(), this.options);
-    for (const [title, kind, connections] of COMPARISONS) {
-      if (kind !== 'order' && !this.options.parts.includes('requests')) continue;
-      const loads = [ledger, peer].map((application) => loadOf(application, kind, connections, this.options.signal));
-      await this.compare(`${title}, ${connections} in flight`, 'the service over PostgreSQL', loads);
+  /** The peer has no `ETag`, so it answers a repeated read like any other. */
+  private async measureRequests(shop: Shop, ledger: LedgerApplication, meters: Meters): Promise<void> {
+    const { options } = this;
+    const service = await this.startPeer();
+    const peer = peerApplication(service.address, options);
+    for (const name of LOAD_NAMES.filter((one) => options.loads.includes(one))) {
+      const [load, kind, connections] = PEER_LOADS[name];
+      const title = `${load}, ${connections} in flight`;
+      const repeated = name === 'repeat' ? new RepeatedReads(ledger, options) : undefined;
+      await repeated?.readEachWalletOnce(options.signal);
+      const own: Application = repeated ? { ...ledger, newest: repeated.read } : ledger;
+      const [rates, base] = await this.runRounds(title, [
+        metered(loadOf(own, kind, connections, options.signal), meters),
+        metered(loadOf(peer, kind, connections, options.signal), service.meters),
+      ]);
+      await repeated?.checkThatAnOrderShows(shop);
+      const share = repeated ? `, ${figure(repeated.percentNotModified)} % with status 304` : '';
+      this.addRow(title + share, rates, PEER_TITLE, base);
+      this.processorRows.push([title, ...processorCells(rates), ...processorCells(base)]);
     }
   }
 
@@ -297,12 +329,12 @@ class AppRun {
       this.cleanUps.push(() => nginx.stop());
       return `127.0.0.1:${nginx.httpPort}`;
     };
-    const peer = await this.startPeer();
+    const { address: peer } = await this.startPeer();
     const loads = [
       ledgerApplication(shop, options, new HttpClient(await startProxy())),
       peerApplication(await startProxy((text) => text.replace(/127\.0\.0\.1:80\d0/g, peer)), options),
     ].map((application: Application) => loadOf(application, 'order', 64, options.signal));
-    await this.compare('orders through nginx, 64 in flight', 'the service over PostgreSQL', loads);
+    await this.compare('orders through nginx, 64 in flight', PEER_TITLE, loads);
   }
 
   private async measureEvents(shop: Shop, ledger: Application, firstCursor: string): Promise<void> {
@@ -325,12 +357,21 @@ class AppRun {
 
   /** Adds a row for two loads, and resolves to the rate of the second. */
   private async compare(title: string, baseTitle: string, loads: readonly Load[]): Promise<number> {
-    onStep(title);
-    for (const load of loads) await load(Math.min(this.options.seconds, MAX_WARM_UP_SECONDS));
-    const [rates = [], base = []] = await runAlternating(loads, this.options);
-    this.options.signal.throwIfAborted();
+    const [rates, base] = await this.runRounds(title, loads);
     this.addRow(title, rates, baseTitle, base);
     return median(base, 'perSecond');
+  }
+
+  /** Warms two loads up, and resolves to the rounds of each. */
+  private async runRounds<Result>(
+    title: string,
+    loads: readonly ((seconds: number) => Promise<Result>)[],
+  ): Promise<[Result[], Result[]]> {
+    onStep(title);
+    for (const load of loads) await load(this.options.warmUpSeconds);
+    const [own = [], base = []] = await runAlternating(loads, this.options);
+    this.options.signal.throwIfAborted();
+    return [own, base];
   }
 
   private addRow(title: string, rates: readonly Rate[], baseTitle: string, base: readonly Rate[]): void {
@@ -351,11 +392,10 @@ class AppRun {
     return server;
   }
 
-  /** Resolves to the address of a new service. */
-  private async startPeer(): Promise<string> {
+  private async startPeer(): Promise<{ address: string; meters: Meters }> {
     const { buyers, orders } = this.options;
     onStep("writing the peer's history");
-    const { url } = await this.startDatabase([
+    const { url, pid } = await this.startDatabase([
       readFileSync(join(__dirname, '../peers/postgres-order.sql'), 'utf8').replaceAll(':buyers', String(buyers)),
       // These are the rows that `place_order` would insert, which takes several times as long.
       `insert into transactions (id, labels)
@@ -370,28 +410,28 @@ class AppRun {
     ]);
     const service = await startServerProcess(join(__dirname, '../peers/postgres-service.ts'), [url]);
     this.cleanUps.push(() => service.stop());
-    return service.address;
+    return { address: service.address, meters: peerMeters(service.pid, pid) };
   }
 
   private async startShop(
     { buyers, orders }: Sizes,
     program?: string,
     hasOldStatistics = false,
-  ): Promise<{ shop: Shop; firstCursor: string }> {
-    const { signal } = this.options;
+  ): Promise<{ shop: Shop; firstCursor: string; meters: Meters }> {
+    const { signal, isEmbedded } = this.options;
     onStep(`writing ${figure(orders)} orders to a ledger`);
-    const { url: database } = await this.startDatabase(
-      hasOldStatistics ? ['alter system set autovacuum = off', 'select pg_reload_conf()'] : [],
-    );
+    const setUp = hasOldStatistics ? ['alter system set autovacuum = off', 'select pg_reload_conf()'] : [];
+    const server = isEmbedded ? undefined : await this.startDatabase(setUp);
     const analyze = async (): Promise<void> => {
-      const client = new Client(database);
+      if (!server) return;
+      const client = new Client(server.url);
       await client.connect();
       await client.query('vacuum analyze').finally(() => client.end());
     };
     const shop = await Shop.start({
       ...this.options,
       buyers,
-      database,
+      database: server?.url ?? 'embedded',
       ...(program !== undefined && { program }),
       isSecure: false,
       flags: ['--webhook-allow', '127.0.0.1'],
@@ -400,14 +440,12 @@ class AppRun {
     if (hasOldStatistics) await analyze();
     if (this.options.parts.includes(CUSTOMERS_PART)) await addCustomers(shop);
     const { nextCursor: firstCursor } = await shop.client.events.list({ after: 'latest' });
-    const placeOrders = async (): Promise<void> => {
-      while (shop.orders < orders && !signal.aborted) await shop.order();
-    };
-    await Promise.all(Array.from({ length: CLIENT_IN_FLIGHT }, placeOrders));
+    await writeHistory(shop, { buyers, orders }, signal);
     signal.throwIfAborted();
     await shop.untilProjected();
     // The peer's tables were vacuumed too.
     if (!hasOldStatistics) await analyze();
-    return { shop, firstCursor };
+    const nodes = shop.cluster.nodes.map(({ pid }) => pid!);
+    return { shop, firstCursor, meters: ledgerMeters(nodes, server?.pid) };
   }
 }

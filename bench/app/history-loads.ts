@@ -1,16 +1,36 @@
-/** The loads that measure the history of a customer with several accounts, and how steady searches are. */
+/** The history that the reads find, and the loads that measure a customer with several accounts and steady searches. */
 import { runClosedLoop } from '../../src/bench/load/closed-loop';
 import { type Load } from '../load/load';
 import { PageReader } from '../load/page-reader';
 import { type Shop, TIMEOUT_MS } from '../orders/shop';
-import { list } from './requests';
+import { expectOk } from '../load/client-calls';
+import { list, type Sizes } from './requests';
 
 const CUSTOMERS = 20;
 const ACCOUNTS_PER_CUSTOMER = 10;
 /** Even a single account fills the largest page that is measured. */
 const TRANSFERS_PER_ACCOUNT = 110;
 const CONNECTIONS = 16;
-export const CLIENT_IN_FLIGHT = 256;
+const CLIENT_IN_FLIGHT = 256;
+/** This number shares no factor with the pattern of a mix of reads and orders, so every load meets such wallets equally often. */
+const WALLETS_PER_WALLET_WITH_HOLDS = 9;
+
+/**
+ * Places the orders of the history. In every ninth wallet, each third order is held and captured, and the next one is
+ * refunded, so that its newest page has both.
+ */
+export async function writeHistory(shop: Shop, { buyers, orders }: Sizes, signal: AbortSignal): Promise<void> {
+  const { client } = shop;
+  const placeOrders = async (): Promise<void> => {
+    for (let n = shop.orders; n < orders && !signal.aborted; n = shop.orders) {
+      const turn = (n % buyers) % WALLETS_PER_WALLET_WITH_HOLDS === 0 ? Math.floor(n / buyers) % 3 : undefined;
+      await shop.order(turn === 0);
+      if (turn === 0) expectOk('capture', (await client.postTransaction(`order-${n}`, { id: `capture-${n}` })).result);
+      if (turn === 1) expectOk('refund', (await client.reverseTransaction(`order-${n}`, { id: `refund-${n}` })).result);
+    }
+  };
+  await Promise.all(Array.from({ length: CLIENT_IN_FLIGHT }, placeOrders));
+}
 
 const customerOf = (n: number): string => `members:${n % CUSTOMERS}`;
 

@@ -1,7 +1,7 @@
 /** The HTTP requests of a wallet application, to the ledger and to its peer. */
 import { runClosedLoop } from '../../src/bench/load/closed-loop';
 import { HttpClient } from '../load/http-calls';
-import { type Call, type Load } from '../load/load';
+import { type Call, type Rate } from '../load/load';
 import { PageReader } from '../load/page-reader';
 import { BUYER_STRIDE, SELLERS, type Shop, orderOf } from '../orders/shop';
 
@@ -34,7 +34,7 @@ export function ledgerApplication(
   return {
     http,
     pages,
-    newest: (n) => list(pages, `/api/v1/transfers?account=${walletOf(n, sizes)}&newest_first=true&page_size=20`),
+    newest: (n) => list(pages, newestPath(n, sizes)),
     grouped: (n) =>
       list(
         pages,
@@ -50,6 +50,10 @@ export function ledgerApplication(
     },
     settle: () => shop.untilProjected(),
   };
+}
+
+export function newestPath(n: number, sizes: Sizes): string {
+  return `/api/v1/transfers?account=${walletOf(n, sizes)}&newest_first=true&page_size=20`;
 }
 
 export function peerApplication(address: string, sizes: Sizes): Application {
@@ -73,27 +77,27 @@ export function peerApplication(address: string, sizes: Sizes): Application {
 
 export type RequestKind = 'newest' | 'search' | 'order' | 'mix' | 'grouped' | 'daily';
 
+export type CountedLoad = (seconds: number) => Promise<Rate & { readonly items: number }>;
+
 export function loadOf<Kind extends RequestKind>(
   application: Application & Record<Exclude<Kind, 'mix'>, Call>,
   kind: Kind,
   inFlight: number,
   signal: AbortSignal,
-): Load {
+): CountedLoad {
   const { newest, search, order } = application;
   const mix: Call = (n) => (n % (READS_PER_ORDER + 1) === 0 ? order : n % 2 === 0 ? newest : search)(n);
+  const call = kind === 'mix' ? mix : application[kind as Exclude<Kind, 'mix'>];
+  // Each round continues where the last one ended, so that even short rounds read all wallets.
+  let calls = 0;
   return async (seconds) => {
     const startedAt = performance.now();
-    const { items } = await runClosedLoop({
-      inFlight,
-      seconds,
-      signal,
-      call: kind === 'mix' ? mix : application[kind as Exclude<Kind, 'mix'>],
-    });
+    const { items } = await runClosedLoop({ inFlight, seconds, signal, call: () => call(calls++) });
     if (!signal.aborted && (kind === 'order' || kind === 'mix')) await application.settle?.();
     // A server may close an idle connection just as the next round uses it.
     application.http.disconnect();
     application.pages.disconnect();
-    return { perSecond: (1_000 * items) / (performance.now() - startedAt) };
+    return { items, perSecond: (1_000 * items) / (performance.now() - startedAt) };
   };
 }
 

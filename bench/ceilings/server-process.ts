@@ -5,6 +5,7 @@ const TYPESCRIPT_LOADER = join(__dirname, '..', '..', 'scripts', 'run', 'load-ty
 
 export interface EchoServer {
   readonly address: string;
+  readonly pid: number;
   stop(): void;
 }
 
@@ -18,7 +19,7 @@ export function startServerProcess(path: string, args: readonly string[] = []): 
   const child = fork(path, args, { execArgv: ['--require', TYPESCRIPT_LOADER] });
   return new Promise((resolve, reject) => {
     child.once('message', (port: number) =>
-      resolve({ address: `127.0.0.1:${port}`, stop: () => child.kill('SIGKILL') }),
+      resolve({ address: `127.0.0.1:${port}`, pid: child.pid!, stop: () => child.kill('SIGKILL') }),
     );
     child.once('error', reject);
     child.once('exit', (code) => reject(new Error(`${path} ended with status ${code} before it listened.`)));

@@ -4,6 +4,7 @@ import { runClosedLoop } from '../../src/bench/load/closed-loop';
 import { runStep } from '../../src/bench/load/suite';
 import { Workload } from '../../src/bench/load/workload';
 import { type LedgerClient, partitionOfKey } from '../../src/client';
+import { ledgerApplication, loadOf as httpLoadOf } from '../app/requests';
 import { expectOk } from '../load/client-calls';
 import { Shop } from '../orders/shop';
 import { prepareOwners, SEND_TITLES, type SendKind } from './grant-sends';
@@ -33,6 +34,7 @@ const BUYERS = 2_000;
 const IN_FLIGHT = 256;
 /** This many orders fill more than two rounds of the coordinator, so a full one is always waiting. */
 const FULL_ROUNDS_IN_FLIGHT = 512;
+const HTTP_CALLERS = 64;
 const WALLETS = 10_000;
 const PARTITIONS = 4;
 const TIMEOUT_MS = 120_000;
@@ -40,6 +42,18 @@ const ROWS_STEP = 'packed-8';
 
 export const COST_LINES = {
   orders: (options) => withShop(options, (shop) => ({ title: 'an order', run: loopOf(options, () => shop.order()) })),
+  'http-orders': (options) => withShop(options, (shop) => httpOrders(shop, options, 'an order over HTTP')),
+  'history-orders': (options) =>
+    withShop(
+      options,
+      (shop) => ({
+        title: 'an order with history',
+        run: (seconds) => loopOf(options, () => shop.order())(seconds).finally(() => shop.untilProjected()),
+      }),
+      { database: 'embedded' },
+    ),
+  'history-http-orders': (options) =>
+    withShop(options, (shop) => httpOrders(shop, options, 'an order over HTTP with history'), { database: 'embedded' }),
   'crossing-orders': (options) =>
     withShop(
       options,
@@ -47,7 +61,7 @@ export const COST_LINES = {
         title: `an order that crosses ${PARTITIONS} partitions, in full rounds`,
         run: loopOf(options, () => shop.order(), FULL_ROUNDS_IN_FLIGHT),
       }),
-      PARTITIONS,
+      { partitions: PARTITIONS },
     ),
   refunds: (options) =>
     withOldOrders(options, 'a partial refund of an order', async (client, order, n) => {
@@ -73,12 +87,19 @@ function loopOf({ signal }: LineOptions, call: () => Promise<number>, inFlight =
   return (seconds) => runClosedLoop({ inFlight, seconds, signal, call });
 }
 
+function httpOrders(shop: Shop, { signal }: LineOptions, title: string): CostedLoad {
+  return {
+    title,
+    run: httpLoadOf(ledgerApplication(shop, { buyers: BUYERS, orders: 0 }), 'order', HTTP_CALLERS, signal),
+  };
+}
+
 async function withShop(
   options: LineOptions,
   loadOf: (shop: Shop) => CostedLoad,
-  partitions = 1,
+  { partitions = 1, database = 'off' } = {},
 ): Promise<StartedLine> {
-  const shop = await Shop.start({ ...options, partitions, buyers: BUYERS, database: 'off', isSecure: false });
+  const shop = await Shop.start({ ...options, partitions, buyers: BUYERS, database, isSecure: false });
   return { cluster: shop.cluster, loads: [loadOf(shop)], close: () => shop.close() };
 }
 

@@ -6,7 +6,14 @@ import { connect, type Socket } from 'node:net';
 
 const END_OF_HEADERS = '\r\n\r\n';
 
-/** Keeps one connection open for each request in flight. Responses must have a `Content-Length`. */
+export interface Page {
+  /** Whether the status is 304. The body is then empty. */
+  readonly isNotModified: boolean;
+  readonly etag: string | undefined;
+  readonly body: Buffer;
+}
+
+/** Keeps one connection open for each request in flight. Responses with a body must have a `Content-Length`. */
 export class PageReader {
   private readonly idle: Connection[] = [];
 
@@ -14,10 +21,15 @@ export class PageReader {
 
   /** Resolves to the whole body. Rejects unless the status is 200. */
   async get(path: string): Promise<Buffer> {
+    return (await this.getUnless(path, undefined)).body;
+  }
+
+  /** Sends the tag, if there is one, as `If-None-Match`, and then accepts the status 304 too. */
+  async getUnless(path: string, etag: string | undefined): Promise<Page> {
     const connection = this.idle.pop() ?? new Connection(this.address);
-    const body = await connection.get(path);
+    const page = await connection.get(path, etag);
     this.idle.push(connection);
-    return body;
+    return page;
   }
 
   /** Closes the idle connections. A later request opens new ones. */
@@ -29,7 +41,8 @@ export class PageReader {
 class Connection {
   readonly socket: Socket;
   private received: Buffer | undefined;
-  private request: { path: string; resolve(body: Buffer): void; reject(error: Error): void } | undefined;
+  private request:
+    { path: string; isConditional: boolean; resolve(page: Page): void; reject(error: Error): void } | undefined;
 
   constructor(private readonly address: string) {
     const { hostname, port } = new URL(`http://${address}`);
@@ -39,11 +52,12 @@ class Connection {
       .on('close', () => this.fail('lost its connection.'));
   }
 
-  get(path: string): Promise<Buffer> {
+  get(path: string, etag: string | undefined): Promise<Page> {
+    const condition = etag === undefined ? '' : `\r\nIf-None-Match: ${etag}`;
     return new Promise((resolve, reject) => {
-      this.request = { path, resolve, reject };
+      this.request = { path, isConditional: etag !== undefined, resolve, reject };
       if (this.socket.destroyed) this.fail('lost its connection.');
-      else this.socket.write(`GET ${path} HTTP/1.1\r\nHost: ${this.address}${END_OF_HEADERS}`);
+      else this.socket.write(`GET ${path} HTTP/1.1\r\nHost: ${this.address}${condition}${END_OF_HEADERS}`);
     });
   }
 
@@ -52,12 +66,14 @@ class Connection {
     const headersEnd = bytes.indexOf(END_OF_HEADERS);
     if (headersEnd < 0) return;
     const headers = bytes.toString('latin1', 0, headersEnd);
-    const length = /^content-length: (\d+)/im.exec(headers)?.[1];
+    const isNotModified = this.request?.isConditional === true && headers.startsWith('HTTP/1.1 304 ');
+    const length = isNotModified ? '0' : /^content-length: (\d+)/im.exec(headers)?.[1];
     if (length === undefined) return this.fail(`answered without a Content-Length: ${headers}`);
     const body = bytes.subarray(headersEnd + END_OF_HEADERS.length);
     if (body.length < Number(length)) return;
     this.received = undefined;
-    if (headers.startsWith('HTTP/1.1 200 ')) this.request?.resolve(body);
+    const etag = /^etag: (.+)/im.exec(headers)?.[1];
+    if (isNotModified || headers.startsWith('HTTP/1.1 200 ')) this.request?.resolve({ isNotModified, etag, body });
     else this.fail(`answered ${headers.split(' ')[1]}: ${body.toString()}`);
   }
 
