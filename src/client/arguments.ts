@@ -536,6 +536,7 @@ export const listOptions = optionsOf<ListOptions>({
   grants: flag,
   overdrawn: flag,
   unswept: flag,
+  withLateChanges: flag,
   labels,
   pageSize: uint32,
   pageToken: text,

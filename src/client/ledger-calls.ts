@@ -356,6 +356,7 @@ export class LedgerCalls {
       ...definedFields({ name_pattern: namePattern, by_balance: byBalance }),
       overdrawn: options.overdrawn ?? false,
       ...(options.unswept && { unswept: true }),
+      ...(options.withLateChanges && { with_late_changes: true }),
       labels: labelsToWire(options.labels),
       consistency,
     };
@@ -363,10 +364,16 @@ export class LedgerCalls {
       this.read(options, LEDGER_SERVICE.ListAccounts, request),
     );
     return {
-      accounts: response.accounts.map(({ account, balance, funds }) => ({
+      accounts: response.accounts.map(({ account, balance, funds, late_changes: late }) => ({
         account: accountView(account),
         balance: balanceView(balance),
         ...(funds && { funds: { posted: funds.posted, available: funds.available } }),
+        ...(late && {
+          lateChanges: late.changes.map(({ effective_time: time, change }) => ({
+            effectiveTime: Number(time),
+            change,
+          })),
+        }),
       })),
       nextPageToken: response.next_page_token,
       position: this.recordPosition(response.position),

@@ -625,6 +625,8 @@ export interface ListOptions extends ReadOptions {
   readonly overdrawn?: boolean;
   /** Only expired grants that have money beyond their holds. */
   readonly unswept?: boolean;
+  /** Also reads the `lateChanges` of the grants from the history. */
+  readonly withLateChanges?: boolean;
   /** Maximum number of accounts per page, from 1 to 1,000. Default: 100. */
   readonly pageSize?: number;
   /** The `nextPageToken` of the previous page. */
@@ -703,6 +705,11 @@ export interface AccountPage {
     readonly account: AccountView;
     readonly balance: BalanceView;
     readonly funds?: Funds;
+    /**
+     * With `withLateChanges`: a grant's net change at each effective time since its expiry, without closed periods. If it is
+     * absent, as it is for a grant with many such transfers, read them with `listTransfers`.
+     */
+    readonly lateChanges?: readonly { readonly effectiveTime: number; readonly change: string }[];
   }[];
   /** The `pageToken` for the next page. Empty on the last page. */
   readonly nextPageToken: string;

@@ -317,6 +317,23 @@ export interface ActivityResult {
   readonly isComplete: boolean;
 }
 
+/** Asks how the posted balances of accounts have changed, each from its own effective time on. */
+export interface LateChangesQuery extends CallerQuery {
+  readonly kind: 'lateChanges';
+  readonly accounts: readonly { readonly account: number; readonly from: number }[];
+}
+
+/** The credits minus the debits at one effective time. */
+export interface LateChange {
+  readonly effectiveTime: number;
+  readonly change: string;
+}
+
+export interface LateChangesResult {
+  /** It lacks the accounts that have many transfers in their range, and those whose range is partly retired. */
+  readonly accounts: readonly { readonly account: number; readonly changes: readonly LateChange[] }[];
+}
+
 export interface SearchQuery extends CallerQuery {
   readonly kind: 'search';
   /** If set, only these accounts and their transfers are searched. */
@@ -363,6 +380,7 @@ export type HistoryQuery =
   | LabelSumsQuery
   | SumEntriesQuery
   | ActivityQuery
+  | LateChangesQuery
   | SearchQuery
   | EventRecordsQuery
   | TreeQuery;
@@ -467,6 +485,7 @@ export const UNBOUNDED_POSITION: AsOf = { index: 0, offset: 2 ** 50 };
 
 export interface HistoryResults {
   readonly activity: ActivityResult;
+  readonly lateChanges: LateChangesResult;
   readonly search: SearchResult;
   readonly eventRecords: EventRecordsResult;
   readonly balance: PastBalanceResult;

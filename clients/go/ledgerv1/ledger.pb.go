@@ -2594,7 +2594,9 @@ type GetAccountResponse struct {
 	Balance  *Balance               `protobuf:"bytes,2,opt,name=balance,proto3" json:"balance,omitempty"`
 	Position *ReadPosition          `protobuf:"bytes,3,opt,name=position,proto3" json:"position,omitempty"`
 	// Set only in a list with `by_balance`.
-	Funds         *Funds `protobuf:"bytes,4,opt,name=funds,proto3" json:"funds,omitempty"`
+	Funds *Funds `protobuf:"bytes,4,opt,name=funds,proto3" json:"funds,omitempty"`
+	// Set only in a list with `with_late_changes`.
+	LateChanges   *LateChanges `protobuf:"bytes,5,opt,name=late_changes,json=lateChanges,proto3,oneof" json:"late_changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2657,6 +2659,112 @@ func (x *GetAccountResponse) GetFunds() *Funds {
 	return nil
 }
 
+func (x *GetAccountResponse) GetLateChanges() *LateChanges {
+	if x != nil {
+		return x.LateChanges
+	}
+	return nil
+}
+
+// How a grant's posted balance has changed since its expiry, or since the end of the closed periods if that is later.
+type LateChanges struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One for each effective time with a net change, oldest first.
+	Changes       []*LateChange `protobuf:"bytes,1,rep,name=changes,proto3" json:"changes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LateChanges) Reset() {
+	*x = LateChanges{}
+	mi := &file_ledger_v1_ledger_proto_msgTypes[27]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LateChanges) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LateChanges) ProtoMessage() {}
+
+func (x *LateChanges) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_ledger_proto_msgTypes[27]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LateChanges.ProtoReflect.Descriptor instead.
+func (*LateChanges) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{27}
+}
+
+func (x *LateChanges) GetChanges() []*LateChange {
+	if x != nil {
+		return x.Changes
+	}
+	return nil
+}
+
+type LateChange struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	EffectiveTime uint64                 `protobuf:"varint,1,opt,name=effective_time,json=effectiveTime,proto3" json:"effective_time,omitempty"`
+	// Credits minus debits, as a decimal.
+	Change        string `protobuf:"bytes,2,opt,name=change,proto3" json:"change,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LateChange) Reset() {
+	*x = LateChange{}
+	mi := &file_ledger_v1_ledger_proto_msgTypes[28]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LateChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LateChange) ProtoMessage() {}
+
+func (x *LateChange) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_ledger_proto_msgTypes[28]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LateChange.ProtoReflect.Descriptor instead.
+func (*LateChange) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{28}
+}
+
+func (x *LateChange) GetEffectiveTime() uint64 {
+	if x != nil {
+		return x.EffectiveTime
+	}
+	return 0
+}
+
+func (x *LateChange) GetChange() string {
+	if x != nil {
+		return x.Change
+	}
+	return ""
+}
+
 // A point in the ledger's history. Set exactly one of `offset` (just after the record at that offset), `time` (after all
 // records up to and including that time) and `before`.
 type PointInTime struct {
@@ -2674,7 +2782,7 @@ type PointInTime struct {
 
 func (x *PointInTime) Reset() {
 	*x = PointInTime{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[27]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2686,7 +2794,7 @@ func (x *PointInTime) String() string {
 func (*PointInTime) ProtoMessage() {}
 
 func (x *PointInTime) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[27]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2699,7 +2807,7 @@ func (x *PointInTime) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PointInTime.ProtoReflect.Descriptor instead.
 func (*PointInTime) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{27}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *PointInTime) GetOffset() int64 {
@@ -2746,7 +2854,7 @@ type GetBalanceRequest struct {
 
 func (x *GetBalanceRequest) Reset() {
 	*x = GetBalanceRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[28]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2758,7 +2866,7 @@ func (x *GetBalanceRequest) String() string {
 func (*GetBalanceRequest) ProtoMessage() {}
 
 func (x *GetBalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[28]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2771,7 +2879,7 @@ func (x *GetBalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalanceRequest.ProtoReflect.Descriptor instead.
 func (*GetBalanceRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{28}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GetBalanceRequest) GetAccount() string {
@@ -2814,7 +2922,7 @@ type GetBalanceResponse struct {
 
 func (x *GetBalanceResponse) Reset() {
 	*x = GetBalanceResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[29]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2826,7 +2934,7 @@ func (x *GetBalanceResponse) String() string {
 func (*GetBalanceResponse) ProtoMessage() {}
 
 func (x *GetBalanceResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[29]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2839,7 +2947,7 @@ func (x *GetBalanceResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalanceResponse.ProtoReflect.Descriptor instead.
 func (*GetBalanceResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{29}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetBalanceResponse) GetBalance() *Balance {
@@ -2878,7 +2986,7 @@ type GrantBalance struct {
 
 func (x *GrantBalance) Reset() {
 	*x = GrantBalance{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[30]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2890,7 +2998,7 @@ func (x *GrantBalance) String() string {
 func (*GrantBalance) ProtoMessage() {}
 
 func (x *GrantBalance) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[30]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2903,7 +3011,7 @@ func (x *GrantBalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GrantBalance.ProtoReflect.Descriptor instead.
 func (*GrantBalance) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{30}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GrantBalance) GetAccount() string {
@@ -2951,7 +3059,7 @@ type GetBalancesRequest struct {
 
 func (x *GetBalancesRequest) Reset() {
 	*x = GetBalancesRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[31]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2963,7 +3071,7 @@ func (x *GetBalancesRequest) String() string {
 func (*GetBalancesRequest) ProtoMessage() {}
 
 func (x *GetBalancesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[31]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2976,7 +3084,7 @@ func (x *GetBalancesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalancesRequest.ProtoReflect.Descriptor instead.
 func (*GetBalancesRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{31}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GetBalancesRequest) GetAccounts() []string {
@@ -3004,7 +3112,7 @@ type GetBalancesResponse struct {
 
 func (x *GetBalancesResponse) Reset() {
 	*x = GetBalancesResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[32]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3016,7 +3124,7 @@ func (x *GetBalancesResponse) String() string {
 func (*GetBalancesResponse) ProtoMessage() {}
 
 func (x *GetBalancesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[32]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3029,7 +3137,7 @@ func (x *GetBalancesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalancesResponse.ProtoReflect.Descriptor instead.
 func (*GetBalancesResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{32}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetBalancesResponse) GetBalances() []*Balance {
@@ -3058,7 +3166,7 @@ type GetProofRequest struct {
 
 func (x *GetProofRequest) Reset() {
 	*x = GetProofRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[33]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3070,7 +3178,7 @@ func (x *GetProofRequest) String() string {
 func (*GetProofRequest) ProtoMessage() {}
 
 func (x *GetProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[33]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3083,7 +3191,7 @@ func (x *GetProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetProofRequest.ProtoReflect.Descriptor instead.
 func (*GetProofRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{33}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetProofRequest) GetId() string {
@@ -3128,7 +3236,7 @@ type GetProofResponse struct {
 
 func (x *GetProofResponse) Reset() {
 	*x = GetProofResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[34]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3140,7 +3248,7 @@ func (x *GetProofResponse) String() string {
 func (*GetProofResponse) ProtoMessage() {}
 
 func (x *GetProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[34]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3153,7 +3261,7 @@ func (x *GetProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetProofResponse.ProtoReflect.Descriptor instead.
 func (*GetProofResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{34}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *GetProofResponse) GetId() string {
@@ -3210,7 +3318,7 @@ type GetHeadRequest struct {
 
 func (x *GetHeadRequest) Reset() {
 	*x = GetHeadRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[35]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3222,7 +3330,7 @@ func (x *GetHeadRequest) String() string {
 func (*GetHeadRequest) ProtoMessage() {}
 
 func (x *GetHeadRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[35]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3235,7 +3343,7 @@ func (x *GetHeadRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetHeadRequest.ProtoReflect.Descriptor instead.
 func (*GetHeadRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{35}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *GetHeadRequest) GetPartition() uint32 {
@@ -3274,7 +3382,7 @@ type SignedHead struct {
 
 func (x *SignedHead) Reset() {
 	*x = SignedHead{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[36]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3286,7 +3394,7 @@ func (x *SignedHead) String() string {
 func (*SignedHead) ProtoMessage() {}
 
 func (x *SignedHead) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[36]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3299,7 +3407,7 @@ func (x *SignedHead) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedHead.ProtoReflect.Descriptor instead.
 func (*SignedHead) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{36}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SignedHead) GetClusterId() string {
@@ -3376,7 +3484,7 @@ type GetCheckpointRequest struct {
 
 func (x *GetCheckpointRequest) Reset() {
 	*x = GetCheckpointRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[37]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3388,7 +3496,7 @@ func (x *GetCheckpointRequest) String() string {
 func (*GetCheckpointRequest) ProtoMessage() {}
 
 func (x *GetCheckpointRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[37]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3401,7 +3509,7 @@ func (x *GetCheckpointRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCheckpointRequest.ProtoReflect.Descriptor instead.
 func (*GetCheckpointRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{37}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *GetCheckpointRequest) GetPartition() uint32 {
@@ -3428,7 +3536,7 @@ type GetCheckpointResponse struct {
 
 func (x *GetCheckpointResponse) Reset() {
 	*x = GetCheckpointResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[38]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3440,7 +3548,7 @@ func (x *GetCheckpointResponse) String() string {
 func (*GetCheckpointResponse) ProtoMessage() {}
 
 func (x *GetCheckpointResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[38]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3453,7 +3561,7 @@ func (x *GetCheckpointResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetCheckpointResponse.ProtoReflect.Descriptor instead.
 func (*GetCheckpointResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{38}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *GetCheckpointResponse) GetCheckpoint() string {
@@ -3477,7 +3585,7 @@ type GetConsistencyProofRequest struct {
 
 func (x *GetConsistencyProofRequest) Reset() {
 	*x = GetConsistencyProofRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[39]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3489,7 +3597,7 @@ func (x *GetConsistencyProofRequest) String() string {
 func (*GetConsistencyProofRequest) ProtoMessage() {}
 
 func (x *GetConsistencyProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[39]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3502,7 +3610,7 @@ func (x *GetConsistencyProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetConsistencyProofRequest.ProtoReflect.Descriptor instead.
 func (*GetConsistencyProofRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{39}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *GetConsistencyProofRequest) GetFromSize() uint64 {
@@ -3546,7 +3654,7 @@ type GetConsistencyProofResponse struct {
 
 func (x *GetConsistencyProofResponse) Reset() {
 	*x = GetConsistencyProofResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[40]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3558,7 +3666,7 @@ func (x *GetConsistencyProofResponse) String() string {
 func (*GetConsistencyProofResponse) ProtoMessage() {}
 
 func (x *GetConsistencyProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[40]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3571,7 +3679,7 @@ func (x *GetConsistencyProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetConsistencyProofResponse.ProtoReflect.Descriptor instead.
 func (*GetConsistencyProofResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{40}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *GetConsistencyProofResponse) GetPath() [][]byte {
@@ -3601,7 +3709,7 @@ type WatchBalancesRequest struct {
 
 func (x *WatchBalancesRequest) Reset() {
 	*x = WatchBalancesRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[41]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3613,7 +3721,7 @@ func (x *WatchBalancesRequest) String() string {
 func (*WatchBalancesRequest) ProtoMessage() {}
 
 func (x *WatchBalancesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[41]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3626,7 +3734,7 @@ func (x *WatchBalancesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchBalancesRequest.ProtoReflect.Descriptor instead.
 func (*WatchBalancesRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{41}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *WatchBalancesRequest) GetAccounts() []string {
@@ -3656,7 +3764,7 @@ type WatchBalancesResponse struct {
 
 func (x *WatchBalancesResponse) Reset() {
 	*x = WatchBalancesResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[42]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3668,7 +3776,7 @@ func (x *WatchBalancesResponse) String() string {
 func (*WatchBalancesResponse) ProtoMessage() {}
 
 func (x *WatchBalancesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[42]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3681,7 +3789,7 @@ func (x *WatchBalancesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WatchBalancesResponse.ProtoReflect.Descriptor instead.
 func (*WatchBalancesResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{42}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *WatchBalancesResponse) GetBalances() []*Balance {
@@ -3710,7 +3818,7 @@ type ListSagasRequest struct {
 
 func (x *ListSagasRequest) Reset() {
 	*x = ListSagasRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[43]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3722,7 +3830,7 @@ func (x *ListSagasRequest) String() string {
 func (*ListSagasRequest) ProtoMessage() {}
 
 func (x *ListSagasRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[43]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3735,7 +3843,7 @@ func (x *ListSagasRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSagasRequest.ProtoReflect.Descriptor instead.
 func (*ListSagasRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{43}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ListSagasRequest) GetPartition() uint32 {
@@ -3770,7 +3878,7 @@ type ListSagasResponse struct {
 
 func (x *ListSagasResponse) Reset() {
 	*x = ListSagasResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[44]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3782,7 +3890,7 @@ func (x *ListSagasResponse) String() string {
 func (*ListSagasResponse) ProtoMessage() {}
 
 func (x *ListSagasResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[44]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3795,7 +3903,7 @@ func (x *ListSagasResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListSagasResponse.ProtoReflect.Descriptor instead.
 func (*ListSagasResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{44}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ListSagasResponse) GetSagas() []*Saga {
@@ -3847,7 +3955,7 @@ type Saga struct {
 
 func (x *Saga) Reset() {
 	*x = Saga{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[45]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3859,7 +3967,7 @@ func (x *Saga) String() string {
 func (*Saga) ProtoMessage() {}
 
 func (x *Saga) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[45]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3872,7 +3980,7 @@ func (x *Saga) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Saga.ProtoReflect.Descriptor instead.
 func (*Saga) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{45}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *Saga) GetSide() string {
@@ -3994,14 +4102,17 @@ type ListAccountsRequest struct {
 	// Lists only the accounts whose names match. A `*` stands for one segment, as in `sellers:*:payable`.
 	NamePattern *string `protobuf:"bytes,43,opt,name=name_pattern,json=namePattern,proto3,oneof" json:"name_pattern,omitempty"` // rules: 9
 	// Filters and orders the accounts by their funds. This needs `ledger`.
-	ByBalance     *BalanceFilter `protobuf:"bytes,44,opt,name=by_balance,json=byBalance,proto3" json:"by_balance,omitempty"` // rules: 9
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	ByBalance *BalanceFilter `protobuf:"bytes,44,opt,name=by_balance,json=byBalance,proto3" json:"by_balance,omitempty"` // rules: 9
+	// Also returns `late_changes` of the grants that expire, from the node's projection. It may be absent, as it is before
+	// rules version 9 and for a grant with 100 or more later transfers. Read such a grant with ListTransfers.
+	WithLateChanges *bool `protobuf:"varint,45,opt,name=with_late_changes,json=withLateChanges,proto3,oneof" json:"with_late_changes,omitempty"` // rules: any
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *ListAccountsRequest) Reset() {
 	*x = ListAccountsRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[46]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4013,7 +4124,7 @@ func (x *ListAccountsRequest) String() string {
 func (*ListAccountsRequest) ProtoMessage() {}
 
 func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[46]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4026,7 +4137,7 @@ func (x *ListAccountsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsRequest.ProtoReflect.Descriptor instead.
 func (*ListAccountsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{46}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ListAccountsRequest) GetPageSize() uint32 {
@@ -4099,6 +4210,13 @@ func (x *ListAccountsRequest) GetByBalance() *BalanceFilter {
 	return nil
 }
 
+func (x *ListAccountsRequest) GetWithLateChanges() bool {
+	if x != nil && x.WithLateChanges != nil {
+		return *x.WithLateChanges
+	}
+	return false
+}
+
 // An account that matches from the first page to the last is listed exactly once, however its balance changes.
 type BalanceFilter struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -4118,7 +4236,7 @@ type BalanceFilter struct {
 
 func (x *BalanceFilter) Reset() {
 	*x = BalanceFilter{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4130,7 +4248,7 @@ func (x *BalanceFilter) String() string {
 func (*BalanceFilter) ProtoMessage() {}
 
 func (x *BalanceFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[47]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4143,7 +4261,7 @@ func (x *BalanceFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BalanceFilter.ProtoReflect.Descriptor instead.
 func (*BalanceFilter) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{47}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *BalanceFilter) GetMinPosted() string {
@@ -4200,7 +4318,7 @@ type Funds struct {
 
 func (x *Funds) Reset() {
 	*x = Funds{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4212,7 +4330,7 @@ func (x *Funds) String() string {
 func (*Funds) ProtoMessage() {}
 
 func (x *Funds) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[48]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4225,7 +4343,7 @@ func (x *Funds) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Funds.ProtoReflect.Descriptor instead.
 func (*Funds) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{48}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Funds) GetPosted() string {
@@ -4254,7 +4372,7 @@ type ListAccountsResponse struct {
 
 func (x *ListAccountsResponse) Reset() {
 	*x = ListAccountsResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4266,7 +4384,7 @@ func (x *ListAccountsResponse) String() string {
 func (*ListAccountsResponse) ProtoMessage() {}
 
 func (x *ListAccountsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[49]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4279,7 +4397,7 @@ func (x *ListAccountsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListAccountsResponse.ProtoReflect.Descriptor instead.
 func (*ListAccountsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{49}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *ListAccountsResponse) GetAccounts() []*GetAccountResponse {
@@ -4348,7 +4466,7 @@ type ListTransfersRequest struct {
 
 func (x *ListTransfersRequest) Reset() {
 	*x = ListTransfersRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4360,7 +4478,7 @@ func (x *ListTransfersRequest) String() string {
 func (*ListTransfersRequest) ProtoMessage() {}
 
 func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[50]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4373,7 +4491,7 @@ func (x *ListTransfersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersRequest.ProtoReflect.Descriptor instead.
 func (*ListTransfersRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{50}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ListTransfersRequest) GetAccount() string {
@@ -4535,7 +4653,7 @@ type ListTransfersResponse struct {
 
 func (x *ListTransfersResponse) Reset() {
 	*x = ListTransfersResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4547,7 +4665,7 @@ func (x *ListTransfersResponse) String() string {
 func (*ListTransfersResponse) ProtoMessage() {}
 
 func (x *ListTransfersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[51]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4560,7 +4678,7 @@ func (x *ListTransfersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTransfersResponse.ProtoReflect.Descriptor instead.
 func (*ListTransfersResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{51}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ListTransfersResponse) GetTransfers() []*ListedTransfer {
@@ -4626,7 +4744,7 @@ type ListedTransfer struct {
 
 func (x *ListedTransfer) Reset() {
 	*x = ListedTransfer{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4638,7 +4756,7 @@ func (x *ListedTransfer) String() string {
 func (*ListedTransfer) ProtoMessage() {}
 
 func (x *ListedTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[52]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4651,7 +4769,7 @@ func (x *ListedTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedTransfer.ProtoReflect.Descriptor instead.
 func (*ListedTransfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{52}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ListedTransfer) GetTransfer() *TransferView {
@@ -4725,7 +4843,7 @@ type StatementEntry struct {
 
 func (x *StatementEntry) Reset() {
 	*x = StatementEntry{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4737,7 +4855,7 @@ func (x *StatementEntry) String() string {
 func (*StatementEntry) ProtoMessage() {}
 
 func (x *StatementEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[53]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4750,7 +4868,7 @@ func (x *StatementEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementEntry.ProtoReflect.Descriptor instead.
 func (*StatementEntry) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{53}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *StatementEntry) GetSide() Side {
@@ -4817,7 +4935,7 @@ type GetTransferRequest struct {
 
 func (x *GetTransferRequest) Reset() {
 	*x = GetTransferRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4829,7 +4947,7 @@ func (x *GetTransferRequest) String() string {
 func (*GetTransferRequest) ProtoMessage() {}
 
 func (x *GetTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[54]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4842,7 +4960,7 @@ func (x *GetTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransferRequest.ProtoReflect.Descriptor instead.
 func (*GetTransferRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{54}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *GetTransferRequest) GetId() string {
@@ -4916,7 +5034,7 @@ type TransferView struct {
 
 func (x *TransferView) Reset() {
 	*x = TransferView{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4928,7 +5046,7 @@ func (x *TransferView) String() string {
 func (*TransferView) ProtoMessage() {}
 
 func (x *TransferView) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[55]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4941,7 +5059,7 @@ func (x *TransferView) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferView.ProtoReflect.Descriptor instead.
 func (*TransferView) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{55}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *TransferView) GetId() string {
@@ -5145,7 +5263,7 @@ type Hold struct {
 
 func (x *Hold) Reset() {
 	*x = Hold{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5157,7 +5275,7 @@ func (x *Hold) String() string {
 func (*Hold) ProtoMessage() {}
 
 func (x *Hold) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[56]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5170,7 +5288,7 @@ func (x *Hold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hold.ProtoReflect.Descriptor instead.
 func (*Hold) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{56}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *Hold) GetNumber() uint64 {
@@ -5225,7 +5343,7 @@ type GetTransferResponse struct {
 
 func (x *GetTransferResponse) Reset() {
 	*x = GetTransferResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5237,7 +5355,7 @@ func (x *GetTransferResponse) String() string {
 func (*GetTransferResponse) ProtoMessage() {}
 
 func (x *GetTransferResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[57]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5250,7 +5368,7 @@ func (x *GetTransferResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransferResponse.ProtoReflect.Descriptor instead.
 func (*GetTransferResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{57}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *GetTransferResponse) GetTransfer() *TransferView {
@@ -5286,7 +5404,7 @@ type SubmitBatchRequest struct {
 
 func (x *SubmitBatchRequest) Reset() {
 	*x = SubmitBatchRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5298,7 +5416,7 @@ func (x *SubmitBatchRequest) String() string {
 func (*SubmitBatchRequest) ProtoMessage() {}
 
 func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[58]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5311,7 +5429,7 @@ func (x *SubmitBatchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchRequest.ProtoReflect.Descriptor instead.
 func (*SubmitBatchRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{58}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *SubmitBatchRequest) GetSequence() uint64 {
@@ -5373,7 +5491,7 @@ type SubmitBatchResponse struct {
 
 func (x *SubmitBatchResponse) Reset() {
 	*x = SubmitBatchResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5385,7 +5503,7 @@ func (x *SubmitBatchResponse) String() string {
 func (*SubmitBatchResponse) ProtoMessage() {}
 
 func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[59]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5398,7 +5516,7 @@ func (x *SubmitBatchResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitBatchResponse.ProtoReflect.Descriptor instead.
 func (*SubmitBatchResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{59}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *SubmitBatchResponse) GetSequence() uint64 {
@@ -5483,7 +5601,7 @@ type RowAmount struct {
 
 func (x *RowAmount) Reset() {
 	*x = RowAmount{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5495,7 +5613,7 @@ func (x *RowAmount) String() string {
 func (*RowAmount) ProtoMessage() {}
 
 func (x *RowAmount) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[60]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5508,7 +5626,7 @@ func (x *RowAmount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowAmount.ProtoReflect.Descriptor instead.
 func (*RowAmount) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{60}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RowAmount) GetRow() uint32 {
@@ -5541,7 +5659,7 @@ type RowResult struct {
 
 func (x *RowResult) Reset() {
 	*x = RowResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5553,7 +5671,7 @@ func (x *RowResult) String() string {
 func (*RowResult) ProtoMessage() {}
 
 func (x *RowResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[61]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5566,7 +5684,7 @@ func (x *RowResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RowResult.ProtoReflect.Descriptor instead.
 func (*RowResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{61}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RowResult) GetRow() uint32 {
@@ -5607,7 +5725,7 @@ type BatchCallsRequest struct {
 
 func (x *BatchCallsRequest) Reset() {
 	*x = BatchCallsRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5619,7 +5737,7 @@ func (x *BatchCallsRequest) String() string {
 func (*BatchCallsRequest) ProtoMessage() {}
 
 func (x *BatchCallsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[62]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5632,7 +5750,7 @@ func (x *BatchCallsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchCallsRequest.ProtoReflect.Descriptor instead.
 func (*BatchCallsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{62}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *BatchCallsRequest) GetCalls() []*BatchedCall {
@@ -5663,7 +5781,7 @@ type BatchedCall struct {
 
 func (x *BatchedCall) Reset() {
 	*x = BatchedCall{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5675,7 +5793,7 @@ func (x *BatchedCall) String() string {
 func (*BatchedCall) ProtoMessage() {}
 
 func (x *BatchedCall) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[63]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5688,7 +5806,7 @@ func (x *BatchedCall) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchedCall.ProtoReflect.Descriptor instead.
 func (*BatchedCall) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{63}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *BatchedCall) GetId() uint32 {
@@ -5741,7 +5859,7 @@ type BatchCallsResponse struct {
 
 func (x *BatchCallsResponse) Reset() {
 	*x = BatchCallsResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5753,7 +5871,7 @@ func (x *BatchCallsResponse) String() string {
 func (*BatchCallsResponse) ProtoMessage() {}
 
 func (x *BatchCallsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[64]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5766,7 +5884,7 @@ func (x *BatchCallsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchCallsResponse.ProtoReflect.Descriptor instead.
 func (*BatchCallsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{64}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *BatchCallsResponse) GetResults() []*BatchedResult {
@@ -5803,7 +5921,7 @@ type BatchedResult struct {
 
 func (x *BatchedResult) Reset() {
 	*x = BatchedResult{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5815,7 +5933,7 @@ func (x *BatchedResult) String() string {
 func (*BatchedResult) ProtoMessage() {}
 
 func (x *BatchedResult) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[65]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5828,7 +5946,7 @@ func (x *BatchedResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchedResult.ProtoReflect.Descriptor instead.
 func (*BatchedResult) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{65}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *BatchedResult) GetId() uint32 {
@@ -5867,7 +5985,7 @@ type BatchError struct {
 
 func (x *BatchError) Reset() {
 	*x = BatchError{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5879,7 +5997,7 @@ func (x *BatchError) String() string {
 func (*BatchError) ProtoMessage() {}
 
 func (x *BatchError) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[66]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5892,7 +6010,7 @@ func (x *BatchError) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchError.ProtoReflect.Descriptor instead.
 func (*BatchError) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{66}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{68}
 }
 
 func (x *BatchError) GetCode() uint32 {
@@ -5942,7 +6060,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5954,7 +6072,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[67]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5967,7 +6085,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{67}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{69}
 }
 
 func (x *Condition) GetAccount() string {
@@ -6047,7 +6165,7 @@ type SendRequest struct {
 
 func (x *SendRequest) Reset() {
 	*x = SendRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6059,7 +6177,7 @@ func (x *SendRequest) String() string {
 func (*SendRequest) ProtoMessage() {}
 
 func (x *SendRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[68]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6072,7 +6190,7 @@ func (x *SendRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendRequest.ProtoReflect.Descriptor instead.
 func (*SendRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{68}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{70}
 }
 
 func (x *SendRequest) GetId() string {
@@ -6203,7 +6321,7 @@ type SendSource struct {
 
 func (x *SendSource) Reset() {
 	*x = SendSource{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6215,7 +6333,7 @@ func (x *SendSource) String() string {
 func (*SendSource) ProtoMessage() {}
 
 func (x *SendSource) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[69]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6228,7 +6346,7 @@ func (x *SendSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendSource.ProtoReflect.Descriptor instead.
 func (*SendSource) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{69}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{71}
 }
 
 func (x *SendSource) GetAccount() string {
@@ -6280,7 +6398,7 @@ type SendDestination struct {
 
 func (x *SendDestination) Reset() {
 	*x = SendDestination{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6292,7 +6410,7 @@ func (x *SendDestination) String() string {
 func (*SendDestination) ProtoMessage() {}
 
 func (x *SendDestination) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[70]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6305,7 +6423,7 @@ func (x *SendDestination) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SendDestination.ProtoReflect.Descriptor instead.
 func (*SendDestination) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{70}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{72}
 }
 
 func (x *SendDestination) GetAccount() string {
@@ -6383,7 +6501,7 @@ type FollowUpRequest struct {
 
 func (x *FollowUpRequest) Reset() {
 	*x = FollowUpRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[73]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6395,7 +6513,7 @@ func (x *FollowUpRequest) String() string {
 func (*FollowUpRequest) ProtoMessage() {}
 
 func (x *FollowUpRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[71]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[73]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6408,7 +6526,7 @@ func (x *FollowUpRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FollowUpRequest.ProtoReflect.Descriptor instead.
 func (*FollowUpRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{71}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{73}
 }
 
 func (x *FollowUpRequest) GetTransaction() string {
@@ -6538,7 +6656,7 @@ type TransactionResponse struct {
 
 func (x *TransactionResponse) Reset() {
 	*x = TransactionResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[74]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6550,7 +6668,7 @@ func (x *TransactionResponse) String() string {
 func (*TransactionResponse) ProtoMessage() {}
 
 func (x *TransactionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[72]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[74]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6563,7 +6681,7 @@ func (x *TransactionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionResponse.ProtoReflect.Descriptor instead.
 func (*TransactionResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{72}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{74}
 }
 
 func (x *TransactionResponse) GetId() string {
@@ -6627,7 +6745,7 @@ type SettleRequest struct {
 
 func (x *SettleRequest) Reset() {
 	*x = SettleRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[73]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[75]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6639,7 +6757,7 @@ func (x *SettleRequest) String() string {
 func (*SettleRequest) ProtoMessage() {}
 
 func (x *SettleRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[73]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[75]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6652,7 +6770,7 @@ func (x *SettleRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleRequest.ProtoReflect.Descriptor instead.
 func (*SettleRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{73}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{75}
 }
 
 func (x *SettleRequest) GetReservation() string {
@@ -6748,7 +6866,7 @@ type SettleResponse struct {
 
 func (x *SettleResponse) Reset() {
 	*x = SettleResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[74]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[76]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6760,7 +6878,7 @@ func (x *SettleResponse) String() string {
 func (*SettleResponse) ProtoMessage() {}
 
 func (x *SettleResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[74]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[76]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6773,7 +6891,7 @@ func (x *SettleResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleResponse.ProtoReflect.Descriptor instead.
 func (*SettleResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{74}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{76}
 }
 
 func (x *SettleResponse) GetResult() *ItemResult {
@@ -6823,7 +6941,7 @@ type TransactionLeg struct {
 
 func (x *TransactionLeg) Reset() {
 	*x = TransactionLeg{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[75]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[77]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6835,7 +6953,7 @@ func (x *TransactionLeg) String() string {
 func (*TransactionLeg) ProtoMessage() {}
 
 func (x *TransactionLeg) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[75]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[77]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6848,7 +6966,7 @@ func (x *TransactionLeg) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionLeg.ProtoReflect.Descriptor instead.
 func (*TransactionLeg) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{75}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{77}
 }
 
 func (x *TransactionLeg) GetId() string {
@@ -6891,7 +7009,7 @@ type GetTransactionRequest struct {
 
 func (x *GetTransactionRequest) Reset() {
 	*x = GetTransactionRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[76]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[78]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6903,7 +7021,7 @@ func (x *GetTransactionRequest) String() string {
 func (*GetTransactionRequest) ProtoMessage() {}
 
 func (x *GetTransactionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[76]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[78]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6916,7 +7034,7 @@ func (x *GetTransactionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransactionRequest.ProtoReflect.Descriptor instead.
 func (*GetTransactionRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{76}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{78}
 }
 
 func (x *GetTransactionRequest) GetId() string {
@@ -6961,7 +7079,7 @@ type GetTransactionResponse struct {
 
 func (x *GetTransactionResponse) Reset() {
 	*x = GetTransactionResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[77]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[79]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6973,7 +7091,7 @@ func (x *GetTransactionResponse) String() string {
 func (*GetTransactionResponse) ProtoMessage() {}
 
 func (x *GetTransactionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[77]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[79]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6986,7 +7104,7 @@ func (x *GetTransactionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTransactionResponse.ProtoReflect.Descriptor instead.
 func (*GetTransactionResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{77}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{79}
 }
 
 func (x *GetTransactionResponse) GetId() string {
@@ -7062,7 +7180,7 @@ type TransactionMember struct {
 
 func (x *TransactionMember) Reset() {
 	*x = TransactionMember{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[78]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[80]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7074,7 +7192,7 @@ func (x *TransactionMember) String() string {
 func (*TransactionMember) ProtoMessage() {}
 
 func (x *TransactionMember) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[78]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[80]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7087,7 +7205,7 @@ func (x *TransactionMember) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionMember.ProtoReflect.Descriptor instead.
 func (*TransactionMember) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{78}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{80}
 }
 
 func (x *TransactionMember) GetTransfer() *TransferView {
@@ -7117,7 +7235,7 @@ type TransactionTotals struct {
 
 func (x *TransactionTotals) Reset() {
 	*x = TransactionTotals{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[79]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[81]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7129,7 +7247,7 @@ func (x *TransactionTotals) String() string {
 func (*TransactionTotals) ProtoMessage() {}
 
 func (x *TransactionTotals) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[79]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[81]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7142,7 +7260,7 @@ func (x *TransactionTotals) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransactionTotals.ProtoReflect.Descriptor instead.
 func (*TransactionTotals) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{79}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{81}
 }
 
 func (x *TransactionTotals) GetHeld() string {
@@ -7185,7 +7303,7 @@ type ListHoldsRequest struct {
 
 func (x *ListHoldsRequest) Reset() {
 	*x = ListHoldsRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[80]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[82]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7197,7 +7315,7 @@ func (x *ListHoldsRequest) String() string {
 func (*ListHoldsRequest) ProtoMessage() {}
 
 func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[80]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[82]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7210,7 +7328,7 @@ func (x *ListHoldsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsRequest.ProtoReflect.Descriptor instead.
 func (*ListHoldsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{80}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{82}
 }
 
 func (x *ListHoldsRequest) GetAccount() string {
@@ -7275,7 +7393,7 @@ type ListHoldsResponse struct {
 
 func (x *ListHoldsResponse) Reset() {
 	*x = ListHoldsResponse{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[81]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[83]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7287,7 +7405,7 @@ func (x *ListHoldsResponse) String() string {
 func (*ListHoldsResponse) ProtoMessage() {}
 
 func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[81]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[83]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7300,7 +7418,7 @@ func (x *ListHoldsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListHoldsResponse.ProtoReflect.Descriptor instead.
 func (*ListHoldsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{81}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{83}
 }
 
 func (x *ListHoldsResponse) GetTransfers() []*TransferView {
@@ -7337,7 +7455,7 @@ type LabelTransferRequest struct {
 
 func (x *LabelTransferRequest) Reset() {
 	*x = LabelTransferRequest{}
-	mi := &file_ledger_v1_ledger_proto_msgTypes[82]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[84]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7349,7 +7467,7 @@ func (x *LabelTransferRequest) String() string {
 func (*LabelTransferRequest) ProtoMessage() {}
 
 func (x *LabelTransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_ledger_proto_msgTypes[82]
+	mi := &file_ledger_v1_ledger_proto_msgTypes[84]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7362,7 +7480,7 @@ func (x *LabelTransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabelTransferRequest.ProtoReflect.Descriptor instead.
 func (*LabelTransferRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{82}
+	return file_ledger_v1_ledger_proto_rawDescGZIP(), []int{84}
 }
 
 func (x *LabelTransferRequest) GetId() string {
@@ -7609,12 +7727,20 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"_spendable\"a\n" +
 	"\x11GetAccountRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x128\n" +
-	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"\xcd\x01\n" +
+	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"\x9e\x02\n" +
 	"\x12GetAccountResponse\x12,\n" +
 	"\aaccount\x18\x01 \x01(\v2\x12.ledger.v1.AccountR\aaccount\x12,\n" +
 	"\abalance\x18\x02 \x01(\v2\x12.ledger.v1.BalanceR\abalance\x123\n" +
 	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12&\n" +
-	"\x05funds\x18\x04 \x01(\v2\x10.ledger.v1.FundsR\x05funds\"\xa5\x01\n" +
+	"\x05funds\x18\x04 \x01(\v2\x10.ledger.v1.FundsR\x05funds\x12>\n" +
+	"\flate_changes\x18\x05 \x01(\v2\x16.ledger.v1.LateChangesH\x00R\vlateChanges\x88\x01\x01B\x0f\n" +
+	"\r_late_changes\">\n" +
+	"\vLateChanges\x12/\n" +
+	"\achanges\x18\x01 \x03(\v2\x15.ledger.v1.LateChangeR\achanges\"K\n" +
+	"\n" +
+	"LateChange\x12%\n" +
+	"\x0eeffective_time\x18\x01 \x01(\x04R\reffectiveTime\x12\x16\n" +
+	"\x06change\x18\x02 \x01(\tR\x06change\"\xa5\x01\n" +
 	"\vPointInTime\x12\x1b\n" +
 	"\x06offset\x18\x01 \x01(\x03H\x00R\x06offset\x88\x01\x01\x12\x17\n" +
 	"\x04time\x18\x02 \x01(\x04H\x01R\x04time\x88\x01\x01\x12$\n" +
@@ -7720,7 +7846,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x02to\x18\f \x01(\rR\x02to\x12\x1d\n" +
 	"\n" +
 	"started_at\x18\r \x01(\x04R\tstartedAt\x12\x18\n" +
-	"\asubject\x18\x0e \x01(\tR\asubject\"\xa9\x03\n" +
+	"\asubject\x18\x0e \x01(\tR\asubject\"\xf0\x03\n" +
 	"\x13ListAccountsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
@@ -7734,10 +7860,12 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\aunswept\x18* \x01(\bH\x00R\aunswept\x88\x01\x01\x12&\n" +
 	"\fname_pattern\x18+ \x01(\tH\x01R\vnamePattern\x88\x01\x01\x127\n" +
 	"\n" +
-	"by_balance\x18, \x01(\v2\x18.ledger.v1.BalanceFilterR\tbyBalanceB\n" +
+	"by_balance\x18, \x01(\v2\x18.ledger.v1.BalanceFilterR\tbyBalance\x12/\n" +
+	"\x11with_late_changes\x18- \x01(\bH\x02R\x0fwithLateChanges\x88\x01\x01B\n" +
 	"\n" +
 	"\b_unsweptB\x0f\n" +
-	"\r_name_pattern\"\xaa\x02\n" +
+	"\r_name_patternB\x14\n" +
+	"\x12_with_late_changes\"\xaa\x02\n" +
 	"\rBalanceFilter\x12\"\n" +
 	"\n" +
 	"min_posted\x18\x01 \x01(\tH\x00R\tminPosted\x88\x01\x01\x12\"\n" +
@@ -8162,7 +8290,7 @@ func file_ledger_v1_ledger_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_ledger_proto_enumTypes = make([]protoimpl.EnumInfo, 7)
-var file_ledger_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 83)
+var file_ledger_v1_ledger_proto_msgTypes = make([]protoimpl.MessageInfo, 85)
 var file_ledger_v1_ledger_proto_goTypes = []any{
 	(Rounding)(0),                       // 0: ledger.v1.Rounding
 	(ConsistencyLevel)(0),               // 1: ledger.v1.ConsistencyLevel
@@ -8198,64 +8326,66 @@ var file_ledger_v1_ledger_proto_goTypes = []any{
 	(*Balance)(nil),                     // 31: ledger.v1.Balance
 	(*GetAccountRequest)(nil),           // 32: ledger.v1.GetAccountRequest
 	(*GetAccountResponse)(nil),          // 33: ledger.v1.GetAccountResponse
-	(*PointInTime)(nil),                 // 34: ledger.v1.PointInTime
-	(*GetBalanceRequest)(nil),           // 35: ledger.v1.GetBalanceRequest
-	(*GetBalanceResponse)(nil),          // 36: ledger.v1.GetBalanceResponse
-	(*GrantBalance)(nil),                // 37: ledger.v1.GrantBalance
-	(*GetBalancesRequest)(nil),          // 38: ledger.v1.GetBalancesRequest
-	(*GetBalancesResponse)(nil),         // 39: ledger.v1.GetBalancesResponse
-	(*GetProofRequest)(nil),             // 40: ledger.v1.GetProofRequest
-	(*GetProofResponse)(nil),            // 41: ledger.v1.GetProofResponse
-	(*GetHeadRequest)(nil),              // 42: ledger.v1.GetHeadRequest
-	(*SignedHead)(nil),                  // 43: ledger.v1.SignedHead
-	(*GetCheckpointRequest)(nil),        // 44: ledger.v1.GetCheckpointRequest
-	(*GetCheckpointResponse)(nil),       // 45: ledger.v1.GetCheckpointResponse
-	(*GetConsistencyProofRequest)(nil),  // 46: ledger.v1.GetConsistencyProofRequest
-	(*GetConsistencyProofResponse)(nil), // 47: ledger.v1.GetConsistencyProofResponse
-	(*WatchBalancesRequest)(nil),        // 48: ledger.v1.WatchBalancesRequest
-	(*WatchBalancesResponse)(nil),       // 49: ledger.v1.WatchBalancesResponse
-	(*ListSagasRequest)(nil),            // 50: ledger.v1.ListSagasRequest
-	(*ListSagasResponse)(nil),           // 51: ledger.v1.ListSagasResponse
-	(*Saga)(nil),                        // 52: ledger.v1.Saga
-	(*ListAccountsRequest)(nil),         // 53: ledger.v1.ListAccountsRequest
-	(*BalanceFilter)(nil),               // 54: ledger.v1.BalanceFilter
-	(*Funds)(nil),                       // 55: ledger.v1.Funds
-	(*ListAccountsResponse)(nil),        // 56: ledger.v1.ListAccountsResponse
-	(*ListTransfersRequest)(nil),        // 57: ledger.v1.ListTransfersRequest
-	(*ListTransfersResponse)(nil),       // 58: ledger.v1.ListTransfersResponse
-	(*ListedTransfer)(nil),              // 59: ledger.v1.ListedTransfer
-	(*StatementEntry)(nil),              // 60: ledger.v1.StatementEntry
-	(*GetTransferRequest)(nil),          // 61: ledger.v1.GetTransferRequest
-	(*TransferView)(nil),                // 62: ledger.v1.TransferView
-	(*Hold)(nil),                        // 63: ledger.v1.Hold
-	(*GetTransferResponse)(nil),         // 64: ledger.v1.GetTransferResponse
-	(*SubmitBatchRequest)(nil),          // 65: ledger.v1.SubmitBatchRequest
-	(*SubmitBatchResponse)(nil),         // 66: ledger.v1.SubmitBatchResponse
-	(*RowAmount)(nil),                   // 67: ledger.v1.RowAmount
-	(*RowResult)(nil),                   // 68: ledger.v1.RowResult
-	(*BatchCallsRequest)(nil),           // 69: ledger.v1.BatchCallsRequest
-	(*BatchedCall)(nil),                 // 70: ledger.v1.BatchedCall
-	(*BatchCallsResponse)(nil),          // 71: ledger.v1.BatchCallsResponse
-	(*BatchedResult)(nil),               // 72: ledger.v1.BatchedResult
-	(*BatchError)(nil),                  // 73: ledger.v1.BatchError
-	(*Condition)(nil),                   // 74: ledger.v1.Condition
-	(*SendRequest)(nil),                 // 75: ledger.v1.SendRequest
-	(*SendSource)(nil),                  // 76: ledger.v1.SendSource
-	(*SendDestination)(nil),             // 77: ledger.v1.SendDestination
-	(*FollowUpRequest)(nil),             // 78: ledger.v1.FollowUpRequest
-	(*TransactionResponse)(nil),         // 79: ledger.v1.TransactionResponse
-	(*SettleRequest)(nil),               // 80: ledger.v1.SettleRequest
-	(*SettleResponse)(nil),              // 81: ledger.v1.SettleResponse
-	(*TransactionLeg)(nil),              // 82: ledger.v1.TransactionLeg
-	(*GetTransactionRequest)(nil),       // 83: ledger.v1.GetTransactionRequest
-	(*GetTransactionResponse)(nil),      // 84: ledger.v1.GetTransactionResponse
-	(*TransactionMember)(nil),           // 85: ledger.v1.TransactionMember
-	(*TransactionTotals)(nil),           // 86: ledger.v1.TransactionTotals
-	(*ListHoldsRequest)(nil),            // 87: ledger.v1.ListHoldsRequest
-	(*ListHoldsResponse)(nil),           // 88: ledger.v1.ListHoldsResponse
-	(*LabelTransferRequest)(nil),        // 89: ledger.v1.LabelTransferRequest
-	(*Label)(nil),                       // 90: ledger.v1.Label
-	(ResultCode)(0),                     // 91: ledger.v1.ResultCode
+	(*LateChanges)(nil),                 // 34: ledger.v1.LateChanges
+	(*LateChange)(nil),                  // 35: ledger.v1.LateChange
+	(*PointInTime)(nil),                 // 36: ledger.v1.PointInTime
+	(*GetBalanceRequest)(nil),           // 37: ledger.v1.GetBalanceRequest
+	(*GetBalanceResponse)(nil),          // 38: ledger.v1.GetBalanceResponse
+	(*GrantBalance)(nil),                // 39: ledger.v1.GrantBalance
+	(*GetBalancesRequest)(nil),          // 40: ledger.v1.GetBalancesRequest
+	(*GetBalancesResponse)(nil),         // 41: ledger.v1.GetBalancesResponse
+	(*GetProofRequest)(nil),             // 42: ledger.v1.GetProofRequest
+	(*GetProofResponse)(nil),            // 43: ledger.v1.GetProofResponse
+	(*GetHeadRequest)(nil),              // 44: ledger.v1.GetHeadRequest
+	(*SignedHead)(nil),                  // 45: ledger.v1.SignedHead
+	(*GetCheckpointRequest)(nil),        // 46: ledger.v1.GetCheckpointRequest
+	(*GetCheckpointResponse)(nil),       // 47: ledger.v1.GetCheckpointResponse
+	(*GetConsistencyProofRequest)(nil),  // 48: ledger.v1.GetConsistencyProofRequest
+	(*GetConsistencyProofResponse)(nil), // 49: ledger.v1.GetConsistencyProofResponse
+	(*WatchBalancesRequest)(nil),        // 50: ledger.v1.WatchBalancesRequest
+	(*WatchBalancesResponse)(nil),       // 51: ledger.v1.WatchBalancesResponse
+	(*ListSagasRequest)(nil),            // 52: ledger.v1.ListSagasRequest
+	(*ListSagasResponse)(nil),           // 53: ledger.v1.ListSagasResponse
+	(*Saga)(nil),                        // 54: ledger.v1.Saga
+	(*ListAccountsRequest)(nil),         // 55: ledger.v1.ListAccountsRequest
+	(*BalanceFilter)(nil),               // 56: ledger.v1.BalanceFilter
+	(*Funds)(nil),                       // 57: ledger.v1.Funds
+	(*ListAccountsResponse)(nil),        // 58: ledger.v1.ListAccountsResponse
+	(*ListTransfersRequest)(nil),        // 59: ledger.v1.ListTransfersRequest
+	(*ListTransfersResponse)(nil),       // 60: ledger.v1.ListTransfersResponse
+	(*ListedTransfer)(nil),              // 61: ledger.v1.ListedTransfer
+	(*StatementEntry)(nil),              // 62: ledger.v1.StatementEntry
+	(*GetTransferRequest)(nil),          // 63: ledger.v1.GetTransferRequest
+	(*TransferView)(nil),                // 64: ledger.v1.TransferView
+	(*Hold)(nil),                        // 65: ledger.v1.Hold
+	(*GetTransferResponse)(nil),         // 66: ledger.v1.GetTransferResponse
+	(*SubmitBatchRequest)(nil),          // 67: ledger.v1.SubmitBatchRequest
+	(*SubmitBatchResponse)(nil),         // 68: ledger.v1.SubmitBatchResponse
+	(*RowAmount)(nil),                   // 69: ledger.v1.RowAmount
+	(*RowResult)(nil),                   // 70: ledger.v1.RowResult
+	(*BatchCallsRequest)(nil),           // 71: ledger.v1.BatchCallsRequest
+	(*BatchedCall)(nil),                 // 72: ledger.v1.BatchedCall
+	(*BatchCallsResponse)(nil),          // 73: ledger.v1.BatchCallsResponse
+	(*BatchedResult)(nil),               // 74: ledger.v1.BatchedResult
+	(*BatchError)(nil),                  // 75: ledger.v1.BatchError
+	(*Condition)(nil),                   // 76: ledger.v1.Condition
+	(*SendRequest)(nil),                 // 77: ledger.v1.SendRequest
+	(*SendSource)(nil),                  // 78: ledger.v1.SendSource
+	(*SendDestination)(nil),             // 79: ledger.v1.SendDestination
+	(*FollowUpRequest)(nil),             // 80: ledger.v1.FollowUpRequest
+	(*TransactionResponse)(nil),         // 81: ledger.v1.TransactionResponse
+	(*SettleRequest)(nil),               // 82: ledger.v1.SettleRequest
+	(*SettleResponse)(nil),              // 83: ledger.v1.SettleResponse
+	(*TransactionLeg)(nil),              // 84: ledger.v1.TransactionLeg
+	(*GetTransactionRequest)(nil),       // 85: ledger.v1.GetTransactionRequest
+	(*GetTransactionResponse)(nil),      // 86: ledger.v1.GetTransactionResponse
+	(*TransactionMember)(nil),           // 87: ledger.v1.TransactionMember
+	(*TransactionTotals)(nil),           // 88: ledger.v1.TransactionTotals
+	(*ListHoldsRequest)(nil),            // 89: ledger.v1.ListHoldsRequest
+	(*ListHoldsResponse)(nil),           // 90: ledger.v1.ListHoldsResponse
+	(*LabelTransferRequest)(nil),        // 91: ledger.v1.LabelTransferRequest
+	(*Label)(nil),                       // 92: ledger.v1.Label
+	(ResultCode)(0),                     // 93: ledger.v1.ResultCode
 }
 var file_ledger_v1_ledger_proto_depIdxs = []int32{
 	1,   // 0: ledger.v1.Consistency.level:type_name -> ledger.v1.ConsistencyLevel
@@ -8263,7 +8393,7 @@ var file_ledger_v1_ledger_proto_depIdxs = []int32{
 	9,   // 2: ledger.v1.CreateLedgersRequest.ledgers:type_name -> ledger.v1.LedgerSpec
 	22,  // 3: ledger.v1.CreateLedgersResponse.results:type_name -> ledger.v1.ItemResult
 	8,   // 4: ledger.v1.CreateLedgersResponse.position:type_name -> ledger.v1.ReadPosition
-	90,  // 5: ledger.v1.AccountSpec.labels:type_name -> ledger.v1.Label
+	92,  // 5: ledger.v1.AccountSpec.labels:type_name -> ledger.v1.Label
 	14,  // 6: ledger.v1.AccountSpec.spending_limits:type_name -> ledger.v1.SpendingLimits
 	13,  // 7: ledger.v1.AccountSpec.grant:type_name -> ledger.v1.GrantTerms
 	15,  // 8: ledger.v1.SpendingLimits.limits:type_name -> ledger.v1.SpendingLimit
@@ -8273,15 +8403,15 @@ var file_ledger_v1_ledger_proto_depIdxs = []int32{
 	22,  // 12: ledger.v1.OpenAccountResult.result:type_name -> ledger.v1.ItemResult
 	2,   // 13: ledger.v1.AccountUpdate.min_change:type_name -> ledger.v1.LimitChange
 	2,   // 14: ledger.v1.AccountUpdate.max_change:type_name -> ledger.v1.LimitChange
-	90,  // 15: ledger.v1.AccountUpdate.labels:type_name -> ledger.v1.Label
+	92,  // 15: ledger.v1.AccountUpdate.labels:type_name -> ledger.v1.Label
 	14,  // 16: ledger.v1.AccountUpdate.spending_limits:type_name -> ledger.v1.SpendingLimits
 	19,  // 17: ledger.v1.UpdateAccountsRequest.accounts:type_name -> ledger.v1.AccountUpdate
 	22,  // 18: ledger.v1.UpdateAccountsResponse.results:type_name -> ledger.v1.ItemResult
 	8,   // 19: ledger.v1.UpdateAccountsResponse.position:type_name -> ledger.v1.ReadPosition
 	3,   // 20: ledger.v1.Transfer.kind:type_name -> ledger.v1.TransferKind
-	90,  // 21: ledger.v1.Transfer.labels:type_name -> ledger.v1.Label
-	74,  // 22: ledger.v1.Transfer.conditions:type_name -> ledger.v1.Condition
-	74,  // 23: ledger.v1.Transfer.group_conditions:type_name -> ledger.v1.Condition
+	92,  // 21: ledger.v1.Transfer.labels:type_name -> ledger.v1.Label
+	76,  // 22: ledger.v1.Transfer.conditions:type_name -> ledger.v1.Condition
+	76,  // 23: ledger.v1.Transfer.group_conditions:type_name -> ledger.v1.Condition
 	23,  // 24: ledger.v1.CreateTransfersRequest.transfers:type_name -> ledger.v1.Transfer
 	22,  // 25: ledger.v1.TransferResult.result:type_name -> ledger.v1.ItemResult
 	31,  // 26: ledger.v1.TransferResult.balances:type_name -> ledger.v1.Balance
@@ -8297,162 +8427,164 @@ var file_ledger_v1_ledger_proto_depIdxs = []int32{
 	26,  // 36: ledger.v1.DryRunResponse.groups:type_name -> ledger.v1.GroupResult
 	31,  // 37: ledger.v1.DryRunResponse.balances:type_name -> ledger.v1.Balance
 	8,   // 38: ledger.v1.DryRunResponse.position:type_name -> ledger.v1.ReadPosition
-	73,  // 39: ledger.v1.DryRunResponse.error:type_name -> ledger.v1.BatchError
-	90,  // 40: ledger.v1.Account.labels:type_name -> ledger.v1.Label
+	75,  // 39: ledger.v1.DryRunResponse.error:type_name -> ledger.v1.BatchError
+	92,  // 40: ledger.v1.Account.labels:type_name -> ledger.v1.Label
 	14,  // 41: ledger.v1.Account.spending_limits:type_name -> ledger.v1.SpendingLimits
 	13,  // 42: ledger.v1.Account.grant:type_name -> ledger.v1.GrantTerms
 	7,   // 43: ledger.v1.GetAccountRequest.consistency:type_name -> ledger.v1.Consistency
 	30,  // 44: ledger.v1.GetAccountResponse.account:type_name -> ledger.v1.Account
 	31,  // 45: ledger.v1.GetAccountResponse.balance:type_name -> ledger.v1.Balance
 	8,   // 46: ledger.v1.GetAccountResponse.position:type_name -> ledger.v1.ReadPosition
-	55,  // 47: ledger.v1.GetAccountResponse.funds:type_name -> ledger.v1.Funds
-	4,   // 48: ledger.v1.PointInTime.by:type_name -> ledger.v1.TimeBasis
-	7,   // 49: ledger.v1.GetBalanceRequest.consistency:type_name -> ledger.v1.Consistency
-	34,  // 50: ledger.v1.GetBalanceRequest.at:type_name -> ledger.v1.PointInTime
-	31,  // 51: ledger.v1.GetBalanceResponse.balance:type_name -> ledger.v1.Balance
-	8,   // 52: ledger.v1.GetBalanceResponse.position:type_name -> ledger.v1.ReadPosition
-	37,  // 53: ledger.v1.GetBalanceResponse.grants:type_name -> ledger.v1.GrantBalance
-	7,   // 54: ledger.v1.GetBalancesRequest.consistency:type_name -> ledger.v1.Consistency
-	31,  // 55: ledger.v1.GetBalancesResponse.balances:type_name -> ledger.v1.Balance
-	8,   // 56: ledger.v1.GetBalancesResponse.position:type_name -> ledger.v1.ReadPosition
-	7,   // 57: ledger.v1.GetProofRequest.consistency:type_name -> ledger.v1.Consistency
-	43,  // 58: ledger.v1.GetProofResponse.head:type_name -> ledger.v1.SignedHead
-	7,   // 59: ledger.v1.GetConsistencyProofRequest.consistency:type_name -> ledger.v1.Consistency
-	43,  // 60: ledger.v1.GetConsistencyProofResponse.head:type_name -> ledger.v1.SignedHead
-	7,   // 61: ledger.v1.WatchBalancesRequest.consistency:type_name -> ledger.v1.Consistency
-	31,  // 62: ledger.v1.WatchBalancesResponse.balances:type_name -> ledger.v1.Balance
-	8,   // 63: ledger.v1.WatchBalancesResponse.position:type_name -> ledger.v1.ReadPosition
-	7,   // 64: ledger.v1.ListSagasRequest.consistency:type_name -> ledger.v1.Consistency
-	52,  // 65: ledger.v1.ListSagasResponse.sagas:type_name -> ledger.v1.Saga
-	8,   // 66: ledger.v1.ListSagasResponse.position:type_name -> ledger.v1.ReadPosition
-	7,   // 67: ledger.v1.ListAccountsRequest.consistency:type_name -> ledger.v1.Consistency
-	90,  // 68: ledger.v1.ListAccountsRequest.labels:type_name -> ledger.v1.Label
-	54,  // 69: ledger.v1.ListAccountsRequest.by_balance:type_name -> ledger.v1.BalanceFilter
-	33,  // 70: ledger.v1.ListAccountsResponse.accounts:type_name -> ledger.v1.GetAccountResponse
-	8,   // 71: ledger.v1.ListAccountsResponse.position:type_name -> ledger.v1.ReadPosition
-	5,   // 72: ledger.v1.ListTransfersRequest.side:type_name -> ledger.v1.Side
-	4,   // 73: ledger.v1.ListTransfersRequest.by:type_name -> ledger.v1.TimeBasis
-	7,   // 74: ledger.v1.ListTransfersRequest.consistency:type_name -> ledger.v1.Consistency
-	90,  // 75: ledger.v1.ListTransfersRequest.labels:type_name -> ledger.v1.Label
-	59,  // 76: ledger.v1.ListTransfersResponse.transfers:type_name -> ledger.v1.ListedTransfer
-	8,   // 77: ledger.v1.ListTransfersResponse.position:type_name -> ledger.v1.ReadPosition
-	31,  // 78: ledger.v1.ListTransfersResponse.opening:type_name -> ledger.v1.Balance
-	31,  // 79: ledger.v1.ListTransfersResponse.closing:type_name -> ledger.v1.Balance
-	62,  // 80: ledger.v1.ListedTransfer.transfer:type_name -> ledger.v1.TransferView
-	60,  // 81: ledger.v1.ListedTransfer.entry:type_name -> ledger.v1.StatementEntry
-	63,  // 82: ledger.v1.ListedTransfer.changed_hold:type_name -> ledger.v1.Hold
-	5,   // 83: ledger.v1.StatementEntry.side:type_name -> ledger.v1.Side
-	7,   // 84: ledger.v1.GetTransferRequest.consistency:type_name -> ledger.v1.Consistency
-	3,   // 85: ledger.v1.TransferView.kind:type_name -> ledger.v1.TransferKind
-	63,  // 86: ledger.v1.TransferView.hold:type_name -> ledger.v1.Hold
-	90,  // 87: ledger.v1.TransferView.labels:type_name -> ledger.v1.Label
-	6,   // 88: ledger.v1.Hold.status:type_name -> ledger.v1.HoldStatus
-	62,  // 89: ledger.v1.GetTransferResponse.transfer:type_name -> ledger.v1.TransferView
-	8,   // 90: ledger.v1.GetTransferResponse.position:type_name -> ledger.v1.ReadPosition
-	23,  // 91: ledger.v1.SubmitBatchRequest.transfers:type_name -> ledger.v1.Transfer
-	68,  // 92: ledger.v1.SubmitBatchResponse.refused:type_name -> ledger.v1.RowResult
-	25,  // 93: ledger.v1.SubmitBatchResponse.results:type_name -> ledger.v1.TransferResult
-	73,  // 94: ledger.v1.SubmitBatchResponse.error:type_name -> ledger.v1.BatchError
-	68,  // 95: ledger.v1.SubmitBatchResponse.repeats:type_name -> ledger.v1.RowResult
-	67,  // 96: ledger.v1.SubmitBatchResponse.amounts:type_name -> ledger.v1.RowAmount
-	91,  // 97: ledger.v1.RowResult.result:type_name -> ledger.v1.ResultCode
-	70,  // 98: ledger.v1.BatchCallsRequest.calls:type_name -> ledger.v1.BatchedCall
-	72,  // 99: ledger.v1.BatchCallsResponse.results:type_name -> ledger.v1.BatchedResult
-	76,  // 100: ledger.v1.SendRequest.from:type_name -> ledger.v1.SendSource
-	77,  // 101: ledger.v1.SendRequest.to:type_name -> ledger.v1.SendDestination
-	90,  // 102: ledger.v1.SendRequest.labels:type_name -> ledger.v1.Label
-	74,  // 103: ledger.v1.SendRequest.conditions:type_name -> ledger.v1.Condition
-	90,  // 104: ledger.v1.FollowUpRequest.labels:type_name -> ledger.v1.Label
-	74,  // 105: ledger.v1.FollowUpRequest.conditions:type_name -> ledger.v1.Condition
-	22,  // 106: ledger.v1.TransactionResponse.result:type_name -> ledger.v1.ItemResult
-	82,  // 107: ledger.v1.TransactionResponse.transfers:type_name -> ledger.v1.TransactionLeg
-	31,  // 108: ledger.v1.TransactionResponse.balances:type_name -> ledger.v1.Balance
-	8,   // 109: ledger.v1.TransactionResponse.position:type_name -> ledger.v1.ReadPosition
-	76,  // 110: ledger.v1.SettleRequest.from:type_name -> ledger.v1.SendSource
-	77,  // 111: ledger.v1.SettleRequest.to:type_name -> ledger.v1.SendDestination
-	90,  // 112: ledger.v1.SettleRequest.labels:type_name -> ledger.v1.Label
-	22,  // 113: ledger.v1.SettleResponse.result:type_name -> ledger.v1.ItemResult
-	79,  // 114: ledger.v1.SettleResponse.transactions:type_name -> ledger.v1.TransactionResponse
-	8,   // 115: ledger.v1.SettleResponse.position:type_name -> ledger.v1.ReadPosition
-	25,  // 116: ledger.v1.TransactionLeg.result:type_name -> ledger.v1.TransferResult
-	7,   // 117: ledger.v1.GetTransactionRequest.consistency:type_name -> ledger.v1.Consistency
-	90,  // 118: ledger.v1.GetTransactionResponse.labels:type_name -> ledger.v1.Label
-	85,  // 119: ledger.v1.GetTransactionResponse.transfers:type_name -> ledger.v1.TransactionMember
-	86,  // 120: ledger.v1.GetTransactionResponse.totals:type_name -> ledger.v1.TransactionTotals
-	8,   // 121: ledger.v1.GetTransactionResponse.position:type_name -> ledger.v1.ReadPosition
-	86,  // 122: ledger.v1.GetTransactionResponse.net_totals:type_name -> ledger.v1.TransactionTotals
-	62,  // 123: ledger.v1.TransactionMember.transfer:type_name -> ledger.v1.TransferView
-	86,  // 124: ledger.v1.TransactionMember.totals:type_name -> ledger.v1.TransactionTotals
-	5,   // 125: ledger.v1.ListHoldsRequest.side:type_name -> ledger.v1.Side
-	7,   // 126: ledger.v1.ListHoldsRequest.consistency:type_name -> ledger.v1.Consistency
-	62,  // 127: ledger.v1.ListHoldsResponse.transfers:type_name -> ledger.v1.TransferView
-	8,   // 128: ledger.v1.ListHoldsResponse.position:type_name -> ledger.v1.ReadPosition
-	90,  // 129: ledger.v1.LabelTransferRequest.labels:type_name -> ledger.v1.Label
-	10,  // 130: ledger.v1.Ledger.CreateLedgers:input_type -> ledger.v1.CreateLedgersRequest
-	16,  // 131: ledger.v1.Ledger.OpenAccounts:input_type -> ledger.v1.OpenAccountsRequest
-	20,  // 132: ledger.v1.Ledger.UpdateAccounts:input_type -> ledger.v1.UpdateAccountsRequest
-	24,  // 133: ledger.v1.Ledger.CreateTransfers:input_type -> ledger.v1.CreateTransfersRequest
-	28,  // 134: ledger.v1.Ledger.DryRun:input_type -> ledger.v1.DryRunRequest
-	28,  // 135: ledger.v1.Ledger.DryRunStream:input_type -> ledger.v1.DryRunRequest
-	32,  // 136: ledger.v1.Ledger.GetAccount:input_type -> ledger.v1.GetAccountRequest
-	35,  // 137: ledger.v1.Ledger.GetBalance:input_type -> ledger.v1.GetBalanceRequest
-	38,  // 138: ledger.v1.Ledger.GetBalances:input_type -> ledger.v1.GetBalancesRequest
-	61,  // 139: ledger.v1.Ledger.GetTransfer:input_type -> ledger.v1.GetTransferRequest
-	53,  // 140: ledger.v1.Ledger.ListAccounts:input_type -> ledger.v1.ListAccountsRequest
-	40,  // 141: ledger.v1.Ledger.GetProof:input_type -> ledger.v1.GetProofRequest
-	42,  // 142: ledger.v1.Ledger.GetHead:input_type -> ledger.v1.GetHeadRequest
-	44,  // 143: ledger.v1.Ledger.GetCheckpoint:input_type -> ledger.v1.GetCheckpointRequest
-	46,  // 144: ledger.v1.Ledger.GetConsistencyProof:input_type -> ledger.v1.GetConsistencyProofRequest
-	57,  // 145: ledger.v1.Ledger.ListTransfers:input_type -> ledger.v1.ListTransfersRequest
-	57,  // 146: ledger.v1.Ledger.ListTransfersWithSubaccounts:input_type -> ledger.v1.ListTransfersRequest
-	50,  // 147: ledger.v1.Ledger.ListSagas:input_type -> ledger.v1.ListSagasRequest
-	48,  // 148: ledger.v1.Ledger.WatchBalances:input_type -> ledger.v1.WatchBalancesRequest
-	65,  // 149: ledger.v1.Ledger.SubmitBatches:input_type -> ledger.v1.SubmitBatchRequest
-	69,  // 150: ledger.v1.Ledger.BatchCalls:input_type -> ledger.v1.BatchCallsRequest
-	75,  // 151: ledger.v1.Ledger.Send:input_type -> ledger.v1.SendRequest
-	78,  // 152: ledger.v1.Ledger.PostTransaction:input_type -> ledger.v1.FollowUpRequest
-	78,  // 153: ledger.v1.Ledger.VoidTransaction:input_type -> ledger.v1.FollowUpRequest
-	78,  // 154: ledger.v1.Ledger.ReverseTransaction:input_type -> ledger.v1.FollowUpRequest
-	80,  // 155: ledger.v1.Ledger.Settle:input_type -> ledger.v1.SettleRequest
-	83,  // 156: ledger.v1.Ledger.GetTransaction:input_type -> ledger.v1.GetTransactionRequest
-	89,  // 157: ledger.v1.Ledger.LabelTransfer:input_type -> ledger.v1.LabelTransferRequest
-	89,  // 158: ledger.v1.Ledger.LabelTransaction:input_type -> ledger.v1.LabelTransferRequest
-	87,  // 159: ledger.v1.Ledger.ListHolds:input_type -> ledger.v1.ListHoldsRequest
-	11,  // 160: ledger.v1.Ledger.CreateLedgers:output_type -> ledger.v1.CreateLedgersResponse
-	17,  // 161: ledger.v1.Ledger.OpenAccounts:output_type -> ledger.v1.OpenAccountsResponse
-	21,  // 162: ledger.v1.Ledger.UpdateAccounts:output_type -> ledger.v1.UpdateAccountsResponse
-	27,  // 163: ledger.v1.Ledger.CreateTransfers:output_type -> ledger.v1.CreateTransfersResponse
-	29,  // 164: ledger.v1.Ledger.DryRun:output_type -> ledger.v1.DryRunResponse
-	29,  // 165: ledger.v1.Ledger.DryRunStream:output_type -> ledger.v1.DryRunResponse
-	33,  // 166: ledger.v1.Ledger.GetAccount:output_type -> ledger.v1.GetAccountResponse
-	36,  // 167: ledger.v1.Ledger.GetBalance:output_type -> ledger.v1.GetBalanceResponse
-	39,  // 168: ledger.v1.Ledger.GetBalances:output_type -> ledger.v1.GetBalancesResponse
-	64,  // 169: ledger.v1.Ledger.GetTransfer:output_type -> ledger.v1.GetTransferResponse
-	56,  // 170: ledger.v1.Ledger.ListAccounts:output_type -> ledger.v1.ListAccountsResponse
-	41,  // 171: ledger.v1.Ledger.GetProof:output_type -> ledger.v1.GetProofResponse
-	43,  // 172: ledger.v1.Ledger.GetHead:output_type -> ledger.v1.SignedHead
-	45,  // 173: ledger.v1.Ledger.GetCheckpoint:output_type -> ledger.v1.GetCheckpointResponse
-	47,  // 174: ledger.v1.Ledger.GetConsistencyProof:output_type -> ledger.v1.GetConsistencyProofResponse
-	58,  // 175: ledger.v1.Ledger.ListTransfers:output_type -> ledger.v1.ListTransfersResponse
-	58,  // 176: ledger.v1.Ledger.ListTransfersWithSubaccounts:output_type -> ledger.v1.ListTransfersResponse
-	51,  // 177: ledger.v1.Ledger.ListSagas:output_type -> ledger.v1.ListSagasResponse
-	49,  // 178: ledger.v1.Ledger.WatchBalances:output_type -> ledger.v1.WatchBalancesResponse
-	66,  // 179: ledger.v1.Ledger.SubmitBatches:output_type -> ledger.v1.SubmitBatchResponse
-	71,  // 180: ledger.v1.Ledger.BatchCalls:output_type -> ledger.v1.BatchCallsResponse
-	79,  // 181: ledger.v1.Ledger.Send:output_type -> ledger.v1.TransactionResponse
-	79,  // 182: ledger.v1.Ledger.PostTransaction:output_type -> ledger.v1.TransactionResponse
-	79,  // 183: ledger.v1.Ledger.VoidTransaction:output_type -> ledger.v1.TransactionResponse
-	79,  // 184: ledger.v1.Ledger.ReverseTransaction:output_type -> ledger.v1.TransactionResponse
-	81,  // 185: ledger.v1.Ledger.Settle:output_type -> ledger.v1.SettleResponse
-	84,  // 186: ledger.v1.Ledger.GetTransaction:output_type -> ledger.v1.GetTransactionResponse
-	64,  // 187: ledger.v1.Ledger.LabelTransfer:output_type -> ledger.v1.GetTransferResponse
-	84,  // 188: ledger.v1.Ledger.LabelTransaction:output_type -> ledger.v1.GetTransactionResponse
-	88,  // 189: ledger.v1.Ledger.ListHolds:output_type -> ledger.v1.ListHoldsResponse
-	160, // [160:190] is the sub-list for method output_type
-	130, // [130:160] is the sub-list for method input_type
-	130, // [130:130] is the sub-list for extension type_name
-	130, // [130:130] is the sub-list for extension extendee
-	0,   // [0:130] is the sub-list for field type_name
+	57,  // 47: ledger.v1.GetAccountResponse.funds:type_name -> ledger.v1.Funds
+	34,  // 48: ledger.v1.GetAccountResponse.late_changes:type_name -> ledger.v1.LateChanges
+	35,  // 49: ledger.v1.LateChanges.changes:type_name -> ledger.v1.LateChange
+	4,   // 50: ledger.v1.PointInTime.by:type_name -> ledger.v1.TimeBasis
+	7,   // 51: ledger.v1.GetBalanceRequest.consistency:type_name -> ledger.v1.Consistency
+	36,  // 52: ledger.v1.GetBalanceRequest.at:type_name -> ledger.v1.PointInTime
+	31,  // 53: ledger.v1.GetBalanceResponse.balance:type_name -> ledger.v1.Balance
+	8,   // 54: ledger.v1.GetBalanceResponse.position:type_name -> ledger.v1.ReadPosition
+	39,  // 55: ledger.v1.GetBalanceResponse.grants:type_name -> ledger.v1.GrantBalance
+	7,   // 56: ledger.v1.GetBalancesRequest.consistency:type_name -> ledger.v1.Consistency
+	31,  // 57: ledger.v1.GetBalancesResponse.balances:type_name -> ledger.v1.Balance
+	8,   // 58: ledger.v1.GetBalancesResponse.position:type_name -> ledger.v1.ReadPosition
+	7,   // 59: ledger.v1.GetProofRequest.consistency:type_name -> ledger.v1.Consistency
+	45,  // 60: ledger.v1.GetProofResponse.head:type_name -> ledger.v1.SignedHead
+	7,   // 61: ledger.v1.GetConsistencyProofRequest.consistency:type_name -> ledger.v1.Consistency
+	45,  // 62: ledger.v1.GetConsistencyProofResponse.head:type_name -> ledger.v1.SignedHead
+	7,   // 63: ledger.v1.WatchBalancesRequest.consistency:type_name -> ledger.v1.Consistency
+	31,  // 64: ledger.v1.WatchBalancesResponse.balances:type_name -> ledger.v1.Balance
+	8,   // 65: ledger.v1.WatchBalancesResponse.position:type_name -> ledger.v1.ReadPosition
+	7,   // 66: ledger.v1.ListSagasRequest.consistency:type_name -> ledger.v1.Consistency
+	54,  // 67: ledger.v1.ListSagasResponse.sagas:type_name -> ledger.v1.Saga
+	8,   // 68: ledger.v1.ListSagasResponse.position:type_name -> ledger.v1.ReadPosition
+	7,   // 69: ledger.v1.ListAccountsRequest.consistency:type_name -> ledger.v1.Consistency
+	92,  // 70: ledger.v1.ListAccountsRequest.labels:type_name -> ledger.v1.Label
+	56,  // 71: ledger.v1.ListAccountsRequest.by_balance:type_name -> ledger.v1.BalanceFilter
+	33,  // 72: ledger.v1.ListAccountsResponse.accounts:type_name -> ledger.v1.GetAccountResponse
+	8,   // 73: ledger.v1.ListAccountsResponse.position:type_name -> ledger.v1.ReadPosition
+	5,   // 74: ledger.v1.ListTransfersRequest.side:type_name -> ledger.v1.Side
+	4,   // 75: ledger.v1.ListTransfersRequest.by:type_name -> ledger.v1.TimeBasis
+	7,   // 76: ledger.v1.ListTransfersRequest.consistency:type_name -> ledger.v1.Consistency
+	92,  // 77: ledger.v1.ListTransfersRequest.labels:type_name -> ledger.v1.Label
+	61,  // 78: ledger.v1.ListTransfersResponse.transfers:type_name -> ledger.v1.ListedTransfer
+	8,   // 79: ledger.v1.ListTransfersResponse.position:type_name -> ledger.v1.ReadPosition
+	31,  // 80: ledger.v1.ListTransfersResponse.opening:type_name -> ledger.v1.Balance
+	31,  // 81: ledger.v1.ListTransfersResponse.closing:type_name -> ledger.v1.Balance
+	64,  // 82: ledger.v1.ListedTransfer.transfer:type_name -> ledger.v1.TransferView
+	62,  // 83: ledger.v1.ListedTransfer.entry:type_name -> ledger.v1.StatementEntry
+	65,  // 84: ledger.v1.ListedTransfer.changed_hold:type_name -> ledger.v1.Hold
+	5,   // 85: ledger.v1.StatementEntry.side:type_name -> ledger.v1.Side
+	7,   // 86: ledger.v1.GetTransferRequest.consistency:type_name -> ledger.v1.Consistency
+	3,   // 87: ledger.v1.TransferView.kind:type_name -> ledger.v1.TransferKind
+	65,  // 88: ledger.v1.TransferView.hold:type_name -> ledger.v1.Hold
+	92,  // 89: ledger.v1.TransferView.labels:type_name -> ledger.v1.Label
+	6,   // 90: ledger.v1.Hold.status:type_name -> ledger.v1.HoldStatus
+	64,  // 91: ledger.v1.GetTransferResponse.transfer:type_name -> ledger.v1.TransferView
+	8,   // 92: ledger.v1.GetTransferResponse.position:type_name -> ledger.v1.ReadPosition
+	23,  // 93: ledger.v1.SubmitBatchRequest.transfers:type_name -> ledger.v1.Transfer
+	70,  // 94: ledger.v1.SubmitBatchResponse.refused:type_name -> ledger.v1.RowResult
+	25,  // 95: ledger.v1.SubmitBatchResponse.results:type_name -> ledger.v1.TransferResult
+	75,  // 96: ledger.v1.SubmitBatchResponse.error:type_name -> ledger.v1.BatchError
+	70,  // 97: ledger.v1.SubmitBatchResponse.repeats:type_name -> ledger.v1.RowResult
+	69,  // 98: ledger.v1.SubmitBatchResponse.amounts:type_name -> ledger.v1.RowAmount
+	93,  // 99: ledger.v1.RowResult.result:type_name -> ledger.v1.ResultCode
+	72,  // 100: ledger.v1.BatchCallsRequest.calls:type_name -> ledger.v1.BatchedCall
+	74,  // 101: ledger.v1.BatchCallsResponse.results:type_name -> ledger.v1.BatchedResult
+	78,  // 102: ledger.v1.SendRequest.from:type_name -> ledger.v1.SendSource
+	79,  // 103: ledger.v1.SendRequest.to:type_name -> ledger.v1.SendDestination
+	92,  // 104: ledger.v1.SendRequest.labels:type_name -> ledger.v1.Label
+	76,  // 105: ledger.v1.SendRequest.conditions:type_name -> ledger.v1.Condition
+	92,  // 106: ledger.v1.FollowUpRequest.labels:type_name -> ledger.v1.Label
+	76,  // 107: ledger.v1.FollowUpRequest.conditions:type_name -> ledger.v1.Condition
+	22,  // 108: ledger.v1.TransactionResponse.result:type_name -> ledger.v1.ItemResult
+	84,  // 109: ledger.v1.TransactionResponse.transfers:type_name -> ledger.v1.TransactionLeg
+	31,  // 110: ledger.v1.TransactionResponse.balances:type_name -> ledger.v1.Balance
+	8,   // 111: ledger.v1.TransactionResponse.position:type_name -> ledger.v1.ReadPosition
+	78,  // 112: ledger.v1.SettleRequest.from:type_name -> ledger.v1.SendSource
+	79,  // 113: ledger.v1.SettleRequest.to:type_name -> ledger.v1.SendDestination
+	92,  // 114: ledger.v1.SettleRequest.labels:type_name -> ledger.v1.Label
+	22,  // 115: ledger.v1.SettleResponse.result:type_name -> ledger.v1.ItemResult
+	81,  // 116: ledger.v1.SettleResponse.transactions:type_name -> ledger.v1.TransactionResponse
+	8,   // 117: ledger.v1.SettleResponse.position:type_name -> ledger.v1.ReadPosition
+	25,  // 118: ledger.v1.TransactionLeg.result:type_name -> ledger.v1.TransferResult
+	7,   // 119: ledger.v1.GetTransactionRequest.consistency:type_name -> ledger.v1.Consistency
+	92,  // 120: ledger.v1.GetTransactionResponse.labels:type_name -> ledger.v1.Label
+	87,  // 121: ledger.v1.GetTransactionResponse.transfers:type_name -> ledger.v1.TransactionMember
+	88,  // 122: ledger.v1.GetTransactionResponse.totals:type_name -> ledger.v1.TransactionTotals
+	8,   // 123: ledger.v1.GetTransactionResponse.position:type_name -> ledger.v1.ReadPosition
+	88,  // 124: ledger.v1.GetTransactionResponse.net_totals:type_name -> ledger.v1.TransactionTotals
+	64,  // 125: ledger.v1.TransactionMember.transfer:type_name -> ledger.v1.TransferView
+	88,  // 126: ledger.v1.TransactionMember.totals:type_name -> ledger.v1.TransactionTotals
+	5,   // 127: ledger.v1.ListHoldsRequest.side:type_name -> ledger.v1.Side
+	7,   // 128: ledger.v1.ListHoldsRequest.consistency:type_name -> ledger.v1.Consistency
+	64,  // 129: ledger.v1.ListHoldsResponse.transfers:type_name -> ledger.v1.TransferView
+	8,   // 130: ledger.v1.ListHoldsResponse.position:type_name -> ledger.v1.ReadPosition
+	92,  // 131: ledger.v1.LabelTransferRequest.labels:type_name -> ledger.v1.Label
+	10,  // 132: ledger.v1.Ledger.CreateLedgers:input_type -> ledger.v1.CreateLedgersRequest
+	16,  // 133: ledger.v1.Ledger.OpenAccounts:input_type -> ledger.v1.OpenAccountsRequest
+	20,  // 134: ledger.v1.Ledger.UpdateAccounts:input_type -> ledger.v1.UpdateAccountsRequest
+	24,  // 135: ledger.v1.Ledger.CreateTransfers:input_type -> ledger.v1.CreateTransfersRequest
+	28,  // 136: ledger.v1.Ledger.DryRun:input_type -> ledger.v1.DryRunRequest
+	28,  // 137: ledger.v1.Ledger.DryRunStream:input_type -> ledger.v1.DryRunRequest
+	32,  // 138: ledger.v1.Ledger.GetAccount:input_type -> ledger.v1.GetAccountRequest
+	37,  // 139: ledger.v1.Ledger.GetBalance:input_type -> ledger.v1.GetBalanceRequest
+	40,  // 140: ledger.v1.Ledger.GetBalances:input_type -> ledger.v1.GetBalancesRequest
+	63,  // 141: ledger.v1.Ledger.GetTransfer:input_type -> ledger.v1.GetTransferRequest
+	55,  // 142: ledger.v1.Ledger.ListAccounts:input_type -> ledger.v1.ListAccountsRequest
+	42,  // 143: ledger.v1.Ledger.GetProof:input_type -> ledger.v1.GetProofRequest
+	44,  // 144: ledger.v1.Ledger.GetHead:input_type -> ledger.v1.GetHeadRequest
+	46,  // 145: ledger.v1.Ledger.GetCheckpoint:input_type -> ledger.v1.GetCheckpointRequest
+	48,  // 146: ledger.v1.Ledger.GetConsistencyProof:input_type -> ledger.v1.GetConsistencyProofRequest
+	59,  // 147: ledger.v1.Ledger.ListTransfers:input_type -> ledger.v1.ListTransfersRequest
+	59,  // 148: ledger.v1.Ledger.ListTransfersWithSubaccounts:input_type -> ledger.v1.ListTransfersRequest
+	52,  // 149: ledger.v1.Ledger.ListSagas:input_type -> ledger.v1.ListSagasRequest
+	50,  // 150: ledger.v1.Ledger.WatchBalances:input_type -> ledger.v1.WatchBalancesRequest
+	67,  // 151: ledger.v1.Ledger.SubmitBatches:input_type -> ledger.v1.SubmitBatchRequest
+	71,  // 152: ledger.v1.Ledger.BatchCalls:input_type -> ledger.v1.BatchCallsRequest
+	77,  // 153: ledger.v1.Ledger.Send:input_type -> ledger.v1.SendRequest
+	80,  // 154: ledger.v1.Ledger.PostTransaction:input_type -> ledger.v1.FollowUpRequest
+	80,  // 155: ledger.v1.Ledger.VoidTransaction:input_type -> ledger.v1.FollowUpRequest
+	80,  // 156: ledger.v1.Ledger.ReverseTransaction:input_type -> ledger.v1.FollowUpRequest
+	82,  // 157: ledger.v1.Ledger.Settle:input_type -> ledger.v1.SettleRequest
+	85,  // 158: ledger.v1.Ledger.GetTransaction:input_type -> ledger.v1.GetTransactionRequest
+	91,  // 159: ledger.v1.Ledger.LabelTransfer:input_type -> ledger.v1.LabelTransferRequest
+	91,  // 160: ledger.v1.Ledger.LabelTransaction:input_type -> ledger.v1.LabelTransferRequest
+	89,  // 161: ledger.v1.Ledger.ListHolds:input_type -> ledger.v1.ListHoldsRequest
+	11,  // 162: ledger.v1.Ledger.CreateLedgers:output_type -> ledger.v1.CreateLedgersResponse
+	17,  // 163: ledger.v1.Ledger.OpenAccounts:output_type -> ledger.v1.OpenAccountsResponse
+	21,  // 164: ledger.v1.Ledger.UpdateAccounts:output_type -> ledger.v1.UpdateAccountsResponse
+	27,  // 165: ledger.v1.Ledger.CreateTransfers:output_type -> ledger.v1.CreateTransfersResponse
+	29,  // 166: ledger.v1.Ledger.DryRun:output_type -> ledger.v1.DryRunResponse
+	29,  // 167: ledger.v1.Ledger.DryRunStream:output_type -> ledger.v1.DryRunResponse
+	33,  // 168: ledger.v1.Ledger.GetAccount:output_type -> ledger.v1.GetAccountResponse
+	38,  // 169: ledger.v1.Ledger.GetBalance:output_type -> ledger.v1.GetBalanceResponse
+	41,  // 170: ledger.v1.Ledger.GetBalances:output_type -> ledger.v1.GetBalancesResponse
+	66,  // 171: ledger.v1.Ledger.GetTransfer:output_type -> ledger.v1.GetTransferResponse
+	58,  // 172: ledger.v1.Ledger.ListAccounts:output_type -> ledger.v1.ListAccountsResponse
+	43,  // 173: ledger.v1.Ledger.GetProof:output_type -> ledger.v1.GetProofResponse
+	45,  // 174: ledger.v1.Ledger.GetHead:output_type -> ledger.v1.SignedHead
+	47,  // 175: ledger.v1.Ledger.GetCheckpoint:output_type -> ledger.v1.GetCheckpointResponse
+	49,  // 176: ledger.v1.Ledger.GetConsistencyProof:output_type -> ledger.v1.GetConsistencyProofResponse
+	60,  // 177: ledger.v1.Ledger.ListTransfers:output_type -> ledger.v1.ListTransfersResponse
+	60,  // 178: ledger.v1.Ledger.ListTransfersWithSubaccounts:output_type -> ledger.v1.ListTransfersResponse
+	53,  // 179: ledger.v1.Ledger.ListSagas:output_type -> ledger.v1.ListSagasResponse
+	51,  // 180: ledger.v1.Ledger.WatchBalances:output_type -> ledger.v1.WatchBalancesResponse
+	68,  // 181: ledger.v1.Ledger.SubmitBatches:output_type -> ledger.v1.SubmitBatchResponse
+	73,  // 182: ledger.v1.Ledger.BatchCalls:output_type -> ledger.v1.BatchCallsResponse
+	81,  // 183: ledger.v1.Ledger.Send:output_type -> ledger.v1.TransactionResponse
+	81,  // 184: ledger.v1.Ledger.PostTransaction:output_type -> ledger.v1.TransactionResponse
+	81,  // 185: ledger.v1.Ledger.VoidTransaction:output_type -> ledger.v1.TransactionResponse
+	81,  // 186: ledger.v1.Ledger.ReverseTransaction:output_type -> ledger.v1.TransactionResponse
+	83,  // 187: ledger.v1.Ledger.Settle:output_type -> ledger.v1.SettleResponse
+	86,  // 188: ledger.v1.Ledger.GetTransaction:output_type -> ledger.v1.GetTransactionResponse
+	66,  // 189: ledger.v1.Ledger.LabelTransfer:output_type -> ledger.v1.GetTransferResponse
+	86,  // 190: ledger.v1.Ledger.LabelTransaction:output_type -> ledger.v1.GetTransactionResponse
+	90,  // 191: ledger.v1.Ledger.ListHolds:output_type -> ledger.v1.ListHoldsResponse
+	162, // [162:192] is the sub-list for method output_type
+	132, // [132:162] is the sub-list for method input_type
+	132, // [132:132] is the sub-list for extension type_name
+	132, // [132:132] is the sub-list for extension extendee
+	0,   // [0:132] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_ledger_proto_init() }
@@ -8470,26 +8602,27 @@ func file_ledger_v1_ledger_proto_init() {
 	file_ledger_v1_ledger_proto_msgTypes[18].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[23].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[24].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[27].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[28].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[46].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[47].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[50].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[51].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[26].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[29].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[30].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[48].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[49].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[52].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[53].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[67].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[54].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[55].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[69].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[70].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[71].OneofWrappers = []any{}
-	file_ledger_v1_ledger_proto_msgTypes[80].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[72].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[73].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[82].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_ledger_proto_rawDesc), len(file_ledger_v1_ledger_proto_rawDesc)),
 			NumEnums:      7,
-			NumMessages:   83,
+			NumMessages:   85,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -10,6 +10,7 @@ import { listAccounts } from '../../service/ledger/account-pages';
 import { type CallContext } from '../../service/call-context';
 import { dryRun } from '../../service/ledger/dry-run';
 import { invalid } from '../../service/errors';
+import { readLateChanges } from '../../service/history/late-changes';
 import { pastGrantsError, readOwner } from '../../service/ledger/grant-balances';
 import { readHoldPage } from '../../service/ledger/hold-pages';
 import { accountOpeningItems } from '../../service/ledger/account-openings';
@@ -189,12 +190,21 @@ function accountListHandlers({ node, limits }: GrpcApi): UnaryHandlers {
       };
       const consistency = decodeConsistency(request.consistency);
       const { value, position } = await listAccounts(node, limits, page, consistency, context);
-      const accounts = value.accounts.map((state) => ({
-        account: accountToWire(state),
-        balance: balanceToWire(state),
-        funds: formatFunds(state) ?? null,
-        position: null,
-      }));
+      const late = request.with_late_changes
+        ? await readLateChanges(node.ledger, value.accounts, consistency, context)
+        : undefined;
+      const accounts = value.accounts.map((state) => {
+        const changes = late
+          ?.get(state.account.handle)
+          ?.map(({ effectiveTime, change }) => ({ effective_time: effectiveTime, change }));
+        return {
+          account: accountToWire(state),
+          balance: balanceToWire(state),
+          funds: formatFunds(state) ?? null,
+          ...(changes && { late_changes: { changes } }),
+          position: null,
+        };
+      });
       return { accounts, next_page_token: value.nextToken, position };
     },
   };

@@ -4,7 +4,7 @@
  * date. The sends get new ids: an id that was derived from the grant would stay refused after a freeze has been lifted,
  * and would not work with --dedup-age.
  */
-import { type AccountPage, type LedgerClient, LedgerError, type SendInput } from '../../client';
+import { type AccountPage, type LedgerClient, LedgerError, type ListOptions, type SendInput } from '../../client';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { smaller } from '../../ledger/splits/shares';
 
@@ -48,6 +48,13 @@ export class GrantSweeper {
     private readonly options: SweepOptions,
   ) {}
 
+  /** Lists grants that need a sweep. The page has their changes, which saves a history query for each of them. */
+  async list(page: Pick<ListOptions, 'prefix' | 'pageSize' | 'pageToken'>): Promise<AccountPage> {
+    const options = { unswept: true, ...page };
+    const listed = await this.ifHasHistory(() => this.client.listAccounts({ ...options, withLateChanges: true }));
+    return listed ?? this.client.listAccounts(options);
+  }
+
   /** @param target undefined if only a debt is to be moved */
   async sweep(listed: ListedAccount, target: SweepTarget | undefined): Promise<SweptPart[]> {
     const parts = await this.sweepAsRead(listed, target);
@@ -76,13 +83,9 @@ export class GrantSweeper {
     return this.send({ amount, ...parties, if: conditions, dryRun: this.options.dryRun, force: true }, { minor });
   }
 
-  private async moveMoney(
-    { account, balance }: ListedAccount,
-    target: SweepTarget,
-    free: bigint,
-  ): Promise<SweptPart[]> {
-    const { name, grant } = account;
-    const shares = await this.sharesOf(name, grant?.expiresAt ?? 0, free, target.closedBefore);
+  private async moveMoney(grant: ListedAccount, target: SweepTarget, free: bigint): Promise<SweptPart[]> {
+    const { name } = grant.account;
+    const shares = await this.sharesOf(grant, free, target.closedBefore);
     const parts: SweptPart[] = [];
     let [due, left] = [0n, free];
     // What a close has refused meanwhile goes with the next share, and finally with the time of its send.
@@ -90,7 +93,7 @@ export class GrantSweeper {
       if ((due += minor) === 0n) continue;
       const [max, keep] = [formatMinor(due, target.scale), formatMinor(left - due, target.scale)];
       const parties = { from: [{ account: name, max, keep }], to: [{ account: target.account }] };
-      const conditions = [{ account: name, version: balance.version + (this.options.dryRun ? 0 : parts.length) }];
+      const conditions = [{ account: name, version: grant.balance.version + (this.options.dryRun ? 0 : parts.length) }];
       const request = { amount: 'all', ...parties, if: conditions, ...dated, ...this.options };
       const part = await this.send(request, { minor: due, ...dated });
       if (part.result === 'period_closed' && minor > 0n) continue;
@@ -106,13 +109,16 @@ export class GrantSweeper {
    * money, so what is left belongs to the newest credits. If a refund were swept with an earlier date, the grant would be
    * negative in the books until that refund. With a later date, the refund's month would be closed with expired credits.
    */
-  private async sharesOf(name: string, expiresAt: number, free: bigint, closedBefore: number): Promise<Share[]> {
+  private async sharesOf(grant: ListedAccount, free: bigint, closedBefore: number): Promise<Share[]> {
+    const expiresAt = grant.account.grant?.expiresAt ?? 0;
     const oldest = Math.max(expiresAt - 1, closedBefore);
     const shares: Share[] = [];
     let rest = free;
     // The changes in closed periods make no difference, and may have been retired.
-    const changes = await this.changesSince(name, Math.max(expiresAt, closedBefore));
-    for (const [effectiveTime, change] of [...changes].sort(([a], [b]) => b - a)) {
+    const changes =
+      grant.lateChanges?.map(({ effectiveTime, change }) => [effectiveTime, minorOf(change)] as const) ??
+      (await this.ifHasHistory(() => this.changesSince(grant.account.name, Math.max(expiresAt, closedBefore))));
+    for (const [effectiveTime, change] of [...(changes ?? [])].sort(([a], [b]) => b - a)) {
       const minor = smaller(change, rest);
       if (minor <= 0n || effectiveTime <= oldest) continue;
       shares.push({ minor, effectiveTime });
@@ -125,17 +131,22 @@ export class GrantSweeper {
   /** Returns the net change at each effective time. An earlier sweep of a refund has its time, and so cancels it. */
   private async changesSince(account: string, fromTime: number): Promise<ReadonlyMap<number, bigint>> {
     const changes = new Map<number, bigint>();
-    if (!this.hasHistory) return changes;
+    for await (const transfer of this.client.iterateTransfers({ account, by: 'effective', fromTime })) {
+      const time = transfer.effectiveTime || transfer.timestamp;
+      changes.set(time, (changes.get(time) ?? 0n) + minorOf(transfer.entry!.change));
+    }
+    return changes;
+  }
+
+  /** Resolves to undefined if the cluster keeps no history. */
+  private async ifHasHistory<T>(read: () => Promise<T>): Promise<T | undefined> {
     try {
-      for await (const transfer of this.client.iterateTransfers({ account, by: 'effective', fromTime })) {
-        const time = transfer.effectiveTime || transfer.timestamp;
-        changes.set(time, (changes.get(time) ?? 0n) + minorOf(transfer.entry!.change));
-      }
+      return this.hasHistory ? await read() : undefined;
     } catch (error) {
       if (!(error instanceof LedgerError) || error.reason !== 'NO_PROJECTION') throw error;
       this.hasHistory = false;
+      return undefined;
     }
-    return changes;
   }
 
   private async send(request: SendInput, share: Share): Promise<SweptPart> {

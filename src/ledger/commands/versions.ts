@@ -101,6 +101,8 @@ export const WIDE_SENDS_VERSION = 9;
 export const REVOKED_NAMES_VERSION = 9;
 /** Every node can answer which forced transfers a payer made under rules version 5. */
 export const OLD_FORCED_QUERY_VERSION = 9;
+/** Every node can answer one history query for the changes of many grants. */
+export const LATE_CHANGES_QUERY_VERSION = 9;
 /** Only an administrator can close an account that has a locked setting, or a grant of such an account. */
 export const LOCKED_CLOSING_VERSION = 9;
 /** A chart is compared with a limited number of locked accounts. With more, only an administrator can change its limits. */

@@ -49,6 +49,7 @@ async function isKept(partition: Partition, query: HistoryQuery, horizon: Horizo
     case 'sumEntries':
       return hasTransfersFrom(horizon, query.from);
     case 'eventRecords':
+    case 'lateChanges':
     case 'balance':
     case 'tree':
     case 'search':

@@ -1214,6 +1214,7 @@ export interface GetAccountResponse<N = string> {
   balance: Balance<N> | null;
   position: ReadPosition<N> | null;
   funds: Funds | null;
+  late_changes?: LateChanges<N> | null;
 }
 
 export interface GetAccountResponseOut {
@@ -1221,6 +1222,7 @@ export interface GetAccountResponseOut {
   balance?: BalanceOut | null;
   position?: ReadPositionOut | null;
   funds?: FundsOut | null;
+  late_changes?: LateChangesOut | null;
 }
 
 export interface GetBalanceProofRequest<N = string> {
@@ -1839,6 +1841,24 @@ export interface LabelsOut {
   inherited?: LabelOut[];
 }
 
+export interface LateChange<N = string> {
+  effective_time: N;
+  change: string;
+}
+
+export interface LateChangeOut {
+  effective_time?: Int64;
+  change?: string;
+}
+
+export interface LateChanges<N = string> {
+  changes: LateChange<N>[];
+}
+
+export interface LateChangesOut {
+  changes?: LateChangeOut[];
+}
+
 export interface LedgerInfo<N = string> {
   code: string;
   scale: number;
@@ -1890,6 +1910,7 @@ export interface ListAccountsRequest<N = string> {
   unswept?: boolean;
   name_pattern?: string;
   by_balance: BalanceFilter | null;
+  with_late_changes?: boolean;
 }
 
 export interface ListAccountsRequestOut {
@@ -1903,6 +1924,7 @@ export interface ListAccountsRequestOut {
   unswept?: boolean;
   name_pattern?: string;
   by_balance?: BalanceFilterOut | null;
+  with_late_changes?: boolean;
 }
 
 export interface ListAccountsResponse<N = string> {
@@ -4001,6 +4023,8 @@ export interface Messages {
   'ledger.v1.LabelTransfer': MessageTypeDefinition<LabelTransferOut, LabelTransfer>;
   'ledger.v1.LabelTransferRequest': MessageTypeDefinition<LabelTransferRequestOut, LabelTransferRequest>;
   'ledger.v1.Labels': MessageTypeDefinition<LabelsOut, Labels>;
+  'ledger.v1.LateChange': MessageTypeDefinition<LateChangeOut, LateChange>;
+  'ledger.v1.LateChanges': MessageTypeDefinition<LateChangesOut, LateChanges>;
   'ledger.v1.LedgerInfo': MessageTypeDefinition<LedgerInfoOut, LedgerInfo>;
   'ledger.v1.LedgerSpec': MessageTypeDefinition<LedgerSpecOut, LedgerSpec>;
   'ledger.v1.ListAccountsRequest': MessageTypeDefinition<ListAccountsRequestOut, ListAccountsRequest>;

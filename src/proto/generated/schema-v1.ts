@@ -821,11 +821,28 @@ export const SCHEMA: object = {
               },
             },
             GetAccountResponse: {
+              oneofs: {
+                _late_changes: {
+                  oneof: ["late_changes"],
+                },
+              },
               fields: {
                 account: {"type":"Account","id":1},
                 balance: {"type":"Balance","id":2},
                 position: {"type":"ReadPosition","id":3},
                 funds: {"type":"Funds","id":4},
+                late_changes: {"type":"LateChanges","id":5,"options":{"proto3_optional":true}},
+              },
+            },
+            LateChanges: {
+              fields: {
+                changes: {"rule":"repeated","type":"LateChange","id":1},
+              },
+            },
+            LateChange: {
+              fields: {
+                effective_time: {"type":"uint64","id":1},
+                change: {"type":"string","id":2},
               },
             },
             TimeBasis: {
@@ -1006,6 +1023,9 @@ export const SCHEMA: object = {
                 _name_pattern: {
                   oneof: ["name_pattern"],
                 },
+                _with_late_changes: {
+                  oneof: ["with_late_changes"],
+                },
               },
               fields: {
                 page_size: {"type":"uint32","id":1},
@@ -1018,6 +1038,7 @@ export const SCHEMA: object = {
                 unswept: {"type":"bool","id":42,"options":{"proto3_optional":true}},
                 name_pattern: {"type":"string","id":43,"options":{"proto3_optional":true}},
                 by_balance: {"type":"BalanceFilter","id":44},
+                with_late_changes: {"type":"bool","id":45,"options":{"proto3_optional":true}},
               },
             },
             BalanceFilter: {
@@ -3589,6 +3610,8 @@ export const FILES = [
       "Balance",
       "GetAccountRequest",
       "GetAccountResponse",
+      "LateChanges",
+      "LateChange",
       "TimeBasis",
       "PointInTime",
       "GetBalanceRequest",

@@ -1,5 +1,6 @@
 /** The options of `ledger` for grants, `up_to` and an amount in one ledger, and `ledger sweep`. Each test has its own ledger. */
 import { LedgerClient } from '../../../src/client';
+import { MAX_LATE_ROWS } from '../../../src/projection/history/late-changes-query';
 import { ClusterInProcess } from '../../support/cluster-process';
 import { start, type TestPostgres } from '../../support/postgres';
 import { type CommandOptions, ledger, matching } from './run-command';
@@ -236,6 +237,60 @@ describe.each([
     const inJune = await Promise.all([captured!, held!, expired].map((name) => client.balance(name, { before })));
     expect(inJune.map((balance) => balance.posted)).toEqual(['0.00', '60.00', '80.00']);
     expect(await posted(captured!, held!, expired)).toEqual(['0.00', '60.00', '170.00']);
+  });
+
+  test('a page of grants has the late changes of their statements, so only a busy grant needs a query of its own', async () => {
+    const names: string[] = [];
+    // Each grant has its own owner, so that they are spread over the partitions.
+    for (const kind of ['quiet', 'dated', 'undated', 'held', 'busy', 'boundary']) {
+      owner = `{c${number}-${kind}}`;
+      await client.openAccounts([{ name: owner, ledger: code }]);
+      names.push(...(await openGrants(['may'], '100', kind === 'boundary' ? JUNE + 5 : JUNE)));
+    }
+    const [quiet, dated, undated, held, busy, boundary] = names;
+    const credit = (creditAccount: string, amount: string, effectiveTime?: number) =>
+      client.transfer({ debitAccount: issued, creditAccount, amount, ...(effectiveTime && { effectiveTime }) });
+    const debit = { debitAccount: dated!, creditAccount: issued };
+    for (const time of [JUNE, JUNE + 1, JUNE + 1, JUNE + 2]) await credit(dated!, '2.50', time);
+    await client.transfer({ ...debit, amount: '2.50', effectiveTime: JUNE + 2 });
+    await client.transfer({ ...debit, amount: '1', effectiveTime: JUNE + 3 });
+    expect(await client.transfer({ ...debit, amount: '999' })).toMatchObject({ result: 'insufficient_funds' });
+    await credit(undated!, '3');
+    await client.send({ amount: '4', from: [{ account: issued }], to: [{ account: undated! }] });
+    await client.hold({ ...debit, id: code, debitAccount: held!, amount: '60' });
+    await client.post(code, { amount: '45' });
+    for (const time of [JUNE + 4, JUNE + 5]) await credit(boundary!, '7', time);
+    await client.transfers(
+      Array.from({ length: MAX_LATE_ROWS }, () => ({ debitAccount: issued, creditAccount: busy!, amount: '1' })),
+    );
+    const { accounts } = await client.listAccounts({ unswept: true, ledger: code, withLateChanges: true });
+    const late = Object.fromEntries(accounts.map(({ account, lateChanges }) => [account.name, lateChanges]));
+    const changesOf = async (account: string) =>
+      (await client.listTransfers({ account, by: 'effective', fromTime: JUNE })).transfers
+        .map(({ timestamp, entry }) => ({ effectiveTime: timestamp, change: entry!.change }))
+        .filter(({ change }) => change !== '0.00');
+    expect(late).toEqual({
+      [quiet!]: [],
+      [dated!]: [
+        { effectiveTime: JUNE, change: '2.50' },
+        { effectiveTime: JUNE + 1, change: '5.00' },
+        { effectiveTime: JUNE + 3, change: '-1.00' },
+      ],
+      [undated!]: await changesOf(undated!),
+      [held!]: await changesOf(held!),
+      [boundary!]: [{ effectiveTime: JUNE + 5, change: '7.00' }],
+      [busy!]: undefined,
+    });
+    expect([late[undated!], late[held!]]).toMatchObject([
+      [{ change: '3.00' }, { change: '4.00' }],
+      [{ change: '-45.00' }],
+    ]);
+    owner = `{c${number}-`;
+    const queries = jest.spyOn(LedgerClient.prototype, 'iterateTransfers');
+    expect(await sweep()).toMatchObject({ exitCode: 0 });
+    expect(queries.mock.calls.map(([options]) => options?.account)).toEqual([busy]);
+    queries.mockRestore();
+    expect(await posted(expired)).toEqual(['682.50']);
   });
 
   test('totals with subaccounts are in the ledger of the parent', async () => {

@@ -83,7 +83,7 @@ class Sweep {
     for (const [ledger, { account, scale }] of targets) this.sumsOf(ledger, scale, account);
     let [pageToken, count] = ['', 0];
     do {
-      const page = await this.client.listAccounts({ unswept: true, prefix, pageSize: PAGE_SIZE, pageToken });
+      const page = await sweeper.list({ prefix, pageSize: PAGE_SIZE, pageToken });
       const sweeps = page.accounts.map(async (grant) => {
         const target = targets.get(grant.account.ledger);
         const hasWork = target !== undefined || freeAmountOf(grant.balance) < 0n;

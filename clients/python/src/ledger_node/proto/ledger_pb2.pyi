@@ -464,16 +464,32 @@ class GetAccountRequest(_message.Message):
     def __init__(self, name: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ...) -> None: ...
 
 class GetAccountResponse(_message.Message):
-    __slots__ = ("account", "balance", "position", "funds")
+    __slots__ = ("account", "balance", "position", "funds", "late_changes")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     BALANCE_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
     FUNDS_FIELD_NUMBER: _ClassVar[int]
+    LATE_CHANGES_FIELD_NUMBER: _ClassVar[int]
     account: Account
     balance: Balance
     position: ReadPosition
     funds: Funds
-    def __init__(self, account: _Optional[_Union[Account, _Mapping]] = ..., balance: _Optional[_Union[Balance, _Mapping]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ..., funds: _Optional[_Union[Funds, _Mapping]] = ...) -> None: ...
+    late_changes: LateChanges
+    def __init__(self, account: _Optional[_Union[Account, _Mapping]] = ..., balance: _Optional[_Union[Balance, _Mapping]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ..., funds: _Optional[_Union[Funds, _Mapping]] = ..., late_changes: _Optional[_Union[LateChanges, _Mapping]] = ...) -> None: ...
+
+class LateChanges(_message.Message):
+    __slots__ = ("changes",)
+    CHANGES_FIELD_NUMBER: _ClassVar[int]
+    changes: _containers.RepeatedCompositeFieldContainer[LateChange]
+    def __init__(self, changes: _Optional[_Iterable[_Union[LateChange, _Mapping]]] = ...) -> None: ...
+
+class LateChange(_message.Message):
+    __slots__ = ("effective_time", "change")
+    EFFECTIVE_TIME_FIELD_NUMBER: _ClassVar[int]
+    CHANGE_FIELD_NUMBER: _ClassVar[int]
+    effective_time: int
+    change: str
+    def __init__(self, effective_time: _Optional[int] = ..., change: _Optional[str] = ...) -> None: ...
 
 class PointInTime(_message.Message):
     __slots__ = ("offset", "time", "by", "before")
@@ -695,7 +711,7 @@ class Saga(_message.Message):
     def __init__(self, side: _Optional[str] = ..., start: _Optional[int] = ..., status: _Optional[str] = ..., reason: _Optional[str] = ..., out_of_order: _Optional[bool] = ..., id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., ledger: _Optional[str] = ..., amount: _Optional[str] = ..., to: _Optional[int] = ..., started_at: _Optional[int] = ..., subject: _Optional[str] = ..., **kwargs) -> None: ...
 
 class ListAccountsRequest(_message.Message):
-    __slots__ = ("page_size", "page_token", "ledger", "consistency", "name_prefix", "labels", "overdrawn", "unswept", "name_pattern", "by_balance")
+    __slots__ = ("page_size", "page_token", "ledger", "consistency", "name_prefix", "labels", "overdrawn", "unswept", "name_pattern", "by_balance", "with_late_changes")
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
@@ -706,6 +722,7 @@ class ListAccountsRequest(_message.Message):
     UNSWEPT_FIELD_NUMBER: _ClassVar[int]
     NAME_PATTERN_FIELD_NUMBER: _ClassVar[int]
     BY_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    WITH_LATE_CHANGES_FIELD_NUMBER: _ClassVar[int]
     page_size: int
     page_token: str
     ledger: str
@@ -716,7 +733,8 @@ class ListAccountsRequest(_message.Message):
     unswept: bool
     name_pattern: str
     by_balance: BalanceFilter
-    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., ledger: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., name_prefix: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., overdrawn: _Optional[bool] = ..., unswept: _Optional[bool] = ..., name_pattern: _Optional[str] = ..., by_balance: _Optional[_Union[BalanceFilter, _Mapping]] = ...) -> None: ...
+    with_late_changes: bool
+    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., ledger: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., name_prefix: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., overdrawn: _Optional[bool] = ..., unswept: _Optional[bool] = ..., name_pattern: _Optional[str] = ..., by_balance: _Optional[_Union[BalanceFilter, _Mapping]] = ..., with_late_changes: _Optional[bool] = ...) -> None: ...
 
 class BalanceFilter(_message.Message):
     __slots__ = ("min_posted", "max_posted", "min_available", "max_available", "order", "grants")
