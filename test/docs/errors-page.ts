@@ -4,19 +4,44 @@
  */
 import { explain, explainedNames, type Explanation } from '../../src/cli/ledger/errors/explain';
 import { REASON_SECTIONS } from '../../src/errors/catalogue';
-import { type Reasons } from '../../src/errors/reason-table';
+import { FIX_REQUEST_ADVICE, type Reasons } from '../../src/errors/reason-table';
 
 const TABLES = /(<!-- tables of (\w+): start -->\n)[\s\S]*?(<!-- tables of \w+: end -->)/g;
 
-const RESULTS: Readonly<Record<string, (result: Explanation) => boolean>> = {
-  Success: ({ grpc }) => grpc === 'OK',
-  'Refusals that burn the id': ({ burnsId }) => burnsId === true,
-  'Refusals that are not remembered': ({ grpc, burnsId }) =>
-    burnsId === false && (grpc === 'FAILED_PRECONDITION' || grpc === 'NOT_FOUND'),
-  'Not final': ({ grpc, burnsId }) => burnsId === false && (grpc === 'UNAVAILABLE' || grpc === 'RESOURCE_EXHAUSTED'),
-  'Taken ids and names': ({ grpc }) => grpc === 'ALREADY_EXISTS',
-  'Invalid requests': ({ grpc }) => grpc === 'INVALID_ARGUMENT',
+interface Section {
+  readonly belongs: (result: Explanation) => boolean;
+  /** What holds for all results of the section, so that no row repeats it. */
+  readonly intro: string;
+}
+
+const RESULTS: Readonly<Record<string, Section>> = {
+  Success: { belongs: ({ grpc }) => grpc === 'OK', intro: 'A retry gets the same response, marked `replayed`.' },
+  'Refusals that burn the id': {
+    belongs: ({ burnsId }) => burnsId === true,
+    intro: 'Every retry gets the same refusal. Correct the cause, and use a new id.',
+  },
+  'Refusals that are not remembered': {
+    belongs: ({ grpc, burnsId }) => burnsId === false && (grpc === 'FAILED_PRECONDITION' || grpc === 'NOT_FOUND'),
+    intro: 'Correct the cause. The id is still free, so a retry is checked again and may succeed.',
+  },
+  'Not final': {
+    belongs: ({ grpc, burnsId }) => burnsId === false && (grpc === 'UNAVAILABLE' || grpc === 'RESOURCE_EXHAUSTED'),
+    intro: 'Wait, and send the request again with the same id.',
+  },
+  'Taken ids and names': {
+    belongs: ({ grpc }) => grpc === 'ALREADY_EXISTS',
+    intro: 'Nothing was changed. Look up what the id or name stands for, or use a new one.',
+  },
+  'Invalid requests': {
+    belongs: ({ grpc }) => grpc === 'INVALID_ARGUMENT',
+    intro:
+      'Correct the request; its id is still free. It is logged only if the mistake depends on the state, such as ' +
+      "the ledger's scale, and even then it changes nothing.",
+  },
 };
+
+/** These errors say nothing about a write, because no write can get them. */
+const READ_ERRORS = /^(sql|dry_run)_/;
 
 /** @returns the page with up-to-date tables */
 export function withTables(page: string): string {
@@ -30,7 +55,7 @@ function endingTables(): string[] {
   const namesOf = (wanted: string): string =>
     explainedNames()
       .map((name) => explain(name)!)
-      .filter(({ ending }) => ending === wanted)
+      .filter(({ name, ending }) => ending === wanted && !READ_ERRORS.test(name))
       .map(({ name, burnsId }) => `\`${burnsId === undefined ? name.toUpperCase() : name}\``)
       .join(', ');
   const rows = [
@@ -45,21 +70,28 @@ function resultTables(): string[] {
   const results = explainedNames()
     .map((name) => explain(name)!)
     .filter(({ burnsId }) => burnsId !== undefined);
-  return Object.entries(RESULTS).map(([title, belongs]) =>
-    table(
-      title,
-      ['name', 'gRPC', 'HTTP', 'burns the id', 'meaning'],
-      results
-        .filter(belongs)
-        .map(({ name, grpc, http, burnsId, meaning }) => [
-          `\`${name}\``,
-          grpc === 'OK' ? grpc : `\`${grpc}\``,
-          String(http),
-          burnsId ? 'yes' : 'no',
-          meaning,
-        ]),
-    ),
-  );
+  return Object.entries(RESULTS).map(([title, { belongs, intro }]) => {
+    const own = results.filter(belongs);
+    const rows = own.map((result) => [
+      `\`${result.name}\``,
+      result.grpc === 'OK' ? 'OK' : `\`${result.grpc}\``,
+      rowText(result),
+    ]);
+    return table(title, ['name', 'gRPC', 'meaning'], rows, `${intro} ${httpStatuses(own)}\n\n`);
+  });
+}
+
+/** Leaves out what the introduction of the result's section says, and adds the one advice that differs from it. */
+function rowText({ name, meaning, advice }: Explanation): string {
+  if (name === 'id_expired') return `${meaning} ${advice}`;
+  return meaning.replace(/^This already exists with (.*); nothing was changed\.$/, 'The existing one has $1.');
+}
+
+/** Names the status of the first result, and then the results that have another. */
+function httpStatuses(results: readonly Explanation[]): string {
+  const usual = results[0]!.http;
+  const others = results.filter(({ http }) => http !== usual).map(({ name, http }) => `, or ${http} for \`${name}\``);
+  return `The HTTP status is ${usual}${others.join('')}.`;
 }
 
 function reasonTables(): string[] {
@@ -68,13 +100,17 @@ function reasonTables(): string[] {
     const own = Object.entries(reasons).filter(([name]) => explain(name)?.burnsId === undefined);
     return table(
       title,
-      ['name', 'gRPC', 'meaning', 'what to do'],
-      own.map(([name, [grpc, meaning, advice]]) => [`\`${name}\``, grpc ? `\`${grpc}\`` : '–', meaning, advice]),
+      ['name', 'gRPC', 'what happened, and what to do'],
+      own.map(([name, [grpc, meaning, advice]]) => [
+        `\`${name}\``,
+        grpc ? `\`${grpc}\`` : '–',
+        advice === FIX_REQUEST_ADVICE ? meaning : `${meaning} ${advice}`,
+      ]),
     );
   });
 }
 
-function table(title: string, head: readonly string[], rows: readonly (readonly string[])[]): string {
+function table(title: string, head: readonly string[], rows: readonly (readonly string[])[], intro = ''): string {
   const lines = [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`);
-  return `### ${title}\n\n${lines.join('\n')}\n`;
+  return `### ${title}\n\n${intro}${lines.join('\n')}\n`;
 }

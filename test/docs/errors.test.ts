@@ -2,19 +2,20 @@ import { explain, explainedNames } from '../../src/cli/ledger/errors/explain';
 import { read } from './documents';
 import { withTables } from './errors-page';
 
-/** The columns of the narrowest table that explains names: name, gRPC, meaning, advice. */
-const COLUMNS = 4;
+interface Row {
+  readonly grpc: string;
+  /** The heading of the row's table, and the text below it. */
+  readonly section: string;
+}
 
-/** Maps each name to the cells of its row, across all tables in the document that explain names. */
-function rows(): Map<string, string[]> {
-  const found = new Map<string, string[]>();
-  for (const line of read('docs/errors.md').split('\n')) {
-    const cells = line.split('|').map((cell) => cell.trim());
-    if (cells.length < COLUMNS + 2) continue;
-    const name = /^`([A-Za-z_]+)`$/.exec(cells[1] ?? '')?.[1];
-    if (name === undefined) continue;
-    if (found.has(name.toLowerCase())) throw new Error(`docs/errors.md has two rows for ${name}.`);
-    found.set(name.toLowerCase(), cells.slice(2, -1));
+/** Returns the row of each name, across all tables in the document that explain names. */
+function rows(): Map<string, Row> {
+  const found = new Map<string, Row>();
+  for (const section of read('docs/errors.md').split(/^#+ /m)) {
+    for (const [, name = '', grpc = ''] of section.matchAll(/^\| `(\w+)` \| ([^|]+) \| [^|]+ \|$/gm)) {
+      if (found.has(name.toLowerCase())) throw new Error(`docs/errors.md has two rows for ${name}.`);
+      found.set(name.toLowerCase(), { grpc, section: section.slice(0, section.indexOf('|')) });
+    }
   }
   return found;
 }
@@ -34,11 +35,12 @@ describe('docs/errors.md', () => {
   test.each(explainedNames())('describes %s as the program reports it', (name) => {
     const known = explain(name);
     if (!known) throw new Error(`${name} is listed and not explained.`);
-    const [grpc, second] = ROWS.get(name) ?? [];
+    const { grpc, section } = ROWS.get(name)!;
     expect(grpc).toBe(known.grpc === undefined || known.grpc === 'OK' ? (known.grpc ?? '–') : `\`${known.grpc}\``);
     if (known.http !== undefined) {
-      expect(second).toBe(String(known.http));
-      expect(ROWS.get(name)?.[2]).toBe(known.burnsId === true ? 'yes' : 'no');
+      const [, status] = new RegExp(`(\\d+) for \`${name}\``).exec(section) ?? /HTTP status is (\d+)/.exec(section)!;
+      expect(status).toBe(String(known.http));
+      expect(section.startsWith('Refusals that burn the id')).toBe(known.burnsId);
     }
   });
 });

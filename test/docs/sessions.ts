@@ -91,16 +91,16 @@ const BOOKS = [
   step('accounting.md#Ending a year', /0\.00/, {
     before: `ledger create-ledger EUR\nledger account open unsorted --ledger EUR\n${save('chart.yaml', 'accounting.md', 'ledger: EUR')}ledger chart set chart.yaml`,
   }),
-  step('accounting.md#Reconciling with the bank', /40\.00/, {
+  step('reconciliation.md#Reconciliation', /40\.00/, {
     before: `ledger account open bank:eur --ledger EUR
 ${file('sales.csv', 'id,from,to,amount,ledger,effective_time\nsale-7,bank:eur,sellers:7:payable,40,EUR,2026-11-10T12:00:00Z')}
 ledger import sales.csv\n${camt('november.xml', '2026-11-10')}`,
   }),
-  step('accounting.md#Accounting: charts, reports and month end', /40\.00/),
-  step('accounting.md#Closing a period', /40\.00/),
-  step('accounting.md#Exporting a journal', /40\.00/, { after: 'hledger -f books.journal balance' }),
-  step('cli.md#Export', /sale-7/, { after: 'cat transfers.csv' }),
-  step('cli.md#Export 2', /posted +40\.00/, {
+  step('accounting.md#Accounting', /40\.00/),
+  step('accounting.md#The seal', /40\.00/),
+  step('reports.md#Exporting a journal', /40\.00/, { after: 'hledger -f books.journal balance' }),
+  step('exporting.md#Export', /sale-7/, { after: 'cat transfers.csv' }),
+  step('exporting.md#Copy to another cluster', /posted +40\.00/, {
     stopsNodes: true,
     before: 'ledger-node --bootstrap --node-name copy\nledger create-ledger EUR',
     after: 'ledger balance sellers:7:payable',
@@ -146,7 +146,7 @@ END`,
   }),
   step(`${ERASURE} 2`, /^not found$/m),
   step(
-    'cli.md#Export 2',
+    'exporting.md#Copy to another cluster',
     /posted +5\.00.*exists_with_different_transfers.*exists_with_different_debit_account.*^found in original$/ms,
     {
       stopsNodes: true,

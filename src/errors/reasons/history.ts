@@ -9,7 +9,7 @@ export const HISTORY_REASONS = {
   PROJECTION_PAUSED: [
     'UNAVAILABLE',
     "The node's projection is paused. The message says why.",
-    'Use another node. Operators: see docs/projection.md.',
+    'Use another node. Operators: see docs/postgres.md.',
   ],
   PROJECTION_BEHIND: [
     'UNAVAILABLE',
