@@ -22,6 +22,17 @@ export function readConnections(partitions: number, budget: number | undefined):
   return budget === undefined ? DEFAULT_READ_CONNECTIONS : budget - writeConnections(partitions);
 }
 
+/** Returns how many of the connections for reads the node uses itself, for small pages. The projection has the others. */
+export function pageConnections(reads = DEFAULT_READ_CONNECTIONS): number {
+  return Math.floor(reads / 4);
+}
+
+/** Returns how many of the connections for reads may be busy with reports and users' statements. */
+export function slowConnections(reads = DEFAULT_READ_CONNECTIONS): number {
+  // The projection process keeps one for its quick reads.
+  return Math.max(1, reads - pageConnections(reads) - 1);
+}
+
 /** Returns why a budget is too small, or undefined if it is enough. */
 export function budgetProblem(partitions: number, budget: number | undefined): string | undefined {
   if (readConnections(partitions, budget) >= MIN_READ_CONNECTIONS) return undefined;

@@ -17,7 +17,7 @@ export interface ProjectionConfig extends ProjectorIdentity {
   readonly target: ProjectionTarget;
   /** Number of ledger partitions. */
   readonly partitions: number;
-  /** Maximum number of connections to a Postgres server for reads. */
+  /** Maximum number of connections to a Postgres server for reads, in the node and this process together. */
   readonly readConnections?: number;
 }
 
@@ -86,6 +86,8 @@ export type FromChild =
   | { readonly type: 'readFailed'; readonly number: number; readonly reason: ReadFailure; readonly message: string }
   | { readonly type: 'rowsSaved'; readonly isSaved: boolean }
   | { readonly type: 'sqlReaderWaits' }
+  /** The server has refused a connection for a read, so the node should give up its own. */
+  | { readonly type: 'serverFull' }
   /** Asks for the labels that these transfers took from retired ones. A partition waits for the answer. */
   | { readonly type: 'findLabels'; readonly group: number; readonly heirs: readonly LabelHeir[] }
   /** The heartbeat until there is a status, because opening the embedded Postgres can take long. */

@@ -2,9 +2,9 @@ import { setMaxListeners } from 'node:events';
 import { type MessagePort } from 'node:worker_threads';
 import { Backoff } from '../platform/backoff';
 import { systemRandom } from '../platform/environment';
-import { hasIndexConnection } from './connection-budget';
+import { DEFAULT_READ_CONNECTIONS, hasIndexConnection, pageConnections, slowConnections } from './connection-budget';
 import { refuseOriginalsDatabase } from './copy-guard';
-import { type Database, DATABASE_FULL_HINT } from './database';
+import { type Database, DATABASE_FULL_HINT, DatabaseFullError } from './database';
 import { EmbeddedFolder } from './embedded/embedded-folder';
 import { EmbeddedOpener } from './embedded/embedded-opener';
 import { type NodeChannel, NodeLink } from './node-link';
@@ -52,7 +52,11 @@ export async function serveNode(channel: NodeChannel, watchControlPipe: (port: M
   if (target.kind === 'postgres') {
     const connect = async (): Promise<Database> =>
       refuseOriginalsDatabase(await PostgresDatabase.connect(target.url), config.clusterId);
-    const pool = new PostgresPool(target.url, config.readConnections);
+    const { readConnections: reads = DEFAULT_READ_CONNECTIONS } = config;
+    const pool = new PostgresPool(target.url, reads - pageConnections(reads), {
+      slowSize: slowConnections(reads),
+      onRefused: (error) => error instanceof DatabaseFullError && link.reportServerFull(),
+    });
     service = new ServerReadService(pool);
     const watch = new SqlReaderWatch(pool);
     link.findSqlReader = (durationMs) => watch.find(durationMs, signal);

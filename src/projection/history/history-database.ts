@@ -5,6 +5,8 @@ export interface HistoryStatement {
   /** The statement's name. It must be unique, because a session identifies its prepared statements by name. */
   readonly name: string;
   readonly sql: string;
+  /** Lets concurrent calls of a short statement run as one; see `NumberedSql`. */
+  readonly sharedSql?: string;
   /** Whether it returns the columns `cluster_id`, `raft_index` and `log_offset` of the checkpoint. */
   readonly readsCheckpoint?: boolean;
   /** Whether it reads little more than the rows of a page, so that other statements can wait behind it. */
@@ -21,7 +23,10 @@ export type RunStatements = (calls: readonly StatementCall[]) => Promise<(readon
 
 /** Adds its checks to each round trip. */
 export interface StatementGuard {
-  /** @param session is the same object only for statements that certainly reach the same server process */
+  /**
+   * Calls `run` once, before it waits for anything.
+   * @param session is the same object only for statements that certainly reach the same server process
+   */
   run(session: object, calls: readonly StatementCall[], run: RunStatements): ReturnType<RunStatements>;
 }
 

@@ -8,10 +8,10 @@ const MAX_IN_FLIGHT = 64;
 const MAX_IN_FLIGHT_PER_CALLER = 48;
 const MAX_WAITING = 1_024;
 /**
- * Fraction of a query's timeout that the projection process gets. The remaining time is reserved for delivering the
+ * Fraction of a query's timeout that the history service gets. The remaining time is reserved for delivering the
  * response.
  */
-const PROCESS_TIMEOUT_FRACTION = 0.9;
+export const SERVICE_TIMEOUT_FRACTION = 0.9;
 
 type QueryMessage = Extract<ToChild, { type: 'ask' }>;
 type ResponseMessage = Extract<FromChild, { type: 'answered' | 'notAnswered' }>;
@@ -61,7 +61,7 @@ export class PendingHistoryQueries {
         group,
         query,
         needs: requiredPosition,
-        deadlineMs: timeoutMs * PROCESS_TIMEOUT_FRACTION,
+        deadlineMs: timeoutMs * SERVICE_TIMEOUT_FRACTION,
       };
       const onResponse = (message: ResponseMessage): void => {
         clearTimeout(timer);

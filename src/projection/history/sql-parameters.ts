@@ -17,8 +17,15 @@ interface ValueTypes {
 
 export interface NumberedSql<Input> {
   readonly sql: string;
+  /**
+   * Runs `sql` for several inputs. Each parameter is an array with one element for each input, and each row has the
+   * number of its input, counted from 1, in {@link ORDINAL_COLUMN}.
+   */
+  readonly sharedSql: string;
   readonly valuesOf: (input: Input) => (string | null)[];
 }
+
+export const ORDINAL_COLUMN = 'call_ordinal';
 
 const PLACEHOLDER = /\$\[(\w+)\]::(\w+(?:\[\])?)/g;
 
@@ -57,14 +64,22 @@ export class Parameters<Input = void> {
   /** Numbers the placeholders in the order of their first use. A parameter gets one number for each of its types. */
   build(template: string): NumberedSql<Input> {
     const numbers = new Map<string, number>();
-    const values: ((input: Input) => string | null)[] = [];
-    const sql = template.replaceAll(PLACEHOLDER, (use: string, name: string, type: string) => {
-      const valueOf = this.values.get(name);
-      if (!valueOf) throw new Error(`The SQL parameter ${name} belongs to another statement.`);
-      if (!numbers.has(use)) numbers.set(use, values.push(valueOf));
-      return `$${numbers.get(use)}::${type}`;
-    });
-    return { sql, valuesOf: (input) => values.map((valueOf) => valueOf(input)) };
+    const used: { readonly type: string; readonly valueOf: (input: Input) => string | null }[] = [];
+    const fill = (sqlOf: (number: number, type: string) => string): string =>
+      template.replaceAll(PLACEHOLDER, (use: string, name: string, type: string) => {
+        const valueOf = this.values.get(name);
+        if (!valueOf) throw new Error(`The SQL parameter ${name} belongs to another statement.`);
+        if (!numbers.has(use)) numbers.set(use, used.push({ type, valueOf }));
+        return sqlOf(numbers.get(use)!, type);
+      });
+    const sql = fill((number, type) => `$${number}::${type}`);
+    // Postgres has no arrays of arrays, so each of those is passed as text.
+    const arrays = used.map(({ type }, i) => `$${i + 1}::${type.endsWith('[]') ? 'text' : type}[]`);
+    const columns = [...used.map((_, i) => `value${i + 1}`), ORDINAL_COLUMN];
+    const sharedSql = `SELECT call.${ORDINAL_COLUMN}, answer.*
+  FROM unnest(${arrays.join(', ')}) WITH ORDINALITY call (${columns.join(', ')}),
+       LATERAL (SELECT * FROM (${fill((number, type) => `call.value${number}::${type}`)}) one OFFSET 0) answer`;
+    return { sql, sharedSql, valuesOf: (input) => used.map(({ valueOf }) => valueOf(input)) };
   }
 
   /** Declares a parameter whose value is known already, for a statement that runs only once. */

@@ -201,7 +201,28 @@ function clientFor(
   });
   // Ignore errors on an idle connection: the next query on the connection reports the failure.
   client.on('error', () => undefined);
+  containDriverErrors(client);
   return client;
+}
+
+/**
+ * The driver reads a server's messages in a listener of the socket, and throws there if one is malformed or unexpected.
+ * That must end only the connection, and not the process, which may be the node.
+ */
+function containDriverErrors({ connection }: Client): void {
+  const driver = connection as unknown as { attachListeners(stream: Socket): void };
+  const attachListeners = driver.attachListeners.bind(driver);
+  driver.attachListeners = (stream) => {
+    attachListeners(stream);
+    const parse = stream.listeners('data').at(-1) as (data: Buffer) => void;
+    stream.off('data', parse).on('data', (data: Buffer) => {
+      try {
+        parse(data);
+      } catch (error) {
+        stream.destroy(new Error(`the server sent an invalid message: ${messageOf(error)}`, { cause: error }));
+      }
+    });
+  };
 }
 
 /** The driver has no `lookup` option. It calls `connect` with a port and a host, or with the path of a Unix socket. */

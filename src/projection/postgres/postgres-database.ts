@@ -297,7 +297,8 @@ export class PostgresDatabase implements Database {
     }
   }
 
-  private destroyConnection(reason: string): void {
+  /** Ends the connection at once. Its running statements fail with a {@link DatabaseLostError}. */
+  destroyConnection(reason: string): void {
     this.connectionError ??= new Error(reason);
     this.client.connection.stream.destroy(new Error(reason));
   }
