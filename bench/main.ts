@@ -34,6 +34,7 @@ import { addOrdersOptions, measureOrders } from './orders/command';
 import { addImportOptions, measureImport } from './import';
 import { addPackedOptions, measurePacked } from './packed';
 import { addStartsOptions, measureStarts } from './starts/command';
+import { addSweepOptions, measureSweep } from './sweep';
 import { onStep, sayDuration, sayResult } from './progress';
 import { type ClusterRun, machine, type Report, reportText } from './report';
 
@@ -92,6 +93,7 @@ function parse(argv: readonly string[]): (signal: AbortSignal) => Promise<string
   addImportOptions(program.command('import')).action(actionFor(measureImport));
   addRolloutOptions(program.command('rollout')).action(actionFor(measureRollouts));
   addStartsOptions(program.command('starts')).action(actionFor(measureStarts));
+  addSweepOptions(program.command('sweep')).action(actionFor(measureSweep));
   addCommands(program, actionFor);
   addArchiveCommand(program, actionFor);
   addAccountingCommand(program, actionFor);

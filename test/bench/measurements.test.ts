@@ -28,3 +28,9 @@ test('starts with synthetic histories are printed as a table', () => {
     /\| the entries of five years \| 3 \| 470,000,000( \| [\d,.]+){3} \|.*3,000 runs take \d+ KiB/s,
   );
 });
+
+test('a sweep of grants with late refunds is printed as a table', () => {
+  const { status, stdout, stderr } = bench('sweep', '--grants', '10');
+  expect([status, stderr]).toEqual([0, expect.any(String)]);
+  expect(stdout).toMatch(/\| this version \| 10 \| 12( \| [\d.]+){2} \|/);
+});
