@@ -12,6 +12,7 @@ import {
   type RecordPage,
   type SubmitRequest,
 } from './node-port';
+import type { HistorySubject } from './last-changes';
 import type { Quarantine } from './integrity/quarantine';
 import { encodeToken } from '../placement/consistency-token';
 import type { CallReplica } from './queries/call-replica';
@@ -75,6 +76,10 @@ export class LocalGroup implements GroupPort {
       this.lastToken = { clusterId, index, token: encodeToken(clusterId, { group: this.options.group, index }) };
     }
     return this.lastToken.token;
+  }
+
+  lastChange(subject: HistorySubject): number {
+    return this.options.open()?.machine.lastChange(subject) ?? Infinity;
   }
 
   readRecords(from: number, maxBytes: number, timeoutMs: number, decodesLegs?: boolean): Promise<RecordPage> {

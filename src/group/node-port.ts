@@ -4,6 +4,7 @@
  * Times are microseconds since the Unix epoch. `timeoutMs` is the time that is left, in milliseconds. A method that
  * takes longer than that, or misses its `Deadline`, rejects with a `NodeError`.
  */
+import { type HistorySubject } from './last-changes';
 import { type GroupPosition } from '../placement/consistency-token';
 import { type Applied } from '../raft/replica/proposal-queue';
 import { type LedgerReader } from '../ledger/reader';
@@ -164,6 +165,11 @@ export interface GroupPort {
   position(): NodePosition;
   /** Returns a consistency token for `AT_LEAST` reads that must see everything up to `index`. */
   tokenFor(index: number): string;
+  /**
+   * Returns the index of the last batch that may have changed this part of the history, or Infinity if that is unknown.
+   * Only a node that has the group's state can tell.
+   */
+  lastChange?(subject: HistorySubject): number;
 
   /**
    * Reads committed records, starting at offset `from`. Returns the first record if it exists, and as many further

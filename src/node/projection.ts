@@ -227,6 +227,11 @@ export class NodeProjection {
       await this.processOf(group).waitForIndex(index, Math.max(1, deadline - performance.now()), group);
   }
 
+  /** Returns the time before which the partition's history is retired, or 0. */
+  retiredBefore(partition: number): number {
+    return this.statusOf(partition).retirement?.before ?? 0;
+  }
+
   /** Returns a sentence about the lag of all partitions together, or '' if these positions have been reached. */
   describeLag(positions: readonly GroupPosition[]): string {
     const isBehind = positions.some(({ group, index }) => index > this.statusOf(group).checkpointIndex);
@@ -408,7 +413,7 @@ export class NodeProjection {
       .map((partition) => ({
         log: { fetch: (fromIndex, maxBytes) => this.fetch(fromIndex, maxBytes, partition, true) },
         firstLocalIndex: this.parts.group(partition)?.log.firstIndex ?? Infinity,
-        retiredBefore: this.statusOf(partition).retirement?.before ?? 0,
+        retiredBefore: this.retiredBefore(partition),
         retire: (closes) => this.processOf(partition).retire(partition, closes),
       }));
   }

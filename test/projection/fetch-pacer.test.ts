@@ -27,7 +27,7 @@ test('the pause ends after its interval', async () => {
   expect(await isPending(pacer.wait(0))).toBe(false);
 });
 
-test('there are no pauses shortly after a query, and there are again later', async () => {
+test('there are no pauses during a suspension, and there are again later', async () => {
   pacer.suspendPacing();
   pacer.caughtUp(0, 3);
   expect(await isPending(pacer.wait(0))).toBe(false);
@@ -37,11 +37,19 @@ test('there are no pauses shortly after a query, and there are again later', asy
   pacer.suspendPacing();
 });
 
-test('many records are collected shortly after a query too, but never while one waits', async () => {
+test('there is no pause while a query waits, and the next one begins with the fetch that it has waited for', async () => {
+  pacer.caughtUp(0, 3);
+  const paused = pacer.wait(0);
   await pacer.during(async () => {
+    expect(await isPending(paused)).toBe(false);
     pacer.caughtUp(0, 1_000);
     expect(pacer.remainingMs(0)).toBe(0);
   });
+  expect(pacer.remainingMs(0)).toBe(HOUR_MS);
+});
+
+test('many records are collected during a suspension too', () => {
+  pacer.suspendPacing(5_000);
   pacer.caughtUp(0, 1_000);
   expect(pacer.remainingMs(0)).toBe(100);
 });

@@ -54,7 +54,12 @@ export function serialize({ body }: Reply): string {
 /** Node.js writes a string of up to this size from the stack, without allocating a buffer. */
 const MAX_STRING_BODY_BYTES = 16 * 1024;
 
+export const NOT_MODIFIED = 304;
+
 export function send(response: ServerResponse, reply: Reply): void {
+  // A type or a length in this response would replace those of the caller's copy.
+  if (reply.status === NOT_MODIFIED)
+    return void response.writeHead(NOT_MODIFIED, { 'Cache-Control': 'no-store', ...reply.headers }).end();
   const body = serialize(reply);
   const bytes = Buffer.byteLength(body);
   const headers = {

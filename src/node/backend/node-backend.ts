@@ -79,7 +79,7 @@ async function dryRunSources(state: ServingState, timeoutMs: number): Promise<re
 function projectionReads(
   state: ServingState,
   projection: () => NodeProjection | undefined,
-): Pick<Ledger, 'history' | 'readRows'> {
+): Pick<Ledger, 'history' | 'retiredBefore' | 'readRows'> {
   return {
     async history(partition, query, needs, timeoutMs) {
       state.running();
@@ -88,6 +88,7 @@ function projectionReads(
       const message = 'This node keeps no history (--database-url off), or has just started; ask another one.';
       throw new NodeError('NO_PROJECTION', message);
     },
+    retiredBefore: (partition) => projection()?.retiredBefore(partition) ?? 0,
     async readRows(request, token, timeoutMs) {
       const { partitionCount } = state.running();
       const positions = token === '' ? [] : decodePositions(state.clusterId, token);

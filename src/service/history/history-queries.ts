@@ -90,6 +90,8 @@ export interface TransferPage {
   readonly answer: PastTransfersResult;
   readonly nextPageToken: string;
   readonly position: ReadPosition;
+  /** Set if the caller has asked for tags, and the page can have one; see page-tags.ts. */
+  readonly tag?: string | undefined;
 }
 
 /** A validated query for an account and its subaccounts. */

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { withWidenedDryRuns } from './openapi-dry-runs';
 import { errorCodeSchema } from './openapi-errors';
 import { ANY_PARAMETERS } from '../query';
+import { NOT_MODIFIED } from '../reply';
 import { type Responses, type Route } from '../route';
 import { ErrorBodySchema, EXAMPLE_ID, NAMED_SCHEMAS } from '../schemas';
 
@@ -13,6 +14,12 @@ const REPLAYED_HEADER = {
   'Idempotency-Replayed': {
     description: '`true` if the same request was already processed, so that nothing changed this time.',
     schema: { type: 'string', enum: ['true'] },
+  },
+};
+const TAG_HEADER = {
+  ETag: {
+    description: 'Send it as `If-None-Match` to repeat the request. Not every page has one.',
+    schema: STRING_SCHEMA,
   },
 };
 
@@ -122,6 +129,7 @@ function operationOf(route: Route, tag: string): object {
     responses[status] = {
       ...responseOf(response),
       ...(idempotencyKey && status === '201' && { headers: REPLAYED_HEADER }),
+      ...(NOT_MODIFIED in route.responses && Number(status) < 400 && { headers: TAG_HEADER }),
     };
   }
   const requestBody = body && {
@@ -180,6 +188,8 @@ function headerParameters({ idempotencyKey, isChange, responses }: Route): objec
   if (isChange) return header('Idempotency-Key', 'Requests with the same key take effect at most once.');
   if (idempotencyKey)
     return header('Idempotency-Key', `Any text of up to 255 characters, in place of \`${idempotencyKey}\`.`);
+  if (NOT_MODIFIED in responses)
+    return header('If-None-Match', 'The `ETag` of an earlier response to the same request.');
   if (!responses[200]?.includes('text/event-stream')) return [];
   return header('Last-Event-ID', 'The id of the last event received. The stream resumes after it.');
 }
@@ -189,7 +199,7 @@ function responseOf(response: Responses[number]): object {
   const content = forms.map((form) =>
     typeof form === 'string' ? [form, { schema: STRING_SCHEMA }] : ['application/json', { schema: jsonSchemaOf(form) }],
   );
-  return { description, content: Object.fromEntries(content) as object };
+  return { description, ...(content.length > 0 && { content: Object.fromEntries(content) as object }) };
 }
 
 /** Returns the HTTP statuses of the errors that a route can return regardless of what its handler does. */

@@ -1,10 +1,9 @@
 /** Historical balances, statements and lists of transfers (docs/history.md). */
 import { z } from 'zod';
 import { withoutDeadline } from '../../../service/deadline';
-import { readPastBalance, readTransferPage } from '../../../service/history/history-answers';
+import { readChangedPage, readPastBalance, readTransferPage } from '../../../service/history/history-answers';
 import { type HistoryPoint, type PastBalance, type PastTransfer } from '../../../partitions/history';
 import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
-import { type Limits } from '../../../group/limits';
 import { type Ledger } from '../../../partitions/ledger';
 import { READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
 import { checkTransferQuery, type TransferPage } from '../../../service/history/history-queries';
@@ -12,10 +11,10 @@ import { otherAccountsOf, requestIdOf } from '../../../service/history/statement
 import { transfersJson } from '../../../projection/history/transfer-json';
 import { type AccountState, type ReadPosition } from '../../../service/ledger/reads';
 import { type Calendar } from '../../../text/calendar';
+import { conditionOf, matchesAnyTag, NOT_MODIFIED_RESPONSE, notModified, tagHeaders } from '../conditional';
 import { consistencyOf, enumParameter } from '../query';
 import { ok, type Reply, text } from '../reply';
 import { type StreamedReply } from '../streamed-reply';
-import { type Backend } from '../../../service/backend';
 import {
   parseListRequest,
   parseNewestFirst,
@@ -132,12 +131,15 @@ export const HISTORY_ROUTES = [
         'One page.',
         namedSchema('TransferPage', z.object({ transfers: z.array(ListedTransferSchema), ...PAGE_FIELDS })),
       ],
+      ...NOT_MODIFIED_RESPONSE,
       ...ERROR_RESPONSES,
     },
-    async handle(request, { node, limits }) {
-      const page = await readPage(node, limits, request);
+    async handle(request, services) {
+      const page = await readPage(services, request);
+      if ('status' in page) return page;
       const transfers = page.answer.json ?? transfersJson(page.answer.transfers);
-      return text(`{"transfers":${transfers},${JSON.stringify(pageJson(page)).slice(1)}`, 'application/json');
+      const body = `{"transfers":${transfers},${JSON.stringify(pageJson(page)).slice(1)}`;
+      return text(body, 'application/json', tagHeaders(page.tag));
     },
   }),
   route('GET /api/v1/accounts/{name}/statement', {
@@ -169,6 +171,7 @@ export const HISTORY_ROUTES = [
         StatementSchema,
         'text/csv',
       ],
+      ...NOT_MODIFIED_RESPONSE,
       ...ERROR_RESPONSES,
     },
     handle: getStatement,
@@ -189,56 +192,67 @@ export async function getPastBalance(
   return { ...namesOf(account), ...PAST_BALANCE_VIEW.json(balance), ...position };
 }
 
-async function readPage(node: Backend, limits: Limits, request: HttpRequest, name?: string): Promise<TransferPage> {
-  const { query } = request;
+/** Resolves to the reply 304 if the request's condition says that the page need not be sent. */
+async function readPage(
+  { node, limits }: Services,
+  request: HttpRequest,
+  name?: string,
+  query = request.query,
+): Promise<TransferPage | Reply<string>> {
   const checkedQuery = checkTransferQuery(node.ledger, parseListRequest(query, name), limits);
-  const page = await readTransferPage(
-    node.ledger,
-    checkedQuery,
-    () => consistencyOf(query),
-    request,
-    name === undefined,
-  );
+  const page = await readChangedPage(node.ledger, checkedQuery, () => consistencyOf(query), request, {
+    prefersJson: name === undefined,
+    condition: conditionOf(request, `${node.cluster.info.version} ${name === undefined ? 'list' : 'statement'}`),
+  });
+  if ('validTag' in page) return notModified(page.validTag);
   refuseTimesAsOffsets(query, page.answer.asOf.offset);
-  return page;
+  return matchesAnyTag(request) ? notModified(page.tag) : page;
 }
 
 async function getStatement(
   request: AccountRequest,
-  { node, limits }: Services,
+  services: Services,
 ): Promise<Reply<Json<typeof StatementSchema> | string> | StreamedReply> {
   const { params, query } = request;
   const format = enumParameter(query, 'format', ['json', 'csv']);
   const zone = parseShownZone(query);
-  if (format === 'csv') return csvReply(node, limits, request, zone);
-  const page = await readPage(node, limits, request, params.name);
+  if (format === 'csv') return csvReply(services, request, zone);
+  const page = await readPage(services, request, params.name);
+  if ('status' in page) return page;
   if (!page.owner) throw new Error('A statement has no account.');
   const entries = page.answer.transfers.map((past) =>
     Object.assign(STATEMENT_LINE_VIEW.json(past), ENTRY_VIEW.json(past)),
   );
-  return ok(Object.assign({}, page.owner, { entries }, pageJson(page)));
+  return ok(Object.assign({}, page.owner, { entries }, pageJson(page)), 200, tagHeaders(page.tag));
 }
 
 /** CSV has no fields for the position and the next page token, so both are sent as headers. */
 async function csvReply(
-  node: Backend,
-  limits: Limits,
+  services: Services,
   request: AccountRequest,
   zone: Calendar | undefined,
 ): Promise<Reply<string> | StreamedReply> {
+  const { node, limits } = services;
   const query = new URLSearchParams(request.query);
   const isPaged = query.has('page_size');
   if (!isPaged) query.set('page_size', String(limits.pageItems));
-  const first = await readPage(node, limits, { ...request, query }, request.params.name);
-  const headers = { 'Ledger-Offset': String(first.position.offset), 'Ledger-Token': first.position.token };
+  const first = await readPage(services, request, request.params.name, query);
+  if ('status' in first) return first;
+  const { offset, token } = first.position;
+  const headers = { 'Ledger-Offset': String(offset), 'Ledger-Token': token, ...tagHeaders(first.tag) };
   if (first.nextPageToken === '') return text(csvOf(first, query, zone), CSV_TYPE, headers);
   if (isPaged)
     return text(csvOf(first, query, zone), CSV_TYPE, { ...headers, 'Ledger-Next-Page-Token': first.nextPageToken });
   await request.access.checkBeforeResponse();
   // The call's memory and timeline end with this handler. The stream is charged for the page that it is sending.
   const budget = { ...withoutDeadline(request.budget), memory: undefined, timeline: undefined };
+  const readNext = (): Promise<TransferPage> => {
+    const checked = checkTransferQuery(node.ledger, parseListRequest(query, request.params.name), limits);
+    return readTransferPage(node.ledger, checked, () => consistencyOf(query), { ...request, budget });
+  };
+  const firstPage = first;
   async function* parts(signal: AbortSignal): AsyncGenerator<string, void, undefined> {
-    for (let page = first; ; page = await readPage(node, limits, { ...request, query, budget }, request.params.name)) {
+    for (let page = firstPage; ; page = await readNext()) {
       yield csvOf(page, query, zone);
       if (page.nextPageToken === '') return;
       signal.throwIfAborted();
