@@ -84,3 +84,16 @@ export function examplesIn(markdown: string, info: string, outputInfo = 'output'
     return block.info === info ? [{ block, output: next?.info === outputInfo ? next.text : undefined }] : [];
   });
 }
+
+/** Returns the cells of each table under a heading, without the header and the subheadings. */
+export function tablesUnder(heading: string, page: string): string[][][] {
+  const section = read(page).split(`# ${heading}\n`)[1]!.split('\n#')[0]!;
+  const cellsOf = (line: string) => line.slice(2, -2).split(' | ');
+  const rowsOf = (table: string) =>
+    table
+      .trim()
+      .split('\n')
+      .slice(2)
+      .filter((line) => !line.startsWith('| **'));
+  return section.match(/^(\|.*\n)+/gm)!.map((table) => rowsOf(table).map(cellsOf));
+}

@@ -1,30 +1,19 @@
 /** Runs the tables of docs/rules-of-money.md and of the two pages in docs/internals that continue it. */
 import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { Shop } from '../partitions/shop';
-import { read } from './documents';
+import { tablesUnder } from './documents';
 
 const HOUR_MS = 3_600_000;
-const REQUEST = /^(post|force|void|adjust) `(order|wallet|card)`(?: (\d+)| (\d+%))?(?: with `(keep_rest|in_order)`)?$/;
+const REQUEST =
+  /^(capture|post|force|void|adjust) `(order|wallet|card)`(?: (\d+)| (\d+%))?(?: with `(keep_rest|in_order)`)?$/;
 const KINDS: Record<string, number> = {
+  capture: TransferKind.POST,
   post: TransferKind.POST,
   force: TransferKind.POST,
   void: TransferKind.VOID,
   adjust: TransferKind.ADJUST,
 };
 const HOURS_UNTIL: Record<string, number> = { '`card` expires': 2, '`order` expires': 20 };
-
-/** Returns the cells of each table under a heading, without the header and the subheadings. */
-function tablesUnder(heading: string, page = 'docs/rules-of-money.md'): string[][][] {
-  const section = read(page).split(`# ${heading}\n`)[1]!.split('\n#')[0]!;
-  const cellsOf = (line: string) => line.slice(2, -2).split(' | ');
-  const rowsOf = (table: string) =>
-    table
-      .trim()
-      .split('\n')
-      .slice(2)
-      .filter((line) => !line.startsWith('| **'));
-  return section.match(/^(\|.*\n)+/gm)!.map((table) => rowsOf(table).map(cellsOf));
-}
 
 function hold(id: string, debit_account: string, credit_account: string, amount: string, hours = 10): object {
   return { id, debit_account, credit_account, amount, kind: TransferKind.PENDING, timeout_ms: hours * HOUR_MS };
@@ -62,7 +51,10 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
   });
   afterAll(() => shop.finish());
 
-  const rows = [...tablesUnder('Forced posts'), ...tablesUnder('The cases', 'docs/internals/forced-posts.md')].flat();
+  const rows = [
+    ...tablesUnder('Forced captures', 'docs/rules-of-money.md'),
+    ...tablesUnder('The cases', 'docs/internals/forced-posts.md'),
+  ].flat();
   const cases = rows.map(([earlier = '', request = '', paid], row) => ({
     earlier,
     request,

@@ -119,13 +119,7 @@ ${file('may.sta', ':20:MAY\n:25:4711\n:28C:5\n:60F:C260501EUR0,00\n:61:260504050
   }),
 ];
 
-const FLOWS = [
-  step('money-flows.md#From the command line', /^(?!.*status \d.*status \d).*stay-7-bill.*condition_failed/s, {
-    before: `${save('top-up.sh', 'money-flows.md', 'curl ')}sed "s/localhost:[0-9]*/$LEDGER_NODE_HTTP_ADDR/" top-up.sh | bash -e\n${SHOW_STATUS}`,
-  }),
-  step('streams.md#Streams', /paid.*billing/s),
-  step('streams.md#Retention', /clicks/),
-];
+const FLOWS = [step('streams.md#Streams', /paid.*billing/s), step('streams.md#Retention', /clicks/)];
 
 const ERASURE = 'personal-data.md#If personal data has got into a label';
 const EMAIL = '--label email=someone@example.org';

@@ -1,4 +1,4 @@
-/** The table in docs/money-flows.md, "Settle a reservation", through the service. */
+/** The table in docs/rules-of-money.md, "Settlements", through the service. */
 import { formatId, normaliseId } from '../../src/ledger/commands/identifiers';
 import { settlementIdOf } from '../../src/ledger/commands/settlement-ids';
 import { TransferKind } from '../../src/proto/generated/ledger-v1';

@@ -1,4 +1,4 @@
-/** Settles a reservation with one read and one request (docs/money-flows.md, "Settle a reservation"). */
+/** Settles a reservation with one read and one request (docs/rules-of-money.md, "Settlements"). */
 import { NodeError } from '../../errors/node-error';
 import { formatMinor, minorFromText } from '../../ledger/commands/amounts';
 import { formatId, normaliseId, normaliseName, type TransferId } from '../../ledger/commands/identifiers';

@@ -1,4 +1,4 @@
-/** The model of the transfers that a settlement stands for (docs/money-flows.md, "Settle a reservation"). */
+/** The model of the transfers that a settlement stands for (docs/rules-of-money.md, "Settlements"). */
 import { type Send, type Settlement, type SplitRequest } from '../../../src/ledger/commands/split-command';
 import { minorIn } from './decimals';
 import { netLeft } from './division';
