@@ -6,7 +6,7 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# Three or five. Any additional nodes are learners. Before you lower it, see "Add and remove nodes" in docs/deployment.md.
+# Three or five. Any additional nodes are learners. Before you lower it, see "Add and remove nodes" in docs/kubernetes.md.
 replicas: 3
 # The number of nodes that bootstrap the cluster. Never change it afterwards. With 1, confirm the new ledger as `helm install` says.
 bootstrapExpect: 3
@@ -29,7 +29,7 @@ minReadySeconds: 0
 # How long a new container waits for its first readiness probe.
 readinessDelaySeconds: 0
 
-# Set `secret` or `certManager`; see docs/deployment.md.
+# Set `secret` or `certManager`; see docs/kubernetes.md.
 tls:
   # A Secret with the certificates of all nodes.
   secret: ''
@@ -67,7 +67,7 @@ archive:
 settings: {}
 
 storage:
-  # To change this later, see "Grow the volumes" in docs/deployment.md.
+  # To change this later, see "Grow the volumes" in docs/kubernetes.md.
   size: 20Gi
   # Local disks are faster than network disks. Default: the cluster's default class.
   className: ''

@@ -1,7 +1,7 @@
 # Prometheus alert rules for ledger-node. The nodes of one ledger share the target labels `cluster`, `namespace` and `job`, of
 # which the first two may be absent. A job whose name contains `ledger-node`, as that of the Helm chart does, is watched even
 # if none of its nodes has ever answered.
-# Each alert names the section of docs/operations.md that says what to do.
+# Each alert names the section of the manual that says what to do.
 groups:
   - name: ledger-node
     rules:
@@ -11,7 +11,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No node of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} leads group {{ $labels.group }}, so writes stop.
-          runbook: 'docs/operations.md#when-something-fails'
+          runbook: 'docs/recovery.md#when-something-fails'
 
       # Without metrics, no other critical alert can fire. This also covers targets that have disappeared, as pods do.
       - alert: LedgerIsUnreachable
@@ -20,7 +20,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No node of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} can be reached, so the ledger is probably down.
-          runbook: 'docs/operations.md#when-something-fails'
+          runbook: 'docs/recovery.md#when-something-fails'
 
       - alert: LedgerLeaderIsUnfit
         expr: ledger_health_problems{cause="leader_unfit"} > 0
@@ -28,7 +28,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} leads although it is unfit, and no voter can take over. "ledger health" says why.'
-          runbook: 'docs/operations.md#which-node-leads'
+          runbook: 'docs/members.md#which-node-leads'
 
       # A new pod has a new address, so the rule must not need earlier metrics of the same instance.
       - alert: LedgerNodeIsDown
@@ -37,7 +37,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} is not responding. Writes may stop if another node fails.'
-          runbook: 'docs/operations.md#when-something-fails'
+          runbook: 'docs/recovery.md#when-something-fails'
 
       # A node refuses to be scraped until it belongs to a cluster.
       - alert: LedgerHasNotStarted
@@ -48,7 +48,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The nodes of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} have not formed a cluster. Check that all of them run.
-          runbook: 'docs/deployment.md#a-pod-does-not-start'
+          runbook: 'docs/kubernetes.md#a-pod-does-not-start'
 
       # A pod that is not scheduled has no address and is no target, so this rule uses kube-state-metrics.
       - alert: LedgerPodIsMissing
@@ -57,21 +57,21 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.namespace }}/{{ $labels.statefulset }} has {{ $value }} fewer ready pods than it should.'
-          runbook: 'docs/deployment.md#a-pod-does-not-start'
+          runbook: 'docs/kubernetes.md#a-pod-does-not-start'
 
       - alert: LedgerStateDiverged
         expr: ledger_state_diverged == 1
         labels: { severity: critical }
         annotations:
           summary: The state of {{ $labels.instance }} differs from that of the majority, so it has stopped serving requests.
-          runbook: 'docs/operations.md#a-node-whose-state-is-wrong'
+          runbook: 'docs/recovery.md#a-node-whose-state-is-wrong'
 
       - alert: LedgerDiskFull
         expr: ledger_disk_full == 1
         labels: { severity: critical }
         annotations:
           summary: The disk of {{ $labels.instance }} is full.
-          runbook: 'docs/operations.md#disk-full'
+          runbook: 'docs/recovery.md#disk-full'
 
       - alert: LedgerMemoryFull
         expr: ledger_memory_full == 1
@@ -79,7 +79,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The {{ $labels.kind }} memory of {{ $labels.instance }} is nearly full, so new accounts and holds are refused.
-          runbook: 'docs/operations.md#memory-full'
+          runbook: 'docs/recovery.md#memory-full'
 
       - alert: LedgerDiskIsStalled
         expr: ledger_disk_stalled == 1
@@ -87,7 +87,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: Syncs on the disk of {{ $labels.instance }} do not finish. Writes may stop if another node fails.
-          runbook: 'docs/operations.md#when-something-fails'
+          runbook: 'docs/recovery.md#when-something-fails'
 
       - alert: LedgerDiskIsSlow
         expr: histogram_quantile(0.99, rate(ledger_disk_sync_duration_seconds_bucket[5m])) > 0.5
@@ -95,7 +95,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: One in a hundred syncs on {{ $labels.instance }} takes {{ $value | humanizeDuration }} or longer.
-          runbook: 'docs/operations.md#monitoring'
+          runbook: 'docs/monitoring.md#metrics'
 
       - alert: LedgerDiskFullWithinADay
         expr: predict_linear(ledger_disk_free_bytes[6h], 86400) < 0 and ledger_disk_full == 0
@@ -103,21 +103,21 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: At the current rate, the disk of {{ $labels.instance }} will be full within a day.
-          runbook: 'docs/operations.md#bound-the-log'
+          runbook: 'docs/sizing.md#bound-the-log'
 
       - alert: LedgerLogDamaged
         expr: ledger_damaged_files_total > 0 or ledger_log_damage_total > 0
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} found a damaged file. Check its disk. "ledger health" lists the files that are not repaired yet.'
-          runbook: 'docs/operations.md#when-something-fails'
+          runbook: 'docs/recovery.md#damaged-files'
 
       - alert: LedgerKeepsElecting
         expr: changes(ledger_raft_term[10m]) > 3
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} saw more than three elections in ten minutes. Look for a slow disk, a busy machine or a bad network.'
-          runbook: 'docs/operations.md#monitoring'
+          runbook: 'docs/monitoring.md#metrics'
 
       - alert: LedgerAppliesSlowly
         expr: ledger_raft_commit_index - ledger_raft_applied_index > 10000
@@ -125,7 +125,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} is {{ $value }} entries behind in applying the log, so its reads are delayed.'
-          runbook: 'docs/operations.md#monitoring'
+          runbook: 'docs/monitoring.md#metrics'
 
       - alert: LedgerWritesQueue
         expr: ledger_proposals_queued_bytes > 32 * 1024 * 1024
@@ -133,7 +133,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Writes are queuing on {{ $labels.instance }}. Beyond 64 MiB it refuses them with OVERLOADED.
-          runbook: 'docs/operations.md#monitoring'
+          runbook: 'docs/monitoring.md#metrics'
 
       - alert: LedgerWritesAreSlow
         expr: histogram_quantile(0.99, sum by (cluster, namespace, job, le) (rate(ledger_write_duration_seconds_bucket[5m]))) > 1
@@ -141,7 +141,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: One in a hundred writes to {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} takes {{ $value | humanizeDuration }} or longer.
-          runbook: 'docs/operations.md#monitoring'
+          runbook: 'docs/monitoring.md#metrics'
 
       - alert: LedgerRowsAreLate
         expr: ledger_projection_lag_records > 100000 and deriv(ledger_projection_lag_records[10m]) >= 0
@@ -165,7 +165,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} reports {{ $labels.cause }}, so history is unavailable. "ledger health" says what to do.'
-          runbook: 'docs/operations.md#check-health'
+          runbook: 'docs/monitoring.md#check-health'
 
       - alert: LedgerAuditHasFailed
         expr: ledger_health_problems{check="audit"} > 0 or ledger_health_problems{cause=~"delivery_refused|assertion_failed"} > 0
@@ -180,7 +180,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: 'Cross-partition requests make no progress on {{ $labels.instance }}. "ledger health" names the partitions.'
-          runbook: 'docs/operations.md#check-health'
+          runbook: 'docs/monitoring.md#check-health'
 
       - alert: LedgerConsumerIsStuck
         expr: ledger_health_problems{check="consumers"} > 0
@@ -188,7 +188,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} reports {{ $labels.cause }} for a consumer or a webhook. "ledger health" says what to do.'
-          runbook: 'docs/operations.md#check-health'
+          runbook: 'docs/monitoring.md#check-health'
 
       - alert: LedgerReplicaIsUnhealthy
         expr: ledger_health_problems{check="replicas", cause!="state_diverged"} > 0
@@ -196,7 +196,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} reports {{ $labels.cause }}. "ledger health" says what to do.'
-          runbook: 'docs/operations.md#check-health'
+          runbook: 'docs/monitoring.md#check-health'
 
       - alert: LedgerResourcesAreLow
         expr: ledger_health_problems{cause=~"disk_low|disk_filling|memory_low|memory_filling|heap_low|rows_low|rows_filling|rows_full"} > 0
@@ -204,7 +204,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} reports {{ $labels.cause }}. "ledger health" says what to do.'
-          runbook: 'docs/operations.md#check-health'
+          runbook: 'docs/monitoring.md#check-health'
 
       - alert: LedgerCertificateExpires
         expr: ledger_certificate_expiry_timestamp_seconds - time() < 14 * 86400
@@ -218,4 +218,4 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: Nodes of another cluster are contacting {{ $labels.instance }}. Its log shows their address.
-          runbook: 'docs/operations.md#name-a-cluster'
+          runbook: 'docs/members.md#name-a-cluster'

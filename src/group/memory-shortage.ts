@@ -1,7 +1,7 @@
 import { NodeError } from '../errors/node-error';
 import { type PartitionLimit } from './partition-limits';
 
-/** Why a node refuses the requests that would add to its memory; see docs/operations.md#memory-full. */
+/** Why a node refuses the requests that would add to its memory; see docs/recovery.md#memory-full. */
 export interface MemoryShortage {
   /** The name of the node whose memory is full, which may be another one. */
   readonly node: string;

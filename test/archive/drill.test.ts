@@ -1,5 +1,5 @@
 /**
- * The drill of docs/archive.md against a real S3 server: lose every node, and come back to just before a bad import.
+ * The restore of docs/recovery.md against a real S3 server: lose every node, and come back to just before a bad import.
  */
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -16,7 +16,7 @@ const CERT_MANAGER = 'enabled=true,csi=true,serverIssuer.name=s,peerIssuer.name=
 
 let plane: ControlPlane;
 
-const manual = (heading: string): string => commandBlocks().get(`docs/deployment.md#${heading}`)!.block.text;
+const manual = (heading: string): string => commandBlocks().get(`docs/kubernetes.md#${heading}`)!.block.text;
 const get = async (what: string) => JSON.parse(await plane.shell(`${KUBECTL} get ${what} --output json`));
 const list = async (kind: string) => (await get(`${kind} --selector app.kubernetes.io/instance=pay`)).items;
 const uids = (items): string[] => items.map(({ metadata }) => metadata.uid);

@@ -26,7 +26,7 @@ describeUnless(missingForHarness('helm'), "a release of the chart that follows t
     await release.upgrade(withReplicas(5));
     await untilVoters(5);
 
-    const removal = commandBlocks().get('docs/deployment.md#Add and remove nodes 2')!.block.text;
+    const removal = commandBlocks().get('docs/kubernetes.md#Add and remove nodes 2')!.block.text;
     await release.pods[0]!.exec('sh', '-ec', removal);
     await release.upgrade(withReplicas(3));
     await untilVoters(3);

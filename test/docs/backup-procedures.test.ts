@@ -1,4 +1,4 @@
-/** Follows docs/operations.md to back up a running cluster, and to restore it beside the original. */
+/** Follows docs/backup.md and docs/recovery.md to back up a running cluster, and to restore it beside the original. */
 import { copyFileSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
@@ -24,7 +24,7 @@ beforeAll(async () => {
 afterAll(() => Promise.all([operator.close(), restored.close()]));
 
 test('Backup: from a follower during writes, with all earlier acknowledged writes', async () => {
-  const [backup] = commandsOf('operations.md', 'Backup');
+  const [backup] = commandsOf('backup.md', 'Take a backup');
   await operator.lead('node-1');
   let isWriting = true;
   const writing = operator.ask('node-1', async (client) => {
@@ -75,12 +75,12 @@ test('a backup fails if no node responds', async () => {
 
 test('Test a backup', async () => {
   operator.disk('test');
-  await operator.follow('operations.md', 'Test a backup');
+  await operator.follow('backup.md', 'Test a backup');
   await operator.expectWholeBooks([operator.address('test-1', 'rpc')]).finally(() => operator.stop('test-1'));
 });
 
 test('Restore: a new cluster has the same records, offsets, balances and ids, and others join it', async () => {
-  const [restore, start] = commandsOf('operations.md', 'Restore');
+  const [restore, start] = commandsOf('recovery.md', 'Restore a backup');
   copyFileSync(join(operator.folder, 'ledger.backup'), join(restored.folder, 'ledger.backup'));
   restored.disk('restored');
   const summary = await restored.summary(restore!);

@@ -40,23 +40,26 @@ const numbered = (name: string, count: number) =>
 
 /** The tests that take these blocks from their pages. */
 export const READ_BY_TESTS: Record<string, string[]> = {
-  'docs/operations-procedures': of('docs/operations.md', 'Three nodes by hand', 'Remove a node'),
-  'docs/backup-procedures': of('docs/operations.md', 'Backup', 'Restore', 'Test a backup'),
-  'docs/majority-procedures': ['docs/operations.md#Recover from a lost majority'],
-  'docs/data-procedures': numbered('docs/archive.md#Drill: lose all nodes and come back', 3),
+  'docs/operations-procedures': of('docs/members.md', 'Three nodes by hand', 'Remove a node'),
+  'docs/backup-procedures': [
+    ...of('docs/backup.md', 'Take a backup', 'Test a backup'),
+    'docs/recovery.md#Restore a backup',
+  ],
+  'docs/majority-procedures': ['docs/recovery.md#Recover from a lost majority'],
+  'docs/data-procedures': numbered('docs/recovery.md#Restore from the archive', 3),
   'docs/partition-procedures': [
-    'docs/operations.md#Start all nodes with the same flags',
+    'docs/members.md#Start all nodes with the same flags',
     'docs/recovery.md#A partition has lost entries',
     ...numbered('docs/recovery.md#Every node ends at the same entry', 2),
   ],
   'deploy/chart-upgrades': of(
-    'docs/deployment.md',
+    'docs/kubernetes.md',
     'Upgrade the chart',
     'Add and remove nodes',
     'Add and remove nodes 3',
     'Grow the volumes',
   ),
-  'deploy/scaling': ['docs/deployment.md#Add and remove nodes 2'],
+  'deploy/scaling': ['docs/kubernetes.md#Add and remove nodes 2'],
   'security/tenants/lock-out': numbered('docs/security.md#If you are locked out', 2),
   'languages/tools/main-job': numbered('README.md#A log and a ledger on three nodes', 2),
   'languages/tools/installed-server': numbered('docs/deployment.md#Install the server', 2),
@@ -96,7 +99,7 @@ export const NOT_RUN: Record<string, string[]> = {
     'examples/digital-wallet/README.md#Measure your own machines',
   ],
   'It needs a running systemd, and changes the machine.': ['docs/deployment.md#systemd'],
-  'They need Kubernetes.': of('docs/deployment.md', 'Certificates in one Secret', 'Certificates from cert-manager'),
+  'They need Kubernetes.': of('docs/kubernetes.md', 'Certificates in one Secret', 'Certificates from cert-manager'),
   'They need a container engine.': numbered('docs/deployment.md#Containers', 2),
   'They need a public witness, a git host or AWS.': [
     'docs/proofs.md#Public witnesses 2',

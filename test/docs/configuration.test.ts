@@ -38,7 +38,7 @@ describe('docs/configuration.md', () => {
   });
 });
 
-describe('docs/operations.md', () => {
+describe('docs/monitoring.md', () => {
   test('names every metric of the ledger, and none that does not exist', async () => {
     const metrics = new NodeMetrics({
       groups: () => [],
@@ -59,7 +59,7 @@ describe('docs/operations.md', () => {
     const exist = [...(await metrics.text({ showsNames: true })).matchAll(/^# HELP (ledger_\w+)/gm)].map(
       ([, name]) => name ?? '',
     );
-    const named = [...read('docs/operations.md').matchAll(/`(ledger_[a-z_]+)/g)].map(([, name]) => name ?? '');
+    const named = [...read('docs/monitoring.md').matchAll(/`(ledger_[a-z_]+)/g)].map(([, name]) => name ?? '');
     expect([...new Set(named)].sort()).toEqual(exist.sort());
   });
 });

@@ -72,7 +72,7 @@ test('Backup: of a stopped node whose log was trimmed', async () => {
   await operator.stop('node-1');
   await offline('backup --data-dir data/node-1 --to ledger.backup');
   operator.disk('restored');
-  await operator.follow('operations.md', 'Restore', { 'node-1': 'node-9' });
+  await operator.follow('recovery.md', 'Restore a backup', { 'node-1': 'node-9' });
   expect(oldestSegment('restored')).toBe(oldestSegment('node-1'));
   expect(await holdings(operator, 'node-9')).toEqual(before);
   await expectFirstPayment(operator, 'node-9');
@@ -97,7 +97,7 @@ test('Readers after a restore: an old id is refused, and a time before the resto
   const lastId = [...(await readUntil('"lost"')).matchAll(/^id: (.*)$/gm)].at(-1)![1]!;
   await operator.killAll();
   operator.disk('restored');
-  await operator.follow('operations.md', 'Restore');
+  await operator.follow('recovery.md', 'Restore a backup');
   await operator.pay(2);
   const resumed = await fetch(url, { headers: { 'last-event-id': lastId } });
   expect(await resumed.json()).toMatchObject({ code: 'event_id_invalid' });
@@ -109,10 +109,10 @@ test('Test a backup: the copy becomes a real cluster', async () => {
   await offline('backup --addr 127.0.0.1:8300 --to ledger.backup');
   await operator.killAll();
   for (const name of ['test', 'restored']) operator.disk(name);
-  await operator.follow('operations.md', 'Test a backup');
+  await operator.follow('backup.md', 'Test a backup');
   await offline(`backup --addr ${operator.address('test-1', 'rpc')} --to copy.backup`);
   await operator.killAll();
-  await operator.follow('operations.md', 'Restore', { 'ledger.backup': 'copy.backup' });
+  await operator.follow('recovery.md', 'Restore a backup', { 'ledger.backup': 'copy.backup' });
 });
 
 test('The audit fails: projection_differs', async () => {
@@ -145,7 +145,7 @@ test('The audit fails: on all replicas', async () => {
   await operator.stop('node-1');
   operator.empty('node-1');
   const values = { '"$ARCHIVE"': archive, '2026-03-02T09:30:00Z': String(health.audit_passed_at) };
-  await operator.follow('archive.md', 'Drill: lose all nodes and come back', values);
+  await operator.follow('recovery.md', 'Restore from the archive', values);
   await operator.run(['ledger', 'audit']);
   const outcomes = await operator.withClient((client) => client.transfers([payment(9), payment(10)]));
   expect(outcomes).toMatchObject([{ replayed: true }, { result: 'ok', replayed: false }]);

@@ -1,4 +1,4 @@
-/** Follows "Disk full" in docs/operations.md, on a real disk of node-1. The steps build on each other. */
+/** Follows "Disk full" in docs/recovery.md, on a real disk of node-1. The steps build on each other. */
 import { cpSync, existsSync, statfsSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LedgerError } from '../../src/client';

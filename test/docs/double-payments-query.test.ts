@@ -6,7 +6,7 @@ import { start, type TestPostgres } from '../support/postgres';
 import { until } from '../support/until';
 
 const ROOT = resolve(__dirname, '../..');
-const QUERY = /paid twice.*?```sql(.*?)```/s.exec(readFileSync(`${ROOT}/docs/upgrading.md`, 'utf8'))![1]!;
+const QUERY = /paid twice.*?```sql(.*?)```/s.exec(readFileSync(`${ROOT}/docs/older-releases.md`, 'utf8'))![1]!;
 
 let postgres: TestPostgres;
 let node: TemporaryNode;

@@ -31,7 +31,9 @@ describe('links', () => {
 
   test('lead from the pages for operators to files of the package, unless they are for building an image', () => {
     const { files } = JSON.parse(read('package.json')) as { files: string[] };
-    const pages = ['deployment', 'operations', 'upgrading', 'recovery', 'archive', 'security'];
+    const pages = 'deployment kubernetes security members monitoring sizing backup archive recovery upgrading'.split(
+      ' ',
+    );
     const linked = pages.flatMap((page) => [...read(`docs/${page}.md`).matchAll(/\]\(\.\.\/([^/)#]+)/g)]);
     const unpacked = new Set(linked.map(([, name]) => name!).filter((name) => !files.includes(name)));
     expect([...unpacked]).toEqual(['docker']);

@@ -1,4 +1,4 @@
-/** Follows docs/operations.md after all nodes were killed. One disk is lost, and node-3 lacks the last payments. */
+/** Follows docs/recovery.md after all nodes were killed. One disk is lost, and node-3 lacks the last payments. */
 import { copyFileSync, existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expectKept, type Holdings, holdings, SMALL_SEGMENTS, writeRecords } from './holdings';
@@ -28,7 +28,7 @@ test('Backup: of several stopped nodes', async () => {
   const restored = await operator.forNewCluster();
   try {
     copyFileSync(join(operator.folder, 'ledger.backup'), join(restored.folder, 'ledger.backup'));
-    await restored.follow('operations.md', 'Restore');
+    await restored.follow('recovery.md', 'Restore a backup');
     await restored.expectWholeBooks();
   } finally {
     await restored.close();
@@ -37,7 +37,7 @@ test('Backup: of several stopped nodes', async () => {
 
 test('Recover from a lost majority', async () => {
   operator.empty('node-1');
-  const [recover, start] = commandsOf('operations.md', 'Recover from a lost majority');
+  const [recover, start] = commandsOf('recovery.md', 'Recover from a lost majority');
   const unconfirmed = await operator.attempt(recover!);
   expect(unconfirmed).toMatchObject({ status: 2, stderr: expect.stringMatching(/LOST for ever.*node-1, node-2/s) });
   const summary = await operator.summary(recover!);

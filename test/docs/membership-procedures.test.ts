@@ -1,4 +1,4 @@
-/** Nodes join, stop, move and return as docs/operations.md describes. The steps share a cluster, and end with an audit. */
+/** Nodes join, stop, move and return as docs/members.md describes. The steps share a cluster, and end with an audit. */
 import { eventually } from '../support/until';
 import { Operator, STEADY_LEADER, THREE, WAIT_MS } from './operator';
 

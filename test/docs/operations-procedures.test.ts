@@ -1,4 +1,4 @@
-/** Follows docs/operations.md. The procedures of one cluster build on each other, and each ends with an audit. */
+/** Follows docs/members.md. The procedures of one cluster build on each other, and each ends with an audit. */
 import { cpSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
 import { testUnless } from '../support/optional-tests';
@@ -7,7 +7,7 @@ import { DISK_BYTES, missingMount, Operator, STEADY_LEADER, THREE, WAIT_MS } fro
 jest.setTimeout(4 * WAIT_MS);
 let operator: Operator;
 
-const follow = (heading: string) => operator.follow('operations.md', heading);
+const follow = (heading: string) => operator.follow('members.md', heading);
 
 beforeAll(async () => {
   operator = await Operator.create({ ...STEADY_LEADER, PARTITIONS: '2' });

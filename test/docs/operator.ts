@@ -230,7 +230,7 @@ export class Operator {
   }
 
   async startThree(): Promise<void> {
-    await this.follow('operations.md', 'Three nodes by hand');
+    await this.follow('members.md', 'Three nodes by hand');
     await this.untilVoters(...THREE);
     await this.pay(10);
   }

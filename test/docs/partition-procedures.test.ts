@@ -10,7 +10,7 @@ let operator: Operator;
 afterEach(() => operator.expectWholeBooks().finally(() => operator.close()));
 
 async function startWithSameFlags(): Promise<void> {
-  const [words] = commandsOf('operations.md', 'Start all nodes with the same flags');
+  const [words] = commandsOf('members.md', 'Start all nodes with the same flags');
   const flagsOf = (name: string) =>
     words!.slice(1, words!.indexOf('…')).map((word) => word.replace('/var/lib/ledger-node', operator.disk(name)));
   await Promise.all(THREE.map((name) => operator.start(name, ...flagsOf(name))));

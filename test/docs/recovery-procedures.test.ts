@@ -54,7 +54,7 @@ async function snapshotAll(): Promise<void> {
 beforeAll(async () => {
   operator = await Operator.create({ SEGMENT_BYTES: '8MiB' });
   operator.ownProcesses = [];
-  await operator.follow('operations.md', 'Three nodes by hand');
+  await operator.follow('members.md', 'Three nodes by hand');
   await operator.untilVoters(...THREE);
   await operator.pay(PAYMENTS, METADATA_BYTES);
   await eventually('a run', () => THREE.every((name) => files(name, 'ids', '.index').length > 0), WAIT_MS);
@@ -74,7 +74,7 @@ test('Damaged files: stable/', async () => {
 });
 
 test('A block has no good copy: rows from a backup', async () => {
-  await operator.follow('operations.md', 'Backup');
+  await operator.follow('backup.md', 'Take a backup');
   const intact = await loseRowsEverywhere();
   await operator.run(['ledger-node', 'restore', '--from', 'ledger.backup', '--data-dir', operator.disk('spare')]);
   const damaged = files('node-2', 'ids', '.rows')[0]!;

@@ -1,4 +1,4 @@
-/** Follows "Remove a node" in docs/operations.md. The steps share a cluster, and each ends with an audit. */
+/** Follows "Remove a node" in docs/members.md. The steps share a cluster, and each ends with an audit. */
 import { Operator, STEADY_LEADER, THREE, WAIT_MS } from './operator';
 
 jest.setTimeout(4 * WAIT_MS);
@@ -36,7 +36,7 @@ afterEach(() => operator.expectWholeBooks());
 test('a removed follower exits at every start, until it is added again with its data', async () => {
   // The command goes to node-1, which forwards it to the leader.
   await operator.lead('node-2');
-  await operator.follow('operations.md', 'Remove a node');
+  await operator.follow('members.md', 'Remove a node');
   await untilListed('node-1', ['node-1', 'node-2']);
   await untilEnded('node-3');
   await operator.payThrough('node-1');

@@ -1,4 +1,4 @@
-/** Follows "Zones and failed nodes" in docs/operations.md. The steps build on each other, and each ends with an audit. */
+/** Follows docs/members.md on zones and failed nodes. The steps build on each other, and each ends with an audit. */
 import { type LedgerClient } from '../../src/client';
 import { Operator, patiently, THREE, WAIT_MS } from './operator';
 

@@ -45,7 +45,7 @@ export class LastingFaults {
   constructor(private readonly sim: Simulation) {
     this.random = sim.random('lasting faults');
     this.nodes = sim.nodes.slice(0, sim.options.nodes);
-    // Reading partitions on other nodes about doubles the round trips of a request; see docs/deployment.md.
+    // Reading partitions on other nodes about doubles the round trips of a request; see docs/partitions.md.
     const longestMs = sim.options.spread ? MAX_ROUND_TRIP_MS / 2 : MAX_ROUND_TRIP_MS;
     this.roundTripMs = this.pick([0, this.random.below(longestMs), longestMs]);
   }

@@ -15,7 +15,7 @@ const ALL_PERMISSIONS = ['debit', 'credit', 'read', 'open', 'force']
   .flatMap((action) => ['payer', 'payee', 'bank', 'unopened'].map((role) => `${action} ${role}` as Permission))
   .concat('open ledger', 'admin');
 
-/** The rules of docs/security.md. */
+/** The rules of docs/permissions.md. */
 function needsOf({ kind, options }: Variant, limit: Limit): Permission[] {
   const { needs } = REQUEST_KINDS[kind]!;
   const [debited, credited] = needs.map((need) => need.split(' ')[1]);

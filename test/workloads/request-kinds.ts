@@ -1,5 +1,5 @@
 /**
- * Every kind of write, with the permissions that docs/security.md requires for it. The tests of permissions, of races
+ * Every kind of write, with the permissions that docs/permissions.md requires for it. The tests of permissions, of races
  * and of retries go through this list, and completeness.test.ts compares it with the definitions.
  */
 import { LimitChange, TransferKind } from '../../src/proto/generated/ledger-v1';

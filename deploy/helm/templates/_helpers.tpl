@@ -74,7 +74,7 @@ unquoted `off` as false.
 {{- define "ledger.check" -}}
 {{- $tls := include "ledger.tlsMode" . }}
 {{- if and (not $tls) (not .Values.insecure) }}
-{{- fail "Set tls.secret to a Secret with the nodes' certificates or tls.certManager.enabled=true (docs/deployment.md), or insecure=true for a network where you trust every pod." }}
+{{- fail "Set tls.secret to a Secret with the nodes' certificates or tls.certManager.enabled=true (docs/kubernetes.md), or insecure=true for a network where you trust every pod." }}
 {{- end }}
 {{- if and $tls .Values.insecure }}
 {{- fail "Certificates (tls.secret, tls.certManager) and insecure=true exclude each other." }}
@@ -84,7 +84,7 @@ unquoted `off` as false.
 {{- fail "tls.secret and tls.certManager exclude each other." }}
 {{- end }}
 {{- if and .enabled (not (and .serverIssuer.name .peerIssuer.name .gossipSecret)) }}
-{{- fail "tls.certManager needs serverIssuer.name, peerIssuer.name and gossipSecret (docs/deployment.md)." }}
+{{- fail "tls.certManager needs serverIssuer.name, peerIssuer.name and gossipSecret (docs/kubernetes.md)." }}
 {{- end }}
 {{- end }}
 {{- if and (or .Values.database.url (kindIs "bool" .Values.database.url)) .Values.database.secret }}
@@ -92,7 +92,7 @@ unquoted `off` as false.
 {{- end }}
 {{- with .Values.archive }}
 {{- if and (or .url .credentialsSecret .keySecret) (not (and .url (or .credentialsSecret (contains "credentials=chain" (.url | default ""))))) }}
-{{- fail "An archive needs both archive.url and archive.credentialsSecret, unless the URL has credentials=chain (docs/deployment.md)." }}
+{{- fail "An archive needs both archive.url and archive.credentialsSecret, unless the URL has credentials=chain (docs/kubernetes.md)." }}
 {{- end }}
 {{- end }}
 {{- if lt (int .Values.replicas) (int .Values.bootstrapExpect) }}

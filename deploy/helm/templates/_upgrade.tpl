@@ -17,7 +17,7 @@
 {{- $installed := include "ledger.bytes" $size }}
 {{- $wanted := include "ledger.bytes" $.Values.storage.size }}
 {{- if and (eq .metadata.name "data") $installed $wanted (ne $installed $wanted) }}
-{{- fail (printf "storage.size is %s, but the StatefulSet has %s, and Kubernetes cannot change that in place. Keep the size, or follow \"Grow the volumes\" in docs/deployment.md." $.Values.storage.size $size) }}
+{{- fail (printf "storage.size is %s, but the StatefulSet has %s, and Kubernetes cannot change that in place. Keep the size, or follow \"Grow the volumes\" in docs/kubernetes.md." $.Values.storage.size $size) }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -16,7 +16,7 @@ export class StateMonitor {
     const diverged = (reason: string): void => {
       events.error(
         { why: reason },
-        'the state of this node is wrong: it refuses all calls from now on; see docs/operations.md',
+        'the state of this node is wrong: it refuses all calls from now on; see docs/recovery.md',
       );
       forbidSnapshots(reason);
       this.quarantine.enter(reason);

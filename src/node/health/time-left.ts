@@ -39,7 +39,7 @@ export function diskRoom(usableBytes: number): Room {
     event: 'the disk will be full',
     left: usableBytes,
     unit: 'bytes',
-    advice: 'Enlarge the disk, or set --retention-bytes if the log is what grows. See docs/operations.md#sizing.',
+    advice: 'Enlarge the disk, or set --retention-bytes if the log is what grows. See docs/sizing.md.',
   };
 }
 
@@ -49,7 +49,7 @@ export function memoryRoom(use: RatedUse): Room {
     event: `the ${use.kind} memory will be full`,
     left: roomOf(use),
     unit: 'bytes',
-    advice: 'Give the node more memory. See docs/operations.md#memory-full.',
+    advice: 'Give the node more memory. See docs/recovery.md#memory-full.',
   };
 }
 

@@ -1,5 +1,5 @@
 /**
- * The actions and objects of permissions, spelled as in a policy line (docs/security.md). An object that ends in `*`
+ * The actions and objects of permissions, spelled as in a policy line (docs/permissions.md). An object that ends in `*`
  * matches every object with that prefix.
  */
 

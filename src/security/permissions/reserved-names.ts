@@ -1,7 +1,7 @@
 /**
  * Decides whether a payment may open an account for a caller without the `open` permission. Account names are unique
  * across ledgers, so without this check a payment could take a name that the policy gives to another tenant
- * (docs/security.md).
+ * (docs/permissions.md).
  */
 
 /** A policy line about accounts: `KIND/LEDGER/NAME`, where the name may end in `*`. */

@@ -1,4 +1,4 @@
-/** Creates the Secret with the certificates of a release, as docs/deployment.md describes. */
+/** Creates the Secret with the certificates of a release, as docs/kubernetes.md describes. */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -20,7 +20,7 @@ const SIGNALS = (['SIGTERM', 'SIGKILL', 'SIGTERM', 'SIGKILL'] as const).slice(0,
 const PAYMENT_PAUSE_MS = testSize(200, 0);
 const WAIT_MS = 300_000;
 const README = 'README.md#A log and a ledger on three nodes';
-const BY_HAND = 'docs/operations.md#Three nodes by hand';
+const BY_HAND = 'docs/members.md#Three nodes by hand';
 const PYTHON = `"${CLIENTS_SCRIPT}" python`;
 
 const blocks = commandBlocks();

@@ -1,4 +1,4 @@
-/** A write needs exactly the permissions that docs/security.md lists, on every path to its authorization. */
+/** A write needs exactly the permissions that docs/permissions.md lists, on every path to its authorization. */
 import { type Command } from '../../../src/ledger/commands/commands';
 import { normaliseId } from '../../../src/ledger/commands/identifiers';
 import { type LedgerReader } from '../../../src/ledger/reader';
