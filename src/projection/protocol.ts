@@ -19,6 +19,8 @@ export interface ProjectionConfig extends ProjectorIdentity {
   readonly partitions: number;
   /** Maximum number of connections to a Postgres server for reads, in the node and this process together. */
   readonly readConnections?: number;
+  /** Whether the embedded Postgres is deleted when the node stops. */
+  readonly isTemporary?: boolean;
 }
 
 /**

@@ -64,7 +64,7 @@ export async function serveNode(channel: NodeChannel, watchControlPipe: (port: M
   } else {
     // The process from the node's last run may still be closing the database. If it takes too long, opening fails.
     await EmbeddedFolder.waitForRelease(target.dir, ORPHAN_GRACE_MS, signal);
-    const opener = new EmbeddedOpener(target.dir, config.partitions, link, signal);
+    const opener = new EmbeddedOpener(target.dir, config.partitions, link, signal, config.isTemporary);
     if (!signal.aborted && (await opener.makeClean())) link.requestRestart();
     else {
       const sharedDatabase = new DatabaseMultiplexer(() => opener.open());

@@ -114,14 +114,9 @@ const COMPARISON: Record<string, Part[]> = {
 };
 
 const COMMAND: Record<string, Part[]> = {
+  'src/cli/ledger/balance-output.ts': ['expiryCell', /[sS]pendable/],
   'src/cli/ledger/commands/accounting.ts': [/unsweptGrants/],
-  'src/cli/ledger/commands/accounts.ts': [
-    'grantOf',
-    'listsGrant',
-    'grantRows',
-    'expiryCell',
-    /[gG]rant|[sS]pendable|unswept/,
-  ],
+  'src/cli/ledger/commands/accounts.ts': ['grantOf', 'listsGrant', 'grantRows', /[gG]rant|[sS]pendable|unswept/],
   'src/cli/ledger/commands/cluster.ts': ['rulesText'],
   'src/cli/ledger/commands/flows.ts': ['withGrants', /upTo|bound === ''|ledger, share/],
   'src/cli/ledger/commands/transfers.ts': [/grants/],

@@ -46,7 +46,7 @@ test(
     await first.close();
     const closed = contentOf(join(dir, 'data'));
     const limits = { workMs: Infinity, ageMs: MINUTES, idleMs: MINUTES };
-    const database = await EmbeddedDatabase.open(dir, undefined, limits);
+    const database = await EmbeddedDatabase.open(dir, undefined, { limits });
     const write = (sql: string) => database.transaction((transaction) => transaction.script(sql));
     // These rows exceed the page cache, so Postgres overwrites pages of the checkpoint.
     const spill = () =>

@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import fs, { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { EmbeddedDatabase } from '../../src/projection/embedded/embedded-database';
@@ -30,6 +30,21 @@ describe('the folder of the embedded Postgres', () => {
     (await EmbeddedFolder.open(dir)).closeCleanly();
     expect(readFileSync(kept(), 'utf8')).toBe('something');
   });
+
+  test.each([false, true])(
+    'syncs its files unless it is temporary (%p), and keeps them either way',
+    async (isTemporary) => {
+      const folder = await EmbeddedFolder.open(dir, isTemporary);
+      fill();
+      const synced: number[] = [];
+      const spy = jest.spyOn(fs, 'fsyncSync').mockImplementation((file) => void synced.push(fs.fstatSync(file).ino));
+      folder.closeCleanly();
+      spy.mockRestore();
+      expect(synced.includes(fs.statSync(kept()).ino)).toBe(!isTemporary);
+      (await EmbeddedFolder.open(dir, isTemporary)).release();
+      expect(readFileSync(kept(), 'utf8')).toBe('something');
+    },
+  );
 
   test('starts empty only if its creation was interrupted', async () => {
     const folder = await EmbeddedFolder.open(dir);

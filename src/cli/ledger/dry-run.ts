@@ -1,6 +1,6 @@
 /** Runs `--dry-run` requests and prints their results. */
 import { type DryRunInput, type DryRunOutcome } from '../../client';
-import { balanceJson } from './commands/accounts';
+import { balanceJson } from './balance-output';
 import { amountCell, type Output } from './output';
 import { type Session } from './session';
 import { CommandRefusedError } from './terminal';

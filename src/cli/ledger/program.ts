@@ -1,40 +1,8 @@
 import { Command, CommanderError } from 'commander';
 import { programVersion } from '../../node/version';
-import { addAccountingCommands } from './commands/accounting';
-import { addEventsCommand } from './commands/events';
-import { addReportCommands } from './commands/reports';
-
 import { ExitCode, failureOf, redactUsage } from '../failure';
 import { useGroupedHelp } from '../grouped-help';
-import { addAccountCommands } from './commands/accounts';
-import { addBenchCommand } from './commands/bench';
-import { addClusterCommands } from './commands/cluster';
-import { addCompareBalancesCommand } from './commands/compare-balances';
-import { addCompletionCommands } from './commands/completion';
-import { addContextCommands } from './commands/contexts';
-import { addErrorsCommand } from './commands/errors';
-import { addImportCommand } from './commands/import';
-import { addTransferCommands } from './commands/kinds-of-transfers';
-import { addAuditCommand } from './commands/audit';
-import { addHealthCommand } from './commands/health';
-import { addHistoryCommands } from './commands/history';
-import { addLookupCommand } from './commands/lookup';
-import { addPolicyCommands } from './commands/policy';
-import { addProofCommands } from './commands/proofs';
-import { addRecordCommands } from './commands/records';
-import { addRelayCommand } from './commands/relay';
-import { addSagaCommands } from './commands/sagas';
-import { addShellCommand } from './commands/shell';
-import { addSqlCommand } from './commands/sql';
-import { addSignupCommand } from './commands/signup';
-import { addStreamCommands } from './commands/streams';
-import { addSweepCommand } from './commands/sweep';
-import { addUsedIdsCommand } from './commands/used-ids';
-import { addTransactionCommand } from './commands/transactions';
-import { addTokenCommands } from './commands/tokens';
-import { addTopCommand } from './commands/top';
-import { addWatchCommand } from './commands/watch';
-import { addWebhookCommands } from './commands/webhooks';
+import { COMMAND_MODULES, loaderOfCommand } from './command-modules';
 import { LEDGER_HELP } from './help';
 import { addGlobalOptions, rejectUnsupportedCsv, Session } from './session';
 import { type Terminal } from './terminal';
@@ -47,6 +15,8 @@ import { useEnvironmentZone } from './zoned-times';
  */
 export async function runLedger(args: readonly string[], terminal: Terminal): Promise<number> {
   const program = buildProgram(terminal);
+  await addCommands(program, args, terminal);
+  useGroupedHelp(program, LEDGER_HELP);
   try {
     await program.parseAsync([...args], { from: 'user' });
     return ExitCode.DONE;
@@ -74,41 +44,16 @@ function buildProgram(terminal: Terminal): Command {
   addGlobalOptions(program);
   program.hook('preAction', (_, command) => rejectUnsupportedCsv(program, command));
   useEnvironmentZone(program, terminal);
-  const session = (): Session => new Session(terminal, program);
-  addRecordCommands(program, session);
-  addEventsCommand(program, session);
-  addStreamCommands(program, session);
-  addRelayCommand(program, session);
-  addSignupCommand(program, session);
-  addAccountCommands(program, session);
-  addTransferCommands(program, session);
-  addLookupCommand(program, session);
-  addHistoryCommands(program, session);
-  addReportCommands(program, session);
-  addAccountingCommands(program, session);
-  addSweepCommand(program, session);
-  addTransactionCommand(program, session);
-  addImportCommand(program, session);
-  addUsedIdsCommand(program, session);
-  addCompareBalancesCommand(program, session);
-  addWatchCommand(program, session);
-  addProofCommands(program, session);
-  addSagaCommands(program, session);
-  addClusterCommands(program, session);
-  addHealthCommand(program, session);
-  addAuditCommand(program, session);
-  addTokenCommands(program, session);
-  addPolicyCommands(program, session);
-  addBenchCommand(program, session);
-  addSqlCommand(program, session);
-  addContextCommands(program, session);
-  addErrorsCommand(program, session);
-  addTopCommand(program, session);
-  addWebhookCommands(program, session);
-  addCompletionCommands(program, session);
-  addShellCommand(program, terminal, runLedger);
-  useGroupedHelp(program, LEDGER_HELP);
   return program;
+}
+
+async function addCommands(program: Command, args: readonly string[], terminal: Terminal): Promise<void> {
+  const session = (): Session => new Session(terminal, program);
+  const loader = loaderOfCommand(program, args);
+  for (const load of loader ? [loader] : Object.values(COMMAND_MODULES)) (await load())(program, session);
+  if (loader) return;
+  (await import('./commands/completion.js')).addCompletionCommands(program, session);
+  (await import('./commands/shell.js')).addShellCommand(program, terminal, runLedger);
 }
 
 function reportParserError(error: CommanderError, terminal: Terminal): number {

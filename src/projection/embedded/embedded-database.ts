@@ -104,9 +104,9 @@ export class EmbeddedDatabase implements Database {
   static async open(
     dir: string,
     supervisor?: StatementSupervisor,
-    limits = CHECKPOINT_LIMITS,
+    { limits = CHECKPOINT_LIMITS, isTemporary = false } = {},
   ): Promise<EmbeddedDatabase> {
-    const folder = await EmbeddedFolder.open(dir);
+    const folder = await EmbeddedFolder.open(dir, isTemporary);
     const [memory, watch] = [new MemoryLimit(), new StartWatch()];
     try {
       if (folder.isNew) {

@@ -67,6 +67,7 @@ export class EmbeddedFolder {
   /** Whether opening has returned the data to a checkpoint. */
   wasRolledBack = false;
   private undo: UndoFile | undefined;
+  private isTemporary = false;
   /** Whether opening has found no data, so that the caller must create it. */
   isNew = false;
 
@@ -102,10 +103,12 @@ export class EmbeddedFolder {
 
   /**
    * Opens the folder, and undoes what a crash has left. Rejects if another process has the folder open.
+   * @param isTemporary whether the data need not survive a power loss, so that its thousand files are never synced
    * @throws DamagedDatabaseError, OtherFormatError
    */
-  static async open(path: string): Promise<EmbeddedFolder> {
+  static async open(path: string, isTemporary = false): Promise<EmbeddedFolder> {
     const folder = await EmbeddedFolder.lock(path);
+    folder.isTemporary = isTemporary;
     try {
       await folder.recover();
     } catch (error) {
@@ -218,7 +221,7 @@ export class EmbeddedFolder {
   readonly preserve: UndoFile['preserve'] = (path, start, end) => this.undo?.preserve(path, start, end);
 
   private syncData(): void {
-    const states = collectFileStates(this.dataDir);
+    const states = this.isTemporary ? this.syncedStates : collectFileStates(this.dataDir);
     for (const [path, state] of states) if (this.syncedStates.get(path) !== state) syncPath(path);
     this.syncedStates = states;
     if (!existsSync(join(this.dataDir, CREATION_MARKER))) return;

@@ -27,6 +27,7 @@ export class EmbeddedOpener {
     private readonly partitions: number,
     private readonly node: Node,
     private readonly signal: AbortSignal,
+    private readonly isTemporary = false,
   ) {}
 
   /** Recovers the database after a crash, and closes it. Returns whether it did, after which the process should restart. */
@@ -60,7 +61,7 @@ export class EmbeddedOpener {
 
   private async openUnlessDamaged(): Promise<EmbeddedDatabase | undefined> {
     try {
-      return this.damage ? undefined : await EmbeddedDatabase.open(this.dir, this.node);
+      return this.damage ? undefined : await this.openFolder();
     } catch (error) {
       if (!(error instanceof DamagedDatabaseError)) throw error;
       this.damage = { error, foundAt: performance.now() };
@@ -79,7 +80,11 @@ export class EmbeddedOpener {
     }
     await EmbeddedFolder.setAside(this.dir);
     this.damage = undefined;
-    return EmbeddedDatabase.open(this.dir, this.node);
+    return this.openFolder();
+  }
+
+  private openFolder(): Promise<EmbeddedDatabase> {
+    return EmbeddedDatabase.open(this.dir, this.node, { isTemporary: this.isTemporary });
   }
 
   /** Rejects unless this node, its peers and the archive together have every entry. An archive can have gaps. */

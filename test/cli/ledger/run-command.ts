@@ -1,5 +1,9 @@
 import { PassThrough, Readable } from 'node:stream';
+import { COMMAND_MODULES } from '../../../src/cli/ledger/command-modules';
 import { runLedger } from '../../../src/cli/ledger/program';
+
+/** Compiling a module during a test would stall the nodes that run in this process. */
+const modulesLoaded = Promise.all(Object.values(COMMAND_MODULES).map((load) => load()));
 
 export interface CommandResult {
   readonly exitCode: number;
@@ -23,6 +27,7 @@ export interface CommandOptions {
 /** Runs `ledger` in this process, with in-memory streams instead of a terminal. */
 export async function ledger(args: readonly string[], options: CommandOptions = {}): Promise<CommandResult> {
   const { stdin = '', signal = new AbortController().signal, environment = {} } = options;
+  await modulesLoaded;
   const out = collector(options.onOutput);
   const err = collector();
   const input = typeof stdin === 'string' ? Readable.from([Buffer.from(stdin)]) : stdin;

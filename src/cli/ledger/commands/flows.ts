@@ -20,7 +20,7 @@ import { printBalances } from '../dry-run';
 import { labelRows, labelChangeOf } from '../label-options';
 import { amountCell, timeText, type Cell } from '../output';
 import { type Session, type WriteRequest, oneOf } from '../session';
-import { balanceJson, printResultingBalances } from './accounts';
+import { balanceJson, printResultingBalances } from '../balance-output';
 import { optionalAmount, timeoutOf } from './kinds-of-transfers';
 import { addCommonOptions, commonInput, type CommonOptions, refusalOf } from './transfers';
 

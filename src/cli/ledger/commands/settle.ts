@@ -5,7 +5,7 @@ import { addUserDataOptions, wholeNumberParser } from '../arguments';
 import { type Session } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
 import { TIME_ZONE_OPTION } from '../zoned-times';
-import { balanceJson } from './accounts';
+import { balanceJson } from '../balance-output';
 import { addPartyOptions, partiesOf, type PartyOptions, printLegs } from './flows';
 import { commonInput, type CommonOptions } from './transfers';
 

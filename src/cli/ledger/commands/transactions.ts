@@ -7,7 +7,7 @@ import { type Session } from '../session';
 import { readDocument } from '../read-document';
 import { UsageError } from '../terminal';
 import { readTransaction } from '../transaction-text';
-import { balanceJson, printResultingBalances } from './accounts';
+import { balanceJson, printResultingBalances } from '../balance-output';
 import { refusalOf, addControlOptions, writeRequestOf } from './transfers';
 import { membersOf } from '../../../client/ids/transaction-ids';
 import { addFlowCommands } from './flows';

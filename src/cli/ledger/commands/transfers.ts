@@ -20,7 +20,7 @@ import { type Cell, timeText } from '../output';
 import { oneOf, type Session, type WriteRequest } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
 import { BEFORE_OPTION, type PastPointFlags, pastPointOf, TIME_ZONE_OPTION, zonedTime } from '../zoned-times';
-import { balanceJson, balanceRows, expiryCell, printResultingBalances } from './accounts';
+import { balanceJson, balanceRows, expiryCell, printResultingBalances } from '../balance-output';
 import { TRANSFER_ATTRIBUTES, type AttributeKey, withAttributes } from '../../../ledger/commands/transfer-attributes';
 import { addCondition } from '../label-options';
 

@@ -6,7 +6,7 @@ import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '.
 import { type Output } from '../output';
 import { printable } from '../printable';
 import { type Session } from '../session';
-import { balanceJson } from './accounts';
+import { balanceJson } from '../balance-output';
 
 interface WatchFlags extends ConsistencyOptions {
   readonly count?: number;

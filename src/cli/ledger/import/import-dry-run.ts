@@ -3,7 +3,7 @@
  * them.
  */
 import { type BalanceView, type LedgerClient } from '../../../client';
-import { balanceJson } from '../commands/accounts';
+import { balanceJson } from '../balance-output';
 import { printBalances } from '../dry-run';
 import { type Session } from '../session';
 import { CommandRefusedError } from '../terminal';
