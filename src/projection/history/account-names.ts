@@ -1,6 +1,7 @@
 /** Remembers the names and scales of a partition's accounts, which never change, so that a page need not look them up. */
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { parseSafeInteger } from './number-parsing';
+import { Parameters } from './sql-parameters';
 
 export interface NamedAccount {
   readonly name: string;
@@ -10,17 +11,19 @@ export interface NamedAccount {
 /** At most twice as many accounts are kept, which takes about 20 MB with names of the usual length. */
 const ACCOUNTS_PER_GENERATION = 50_000;
 
-const ACCOUNTS_QUERY: HistoryStatement = {
+const PARAMETERS = new Parameters<readonly number[]>();
+const HANDLES = PARAMETERS.declare('handles', 'bigint[]', (handles) => handles);
+const ACCOUNTS_QUERY = {
   name: 'history account names',
   isShort: true,
-  sql: `
+  ...PARAMETERS.build(`
 SELECT a.handle::text, a.name, (SELECT l.scale::text FROM ledger.ledgers l WHERE l.code = a.ledger) AS scale
-  FROM unnest($1::text::bigint[]) wanted, LATERAL (SELECT * FROM ledger.accounts WHERE handle = wanted OFFSET 0) a`,
-};
+  FROM unnest(${HANDLES}) wanted, LATERAL (SELECT * FROM ledger.accounts WHERE handle = wanted OFFSET 0) a`),
+} satisfies HistoryStatement;
 
 export class AccountNames {
-  private recent = new Map<string, NamedAccount>();
-  private older = new Map<string, NamedAccount>();
+  private recent = new Map<number, NamedAccount>();
+  private older = new Map<number, NamedAccount>();
   private clusterId: string | undefined;
 
   /** Forgets all accounts if the rows are another cluster's, as they are until a restored cluster has adopted them. */
@@ -32,9 +35,9 @@ export class AccountNames {
   }
 
   /** Returns the accounts with these handles, as far as the projection has them. */
-  async read(database: HistoryDatabase, handles: Iterable<string>): Promise<ReadonlyMap<string, NamedAccount>> {
-    const accounts = new Map<string, NamedAccount>();
-    const missing: string[] = [];
+  async read(database: HistoryDatabase, handles: Iterable<number>): Promise<ReadonlyMap<number, NamedAccount>> {
+    const accounts = new Map<number, NamedAccount>();
+    const missing: number[] = [];
     for (const handle of handles) {
       const account = this.recent.get(handle) ?? this.keep(handle, this.older.get(handle));
       if (account) accounts.set(handle, account);
@@ -42,9 +45,9 @@ export class AccountNames {
     }
     if (missing.length === 0) return accounts;
     const { clusterId } = this;
-    for (const row of await database.rows(ACCOUNTS_QUERY, [`{${missing.join()}}`])) {
+    for (const row of await database.rows(ACCOUNTS_QUERY, ACCOUNTS_QUERY.valuesOf(missing))) {
       const [handle, account] = [
-        row['handle'] ?? '',
+        parseSafeInteger(row['handle']),
         { name: row['name'] ?? '', scale: parseSafeInteger(row['scale']) },
       ];
       accounts.set(handle, account);
@@ -53,10 +56,10 @@ export class AccountNames {
     return accounts;
   }
 
-  private keep(handle: string, account: NamedAccount | undefined): NamedAccount | undefined {
+  private keep(handle: number, account: NamedAccount | undefined): NamedAccount | undefined {
     if (!account) return undefined;
     if (this.recent.size >= ACCOUNTS_PER_GENERATION)
-      [this.older, this.recent] = [this.recent, new Map<string, NamedAccount>()];
+      [this.older, this.recent] = [this.recent, new Map<number, NamedAccount>()];
     this.recent.set(handle, account);
     return account;
   }

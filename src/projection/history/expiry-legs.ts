@@ -5,17 +5,15 @@
  */
 import { type PastTransfersQuery } from '../../partitions/history';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
-import { parseSafeInteger } from './number-parsing';
 import { type QueryRange } from './query-range';
-import { parseRowLiterals } from './row-literals';
-import { COLUMN, kindOf, type StoredRow, storedRowSql, timeIn } from './transfer-row';
+import { COLUMN, integerIn, kindOf, parseStoredRows, type StoredRow, storedRowsSql, timeIn } from './transfer-row';
 import { type ListedRow } from './transfer-windows';
 
 /** For each transaction and deadline of the holds $2, reads the expiries of the accounts $3 up to the offset $4. */
 const EXPIRIES_QUERY: HistoryStatement = {
   name: 'history expiries',
   sql: `
-SELECT string_agg(${storedRowSql('($3::bigint[])[1]')}, chr(10) ORDER BY t.log_offset) AS rows
+SELECT ${storedRowsSql('($3::bigint[])[1]')} AS rows
   FROM (SELECT DISTINCT p.group_id, h.expires_at FROM unnest($2::text::bigint[]) wanted,
           LATERAL (SELECT * FROM ledger.holds WHERE partition = $1::text::integer AND number = wanted OFFSET 0) h,
           LATERAL (SELECT group_id FROM ledger.transfers WHERE partition = h.partition AND log_offset = h.log_offset OFFSET 0) p) g,
@@ -42,7 +40,9 @@ export async function withExpiriesTogether(
   const parameters = [group, `{${holds.join()}}`, `{${accounts.join()}}`, range.visible.offset].map(String);
   const replacements = new Map<number, readonly StoredRow[]>();
   for (const found of await database.rows(EXPIRIES_QUERY, parameters)) {
-    const legs = parseRowLiterals(found['rows'] ?? '').filter((row) => isInRange(row, query, range));
+    const legs = parseStoredRows(found['rows'])
+      .filter((row) => isInRange(row, query, range))
+      .sort((a, b) => offsetOf(a) - offsetOf(b));
     const [first] = legs;
     if (!first) continue;
     for (const leg of legs) replacements.set(offsetOf(leg), []);
@@ -63,5 +63,5 @@ function isInRange(
 }
 
 function offsetOf(row: StoredRow): number {
-  return parseSafeInteger(row[COLUMN.offset]);
+  return integerIn(row, COLUMN.offset);
 }

@@ -8,31 +8,41 @@ import { type AccountNames } from './account-names';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { parseSafeInteger } from './number-parsing';
 import { microsSql } from './sql-fragments';
-import { COLUMN, kindOf, optionalInteger, type RowDetails, type StoredHold, type StoredRow } from './transfer-row';
+import { Parameters } from './sql-parameters';
+import { COLUMN, integerIn, kindOf, type RowDetails, type StoredHold, type StoredRow } from './transfer-row';
+
+const HOLDS = new Parameters<PageRows>();
+const PARTITION = HOLDS.declare('partition', 'integer', ({ group }) => group);
+const VISIBLE = HOLDS.declare('visible', 'bigint', ({ visible }) => visible);
+const OFFSETS = HOLDS.declare('offsets', 'bigint[]', ({ rows }) => rows.map((row) => integerIn(row, COLUMN.offset)));
+const NUMBERS = HOLDS.declare('numbers', 'bigint[]', ({ rows }) => rows.map((row) => integerIn(row, COLUMN.hold)));
+const ARE_EXPIRIES = HOLDS.declare('areExpiries', 'bigint[]', ({ rows }) =>
+  rows.map((row) => Number(kindOf(row) === 'expiry')),
+);
 
 /**
  * Reads the hold of each row, and one other transfer: for an expiry the pending one, and otherwise the one that ended the
- * hold. Anything after offset $2 is treated as if it had not happened.
+ * hold. Anything after the visible offset is treated as if it had not happened.
  */
-const HOLDS_QUERY: HistoryStatement = {
+const HOLDS_QUERY = {
   name: 'history holds',
   isShort: true,
-  sql: `
+  ...HOLDS.build(`
 SELECT t.log_offset::text, h.number::text, h.amount::text, ${microsSql('h.expires_at')} AS expires_at,
-       CASE WHEN h.late_post_offset > $2::text::bigint AND h.ended_offset <= $2::text::bigint THEN 'expired'
-            WHEN h.ended_offset <= $2::text::bigint THEN h.status ELSE 'pending' END AS status,
-       CASE WHEN t.is_expiry THEN o.id END AS pending_id, CASE WHEN NOT t.is_expiry THEN o.id END AS resolved_by,
-       CASE WHEN t.is_expiry THEN o.unknown_debit END AS debit_name, CASE WHEN t.is_expiry THEN o.unknown_credit END AS credit_name,
-       CASE WHEN t.is_expiry THEN o.group_id END AS pending_group, CASE WHEN t.is_expiry THEN o.labels::text END AS pending_labels
-  FROM unnest($3::text::bigint[], $4::text::bigint[], $5::text::boolean[]) t (log_offset, hold, is_expiry)
- CROSS JOIN LATERAL (SELECT * FROM ledger.holds h WHERE h.partition = $1::text::integer AND h.number = t.hold OFFSET 0) h
+       CASE WHEN h.late_post_offset > ${VISIBLE} AND h.ended_offset <= ${VISIBLE} THEN 'expired'
+            WHEN h.ended_offset <= ${VISIBLE} THEN h.status ELSE 'pending' END AS status,
+       CASE WHEN t.is_expiry = 1 THEN o.id END AS pending_id, CASE WHEN t.is_expiry = 0 THEN o.id END AS resolved_by,
+       CASE WHEN t.is_expiry = 1 THEN o.unknown_debit END AS debit_name, CASE WHEN t.is_expiry = 1 THEN o.unknown_credit END AS credit_name,
+       CASE WHEN t.is_expiry = 1 THEN o.group_id END AS pending_group, CASE WHEN t.is_expiry = 1 THEN o.labels::text END AS pending_labels
+  FROM unnest(${OFFSETS}, ${NUMBERS}, ${ARE_EXPIRIES}) t (log_offset, hold, is_expiry)
+ CROSS JOIN LATERAL (SELECT * FROM ledger.holds h WHERE h.partition = ${PARTITION} AND h.number = t.hold OFFSET 0) h
   LEFT JOIN LATERAL (
     SELECT o.id, o.unknown_debit, o.unknown_credit, o.group_id, o.labels FROM ledger.transfers o
      WHERE o.partition = h.partition AND o.log_offset =
-       CASE WHEN t.is_expiry THEN h.log_offset
-            WHEN coalesce(h.late_post_offset, h.ended_offset) <= $2::text::bigint THEN coalesce(h.late_post_offset, h.ended_offset) END
-    OFFSET 0) o ON true`,
-};
+       CASE WHEN t.is_expiry = 1 THEN h.log_offset
+            WHEN coalesce(h.late_post_offset, h.ended_offset) <= ${VISIBLE} THEN coalesce(h.late_post_offset, h.ended_offset) END
+    OFFSET 0) o ON true`),
+} satisfies HistoryStatement;
 
 const AMOUNTS_QUERY: HistoryStatement = {
   name: 'history requested amounts',
@@ -57,23 +67,28 @@ export async function readRowDetails(
   names: AccountNames,
   page: PageRows,
 ): Promise<RowDetails & { readonly scale: number }> {
-  const handles = new Set(page.account === undefined ? [] : [String(page.account)]);
-  for (const row of page.rows) {
-    const [debit, credit] = [row[COLUMN.debitHandle], row[COLUMN.creditHandle]];
-    if (debit) handles.add(debit);
-    if (credit) handles.add(credit);
-  }
-  const [accounts, holds, amounts] = await Promise.all([
-    names.read(database, handles),
-    readHolds(database, page),
-    readAmounts(database, page),
-  ]);
+  const { account = 0, rows } = page;
+  const handles = new Set<number>().add(account);
+  for (const row of rows) handles.add(integerIn(row, COLUMN.debitHandle)).add(integerIn(row, COLUMN.creditHandle));
+  handles.delete(0);
+  const reading = names.read(database, handles);
+  const [accounts, holds, amounts] = rows.some((row) => hasHold(row) || lacksAmount(row))
+    ? await Promise.all([reading, readHolds(database, page), readAmounts(database, page)])
+    : [await reading];
   return {
-    scale: accounts.get(String(page.account))?.scale ?? 0,
-    nameOf: (handle) => accounts.get(handle ?? '')?.name ?? '',
-    holdOf: (row) => holds?.get(holdKey(row[COLUMN.offset], row[COLUMN.hold])),
+    scale: accounts.get(account)?.scale ?? 0,
+    nameOf: (handle) => accounts.get(handle)?.name ?? '',
+    holdOf: (row) => (hasHold(row) ? holds?.get(holdKey(row[COLUMN.offset], row[COLUMN.hold])) : undefined),
     amountOf: (row) => amounts?.get(row[COLUMN.offset]) ?? '',
   };
+}
+
+function hasHold(row: StoredRow): boolean {
+  return row[COLUMN.hold] !== null;
+}
+
+function lacksAmount(row: StoredRow): boolean {
+  return row[COLUMN.ledger] === null && row[COLUMN.amount] !== null;
 }
 
 type ByOffset<T> = ReadonlyMap<string | null | undefined, T>;
@@ -87,15 +102,9 @@ async function readHolds(
   database: HistoryDatabase,
   page: PageRows,
 ): Promise<ReadonlyMap<string, StoredHold> | undefined> {
-  const rows = page.rows.filter((row) => row[COLUMN.hold] !== null);
+  const rows = page.rows.filter(hasHold);
   if (rows.length === 0) return undefined;
-  const holds = await database.rows(HOLDS_QUERY, [
-    String(page.group),
-    String(page.visible),
-    arrayText(rows, (row) => row[COLUMN.offset]),
-    arrayText(rows, (row) => row[COLUMN.hold]),
-    arrayText(rows, (row) => kindOf(row) === 'expiry'),
-  ]);
+  const holds = await database.rows(HOLDS_QUERY, HOLDS_QUERY.valuesOf({ ...page, rows }));
   return new Map(
     holds.map((hold) => [
       holdKey(hold['log_offset'], hold['number']),
@@ -103,7 +112,7 @@ async function readHolds(
         number: parseSafeInteger(hold['number']),
         amount: hold['amount'] ?? '',
         status: hold['status'] as PastHold['status'],
-        expiresAt: optionalInteger(hold['expires_at']),
+        expiresAt: hold['expires_at'] ? parseSafeInteger(hold['expires_at']) : undefined,
         resolvedBy: hold['resolved_by'] ?? undefined,
         pendingId: hold['pending_id'] ?? undefined,
         pendingGroup: hold['pending_group'] ?? undefined,
@@ -116,13 +125,9 @@ async function readHolds(
 }
 
 async function readAmounts(database: HistoryDatabase, page: PageRows): Promise<ByOffset<string> | undefined> {
-  const rows = page.rows.filter((row) => row[COLUMN.ledger] === null && row[COLUMN.amount] !== null);
+  const rows = page.rows.filter(lacksAmount);
   if (rows.length === 0) return undefined;
-  const offsets = arrayText(rows, (row) => row[COLUMN.offset]);
+  const offsets = `{${rows.map((row) => row[COLUMN.offset]).join()}}`;
   const amounts = await database.rows(AMOUNTS_QUERY, [String(page.group), offsets]);
   return new Map(amounts.map((row) => [row['log_offset'], row['amount'] ?? '']));
-}
-
-function arrayText(rows: readonly StoredRow[], valueOf: (row: StoredRow) => unknown): string {
-  return `{${rows.map(valueOf).join()}}`;
 }

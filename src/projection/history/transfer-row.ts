@@ -8,7 +8,7 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { subjectSql } from '../schema/migrations/callers';
 import { netEntryOf } from './net-entry';
 import { formatAtScale, parseMinorUnits, parseSafeInteger } from './number-parsing';
-import { rowLiteralSql } from './row-literals';
+import { escapedSql, parseRows, rowsTextSql } from './row-text';
 import { INFINITE_TIME } from './sql-fragments';
 import { attributesByName, TRANSFER_ATTRIBUTES, withAttributes } from '../../ledger/commands/transfer-attributes';
 import { type Labels } from '../../ledger/labels/labels';
@@ -34,22 +34,29 @@ function postedSql(account: string): string {
                 ELSE t.payee_credits - t.payee_debits END`;
 }
 
-/** The SQL for each value of the row `t`. Only the list of an account has a posted balance. */
-const COLUMNS = {
+/** The SQL for the values that are sent for every row `t`. The handle 0 means that the row has no such account. */
+const COMMON_COLUMNS = {
   offset: 't.log_offset',
   time: timeSql('t.time'),
+  id: `coalesce(${escapedSql('t.id')}, '')`,
+  debitHandle: 'coalesce(t.debit_account, 0)',
+  creditHandle: 'coalesce(t.credit_account, 0)',
+  ledger: `coalesce(t.ledger, '')`,
+  amount: `coalesce(coalesce(t.amount, t.unscaled_amount)::text, '')`,
+  moved: 't.amount_moved',
+  group: `coalesce(${escapedSql('t.group_id')}, '')`,
+  posted: '0',
+  subject: `coalesce(${escapedSql(subjectSql('t'))}, '')`,
+  labels: `''`,
+};
+
+const RARE_COLUMNS = {
   ...attributesByName(({ name }) => timeSql(`t.${name}`)),
   expiresAt: timeSql('t.expires_at'),
-  id: 't.id',
   kind: 't.kind',
   result: 't.result',
-  debitHandle: 't.debit_account',
-  creditHandle: 't.credit_account',
-  debitName: 't.unknown_debit',
-  creditName: 't.unknown_credit',
-  ledger: 't.ledger',
-  amount: 'coalesce(t.amount, t.unscaled_amount)',
-  moved: 't.amount_moved',
+  debitName: escapedSql('t.unknown_debit'),
+  creditName: escapedSql('t.unknown_credit'),
   held: 't.amount_held',
   released: 't.amount_released',
   hold: 't.hold',
@@ -58,32 +65,75 @@ const COLUMNS = {
   metadata: `encode(t.metadata, 'hex')`,
   balancing: 't.balancing',
   force: 't.force',
-  group: 't.group_id',
-  refersTo: 't.refers_to',
-  posted: 'NULL',
-  subject: subjectSql('t'),
+  refersTo: escapedSql('t.refers_to'),
 };
+
+type RareColumn = keyof typeof RARE_COLUMNS;
+
+/** The rare values of an ordinary payment. All others are null. */
+const USUAL_VALUES: Partial<Record<RareColumn, string>> = {
+  kind: 'plain',
+  result: 'ok',
+  code: '0',
+  userData: '0',
+  balancing: 'f',
+};
+
+function isUsualSql(): string {
+  const columns = Object.entries(RARE_COLUMNS).map(([name, sql]) => ({
+    column: /\bt\.\w+/.exec(sql)![0],
+    usual: USUAL_VALUES[name as RareColumn],
+  }));
+  const nulls = columns.filter(({ usual }) => usual === undefined).map(({ column }) => column);
+  const equalities = columns.flatMap(({ column, usual }) => (usual === undefined ? [] : `${column} = '${usual}'`));
+  return [`num_nonnulls(${nulls.join(', ')}) = 0`, ...equalities].join(' AND ');
+}
+
+const COLUMN_NAMES = [...Object.keys(COMMON_COLUMNS), ...Object.keys(RARE_COLUMNS)];
+const COMMON_COUNT = Object.keys(COMMON_COLUMNS).length;
+const USUAL_ROW = COLUMN_NAMES.map((name) => USUAL_VALUES[name as RareColumn] ?? null);
 
 /** The values of a row as text. `COLUMN` has their positions. */
 export type StoredRow = readonly (string | null)[];
-export const COLUMN = Object.fromEntries([...Object.keys(COLUMNS), 'labels'].map((name, i) => [name, i])) as Readonly<
-  Record<keyof typeof COLUMNS | 'labels', number>
+export const COLUMN = Object.fromEntries(COLUMN_NAMES.map((name, i) => [name, i])) as Readonly<
+  Record<keyof typeof COMMON_COLUMNS | RareColumn, number>
 >;
 
 const ATTRIBUTE_COLUMNS = TRANSFER_ATTRIBUTES.map(({ name }) => COLUMN[name]);
 
 /**
- * Returns SQL for the {@link StoredRow} of `t`, as `parseRowLiterals` reads it.
- * @param account the parameter with the account of the list
+ * Returns an aggregate of the rows `t`, as {@link parseStoredRows} reads it.
+ * @param account the parameter with the account of the list, whose posted balance each row gets
  */
-export function storedRowSql(account: string, labels = 't.labels'): string {
-  return rowLiteralSql(Object.values({ ...COLUMNS, posted: postedSql(account) }), labels);
+export function storedRowsSql(account: string, labels = 't.labels::text'): string {
+  const common = { ...COMMON_COLUMNS, posted: `coalesce(${postedSql(account)}, 0)`, labels: `coalesce(${labels}, '')` };
+  return rowsTextSql({ common: Object.values(common), rare: Object.values(RARE_COLUMNS), isUsual: isUsualSql() });
+}
+
+export function parseStoredRows(text: string | null | undefined): StoredRow[] {
+  return parseRows(text ?? '', COMMON_COUNT, USUAL_ROW);
 }
 
 /** Does the same as {@link KIND_SQL}. */
 export function kindOf(row: StoredRow): PastTransfer['kind'] {
   const kind = row[COLUMN.kind] ?? '';
   return (kind.startsWith(ARRIVAL_PREFIX) ? kind.slice(ARRIVAL_PREFIX.length) : kind) as PastTransfer['kind'];
+}
+
+/** Up to this many digits, the value is exact at every step. */
+const MAX_QUICK_DIGITS = 15;
+
+/** Like `parseSafeInteger`. `Number` would call into V8's runtime for each of the short values of a page. */
+export function integerIn(row: StoredRow, column: number): number {
+  const text = row[column];
+  if (!text || text.length > MAX_QUICK_DIGITS) return parseSafeInteger(text);
+  let value = 0;
+  for (let at = 0; at < text.length; at++) {
+    const digit = text.charCodeAt(at) - 0x30;
+    if (digit < 0 || digit > 9) return parseSafeInteger(text);
+    value = 10 * value + digit;
+  }
+  return value;
 }
 
 /** Returns a time of the row in microseconds since the Unix epoch, or 0 if it is null. */
@@ -115,7 +165,7 @@ export interface StoredHold extends Pick<PastHold, 'number' | 'amount' | 'status
 
 /** What a transfer needs from other rows. */
 export interface RowDetails {
-  nameOf(handle: string | null | undefined): string;
+  nameOf(handle: number): string;
   holdOf(row: StoredRow): StoredHold | undefined;
   /** The requested amount of a row without a ledger. */
   amountOf(row: StoredRow): string;
@@ -136,20 +186,21 @@ export function transferOf(
   const expiresAt = timeIn(row, COLUMN.expiresAt);
   const hold = details.holdOf(row);
   const ledger = row[COLUMN.ledger];
+  const [debitHandle, creditHandle] = [integerIn(row, COLUMN.debitHandle), integerIn(row, COLUMN.creditHandle)];
   const transfer: Mutable<PastTransfer> = {
-    offset: parseSafeInteger(row[COLUMN.offset]),
+    offset: integerIn(row, COLUMN.offset),
     timestamp,
     id: row[COLUMN.id] ?? '',
     kind: kindOf(row),
-    debitHandle: optionalInteger(row[COLUMN.debitHandle]) ?? 0,
-    creditHandle: optionalInteger(row[COLUMN.creditHandle]) ?? 0,
-    debitAccount: hold?.debitName ?? row[COLUMN.debitName] ?? details.nameOf(row[COLUMN.debitHandle]),
-    creditAccount: hold?.creditName ?? row[COLUMN.creditName] ?? details.nameOf(row[COLUMN.creditHandle]),
+    debitHandle,
+    creditHandle,
+    debitAccount: hold?.debitName ?? row[COLUMN.debitName] ?? details.nameOf(debitHandle),
+    creditAccount: hold?.creditName ?? row[COLUMN.creditName] ?? details.nameOf(creditHandle),
     ledger: ledger ?? '',
     amount: ledger === null ? details.amountOf(row) : (row[COLUMN.amount] ?? ''),
     moved: row[COLUMN.moved] ?? '',
     result: row[COLUMN.result] ?? '',
-    code: parseSafeInteger(row[COLUMN.code]),
+    code: integerIn(row, COLUMN.code),
     userData: row[COLUMN.userData] ?? '',
     metadata: row[COLUMN.metadata] ?? '',
     balancing: row[COLUMN.balancing] === 't',
@@ -201,7 +252,7 @@ function holdFields(
  * @param hasBalance whether to include the row's posted balance, which is the one after the transfer in log order
  */
 export function entryOf(row: StoredRow, account: number, scale: number, hasBalance: boolean): Mutable<StatementEntry> {
-  const entry = entryOfSide(row, Number(row[COLUMN.debitHandle]) === account ? 'debit' : 'credit', scale);
+  const entry = entryOfSide(row, integerIn(row, COLUMN.debitHandle) === account ? 'debit' : 'credit', scale);
   if (hasBalance) entry.balance = formatAtScale(row[COLUMN.posted], scale);
   return entry;
 }
@@ -223,18 +274,20 @@ export function treeEntryOf(
   return netEntryOf([ofSide(listedSide), ofSide(listedSide === 'debit' ? 'credit' : 'debit')]);
 }
 
+/** The text of zero at each scale. */
+const ZEROS: string[] = [];
+
 function entryOfSide(row: StoredRow, side: Side, scale: number): Mutable<StatementEntry> {
   const isOk = row[COLUMN.result] === 'ok';
-  const zero = formatMinor(0n, scale);
+  const zero = (ZEROS[scale] ??= formatMinor(0n, scale));
   const moved = isOk ? formatAtScale(row[COLUMN.moved], scale) : zero;
-  const pending = isOk ? parseMinorUnits(row[COLUMN.held], scale) - parseMinorUnits(row[COLUMN.released], scale) : 0n;
+  const [held, released] = [row[COLUMN.held], row[COLUMN.released]];
+  const changesHold = isOk && (held ?? released) !== null;
   return {
     side,
     change: side === 'debit' && moved !== zero ? `-${moved}` : moved,
-    pendingChange: formatMinor(pending, scale),
+    pendingChange: changesHold
+      ? formatMinor(parseMinorUnits(held, scale) - parseMinorUnits(released, scale), scale)
+      : zero,
   };
-}
-
-export function optionalInteger(text: string | null | undefined): number | undefined {
-  return text === null || text === undefined ? undefined : parseSafeInteger(text);
 }

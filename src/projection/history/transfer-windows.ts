@@ -14,11 +14,10 @@ import { parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { type QueryRange, STATE_COLUMNS_SQL } from './query-range';
 import { transferInScopeSql } from './read-scope';
-import { parseRowLiterals } from './row-literals';
 import { sparseWindowSql } from './sparse-scans';
 import { labelsBeforeChangeSql, cutSql, microsSql, offsetBeforeSql, timestampOfSql } from './sql-fragments';
 import { asText, type NumberedSql } from './sql-parameters';
-import { COLUMN, type StoredRow, storedRowSql, timeIn } from './transfer-row';
+import { COLUMN, integerIn, parseStoredRows, type StoredRow, storedRowsSql, timeIn } from './transfer-row';
 import { isInTreeSql, isLargeTree, treeWindowSql } from './tree-scans';
 import {
   ACCOUNT,
@@ -94,14 +93,17 @@ export function canReadInOnePass(scan: IndexScan, query: PastTransfersQuery, { m
 }
 
 const IDS_SQL = `array_agg(t.id) FILTER (WHERE t.result = 'ok') AS ids`;
+const IS_REVERSAL_SQL = `t.kind IN ('reversal', 'arrival_reversal') AND t.result = 'ok'`;
+const REVERSAL_SQL = 'ARRAY[t.refers_to, t.id, t.log_offset::text]';
+/** The reversals of the transfers `ids` up to the visible offset. IS TRUE keeps the planner from using another index. */
+const REVERSALS_OF_IDS_SQL = `ARRAY(
+  SELECT ${REVERSAL_SQL} FROM ledger.transfers t
+   WHERE t.refers_to = ANY (ids) AND t.refers_to IS NOT NULL AND (${IS_REVERSAL_SQL} AND t.log_offset <= ${VISIBLE}) IS TRUE)`;
 /**
- * The reversals of the transfers `ids` up to the visible offset, each as both ids and its offset. IS TRUE keeps the planner
- * from using another index.
+ * A reversal has the accounts of the transfer that it reverses, and is newer. So a window that begins with an account's
+ * newest row contains all reversals of its rows, which saves an index search for each.
  */
-const REVERSALS_SQL = `array_to_json(ARRAY(
-  SELECT ARRAY[t.refers_to, t.id, t.log_offset::text] FROM ledger.transfers t
-   WHERE t.refers_to = ANY (ids) AND t.refers_to IS NOT NULL
-     AND (t.kind IN ('reversal', 'arrival_reversal') AND t.result = 'ok' AND t.log_offset <= ${VISIBLE}) IS TRUE))`;
+const OWN_REVERSALS_SQL = `array_agg(${REVERSAL_SQL}) FILTER (WHERE t.refers_to IS NOT NULL AND ${IS_REVERSAL_SQL}) AS own_reversals`;
 
 /** Returns the condition for rows within the scan's bounds, in the order of a column of times. */
 function timeRangeSql(time: string, newestFirst: boolean): string {
@@ -240,7 +242,7 @@ function statementSql(scan: IndexScan, { restriction, filters, isLarge }: Varian
   const partitionSql = `(t.partition = ${PARTITION})${hasEffectiveTime && !offsetsSql ? ' IS TRUE' : ''}`;
   const tableSql = index === 'ids' || index === 'transactions' ? rowsOfIdsSql(index) : 'ledger.transfers';
   const filtersSql = `${filtersSqlOf(filters, index === 'tree' || restriction === 'tree')} AND ${isWholeLog || sparse ? restrictionSql('t') : 'true'}`;
-  const rowSql = storedRowSql(
+  const textSql = storedRowsSql(
     ACCOUNT,
     filters === 'rare' ? `coalesce(${EARLIER_LABELS_SQL}, t.labels::text)` : undefined,
   );
@@ -249,7 +251,7 @@ function statementSql(scan: IndexScan, { restriction, filters, isLarge }: Varian
   const listOrderSql = `${sortsShifted ? `t.time${newestFirst ? ' DESC' : ''}, ` : ''}${orderSql('t', newestFirst)}`;
   const endTimeSql = sortsShifted ? batchTimeSql('w') : hasEffectiveTime ? 'w.effective_time' : 'w.time';
   const usedSql = scan.isOnePass
-    ? columnsUsedIn(rowSql, filtersSql, scan.readsClosing ? CLOSING_BALANCE_SQL.aggregate : '')
+    ? columnsUsedIn(textSql, filtersSql, scan.readsClosing ? CLOSING_BALANCE_SQL.aggregate : '')
     : 't.*';
   const accountScan = { range, hasEffectiveTime, newestFirst, limit: SCAN_LIMIT };
   const sideSql = (side: 'debit' | 'credit'): string =>
@@ -267,7 +269,7 @@ function statementSql(scan: IndexScan, { restriction, filters, isLarge }: Varian
   const matchesSql = `SELECT t.* FROM ${rowsSql} t WHERE ${filtersSql} ORDER BY ${listOrderSql} LIMIT ${RESULT_LIMIT}`;
   const endSql = `SELECT w.log_offset, ${endTimeSql} AS time
     FROM (SELECT partition, log_offset, time, effective_time FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) w OFFSET 0`;
-  return summarySql(scan, { scannedSql, filtersSql, rowSql, matchesSql, endSql });
+  return summarySql(scan, { scannedSql, filtersSql, textSql, matchesSql, endSql });
 }
 
 /** Lists the columns of `t` in these expressions. With any other column, each branch of a union needs a further step. */
@@ -281,10 +283,10 @@ function summarySql(
   {
     scannedSql,
     filtersSql,
-    rowSql,
+    textSql,
     matchesSql,
     endSql,
-  }: Record<`${'scanned' | 'filters' | 'row' | 'matches' | 'end'}Sql`, string>,
+  }: Record<`${'scanned' | 'filters' | 'text' | 'matches' | 'end'}Sql`, string>,
 ): string {
   const closing = readsClosing ? CLOSING_BALANCE_SQL : undefined;
   const tables = [
@@ -292,16 +294,18 @@ function summarySql(
     ...(isOnePass ? [] : [`w AS MATERIALIZED (${scannedSql})`]),
   ];
   const countSql = `count(*) AS seen${closing ? `, ${closing.aggregate}` : ''}`;
+  const hasOwnReversals = isOnePass && readsClosing;
   const windowSql = isOnePass
-    ? `(SELECT ${countSql}, ${newestFirst ? 'min' : 'max'}(t.log_offset) AS seen_offset, ${IDS_SQL},
-               string_agg(${rowSql}, chr(10)) FILTER (WHERE ${filtersSql}) AS rows
+    ? `(SELECT ${countSql}, ${newestFirst ? 'min' : 'max'}(t.log_offset) AS seen_offset,
+               ${hasOwnReversals ? OWN_REVERSALS_SQL : IDS_SQL}, ${textSql} FILTER (WHERE ${filtersSql}) AS rows
           FROM (${scannedSql}) t) e`
     : `(SELECT ${countSql} FROM w t) e
        LEFT JOIN LATERAL (${endSql}) z ON true
-       LEFT JOIN LATERAL (SELECT string_agg(${rowSql}, chr(10)) AS rows, ${IDS_SQL} FROM (${matchesSql}) t) f ON true`;
+       LEFT JOIN LATERAL (SELECT ${textSql} AS rows, ${IDS_SQL} FROM (${matchesSql}) t) f ON true`;
   return `
 ${tables.length === 0 ? '' : `WITH ${tables.join(', ')}`}
-SELECT ${STATE_COLUMNS_SQL}, e.seen::text, rows::text, ${REVERSALS_SQL} AS reversals,
+SELECT ${STATE_COLUMNS_SQL}, e.seen::text, rows::text,
+       array_to_json(${hasOwnReversals ? 'own_reversals' : REVERSALS_OF_IDS_SQL}) AS reversals,
        ${isOnePass ? 'e.seen_offset::text' : `${microsSql('z.time')} AS seen_time, z.log_offset::text AS seen_offset`}
        ${countsLabels ? ', (SELECT count(*) FROM m)::text AS label_matches' : ''} ${closing ? `, ${closing.columns}` : ''}
   FROM ${windowSql}
@@ -354,14 +358,14 @@ function windowOf(summary: TextRow, scan: IndexScan, query: PastTransfersQuery, 
   const isLogOrder = query.by === 'posting' && !scan.sortsShifted;
   const timeColumn = scan.hasEffectiveTime ? COLUMN.effective_time : COLUMN.time;
   const reversals = reversalsIn(summary);
-  const rows = parseRowLiterals(summary['rows'] ?? '')
-    .map((row) => ({
-      row,
-      reversedBy: (row[COLUMN.result] === 'ok' ? reversals?.get(row[COLUMN.id] ?? '') : undefined) ?? NO_REVERSALS,
-      position: { time: isLogOrder ? 0 : timeIn(row, timeColumn), offset: parseSafeInteger(row[COLUMN.offset]) },
-    }))
-    // An aggregate does not have to keep the order of the rows.
-    .sort((a, b) => compareInList(a.position, b.position, query));
+  const rows = parseStoredRows(summary['rows']).map((row) => ({
+    row,
+    reversedBy: (row[COLUMN.result] === 'ok' ? reversals?.get(row[COLUMN.id] ?? '') : undefined) ?? NO_REVERSALS,
+    position: { time: isLogOrder ? 0 : timeIn(row, timeColumn), offset: integerIn(row, COLUMN.offset) },
+  }));
+  // An aggregate does not have to keep the order of the rows, but usually does.
+  const compare = (a: ListedRow, b: ListedRow): number => compareInList(a.position, b.position, query);
+  if (rows.some((row, i) => i > 0 && compare(rows[i - 1]!, row) > 0)) rows.sort(compare);
   // If the result limit may have cut off matching rows, the window ends at the last row that was returned.
   if (rows.length >= size.resultLimit) return { summary, rows, scannedTo: rows.at(-1)?.position };
   if (parseSafeInteger(summary['seen']) < size.scanLimit) return { summary, rows, scannedTo: undefined };

@@ -187,10 +187,11 @@ function allOf(...filters: string[]): string {
 const RARE_FILTERS = allOf(LEDGER_FILTER, KIND_FILTER, CODE_FILTER, AMOUNT_FILTER, ID_FILTER, MATCH_FILTER);
 
 /** Postgres sets up every expression of a plan for each run, so a list without some filters has a statement without them. */
-export type FilterSet = 'ok' | 'common' | 'rare';
+export type FilterSet = 'ok' | 'okOfAll' | 'common' | 'rare';
 
 export function filtersSqlOf(set: FilterSet, isTree: boolean): string {
   if (set === 'ok') return `t.kind <> 'crossing' AND t.result = 'ok'`;
+  if (set === 'okOfAll') return `${filtersSqlOf('ok', isTree)} AND NOT starts_with(t.kind, 'arrival_')`;
   const ownerFilter = `t.kind <> 'crossing' AND ${isTree ? TREE_FILTER : ACCOUNT_FILTER}`;
   const common = allOf(ownerFilter, RESULT_FILTER, DATE_FILTER, LABEL_FILTER);
   return set === 'rare' ? `${common} AND ${RARE_FILTERS}` : common;
@@ -199,10 +200,11 @@ export function filtersSqlOf(set: FilterSet, isTree: boolean): string {
 /** Returns the smallest set of conditions that has what the scan's index leaves to check. */
 export function filterSetOf(scan: IndexScan, query: PastTransfersQuery): FilterSet {
   if (hasRareFilters(scan, query)) return 'rare';
-  const { by, labels, results } = query;
-  const isOnlyOk = results?.length === 1 && results[0] === 'ok';
+  const { account, by, labels, results, tree } = query;
+  if (by !== 'posting' || results?.length !== 1 || results[0] !== 'ok') return 'common';
+  if (scan.index === 'labels' && !scan.sortsShifted && account === undefined && !tree) return 'okOfAll';
   const isBothSides = scan.index === 'bothSides' || (scan.index === 'tree' && !query.side);
-  return isBothSides && by === 'posting' && !labels && isOnlyOk ? 'ok' : 'common';
+  return isBothSides && !labels ? 'ok' : 'common';
 }
 
 export function hasRareFilters({ index }: IndexScan, query: PastTransfersQuery): boolean {

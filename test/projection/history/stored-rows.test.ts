@@ -1,10 +1,10 @@
 /** The forms in which a window's parameters reach Postgres, and its rows come back. */
 import { type Database } from '../../../src/projection/database';
 import { formatAtScale } from '../../../src/projection/history/number-parsing';
-import { parseRowLiterals, rowLiteralSql } from '../../../src/projection/history/row-literals';
+import { escapedSql, parseRows, rowsTextSql } from '../../../src/projection/history/row-text';
 import { INFINITE_TIME, timestampSql } from '../../../src/projection/history/sql-fragments';
 import { asText, Parameters } from '../../../src/projection/history/sql-parameters';
-import { timeIn } from '../../../src/projection/history/transfer-row';
+import { integerIn, timeIn } from '../../../src/projection/history/transfer-row';
 import { makeTestDatabase, type TestDatabase } from '../databases';
 
 let place: TestDatabase;
@@ -20,18 +20,30 @@ afterAll(async () => {
   await place?.remove();
 });
 
-test('row literals keep any text, and tell null from an empty text', async () => {
-  const pieces = ['', '"', '\\', ',', '(', ')', ' ', '\n', 'a', '😀'];
-  const texts = pieces.flatMap((a) => pieces.flatMap((b) => pieces.map((c) => a + b + c)));
+test('packed rows keep any text, and get the usual values if their rare ones are left out', async () => {
+  const pieces = ['\t', ',', 't', '+', '"', '\\', '\n', '😀'];
+  const texts = pieces.flatMap((a) => [a, ...pieces.flatMap((b) => [a + b, ...pieces.map((c) => a + b + c)])]);
   const rows = texts.flatMap((text) => [
-    [text, null, text, JSON.stringify(text)],
-    [null, text, null, null],
+    [text, null, text, null],
+    [null, text, null, text],
+    [text, text, 'usual', null],
   ]);
-  const literal = rowLiteralSql(['r ->> 0', 'r ->> 1', 'r ->> 2'], '(r ->> 3)::jsonb');
-  const sql = `SELECT string_agg(${literal}, chr(10)) AS rows FROM jsonb_array_elements($1::text::jsonb) r`;
-  const [answer] = (await database.prepared('literals', sql, [JSON.stringify(rows)])).rows;
-  expect(parseRowLiterals(answer!['rows']!)).toEqual(rows);
-  for (const cut of ['(1,"a)', '(1,a']) expect(() => parseRowLiterals(cut)).toThrow('does not end');
+  const values = [0, 1, 2, 3].map((i) => escapedSql(`r ->> ${i}`));
+  const common = values.slice(0, 2).map((value) => `coalesce(${value}, '')`);
+  const aggregate = rowsTextSql({ common, rare: values.slice(2), isUsual: `r ->> 2 = 'usual'` });
+  const sql = `SELECT ${aggregate} AS rows FROM jsonb_array_elements($1::text::jsonb) r`;
+  const [answer] = (await database.prepared('packed', sql, [JSON.stringify(rows)])).rows;
+  const parse = (text: string): unknown => parseRows(text, 2, [null, null, 'usual', null]);
+  expect(answer!['rows']).not.toContain('usual');
+  expect(parse(answer!['rows']!)).toEqual(rows);
+  for (const cut of ['a', 'a\t,b', 'a\t,b\t,c', 'a\t,b\t,+\t,c'])
+    expect(() => parse(cut)).toThrow('too few or too many');
+});
+
+test('a whole number of a row is read exactly, or refused', () => {
+  for (const value of [0, 7, -1, 999_999_999_999_999, 2 ** 53 - 1]) expect(integerIn([String(value)], 0)).toBe(value);
+  for (const text of [null, '', '1.5', 'a', String(2 ** 53)])
+    expect(() => integerIn([text], 0)).toThrow('whole number');
 });
 
 test.each([1, 946_684_799_999_999, 946_684_800_000_000, 1_798_815_295_123_457, INFINITE_TIME - 1, INFINITE_TIME])(
