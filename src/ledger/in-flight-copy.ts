@@ -23,16 +23,18 @@ export function originKey(from: number, start: number): string {
  * @param handles the accounts whose incoming holds are copied. Other holds are omitted, because there can be very many.
  */
 export function copyInFlight(
-  { crossTransfers }: Tables,
+  { crossTransfers, holds }: Tables,
   reader: Pick<InFlightReader, 'hold'>,
   handles: ReadonlySet<number>,
 ): InFlightCopy {
   const open = [...crossTransfers.open()];
   const incomingHolds = new Map<string, HeldAmount>();
-  for (const { hold, isPayerSide, partition, start } of crossTransfers.pendingHolds()) {
-    const heldAmount = isPayerSide ? undefined : reader.hold(hold);
-    if (heldAmount && (handles.has(heldAmount.debit) || handles.has(heldAmount.credit)))
-      incomingHolds.set(originKey(partition, start), heldAmount);
+  for (const hold of crossTransfers.hasIncomingHolds ? holds.candidatesOf(handles) : []) {
+    const origin = crossTransfers.findHold(hold);
+    if (origin?.isPayerSide !== false) continue;
+    const heldAmount = reader.hold(hold);
+    if (handles.has(heldAmount.debit) || handles.has(heldAmount.credit))
+      incomingHolds.set(originKey(origin.partition, origin.start), heldAmount);
   }
   return {
     open,

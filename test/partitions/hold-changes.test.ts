@@ -3,6 +3,7 @@ import { inspect } from 'node:util';
 import { type Command } from '../../src/ledger/commands/commands';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
+import { originKey } from '../../src/ledger/in-flight-copy';
 import { type LedgerReader } from '../../src/ledger/reader';
 import { LedgerState } from '../../src/ledger/state';
 import { type Outcome } from '../../src/partitions/ledger';
@@ -43,6 +44,19 @@ function balancesOf(reader: LedgerReader, withVersions = false): string {
     const { posted, debitsPending, creditsPending, version } = reader.balance(reader.account(name)!.handle)!;
     return `${name} ${posted}/${debitsPending}/${creditsPending}${withVersions ? ` v${version}` : ''}`;
   }).join(', ');
+}
+
+/** The copy for another node must find an account's incoming holds without going through those of all accounts. */
+function expectCopiedHolds(state: LedgerState, handle: number): void {
+  const { crossTransfers } = state['tables'];
+  const expected = [...crossTransfers.pendingHolds()]
+    .filter(({ isPayerSide }) => !isPayerSide)
+    .map(({ hold, partition, start }) => [originKey(partition, start), state.reader.inFlight.hold(hold)] as const)
+    .filter(([, { debit, credit }]) => debit === handle || credit === handle);
+  const walk = jest.spyOn(crossTransfers, 'pendingHolds');
+  expect(state.reader.inFlightCopy(new Set([handle])).incomingHolds).toEqual(new Map(expected));
+  expect(walk).not.toHaveBeenCalled();
+  walk.mockRestore();
 }
 
 class History {
@@ -144,6 +158,7 @@ class History {
   /** Checks only some of the states, because these checks take longer than the commits. */
   private expectSound(state: LedgerState): void {
     if (++this.commits % 2 === 0) state.assertInvariants();
+    expectCopiedHolds(state, 1 + (this.commits % 7));
     if (this.commits % 101 === 0) expect(LedgerState.restore(state.snapshot()).hash()).toEqual(state.hash());
   }
 

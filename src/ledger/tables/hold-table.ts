@@ -154,6 +154,12 @@ export class HoldTable {
       .slice(0, limit);
   }
 
+  /** Yields at least the pending holds of the accounts, also during a batch or a dry run, and under any rules. */
+  *candidatesOf(accounts: Iterable<number>): Generator<number> {
+    for (const account of accounts) yield* this.pendingOf(account, undefined, 0, Infinity);
+    for (let hold = this.listedCount + 1; hold <= this.count; hold++) yield hold;
+  }
+
   /** Row of the last transfer that changed the hold and left it open, or -1. */
   lastChange(hold: number): number {
     return this.rowIn(hold, Word.LAST_CHANGE, Upper.LAST_CHANGE) - 1;
