@@ -2,6 +2,7 @@ import { AccountSlots } from './account-slots';
 import { type Queries, type TextRow } from '../database';
 import { toQuantity, type Quantity } from './exact-sum';
 import { CachedAccount } from './cached-account';
+import { datedUntilSql } from './dated-totals';
 import { type LedgerCache, minorUnits } from './ledger-cache';
 
 /** The approximate heap size of a cached account, including its hash table slots. */
@@ -74,7 +75,8 @@ export class AccountCache {
     if (missingHandles.length === 0) return;
     const { rows } = await database.query(
       `SELECT a.handle, a.ledger, a.min_balance, a.max_balance, a.closed::text, b.debits_posted, b.credits_posted,
-              b.debits_pending, b.credits_pending, b.version, b.as_of_offset, b.name_group
+              b.debits_pending, b.credits_pending, b.version, b.as_of_offset, b.name_group,
+              ${datedUntilSql('a.handle')} AS dated_until
          FROM unnest($1::text::bigint[]) AS wanted (handle)
          JOIN ledger.accounts a ON a.handle = wanted.handle
          JOIN ledger.balances b ON b.account = wanted.handle`,
@@ -111,6 +113,7 @@ function accountOf(row: TextRow, ledgers: LedgerCache): CachedAccount {
   account.creditsPending = parseQuantity(row['credits_pending']);
   account.version = Number(row['version']);
   account.lastOffset = Number(row['as_of_offset']);
+  if (row['dated_until'] !== null) account.datedRange = { first: -Infinity, last: Number(row['dated_until']) };
   return account;
 }
 

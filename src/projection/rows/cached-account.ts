@@ -20,6 +20,12 @@ export interface RecordAmounts {
   readonly released: Quantity;
 }
 
+/** An inclusive range of times, in microseconds since the Unix epoch. */
+export interface TimeRange {
+  readonly first: number;
+  readonly last: number;
+}
+
 /**
  * The state of an account after the records projected so far. The next row's running totals are computed from this
  * state.
@@ -35,6 +41,8 @@ export class CachedAccount {
   versionBefore = 0;
   /** The earliest effective time, in microseconds, of the postings that were made since the account was cached. */
   firstEffective = Infinity;
+  /** Includes every effective time in the account's stored dated totals. Undefined if it has no such rows. */
+  datedRange: TimeRange | undefined;
   /**
    * The number of the change set that last modified the account. A number is stored instead of a reference, because a
    * reference would keep the change set and all its other accounts in memory.

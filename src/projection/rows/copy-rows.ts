@@ -65,6 +65,12 @@ export class CopyRows {
     this.buffer[this.at++] = value ? 1 : 0;
   }
 
+  int2(value: number): void {
+    this.beginField(2);
+    this.buffer[this.at++] = value >>> 8;
+    this.buffer[this.at++] = value;
+  }
+
   int4(value: number): void {
     this.beginField(4);
     this.writeUint32(value);

@@ -32,7 +32,7 @@ export function changeSetWrites(changeSet: ChangeSet, group: number, loadingPart
     ...rowUpdates('ledger.holds', END_HOLDS_SQL, holds.endUpdates(), String(group)),
     ...rowUpdates('ledger.holds', LATE_POSTS_SQL, holds.latePosts, String(group)),
     ...rowUpdates('ledger.crossings', END_CROSS_TRANSFERS_SQL, crossTransfers.endUpdates()),
-    ...rowUpdates('ledger.dated_totals', DATED_TOTALS_SQL, datedTotals.updates()),
+    ...datedTotals.writes(),
     { sql: REFUSED_PARTIES_RANGE_SQL, parameters: range, isPrepared: true },
     ...changeSet.groups.writes(),
   ];
@@ -97,14 +97,6 @@ const END_CROSS_TRANSFERS_SQL = `UPDATE ledger.crossings c
                    $6::text::bigint[], $7::text::bigint[], $8::text::integer[])
             AS d (side, payer, start, status, result, micros, ended, hidden)
       WHERE c.side = d.side AND c.payer_partition = d.payer AND c.start_offset = d.start AND c.command IS NOT NULL`;
-
-/** Adds to the existing totals, and inserts the totals that are missing. */
-const DATED_TOTALS_SQL = `INSERT INTO ledger.dated_totals AS t (account, by_effective, level, at, debits, credits)
-     SELECT account, by_effective, level, timestamptz 'epoch' + micros * interval '1 microsecond', debits, credits
-       FROM unnest($1::text::bigint[], $2::text::boolean[], $3::text::smallint[], $4::text::bigint[], $5::text::numeric[],
-                   $6::text::numeric[]) AS d (account, by_effective, level, micros, debits, credits)
-     ON CONFLICT (account, by_effective, level, at) DO UPDATE
-        SET debits = t.debits + excluded.debits, credits = t.credits + excluded.credits`;
 
 /**
  * For each id among these refused transfers, sets `spends_id` on the first transfer with that id, unless an earlier row
