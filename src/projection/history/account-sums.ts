@@ -18,7 +18,10 @@ type AccountSelection = Pick<
   'ledger' | 'pattern' | 'prefix' | 'name' | 'parent' | 'afterName' | 'onlyOpen' | 'inTransitPrefix'
 >;
 
+/** The accounts of this many open holds are always looked up. */
 const MAX_LOOKED_UP_HOLDS = 1_000;
+/** Looking up the accounts of one hold costs about as much as reading this many accounts in a scan. */
+const ACCOUNTS_PER_HOLD = 8;
 
 /**
  * Returns SQL for the accounts that the query selects, with their current totals.
@@ -101,14 +104,23 @@ export function cancelledSumsSql(query: SumsQuery, partition: number, ends: Rang
 
 /**
  * Returns SQL for one row with the columns debits and credits: the amounts that the selected accounts have on hold. No
- * total is stored for them, so this reads the accounts of the open holds if those are few, and otherwise all selected ones.
+ * total is stored for them, so this reads either the accounts of the open holds or all selected ones, whichever is
+ * cheaper. Only accounts in whole name groups count for that choice, because the query reads the others anyway.
  */
-export function heldSumsSql(query: SumsQuery, ends: RangeEnds, values: Parameters): string {
+export function heldSumsSql(
+  query: SumsQuery,
+  groups: GroupSelection | undefined,
+  ends: RangeEnds,
+  values: Parameters,
+): string {
   const selectedSql = selectedAccountsSql(query, undefined, ends, values);
-  const areFewSql = `(SELECT count(*) <= ${MAX_LOOKED_UP_HOLDS} FROM open_holds)`;
+  const groupNumbersSql = integersSql(groups?.wholeGroups.map(({ number }) => number) ?? []);
+  const areFewSql = `(SELECT count(*) <= (TABLE most_holds) FROM open_holds)`;
   return `
-    WITH open_holds AS (SELECT debit_account, credit_account FROM ledger.holds
-                         WHERE status = 'pending' ORDER BY log_offset LIMIT ${MAX_LOOKED_UP_HOLDS + 1})
+    WITH most_holds AS (SELECT greatest(${MAX_LOOKED_UP_HOLDS}, sum(opened) / ${ACCOUNTS_PER_HOLD})
+                          FROM ledger.group_totals WHERE name_group = ANY (${groupNumbersSql})),
+         open_holds AS (SELECT debit_account, credit_account FROM ledger.holds
+                         WHERE status = 'pending' ORDER BY log_offset LIMIT (TABLE most_holds) + 1)
     SELECT coalesce(sum(debits_pending), 0) AS debits, coalesce(sum(credits_pending), 0) AS credits
       FROM (SELECT a.* FROM (SELECT debit_account AS party FROM open_holds UNION SELECT credit_account FROM open_holds) p
              CROSS JOIN LATERAL (${selectedSql} AND handle = p.party OFFSET 0) a WHERE ${areFewSql}

@@ -120,7 +120,7 @@ SELECT c.raft_index::text, c.log_offset::text, (${GROUPS_ARE_CURRENT_SQL} AND ${
        ${isPage ? `(SELECT max(name) FROM selected HAVING count(*) = ${values.integer(query.limit)}) AS page_end,` : ''}
        s.node, s.entry::text, s.accounts::text, s.opening::text, s.debits::text, s.credits::text
        ${query.withHeld ? ', h.debits::text AS held_debits, h.credits::text AS held_credits' : ''}
-  FROM ledger.checkpoint c ${query.withHeld ? `CROSS JOIN (${heldSumsSql(query, ends, values)}) h` : ''}
+  FROM ledger.checkpoint c ${query.withHeld ? `CROSS JOIN (${heldSumsSql(query, groups, ends, values)}) h` : ''}
   LEFT JOIN (
     SELECT node, entry, sum(accounts) AS accounts, sum(opening) AS opening, sum(debits) AS debits, sum(credits) AS credits
       FROM (${parts.join(' UNION ALL ')}) parts
