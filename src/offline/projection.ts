@@ -13,7 +13,13 @@ import { LogComparison } from '../projection/compare/log';
 import { compareState, type Comparison, summaryOf, expectedTransferRowCount } from '../projection/compare/rows';
 import { compareRunningTotals } from '../projection/compare/running-totals';
 import { COMPARISON_SETUP_SQL } from '../projection/compare/text';
-import { type Database, DatabaseLostError, type ProjectionTarget, type Queries } from '../projection/database';
+import {
+  type Database,
+  DatabaseLostError,
+  FULL_SCAN_TIMEOUT_MS,
+  type ProjectionTarget,
+  type Queries,
+} from '../projection/database';
 import { Differences } from '../projection/compare/differences';
 import { EmbeddedDatabase } from '../projection/embedded/embedded-database';
 import { EmbeddedFolder } from '../projection/embedded/embedded-folder';
@@ -219,8 +225,8 @@ async function compareWithLog(
   await compareState(queries, group, reader, differences, (handle) => log.lastChangeOf(handle), partitions);
   await compareAmountBlocks(queries, group, differences);
   await compareDatedTotals(queries, reader, differences);
+  await compareNameGroups(queries, group, differences);
   const { accounts } = reader.counts();
-  await compareNameGroups(queries, group, accounts, differences);
   return { index, comparedFrom, accounts, transfers: expectedTransferRowCount(reader), ...summaryOf(differences) };
 }
 
@@ -232,7 +238,11 @@ async function releasedTarget({ database, dataDir }: ProjectionOptions, nodeName
 }
 
 async function openProjectionDatabase(target: ProjectionTarget): Promise<Database | undefined> {
-  if (target.kind === 'postgres') return PostgresDatabase.connect(target.url, { name: 'ledger-node verify' });
+  if (target.kind === 'postgres')
+    return PostgresDatabase.connect(target.url, {
+      name: 'ledger-node verify',
+      responseTimeoutMs: FULL_SCAN_TIMEOUT_MS,
+    });
   // Opening an embedded database that was not closed cleanly would change it.
   return (await EmbeddedFolder.isClean(target.dir)) ? EmbeddedDatabase.open(target.dir) : undefined;
 }

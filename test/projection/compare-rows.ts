@@ -15,7 +15,7 @@ export async function compareRows(database: Database, reader: LedgerReader): Pro
     await compareState(queries, 0, reader, differences, () => undefined);
     await compareRunningTotals(queries, reader, differences, { onRows: () => undefined });
     await compareDatedTotals(queries, reader, differences);
-    await compareNameGroups(queries, 0, accounts, differences);
+    await compareNameGroups(queries, 0, differences);
   });
   return { accounts, transfers: expectedTransferRowCount(reader), ...summaryOf(differences) };
 }

@@ -29,6 +29,6 @@ export async function compared(
   await compareCheckpoint(queries, 0, await log.end(), differences);
   await compareState(queries, 0, reader, differences, (handle) => log.lastChangeOf(handle), partitions);
   await compareDatedTotals(queries, reader, differences);
-  await compareNameGroups(queries, 0, reader.counts().accounts, differences);
+  await compareNameGroups(queries, 0, differences);
   return differences.list();
 }

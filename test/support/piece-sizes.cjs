@@ -23,7 +23,7 @@ const PIECE_SIZES = {
   // The projection. A span must consist of whole blocks.
   'projection/schema/migrations/': { OFFSETS_PER_SPAN: 16, OFFSETS_PER_BLOCK: 4 },
   'projection/rows/group-catch-up.ts': { ACCOUNTS_PER_STEP: 7, OFFSETS_PER_STEP: 50 },
-  'projection/compare/': { PAGE_SIZE: 4, ACCOUNTS_PER_QUERY: 4, SPANS_PER_QUERY: 2, OFFSETS_PER_STATEMENT: 16 },
+  'projection/compare/': { PAGE_SIZE: 4, SPANS_PER_QUERY: 2, OFFSETS_PER_STATEMENT: 16 },
 
   // Seals, statements and lists
   'service/accounting/period-sealer.ts': { ACCOUNTS_PER_QUERY: 3, ACCOUNTS_PER_TURN: 2 },

@@ -3,11 +3,13 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { bytesText, type ExpectedValue, labelsText, minorOrNull, timeOrNull, timeText } from './text';
 import { type Queries } from '../database';
-import { JOIN_GRANT_TERMS_SQL } from '../schema/migrations/grants';
+import { type FoundRow, pagesOf } from './cursor';
 import { type Differences } from './differences';
 
-/** Number of accounts that are compared per query. */
-const PAGE_SIZE = 5_000;
+/** OFFSET 0 forces lookups by key. Without statistics, a join may read a whole table for each account. */
+const ACCOUNT_TABLES_SQL = `ledger.accounts a
+  CROSS JOIN LATERAL (SELECT * FROM ledger.balances WHERE account = a.handle OFFSET 0) b
+  LEFT JOIN LATERAL (SELECT * FROM ledger.grant_terms WHERE account = a.handle AND opened_at = a.opened_at OFFSET 0) g ON true`;
 
 type Columns = readonly (readonly [string, ExpectedValue])[];
 
@@ -35,24 +37,30 @@ export async function compareAccounts(
   lastChangeOf: LastChangeLookup,
 ): Promise<void> {
   const { accounts } = reader.counts();
-  for (let from = 1; from <= accounts; from += PAGE_SIZE) {
-    const pageSize = Math.min(PAGE_SIZE, accounts + 1 - from);
-    const handles = Array.from({ length: pageSize }, (_, i) => from + i).filter((one) => reader.accountByHandle(one));
-    if (handles[0] === undefined) continue;
-    const columns = accountColumns(reader, handles[0], lastChangeOf).map(
-      ([column]) => `${tableAliasOf(column)}.${column}`,
-    );
-    const { rows } = await queries.table(
-      `SELECT ${columns.join(', ')}, a.handle FROM ledger.accounts a JOIN ledger.balances b ON b.account = a.handle ${JOIN_GRANT_TERMS_SQL}
-        WHERE a.handle >= $1::text::bigint AND a.handle < $2::text::bigint`,
-      [String(from), String(from + PAGE_SIZE)],
-    );
-    const found = new Map(rows.map((row) => [Number(row.at(-1)), row]));
-    for (const handle of handles) {
-      const name = reader.accountByHandle(handle)?.name ?? '';
-      compareRow(`Account "${name}"`, accountColumns(reader, handle, lastChangeOf), found.get(handle), differences);
+  // With several partitions, not every handle has an account.
+  const nextHandle = (after: number): number => {
+    let handle = after + 1;
+    while (handle <= accounts && !reader.accountByHandle(handle)) handle++;
+    return handle;
+  };
+  let handle = nextHandle(0);
+  const compareNext = (found: FoundRow | undefined): void => {
+    const name = reader.accountByHandle(handle)?.name ?? '';
+    compareRow(`Account "${name}"`, accountColumns(reader, handle, lastChangeOf), found, differences);
+    handle = nextHandle(handle);
+  };
+  if (handle <= accounts) {
+    const columns = accountColumns(reader, handle, lastChangeOf).map(([column]) => `${tableAliasOf(column)}.${column}`);
+    const sql = `SELECT ${columns.join(', ')}, a.handle FROM ${ACCOUNT_TABLES_SQL} WHERE a.handle <= ${accounts} ORDER BY a.handle`;
+    for await (const rows of pagesOf(queries, 'compared_accounts', sql)) {
+      for (const row of rows) {
+        const foundHandle = Number(row[columns.length]);
+        while (handle < foundHandle) compareNext(undefined);
+        if (handle === foundHandle) compareNext(row);
+      }
     }
   }
+  while (handle <= accounts) compareNext(undefined);
   await findOrphanRows(queries, accounts, differences);
 }
 
@@ -64,8 +72,8 @@ async function findOrphanRows(queries: Queries, accounts: number, differences: D
     ['dated_totals', 'account'],
   ] as const) {
     const { rows } = await queries.table(
-      `SELECT DISTINCT ${column} FROM ledger.${table} WHERE ${column} < 1 OR ${column} > $1::text::bigint ORDER BY 1 LIMIT 10`,
-      [String(accounts)],
+      `SELECT ${column} FROM ledger.${table} WHERE ${column} < 1
+        UNION SELECT ${column} FROM ledger.${table} WHERE ${column} > ${accounts} ORDER BY 1 LIMIT 10`,
     );
     for (const [handle] of rows) {
       differences.add(`The rows have a row of ${table} with ${column} ${handle}, the state has no such account.`);
@@ -77,7 +85,7 @@ async function findOrphanRows(queries: Queries, accounts: number, differences: D
 export function compareRow(
   description: string,
   columns: Columns,
-  found: readonly (string | null)[] | undefined,
+  found: FoundRow | undefined,
   differences: Differences,
 ): void {
   if (found === undefined) {

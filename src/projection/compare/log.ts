@@ -87,7 +87,7 @@ export class LogComparison {
     const keptFrom = Math.max(from, (await readHorizon(queries)).firstOffset);
     for (const table of TABLES) {
       const first = NEVER_RETIRED_TABLES.includes(table) ? from : keptFrom;
-      tables.set(table, await TableComparison.open(queries, table, group, first, differences));
+      tables.set(table, new TableComparison(queries, table, group, first, differences));
     }
     const hiddenSides = initial ? await loadHiddenSides(queries, group, initial) : new Set<string>();
     return new LogComparison(group, from, tables, new CrossTransferSteps(group, initial, hiddenSides));

@@ -6,47 +6,42 @@ import { PatternList } from '../../ledger/accounting/name-pattern';
 import { type Queries } from '../database';
 import { NO_GROUP } from '../rows/name-groups';
 import { GROUPS_ARE_CURRENT_SQL, groupTotalsSql, OFFSETS_PER_SPAN } from '../schema/migrations/name-groups';
+import { pagesOf } from './cursor';
 import { type Differences } from './differences';
 import { timestampSql } from '../history/sql-fragments';
 import { readHorizon } from '../retirement/horizon';
 
-const ACCOUNTS_PER_QUERY = 5_000;
 const SPANS_PER_QUERY = 16;
 const TOTAL_COLUMNS = ['opened', 'first_postings', 'debits', 'credits'];
 
-const PAGE_RANGE_SQL = 'BETWEEN $1::text::bigint AND $2::text::bigint';
-const earliestSql = (side: string): string => `
-  SELECT ${side}_account AS account, min(coalesce(effective_time, time)) AS earliest FROM ledger.transfers
-   WHERE ${side}_account ${PAGE_RANGE_SQL} AND result = 'ok' AND amount_moved > 0 GROUP BY 1`;
+/**
+ * Reads the transfers once. They are grouped together with the accounts, because a join that the planner has
+ * underestimated would compute them again for each account.
+ */
 const ACCOUNTS_SQL = `
-  SELECT a.name, b.name_group, g.pattern, b.first_effective, nullif(least(d.earliest, c.earliest), 'infinity') AS earliest,
-         (b.first_effective < ${timestampSql('$3')})::text AS is_retired
-    FROM ledger.accounts a
-    JOIN ledger.balances b ON b.account = a.handle
-    LEFT JOIN ledger.name_groups g ON g.number = b.name_group AND g.ledger = a.ledger
-    LEFT JOIN (${earliestSql('debit')}) d ON d.account = a.handle
-    LEFT JOIN (${earliestSql('credit')}) c ON c.account = a.handle
-   WHERE a.handle ${PAGE_RANGE_SQL} AND b.account ${PAGE_RANGE_SQL}`;
+  SELECT min(name), min(name_group), min(pattern), min(stored), nullif(min(moment), 'infinity'),
+         (min(stored) < ${timestampSql('$1')})::text AS is_retired
+    FROM (SELECT b.account, a.name, b.name_group, b.first_effective AS stored, NULL::timestamptz AS moment,
+                 (SELECT g.pattern FROM ledger.name_groups g WHERE g.number = b.name_group AND g.ledger = a.ledger) AS pattern
+            FROM ledger.balances b, LATERAL (SELECT name, ledger FROM ledger.accounts WHERE handle = b.account OFFSET 0) a
+          UNION ALL
+          SELECT unnest(ARRAY[debit_account, credit_account]), NULL, NULL, NULL, coalesce(effective_time, time), NULL
+            FROM ledger.transfers WHERE result = 'ok' AND amount_moved > 0) e
+   GROUP BY account HAVING count(name) > 0`;
 
 /**
  * Checks the name groups. The check is skipped if an older release wrote the last rows, because reports then do not use
  * the groups. The check is also skipped if differences were found in other rows, because the expected totals are
  * computed from those rows.
  */
-export async function compareNameGroups(
-  queries: Queries,
-  partition: number,
-  accounts: number,
-  differences: Differences,
-): Promise<void> {
+export async function compareNameGroups(queries: Queries, partition: number, differences: Differences): Promise<void> {
   const { rows } = await queries.query(
     `SELECT greatest(log_offset / ${OFFSETS_PER_SPAN}, 0) AS last FROM ledger.checkpoint c
       WHERE partition = ${partition} AND ${GROUPS_ARE_CURRENT_SQL}`,
   );
   if (!rows[0] || differences.count > 0) return;
   const { before, firstOffset } = await readHorizon(queries);
-  for (let first = 1; first <= accounts; first += ACCOUNTS_PER_QUERY)
-    await compareAccounts(queries, first, before, differences);
+  await compareAccounts(queries, before, differences);
   const lastSpan = Number(rows[0]['last']);
   for (let first = Math.ceil(firstOffset / OFFSETS_PER_SPAN); first <= lastSpan; first += SPANS_PER_QUERY) {
     const last = first + SPANS_PER_QUERY - 1;
@@ -56,22 +51,15 @@ export async function compareNameGroups(
   }
 }
 
-async function compareAccounts(
-  queries: Queries,
-  first: number,
-  retiredBefore: number,
-  differences: Differences,
-): Promise<void> {
-  const { rows } = await queries.table(
-    ACCOUNTS_SQL,
-    [first, first + ACCOUNTS_PER_QUERY - 1, retiredBefore].map(String),
-  );
-  for (const [name, group, pattern, stored, earliest, isRetired] of rows) {
-    if (group !== String(NO_GROUP) && new PatternList(pattern ? [pattern] : []).indexOf(name ?? '') < 0) {
-      differences.add(`Account "${name}" has name_group ${group} in the rows, but does not belong to that group.`);
-    }
-    if (stored !== earliest && isRetired !== 'true') {
-      differences.add(`Account "${name}" has first_effective ${stored} in the rows; its transfers give ${earliest}.`);
+async function compareAccounts(queries: Queries, retiredBefore: number, differences: Differences): Promise<void> {
+  for await (const rows of pagesOf(queries, 'compared_groups', ACCOUNTS_SQL, [String(retiredBefore)])) {
+    for (const [name, group, pattern, stored, earliest, isRetired] of rows) {
+      if (group !== String(NO_GROUP) && new PatternList(pattern ? [pattern] : []).indexOf(name ?? '') < 0) {
+        differences.add(`Account "${name}" has name_group ${group} in the rows, but does not belong to that group.`);
+      }
+      if (stored !== earliest && isRetired !== 'true') {
+        differences.add(`Account "${name}" has first_effective ${stored} in the rows; its transfers give ${earliest}.`);
+      }
     }
   }
 }

@@ -94,10 +94,10 @@ async function compareCounts(
   const { rows } = await queries.query(
     `SELECT (SELECT count(*) FROM ledger.ledgers) AS ledgers, (SELECT count(*) FROM ledger.accounts) AS accounts,
             (SELECT count(*) FROM ledger.balances) AS balances,
-            (SELECT count(*) FROM ledger.transfers WHERE kind <> 'expiry' AND result = ANY ($1::text::text[])) AS transfers,
+            (SELECT count(*) FROM ledger.transfers WHERE kind <> 'expiry' AND result = ANY ((SELECT $1::text::text[])::text[])) AS transfers,
             (SELECT count(*) FROM ledger.transfers WHERE spends_id) AS "spent ids"`,
     // Count only the results that the state counts. The state omits result codes that were added after the snapshot
-    // format was frozen.
+    // format was frozen. Without its subquery, the array would be parsed again for each row.
     [`{${transfersByResult.map((_, result) => resultName(result)).join(',')}}`],
   );
   for (const [countName, count] of Object.entries(expected)) {

@@ -1,10 +1,8 @@
 /** Compares the rows of one table with the expected rows, in offset order and one page at a time. */
 import { type ExpectedValue } from './text';
 import { type Queries } from '../database';
+import { type FoundRow, pagesOf } from './cursor';
 import { type Differences } from './differences';
-
-/** Number of rows per fetch. */
-const PAGE_SIZE = 2_000;
 
 export interface ComparedTable {
   /** The noun that messages use for a row of this table. */
@@ -44,37 +42,25 @@ export interface ExpectedRow {
   readonly isOptional?: boolean;
 }
 
-type FoundRow = readonly (string | null)[];
-
 export class TableComparison {
+  private readonly pages: ReturnType<typeof pagesOf>;
   private page: readonly FoundRow[] = [];
   private nextRowIndex = 0;
-  private isLastPage = false;
-
-  private constructor(
-    private readonly queries: Queries,
-    private readonly table: ComparedTable,
-    private readonly differences: Differences,
-    private readonly from: number,
-  ) {}
 
   /**
    * @param queries the transaction in which the cursor is declared
    * @param from the first offset that is compared
    */
-  static async open(
+  constructor(
     queries: Queries,
-    table: ComparedTable,
+    private readonly table: ComparedTable,
     group: number,
-    from: number,
-    differences: Differences,
-  ): Promise<TableComparison> {
+    private readonly from: number,
+    private readonly differences: Differences,
+  ) {
     const { name, offset, partition, select } = table;
-    await queries.query(
-      `DECLARE ${name} NO SCROLL CURSOR FOR ${select}
-        WHERE ${partition ?? group} = ${group} AND ${offset} >= ${from} ORDER BY ${offset}`,
-    );
-    return new TableComparison(queries, table, differences, from);
+    const sql = `${select} WHERE ${partition ?? group} = ${group} AND ${offset} >= ${from} ORDER BY ${offset}`;
+    this.pages = pagesOf(queries, name, sql);
   }
 
   /** Compares the table's next rows with `rows`, which must be sorted by offset. */
@@ -101,7 +87,6 @@ export class TableComparison {
   async end(): Promise<void> {
     for (let found = await this.fetch(); found !== undefined; found = await this.fetch())
       this.reportUnexpectedRow(found);
-    await this.queries.query(`CLOSE ${this.table.name}`);
   }
 
   private compare(found: FoundRow, { offset, values }: ExpectedRow): void {
@@ -125,11 +110,9 @@ export class TableComparison {
   }
 
   private async fetch(): Promise<FoundRow | undefined> {
-    if (this.nextRowIndex < this.page.length || this.isLastPage) return this.peek();
-    const { rows } = await this.queries.table(`FETCH FORWARD ${PAGE_SIZE} FROM ${this.table.name}`);
-    this.page = rows;
+    if (this.nextRowIndex < this.page.length) return this.peek();
+    this.page = (await this.pages.next()).value ?? [];
     this.nextRowIndex = 0;
-    this.isLastPage = rows.length < PAGE_SIZE;
     return this.peek();
   }
 }

@@ -17,8 +17,10 @@ export const OUTPUT_SETTINGS_SQL = `
 
 /**
  * The first statements of a comparison's transaction. They make the whole transaction see one snapshot of the database.
+ * A server would spend longer on compiling the statements than that saves.
  */
-export const COMPARISON_SETUP_SQL = `SET TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY;${OUTPUT_SETTINGS_SQL}`;
+export const COMPARISON_SETUP_SQL = `SET TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY;
+  SET LOCAL jit = off; SET LOCAL work_mem = '32MB';${OUTPUT_SETTINGS_SQL}`;
 
 const MICROS_PER_MS = 1_000;
 const MICROS_PER_SECOND = 1_000_000;

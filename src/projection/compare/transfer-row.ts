@@ -31,13 +31,15 @@ const HOLD_COLUMNS = ['log_offset', 'debit_account', 'credit_account', 'ended_of
 const FIRST_LABELS_SQL = `nullif(coalesce((SELECT coalesce(c.labels_before, '{}') FROM ledger.label_changes c
   WHERE c.kind = 'transfer' AND c.key = t.log_offset ORDER BY c.log_offset LIMIT 1), t.labels), '{}')`;
 
+/** OFFSET 0 forces one lookup per hold. Without statistics, a join may read all holds for each transfer. */
 export const TRANSFER_TABLE: ComparedTable = {
   rowNoun: 'transfer',
   name: 'compared_transfers',
   columns: [...TRANSFER_COLUMNS, ...HOLD_COLUMNS.map((column) => `holds.${column}`), 'labels'],
   select: `SELECT t.log_offset, ${TRANSFER_COLUMNS.map((column) => `t.${column}`).join(', ')}, ${HOLD_COLUMNS.map((column) => `h.${column}`).join(', ')},
                   ${FIRST_LABELS_SQL}
-             FROM ledger.transfers t LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold`,
+             FROM ledger.transfers t LEFT JOIN LATERAL (
+               SELECT * FROM ledger.holds WHERE t.hold IS NOT NULL AND partition = t.partition AND number = t.hold OFFSET 0) h ON true`,
   partition: 't.partition',
   offset: 't.log_offset',
 };

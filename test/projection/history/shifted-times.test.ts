@@ -5,6 +5,7 @@ import { readHeader } from '../../../src/log/batch';
 import { compareDatedTotals } from '../../../src/projection/compare/dated-totals';
 import { Differences } from '../../../src/projection/compare/differences';
 import { compareNameGroups } from '../../../src/projection/compare/name-groups';
+import { COMPARISON_SETUP_SQL } from '../../../src/projection/compare/text';
 import { type Database } from '../../../src/projection/database';
 import { queryBalance } from '../../../src/projection/history/balance-query';
 import { ServerHistory } from '../../../src/projection/history/server-history';
@@ -220,8 +221,11 @@ describe.each(['posting', 'effective'] as const)(`by %s time, with shifted recor
 
 test(`stored totals match the transfers, and a restore takes shifted records back (${REPEAT})`, async () => {
   const differences = new Differences();
-  await compareDatedTotals(database, history.state.reader, differences);
-  await compareNameGroups(database, 0, names.length, differences);
+  await database.transaction(async (queries) => {
+    await queries.script(COMPARISON_SETUP_SQL);
+    await compareDatedTotals(queries, history.state.reader, differences);
+    await compareNameGroups(queries, 0, differences);
+  });
   expect(differences.list()).toEqual([]);
   const restored = new ShiftedHistory(20);
   restored.appendRestore(history);

@@ -174,7 +174,7 @@ async function expectGroupsToBeCurrent(database: Database): Promise<void> {
   const { rows } = await database.query('SELECT grouped_offset = log_offset AS current FROM ledger.checkpoint');
   expect(rows).toEqual([{ current: 't' }]);
   const differences = new Differences();
-  await compareNameGroups(database, 0, books.history.state.reader.counts().accounts, differences);
+  await database.transaction((queries) => compareNameGroups(queries, 0, differences));
   expect(differences.list()).toEqual([]);
 }
 

@@ -66,17 +66,31 @@ export function postingsSql(condition: string): string {
 
 /**
  * Returns SQL for the amounts that the records from `first` to `last` add to `ledger.group_totals`. The columns are in
- * the same order as in that table.
+ * the same order as in that table. The transfers are summed for each pair of groups before they are split into their two
+ * sides, which takes less than half the time.
  */
 export function groupTotalsSql(partition: number, first: number, last: number): string {
+  const spanAndHourSql = (offset: string, time: string): string =>
+    `${offset} / ${OFFSETS_PER_SPAN} AS span, date_trunc('hour', ${time}, 'UTC') AS hour`;
   return `
-    SELECT log_offset / ${OFFSETS_PER_SPAN} AS span, date_trunc('hour', coalesce(effective_time, time), 'UTC') AS hour, b.name_group,
-           effective_time IS NOT NULL AS is_dated, sum(opened) AS opened, sum(first_postings) AS first_postings,
+    SELECT span, hour, name_group, is_dated, sum(opened)::bigint AS opened, sum(first_postings)::bigint AS first_postings,
            sum(debits) AS debits, sum(credits) AS credits
-      FROM (SELECT p.*, 0 AS opened FROM (${postingsSql(`t.partition = ${partition} AND t.log_offset BETWEEN ${first} AND ${last}`)}) p
+      FROM (SELECT span, hour, is_dated, 0 AS opened, side.* FROM (
+              SELECT ${spanAndHourSql('log_offset', 'coalesce(effective_time, time)')}, effective_time IS NOT NULL AS is_dated,
+                     d.name_group AS payers, c.name_group AS payees, sum(amount_moved) AS moved,
+                     count(*) FILTER (WHERE payer_debits + payer_credits = amount_moved) AS first_debits,
+                     count(*) FILTER (WHERE payee_debits + payee_credits = amount_moved) AS first_credits
+                FROM ledger.transfers t
+                LEFT JOIN ledger.balances d ON d.account = t.debit_account
+                LEFT JOIN ledger.balances c ON c.account = t.credit_account
+               WHERE t.result = 'ok' AND t.amount_moved > 0 AND t.partition = ${partition} AND t.log_offset BETWEEN ${first} AND ${last}
+               GROUP BY 1, 2, 3, 4, 5) pairs
+             CROSS JOIN LATERAL (VALUES (payers, first_debits, moved, 0), (payees, first_credits, 0, moved))
+                   side (name_group, first_postings, debits, credits)
             UNION ALL
-            SELECT opened_offset, opened_at, NULL, handle, 0, 0, 0, 1 FROM ledger.accounts
+            SELECT ${spanAndHourSql('opened_offset', 'opened_at')}, false, 1, b.name_group, 0, 0, 0
+              FROM ledger.accounts JOIN ledger.balances b ON b.account = handle
              WHERE opened_offset BETWEEN ${first} AND ${last}) e
-      JOIN ledger.balances b ON b.account = e.account
+     WHERE name_group IS NOT NULL
      GROUP BY 1, 2, 3, 4`;
 }
