@@ -1,5 +1,5 @@
 import { type Queries } from '../database';
-import { parseRowLiterals } from '../history/row-literals';
+import { parseRowLiteral } from './row-literal';
 
 /** Number of rows per fetch. */
 const PAGE_SIZE = 2_000;
@@ -21,7 +21,7 @@ export async function* pagesOf(
   for (let isLastPage = false; !isLastPage;) {
     const { rows } = await queries.table(`FETCH FORWARD ${PAGE_SIZE} FROM ${cursor}`);
     isLastPage = rows.length < PAGE_SIZE;
-    if (rows.length > 0) yield parseRowLiterals(rows.map(([literal]) => literal).join('\n'));
+    if (rows.length > 0) yield rows.map(([literal]) => parseRowLiteral(literal ?? ''));
   }
   await queries.query(`CLOSE ${cursor}`);
 }
