@@ -207,7 +207,9 @@ describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions
       writeFileSync(path, text.replaceAll('OWN', own));
       const before = await posted(own);
       const reading = `--profile bank --derive-ids x --ledger home --own-account ${own} --set counter_account=other`;
-      const { exitCode, stderr } = await run('import', path, ...reading.split(' '), ...options);
+      // The stories are about the other checks; `random-card-exports` tests that a missing balance stops the import.
+      const waiver = options.some((option) => option.startsWith('--closing-balance')) ? [] : ['--closing-balance=none'];
+      const { exitCode, stderr } = await run('import', path, ...reading.split(' '), ...waiver, ...options);
       expect(`${exitCode} ${stderr}`).toMatch(typeof expected === 'number' ? /^0/ : expected);
       expect(await posted(own)).toBe(typeof expected === 'number' ? sign * expected : before);
       messages = stderr;

@@ -26,6 +26,8 @@ export interface AccountFigures {
   readonly closing: Decimal | undefined;
   /** Whether the user has supplied the closing balance. No option accepts a difference from that. */
   readonly isClosingGiven?: boolean;
+  /** Whether the user has stated, in place of a closing balance, that the bank never changes what it has exported. */
+  readonly isAppendOnly?: boolean;
   readonly checks: readonly string[];
   /** Line of an opening balance that is formatted like a payment. */
   readonly openingRow: number | undefined;

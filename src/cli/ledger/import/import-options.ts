@@ -116,8 +116,8 @@ function addComparisonOptions(command: Command): Command {
       'transfer the opening balance from this account, unless --own-account already has earlier transfers',
     )
     .option(
-      '--closing-balance <[account=]amount>',
-      "the bank's balance after the last row, if the statement has none; negative for a debt; repeatable",
+      '--closing-balance <[account=]amount|none>',
+      "the bank's balance after the last row, if the statement has none; negative for a debt; repeatable; none if the bank never changes what it has exported",
       collectClosingBalance,
     )
     .option('--check-balance', 'import only if the account would end at the closing balance of the statement', false)
@@ -132,8 +132,8 @@ function addComparisonOptions(command: Command): Command {
       collectOverlap,
     )
     .option(
-      '--trial-balance <file>',
-      "import a journal only if the accounts would end with the source's balances in this file",
+      '--trial-balance <file|none>',
+      "import a journal only if the accounts would end with the source's balances in this file; none if the source never changes what it has exported",
     )
     .option('--book-late', "book a journal's transactions of a closed period at the start of the open period");
 }

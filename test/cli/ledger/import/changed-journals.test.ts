@@ -8,6 +8,7 @@ import { JournalNode } from './journal-node';
 describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions) => {
   const node = new JournalNode(partitions);
   let count = 0;
+  const APPEND_ONLY = ['--trial-balance', 'none'];
 
   /** Books of their own. `03=5` is a payment of 5.00 on 3 May, and `t@03=5` is one with the id `t`. */
   function newBooks(hasNamespace = true) {
@@ -117,9 +118,9 @@ describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions
     test('a new export of one month cannot lose its first transaction', async () => {
       const kept = ['5 05-10 a b 5', '6 05-20 a b 6'];
       await importPayments('month', ['1 04-01 a b 1', '2 04-10 a b 2', '3 04-30 a b 3']);
-      await importPayments('month', ['4 05-02 a b 4', ...kept]);
+      await importPayments('month', ['4 05-02 a b 4', ...kept], ...APPEND_ONLY);
       expect(await importPayments('month', kept)).toMatchObject(stopped(/:\s+divided: .*month-4 .*\nNothing/));
-      expect(await importPayments('month', [...kept, '7 06-05 a b 7'])).toMatchObject({ exitCode: 0 });
+      expect(await importPayments('month', [...kept, '7 06-05 a b 7'])).toMatchObject(stopped(/partial: /));
     });
   }
 
@@ -136,11 +137,21 @@ describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions
   test('exports with ids follow one another, and a payment on their common day can be another one', async () => {
     const { books, stops } = newBooks();
     await books('1@01=1 2@10=2', 3);
-    await books('2@10=2 3@11=4', 7);
-    await books('4@20=8', 15);
-    await stops('5@20=8 6@21=16', /line 2: duplicate/);
-    await books('5@20=8 6@21=16', 39, '--overlap', 'take=2');
+    await books('2@10=2 3@11=4', 7, ...APPEND_ONLY);
+    await books('4@20=8', 15, ...APPEND_ONLY);
+    await stops('5@20=8 6@21=16', /line 2: duplicate/, ...APPEND_ONLY);
+    await books('5@20=8 6@21=16', 39, '--overlap', 'take=2', ...APPEND_ONLY);
     await books('1@01=1 2@10=2', 39);
+  });
+
+  test('an export with ids of later days cannot hide that a transaction was replaced with another amount', async () => {
+    const { name, books, stops, trialBalance } = newBooks();
+    await books('1@01=900 2@02=16', 916);
+    for (const options of [[], ['--overlap', 'take'], ['--derive-ids', `${name}-2`]])
+      await stops('3@20=950', /partial: [^]*--trial-balance '<FILE>'\n$/, ...options);
+    await stops('3@20=950', /would hold 1866.00, but the trial balance has 966.00/, ...trialBalance(966));
+    await stops('2@02=16 3@20=950', /would hold 1866.00/, ...trialBalance(966));
+    await books('3@20=950', 1866, ...trialBalance(1866));
   });
 
   test('recent days with other ids cannot hide a transaction that was moved into them', async () => {
@@ -150,26 +161,26 @@ describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions
     const namespace = ['--derive-ids', `${name}-2`];
     await stops('1@20=1', /would hold 20.00/, ...namespace, ...trialBalance(19));
     await undo(await stops('1@20=1', /line 2: similar: [^]*--overlap take=2/, ...namespace));
-    await books('1@20=1', 19, ...namespace);
+    await books('1@20=1', 19, ...namespace, ...trialBalance(19));
     expect(await posted('2021-05-12')).toBe(18);
     await stops('2@21=16', /line 2: similar: .*:2 /, ...namespace);
     await books('2@21=16', 35, ...namespace, ...trialBalance(35));
-    await books('1@22=2', 37, '--derive-ids', `${name}-3`, '--overlap', 'take=2');
+    await books('1@22=2', 37, '--derive-ids', `${name}-3`, '--overlap', 'take=2', ...APPEND_ONLY);
   });
 
   test('a new id on a later day may be an earlier transaction that was entered again', async () => {
     const { books, stops, trialBalance } = newBooks();
     await books('1@01=900 2@02=16', 916);
-    await books('3@10=5', 921);
+    await books('3@10=5', 921, ...APPEND_ONLY);
     const later = '4@20=900 5@21=7 6@22=900';
     const message = /line 2: similar: .*:1 .*\n.*line 6: similar: [^]*take=2,6[^]*--trial-balance '<FILE>'\n$/;
     await stops(later, message);
     await stops(later, message, '--overlap', 'take');
     await stops(later, /line 6: similar/, '--overlap', 'take=2');
     await undo(await stops('4@20=900', /would hold 1821.00[^]*to undo it[^]*of the same moment/, ...trialBalance(921)));
-    await books('4@20=900', 921);
+    await books('4@20=900', 921, ...trialBalance(921));
     await books(later, 1828, ...trialBalance(1828));
-    await books('7@25=900', 2728, '--overlap', 'take=2');
+    await books('7@25=900', 2728, '--overlap', 'take=2', ...APPEND_ONLY);
   });
 
   test('recent days without ids are checked against the trial balance', async () => {

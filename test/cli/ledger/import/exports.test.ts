@@ -224,7 +224,7 @@ test('a corrected file of refused rows is read with the same options', async () 
   expect(refused).toMatch(/amount ""ten"" is not an amount/);
   writeFileSync(`${path}.refused`, refused.replace(',ten,', ',5.00,'));
   // This node has no history that could show the row to be new.
-  await imported(`${path}.refused`, ...all, '--overlap', 'take=2');
+  await imported(`${path}.refused`, ...all, '--overlap', 'take=2', '--closing-balance', 'none');
   expect([posted('own'), posted('m')]).toEqual(['15.00', '-15.00']);
 });
 

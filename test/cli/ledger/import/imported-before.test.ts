@@ -5,6 +5,8 @@ import { StatementNode } from './statement-node';
 
 const node = new StatementNode();
 const statement = (...rows: string[]): string => ['Date,Description,Amount', ...rows, ''].join('\n');
+/** Without a history or a balance, only the user can say that the bank has changed no earlier row. */
+const UNCHANGED = '--closing-balance=none';
 const [WAGES, RENT, COFFEE] = ['2025-01-05,Wages,1000.00', '2025-01-20,Rent,-400.00', '2025-01-20,Coffee,-3.00'];
 
 describe('exports that overlap', () => {
@@ -12,7 +14,7 @@ describe('exports that overlap', () => {
     const own = node.newName();
     await node.bank(own, statement(WAGES, RENT, COFFEE));
     const later = statement('2025-02-05,Wages,1000.00', COFFEE, '20.01.2025,"COFFEE ",-3', RENT);
-    expect(await node.bank(own, later, '--derive-ids', 'february', '--overlap', 'take=2')).toMatchObject({
+    expect(await node.bank(own, later, '--derive-ids', 'february', UNCHANGED, '--overlap', 'take=2')).toMatchObject({
       exitCode: 0,
     });
     expect(node.posted(own)).toBe('1594.00');
@@ -25,7 +27,7 @@ describe('exports that overlap', () => {
     const options = ['--map', 'counter_account=Party', '--row-by-row'];
     expect(await node.bank(own, file, ...options, '--refused', refused)).toMatchObject({ exitCode: 1 });
     for (const mended of [readFileSync(refused, 'utf8'), file]) {
-      const result = await node.bank(own, mended.replace(/x{200}/, 'cafe'), ...options, '--overlap', 'take');
+      const result = await node.bank(own, mended.replace(/x{200}/, 'cafe'), ...options, UNCHANGED, '--overlap', 'take');
       expect(result).toMatchObject({ exitCode: 0 });
       expect(node.posted(own)).toBe('-6.00');
     }
@@ -70,7 +72,7 @@ describe('a statement that was imported with line-based ids', () => {
     const before = node.offset;
     expect(await node.bank(own, statement(COFFEE, COFFEE, RENT, WAGES))).toMatchObject({ exitCode: 0 });
     expect(node.offset).toBe(before);
-    await node.bank(own, statement('2025-02-05,Shop,-7.00', COFFEE, COFFEE, COFFEE, RENT));
+    await node.bank(own, statement('2025-02-05,Shop,-7.00', COFFEE, COFFEE, COFFEE, RENT), UNCHANGED);
     await node.bank(own, statement(WAGES));
     expect(node.posted(own)).toBe('584.00');
   });
@@ -81,7 +83,7 @@ describe('a statement that was imported with line-based ids', () => {
       for (const amount of ['-400.00', '-7.00']) {
         const [own, time] = [node.newName(), new Date(Date.parse('2025-01-20') + hours * 3_600_000).toISOString()];
         await importByLines(own, WAGES, RENT);
-        await node.bank(own, statement(WAGES, `${time},Shop,${amount}`), '--overlap', 'take=3');
+        await node.bank(own, statement(WAGES, `${time},Shop,${amount}`), '--overlap', 'take=3', UNCHANGED);
         expect(node.posted(own)).toBe(Math.abs(hours) > 36 && amount === '-7.00' ? '593.00' : '600.00');
       }
     },
@@ -91,8 +93,8 @@ describe('a statement that was imported with line-based ids', () => {
     const own = node.newName();
     await importByLines(own, WAGES, RENT.replace(',-', ','));
     const file = `Date,Description,Amount,Type\n${WAGES},credit\n${RENT.replace(',-', ',')},debit\n`;
-    expect((await node.bank(own, file)).stderr).toMatch(/line 3: exists_with_different_debit_account/);
-    await node.bank(own, file, '--row-by-row');
+    expect((await node.bank(own, file, UNCHANGED)).stderr).toMatch(/line 3: exists_with_different_debit_account/);
+    await node.bank(own, file, '--row-by-row', UNCHANGED);
     expect(node.posted(own)).toBe('1400.00');
   });
 });

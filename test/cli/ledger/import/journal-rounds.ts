@@ -81,7 +81,11 @@ class Round {
     this.books = all;
     const earlier = new Set(all.filter(({ day }) => day < lastDay).map((one) => this.signatureOf(one)));
     const recurs = this.moving(all).some((one) => one.day > lastDay && earlier.has(this.signatureOf(one)));
-    const doubts = ['', 'outside', ...(this.layout.withoutIds ? ['unseen'] : recurs ? ['similar'] : [])];
+    const doubts = [
+      '',
+      'outside',
+      ...(this.layout.withoutIds ? ['unseen'] : recurs ? ['similar', 'partial'] : ['partial']),
+    ];
     expect(doubts).toContain((await this.bringUpToDate(lastDay))[0] ?? '');
     const changes = Object.entries(CHANGES);
     const steps = Array.from({ length: CHANGES_PER_ROUND }, (_, i): [string, () => Promise<void> | void] => {
@@ -165,9 +169,7 @@ class Round {
       const after = await this.transfers();
       const findings = [...stderr.matchAll(/^ {2}(?:line \d+: )?([a-z]+): /gm)].map(([, finding]) => finding!);
       if (exitCode === 0) {
-        // Without ids, all totals are checked instead.
-        if (!this.layout.withoutIds) this.expectNothingTwice(after, before);
-        const hasAllTotals = trialBalance.length > 0 || (!!this.layout.withoutIds && after.length > before.length);
+        const hasAllTotals = trialBalance.length > 0 || after.length > before.length;
         if (this.expectBooks(after, file, isWhole, hasAllTotals)) return found;
       } else {
         expect({ exitCode, stderr, after }).toEqual({ exitCode: 1, stderr, after: before });
@@ -203,20 +205,6 @@ class Round {
     expect(covered(inLedger)).toEqual(covered(inBooks));
     if (hasAllTotals) expect(totalsOf(inLedger)).toEqual(totalsOf(inBooks));
     return JSON.stringify(inLedger) === JSON.stringify(inBooks);
-  }
-
-  /** Whatever days a file has, the ledger must not end with more of a transaction that it sends than the books have. */
-  private expectNothingTwice(after: Transfers, before: Transfers): void {
-    const inForce = after.filter(({ reverses, reversedBy }) => reverses === '' && reversedBy.length === 0);
-    const inLedger = [...Map.groupBy(inForce, ({ transaction }) => transaction)].map(([id, views]) => ({
-      isNew: !before.some(({ transaction }) => transaction === id),
-      signature: JSON.stringify(totalsOf(this.effectOfTransfers(views))),
-    }));
-    const inBooks = this.books.map((one) => this.signatureOf(one));
-    for (const { signature } of inLedger.filter(({ isNew }) => isNew))
-      expect(inLedger.filter((one) => one.signature === signature).length).toBeLessThanOrEqual(
-        inBooks.filter((other) => other === signature).length,
-      );
   }
 
   /** Equal for transactions with the same accounts and amounts. */

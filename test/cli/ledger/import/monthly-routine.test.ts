@@ -77,7 +77,13 @@ test.each([
   ['Num', 'Date,Num,Account,Debit,Credit', '2025-05-02,1042,costs:CAD,,50', ',,BANK,50,'],
 ])('the import names the option that keeps the cheque numbers of the column %s', async (column, ...rows) => {
   const bank = `bank:${column}`;
-  const command = ['import', file(...rows.map((row) => row.replace('BANK', bank))), '--ledger', 'CAD'];
+  const command = [
+    'import',
+    file(...rows.map((row) => row.replace('BANK', bank))),
+    '--ledger',
+    'CAD',
+    '--trial-balance=none',
+  ];
   const label = `check={${column}}`;
   expect((await run(...command, '--derive-ids', column, '--dry-run')).stderr).toContain(`add --label '${label}'`);
   const { exitCode, stderr } = await run(...command, '--derive-ids', column, '--label', label);
@@ -126,7 +132,7 @@ describe.each([
     expect(await posted(bank)).toBe('-127.00');
     const balances = ['--trial-balance', file('account,balance', `${bank},-255`, `${costs},255`)];
     const april = journal(...BOOKS.slice(2), '7 04-09 64', '8 04-10 128');
-    expect(await importFile(april, ...(idTitle ? [] : balances))).toMatchObject({ exitCode: 0 });
+    expect(await importFile(april, ...balances)).toMatchObject({ exitCode: 0 });
     expect(await posted(bank)).toBe('-255.00');
     expect(
       (await client.accounting.totals(code, bank, { before: { time: '2025-04-01', by: 'effective' } })).posted,
@@ -137,13 +143,23 @@ describe.each([
   test('may be booked by hand, but is not accepted with another amount or from an open day', async () => {
     await pay(`${code}:9`, bank, '5', '2025-04-20', code);
     for (const [transaction, exitCode] of Object.entries({ '9 03-02 6': 1, '9 04-02 5': 1, '9 03-02 5': 0 }))
-      expect(await importFile(journal(transaction))).toMatchObject({ exitCode });
+      expect(await importFile(journal(transaction), '--trial-balance=none')).toMatchObject({ exitCode });
     expect(await posted(bank)).toBe('-260.00');
   });
 
   test('is not booked again under a new namespace, unless it is declared to be another payment', async () => {
     const bookLate = (transaction: string, ...options: string[]): Promise<CommandResult> =>
-      run('import', journal(transaction), '--ledger', code, '--derive-ids', `new-${files}`, '--book-late', ...options);
+      run(
+        'import',
+        journal(transaction),
+        '--ledger',
+        code,
+        '--derive-ids',
+        `new-${files}`,
+        '--book-late',
+        '--trial-balance=none',
+        ...options,
+      );
     expect(await bookLate('5 03-21 16')).toMatchObject({ exitCode: 1, stderr: matching(/EUR:5 [^]*--overlap take/) });
     expect(await posted(bank)).toBe('-260.00');
     expect(await bookLate('5 03-21 17')).toMatchObject({ exitCode: 0 });

@@ -1,4 +1,4 @@
-/** Monthly exports of two cards without balances, between which the bank moves rows, on a real node with a history. */
+/** Monthly exports of two cards without balances, between which the bank moves and changes rows, on a real node with a history. */
 import { SeededRandom } from '../../../support/seeded-random';
 import { testSeed } from '../../../support/test-seed';
 import { testSize } from '../../../support/test-size';
@@ -37,7 +37,6 @@ async function round(seed: number): Promise<void> {
       .filter(() => random.chance(0.2))
       .map((row) => ({ ...row, day: start + random.below(15), text: random.pick([row.text, 'X']), isMoved: true }));
     const rows = [...fresh, ...moved].sort((a, b) => a.day - b.day);
-    const isOrdinary = !rows.some((row) => charged.some(({ card, cents }) => card === row.card && cents === row.cents));
     charged.push(...fresh);
     last = fresh;
     const closing = cards.map((card) =>
@@ -49,11 +48,13 @@ async function round(seed: number): Promise<void> {
     const answers = ['--derive-ids', 'cards', '--order', 'oldest-first'];
     for (let attempt = 0; ; attempt++) {
       const { exitCode, stderr } = await node.import(text, ...options, ...answers);
+      if (attempt === 0) expect(exitCode).toBe(start === 1 ? 0 : 1);
       if (exitCode === 0) break;
-      expect({ isOrdinary, attempt, stderr, posted: await posted() }).toMatchObject({
-        isOrdinary: false,
+      expect({ attempt, stderr, posted: await posted() }).toMatchObject({
         attempt: Math.min(attempt, 1),
-        stderr: expect.stringMatching(attempt === 0 ? /--closing-balance 'card:\w+=<AMOUNT>'/ : /would hold/),
+        stderr: expect.stringMatching(
+          attempt === 0 ? /--closing-balance 'card:\w+=<AMOUNT>'/ : /would hold|is right only if/,
+        ),
         posted: before,
       });
       if (attempt === 0) answers.push(...cards.map((card, i) => `--closing-balance=${card}=${closing[i]}`));
@@ -61,10 +62,19 @@ async function round(seed: number): Promise<void> {
     }
     expect(await posted()).toEqual(closing);
   }
+  // A reserved payment is booked days later, with a tip.
+  const [reserved, before] = [last[0]!, await posted()];
+  const text = `Date,Account,Description,Amount\n${dateOf(70)},${cards[0]},Booked,${decimal(reserved.cents - 77)}`;
+  const closing = decimal(Number(before[0]!.replace('.', '')) - 77);
+  for (const answers of [[], ['--overlap=take'], [`--closing-balance=${closing}`]])
+    expect([
+      (await node.import(text, ...options, '--derive-ids', 'cards', ...answers)).exitCode,
+      await posted(),
+    ]).toEqual([1, before]);
 }
 
 test(
-  'each card ends at the balance of the bank, and only rows that resemble earlier ones need that balance',
+  'each card ends at the balance of the bank, which every export after the first needs',
   async () => {
     for (let seed = SEED; seed < SEED + ROUNDS; seed++)
       await round(seed).catch((error: Error) => {

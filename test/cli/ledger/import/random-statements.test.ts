@@ -49,6 +49,7 @@ async function round(seed: number, onFile: (path: string) => void): Promise<void
     const answers = [...first.stderr.matchAll(/line (\d+): (the account has other|a row with the same)/g)].map(
       ([, line, doubt]) => `--overlap=${doubt === 'a row with the same' ? 'skip' : 'take'}=${line}`,
     );
+    if (first.stderr.includes('the file has no balance')) answers.push(`--closing-balance=${decimal(content.closing)}`);
     if (layout.statesBalance) expect(answers).toEqual([]);
     const { exitCode, stderr } = answers.length > 0 ? await imported(content, ...answers) : first;
     expect(`status ${exitCode}: ${stderr}`).toMatch(/^status 0: (?!.*warning(?!: these columns are not used))/s);

@@ -106,10 +106,11 @@ test('a statement without balances stops at each row that the account could have
     ['05-01,Wages,1000|05-20,Rent pending,-400', 600],
     ['05-20,Rent,-400|05-21,Car,-500', /^(?![^]*line 3)[^]*line 2: .*no history shows/],
     ['05-20,Rent,-400|05-21,Car,-500', /line 2: /, '--overlap', 'skip'],
-    ['05-20,Rent,-400|05-21,Car,-500', 100, '--overlap', 'skip=2'],
+    ['05-20,Rent,-400|05-21,Car,-500', /the file has no balance/, '--overlap', 'skip=2'],
+    ['05-20,Rent,-400|05-21,Car,-500', 100, '--overlap', 'skip=2', '--closing-balance=none'],
     ['05-21,Car,-500|05-22,Gift,2000', /line 2: .*no balance shows/],
-    ['05-21,Car,-500|05-22,Gift,2000', 1600, '--overlap', 'take'],
-    ['05-21,Car,-500|05-22,Gift,2000', 1600, '--overlap', 'take'],
+    ['05-21,Car,-500|05-22,Gift,2000', 1600, '--overlap', 'take', '--closing-balance=none'],
+    ['05-21,Car,-500|05-22,Gift,2000', 1600, '--overlap', 'take', '--closing-balance=none'],
   ]));
 
 test('the side of a statement is not guessed if the caller may not read the chart', async () => {
@@ -119,6 +120,6 @@ test('the side of a statement is not guessed if the caller may not read the char
   await play(statement('Date,Description,Amount'), [
     ['05-01,Wages,10', /may not read the chart[^]*--money-in/],
     ['05-01,Wages,10', -10, '--money-in', 'debit'],
-    ['05-02,Wages,20', -30],
+    ['05-02,Wages,20', -30, '--closing-balance=none'],
   ]).finally(() => chart.mockRestore());
 });

@@ -53,6 +53,7 @@ export type Finding =
   | 'missing'
   | 'outside'
   | 'divided'
+  | 'partial'
   | 'unseen'
   | 'unchecked';
 
@@ -258,9 +259,14 @@ class Matching {
     }
     const listed = new Set(differences.map((difference) => difference.booked));
     const candidates = [...ofBooks, ...[...this.unclaimed].filter((one) => one.origin !== 'other' && one.isNumbered)];
+    // A new namespace does not show whether the source is another one.
+    const ofOtherJournals = [...this.unclaimed].filter(({ origin }) => origin === 'journal');
     const hasUnlisted = !booked.hasAllDays || candidates.some((one) => !listed.has(one));
     if (booked.gap !== undefined) differences.push({ finding: file.hasIds ? 'unchecked' : 'unseen' });
     else if (mayHaveMoved && hasUnlisted) differences.push({ finding: 'unseen' });
+    // Ids show what was moved into the file's days, but not what was deleted on other days and replaced here.
+    else if (hasNew && [...ofBooks, ...ofOtherJournals].some((one) => !listed.has(one)))
+      differences.push({ finding: 'partial' });
     return differences;
   }
 

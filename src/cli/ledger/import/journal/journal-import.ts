@@ -68,8 +68,10 @@ class CheckedJournal implements CheckedFile {
     const { overlap, trialBalance: path, dryRun, rowByRow } = context.options;
     const { accounts } = this.transfers;
     await this.transfers.prepare(client, isResumed);
-    const trialBalance = path === undefined ? undefined : await TrialBalance.read(client, path, context);
-    const answers = { overlap, isVouchedFor: isResumed || trialBalance !== undefined };
+    const isAppendOnly = path === 'none';
+    const trialBalance =
+      path === undefined || isAppendOnly ? undefined : await TrialBalance.read(client, path, context);
+    const answers = { overlap, isAppendOnly, isVouchedFor: isResumed || trialBalance !== undefined };
     const planner = new Planner(client, { passes, paired, accounts, answers, signal: context.session.terminal.signal });
     let usedIds = await this.usedIdsOfEmptyTransactions(client);
     let refusals: ValidationErrors;
@@ -83,7 +85,7 @@ class CheckedJournal implements CheckedFile {
     const describe = (listed: readonly Step[]): Promise<string> =>
       describeStops(client, listed, passes.calendar, planner.gap, trialBalance !== undefined);
     const stops = steps.filter(({ action }) => action === 'stop');
-    if (stops.some(({ finding }) => finding === 'similar' || finding === 'unseen'))
+    if (stops.some(({ finding }) => ['similar', 'partial', 'unseen'].includes(finding)))
       throw new DoubtfulRows(await describe(stops), ['--trial-balance', '<FILE>']);
     if (stops.length > 0) throw new CommandRefusedError('file_has_mistakes', await describe(stops));
     // A dry run lists the refusals itself.

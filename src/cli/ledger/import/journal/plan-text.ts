@@ -14,6 +14,7 @@ const MAX_DESCRIBED_TRANSFERS = 3;
 const UNREAD = 'a transaction that lies too far back in the history to be compared';
 const UNDO = 'undo it with the command in its line, and import the file again';
 const TRIAL_BALANCE = "add --trial-balance FILE with the source's balances at the end of the export";
+const APPEND_ONLY = 'If the source never renumbers, changes or deletes what it has exported, add --trial-balance none';
 const DELETED = `If the source has deleted, changed or moved such a transaction, ${UNDO}`;
 const LACKED = `If the file is only a part of the books, such as one month, undo nothing, and ${TRIAL_BALANCE}`;
 const CHANGED =
@@ -42,7 +43,12 @@ const TEXTS: Readonly<Record<Exclude<Finding, 'new' | 'same' | 'late'>, { proble
   outside: { problem: 'the file lacks @, which is outside its days', advice: `${LACKED}. ${DELETED}` },
   divided: {
     problem: 'the file lacks @',
-    advice: `${LACKED}, or --overlap take if it is a batch of further transactions. ${DELETED}`,
+    advice: `${LACKED}. ${APPEND_ONLY}. ${DELETED}`,
+  },
+  partial: {
+    problem:
+      'the file has only some days, so it cannot show whether the source has deleted or changed transactions of others',
+    advice: `Export all days of the books, or ${TRIAL_BALANCE}. ${APPEND_ONLY}`,
   },
   unseen: {
     problem: 'the file has no ids, so it cannot show whether the source has moved or deleted imported transactions',
@@ -50,7 +56,7 @@ const TEXTS: Readonly<Record<Exclude<Finding, 'new' | 'same' | 'late'>, { proble
   },
   unchecked: {
     problem: 'the ledger may have these transactions under other ids, or have some that the source has deleted',
-    advice: `To check the result, ${TRIAL_BALANCE}. If the source never renumbers or deletes any, add --overlap take`,
+    advice: `To check the result, ${TRIAL_BALANCE}. ${APPEND_ONLY}`,
   },
 };
 

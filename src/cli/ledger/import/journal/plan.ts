@@ -12,6 +12,8 @@ export interface Answers {
   readonly overlap: OverlapAnswers | undefined;
   /** Whether the plan is checked against the source's trial balance, or has been accepted by an interrupted run. */
   readonly isVouchedFor: boolean;
+  /** Whether the user has stated that the source never changes or deletes what it has exported. */
+  readonly isAppendOnly?: boolean;
 }
 
 type Rule = (answers: Answers, line: number) => Action;
@@ -19,8 +21,8 @@ type Rule = (answers: Answers, line: number) => Action;
 const OF_ANSWER = { take: 'send', skip: 'skip', none: 'stop' } as const;
 const asAnswered: Rule = ({ overlap }, line) => OF_ANSWER[answerAt(overlap, line) ?? 'none'];
 const ifBalancesAgree: Rule = ({ isVouchedFor }) => (isVouchedFor ? 'skip' : 'stop');
-const ifAllAreNew: Rule = (answers, line) =>
-  answers.overlap?.rest === 'take' ? 'skip' : ifBalancesAgree(answers, line);
+const ifAppendOnly: Rule = (answers, line) => (answers.isAppendOnly ? 'skip' : ifBalancesAgree(answers, line));
+const ifAllAreNew: Rule = (answers, line) => (answers.overlap?.rest === 'take' ? 'skip' : ifAppendOnly(answers, line));
 
 const RULES: Readonly<Record<Finding, Rule>> = {
   new: () => 'send',
@@ -35,6 +37,7 @@ const RULES: Readonly<Record<Finding, Rule>> = {
   missing: ifBalancesAgree,
   outside: ifBalancesAgree,
   divided: ifAllAreNew,
+  partial: ifAppendOnly,
   unseen: ifBalancesAgree,
   unchecked: ifAllAreNew,
 };

@@ -107,7 +107,7 @@ export class AccountPlan {
     const matched = [...openings.ids, ...skipped.map(({ transfer }) => transfer.id)];
     if (!this.difference?.isZero()) await this.checkMovedRows(new Set(matched));
     const hasNewRows = rows.some(({ id, isPaid }) => !isPaid && !this.changes.skipped.has(id));
-    if (figures.isClosingGiven && !hasNewRows) this.checkStaleClosing(skipped);
+    if (figures.isClosingGiven) this.checkTypedClosing(skipped);
     await this.renumber(figures.closing ? repeated : this.checkIdenticalRows(history, hasNewRows));
     this.noteLines(repeated, 'the balance shows that these rows are new, although identical rows were imported before');
     if (this.problems.length > 0) return;
@@ -132,6 +132,8 @@ export class AccountPlan {
     const others = history?.filter(
       (view) => amounts.has(this.amountOf(view).toFixed()) && !paidIds.has(view.id) && !matched.has(view.id),
     );
+    const isImported = (view: TransferView): boolean =>
+      !paidIds.has(view.id) && !matched.has(view.id) && this.isLikeRow(view);
     const twins = others
       ? movedRows(rows, await this.describe(others), this.period)
       : rows.map((row) => ({ row, transfer: undefined }));
@@ -140,6 +142,7 @@ export class AccountPlan {
     this.skip(skipped);
     this.difference = this.difference?.plus(netOf(skipped));
     if (this.difference?.isZero()) return;
+    if (history?.some(isImported) ?? true) this.requireClosing(rows.filter(({ id }) => !this.changes.skipped.has(id)));
     const open = twins.filter(({ row }) => !answerFor(row));
     if (open.length > 0) this.checkClosingBalance();
     for (const { row, transfer } of open) {
@@ -149,13 +152,21 @@ export class AccountPlan {
     }
   }
 
-  /** The previous statement's closing balance, left in the command, makes recurring payments look like moved ones. */
-  private checkStaleClosing(skipped: readonly Twin[]): void {
-    const lastPaid = this.rows.findLast(({ isPaid }) => isPaid)?.time ?? -Infinity;
+  /** Without a balance, nothing shows that a new row does not replace one of another amount on a day that the file lacks. */
+  private requireClosing(newRows: readonly FileRow[]): void {
+    const { closing, isAppendOnly } = this.account.figures;
+    const row = newRows.find(({ isEvent }) => !isEvent);
+    if (!row || closing || isAppendOnly || this.acceptsDifference || this.options.resume) return;
+    const message = `the file has no balance, so it cannot show whether the bank has changed rows of ${this.name} on other days, as it does with reserved card payments; if it never does, add --closing-balance none`;
+    this.problems.push({ line: row.line, message, hasOwnAdvice: true, needsClosing: true });
+  }
+
+  /** A closing balance that is mistyped, or left from the previous statement, makes recurring payments look moved. */
+  private checkTypedClosing(skipped: readonly Twin[]): void {
     for (const { row, transfer } of skipped) {
-      const isLater = row.time > lastPaid && midnightOf(row.time) > midnightOf(transfer.time);
-      if (!isLater || this.options.overlap?.lines?.get(row.line) === 'skip') continue;
-      const message = `--closing-balance is right only if this is ${describePayment(transfer)}; check that it is not the previous statement's balance, and then add --overlap skip=${row.line}`;
+      const isMoved = !transfer.isMove && midnightOf(row.time) !== midnightOf(transfer.time);
+      if (!isMoved || this.options.overlap?.lines?.get(row.line) === 'skip') continue;
+      const message = `--closing-balance is right only if this is ${describePayment(transfer)}; check that it is neither mistyped nor the previous statement's balance, and then add --overlap skip=${row.line}`;
       this.problems.push({ line: row.line, message, hasOwnAdvice: true });
     }
   }
@@ -183,6 +194,7 @@ export class AccountPlan {
         .times(-sign)
         .plus(turnover);
     const [moneyIn, moneyOut] = [unexplained(balance.creditsPosted, 1), unexplained(balance.debitsPosted, -1)];
+    if (!moneyIn.isZero() || !moneyOut.isZero()) this.requireClosing(newRows);
     const message = 'the account has other transfers, and no history shows whether this is one of them';
     for (const row of newRows.filter(({ amount }) => amount.abs().lte(amount.isNegative() ? moneyOut : moneyIn))) {
       const answer = options.overlap?.lines?.get(row.line) ?? (options.overlap?.rest === 'take' ? 'take' : undefined);
@@ -239,15 +251,22 @@ export class AccountPlan {
     return new ExactDecimal(amountMoved || 0).times(this.account.sign * (creditAccount === this.name ? 1 : -1));
   }
 
+  /** Whether the import of a statement of `owner` has made the transfer. */
+  private isFrom(owner: string, view: TransferView): boolean {
+    return [view, { ...view, effectiveTime: this.timeOf(view) }].some((one) => provenSideOf(owner, one));
+  }
+
+  private isLikeRow(view: TransferView): boolean {
+    return this.account.counterAccounts.has(otherAccount(this.name, view)) || this.isFrom(this.name, view);
+  }
+
   private async describe(views: readonly TransferView[]): Promise<OtherTransfer[]> {
-    const { client, name, account } = this;
+    const { client, name } = this;
     const commands = await UndoCommands.read(client);
     const undone = new Set<TransferView>();
     await inGroups(views, async (view) => {
       if (view.reverses !== '' || (await reversalsInForce(client, view)).length > 0) undone.add(view);
     });
-    const isFrom = (owner: string, view: TransferView): boolean =>
-      [view, { ...view, effectiveTime: this.timeOf(view) }].some((one) => provenSideOf(owner, one));
     return views
       .map((view) => ({
         id: view.id,
@@ -255,9 +274,9 @@ export class AccountPlan {
         time: this.timeOf(view),
         amount: this.amountOf(view),
         text: view.metadata.toString('utf8'),
-        isMove: isFrom(otherAccount(name, view), view),
+        isMove: this.isFrom(otherAccount(name, view), view),
         isUndone: undone.has(view),
-        isLikeRow: () => account.counterAccounts.has(otherAccount(name, view)) || isFrom(name, view),
+        isLikeRow: () => this.isLikeRow(view),
         undoCommand: () => commands.ofTransfer(view),
       }))
       .filter(({ amount }) => !amount.isZero());

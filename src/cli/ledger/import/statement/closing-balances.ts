@@ -4,10 +4,11 @@ import { formatDecimal, parseExact } from '../../../../books/import-files/statem
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
 import { UsageError } from '../../terminal';
 
-/** The name is empty for the only account of a statement. */
-export type ClosingBalances = ReadonlyMap<string, Decimal>;
+/** The name is empty for the only account of a statement. An empty name with `none` applies to all accounts. */
+export type ClosingBalances = ReadonlyMap<string, Decimal | 'none'>;
 
 export function collectClosingBalance(value: string, earlier: ClosingBalances = new Map()): ClosingBalances {
+  if (value === 'none') return new Map(earlier).set('', value);
   const at = value.lastIndexOf('=');
   const [account, amount] = [value.slice(0, Math.max(at, 0)).normalize('NFC'), parseExact(value.slice(at + 1))];
   if (amount) return new Map(earlier).set(account, amount);
@@ -23,8 +24,9 @@ export function withClosingBalances(
     openingBalance = 'none',
   }: { readonly closingBalance?: ClosingBalances | undefined; readonly openingBalance?: string | undefined },
 ): AccountFigures[] {
-  const result = [...figures];
+  const result: AccountFigures[] = figures.map((each) => ({ ...each, isAppendOnly: given.get('') === 'none' }));
   for (const [name, closing] of given) {
+    if (closing === 'none') continue;
     const at =
       name === '' && figures.length === 1 ? 0 : figures.findIndex(({ account }) => account.normalize('NFC') === name);
     const stated = result[at];

@@ -35,7 +35,7 @@ const OVERLAP_ADVICE =
   '. --overlap take=LINES pays those that are new, and --overlap skip=LINES leaves out those that the account has. ' +
   'Without lines, the answer applies to all rows that resemble a transfer of their own days';
 const CLOSING_ADVICE =
-  ". Or let the balance decide: add --closing-balance with the bank's balance after the last row, negative for a debt";
+  ". To let the balance decide, add --closing-balance with the bank's balance after the last row, negative for a debt";
 const GIVEN_CLOSING_ADVICE =
   'Check the amount and the sign of --closing-balance. If they are right and this is the first statement of the ' +
   'account, add --opening-balance ACCOUNT to book the difference from that account';
@@ -241,7 +241,7 @@ export class CheckedStatement implements CheckedFile {
     // A dry run lists the refusals itself.
     if (!options.rowByRow && !options.dryRun) refusals.throwIfAny();
     if (note === undefined) return additions;
-    if (options.checkBalance || options.closingBalance || options.overlap?.rest !== 'take')
+    if (options.checkBalance || this.hasGivenClosing || options.overlap?.rest !== 'take')
       throw new UsageError(
         `import: ${note} Nothing was sent. If the ledger has none of the rows under other ids, add --overlap take`,
       );
@@ -251,7 +251,7 @@ export class CheckedStatement implements CheckedFile {
 
   /** Checks the accounts whose rows could not be compared one by one, or all accounts with `--check-balance`. */
   private async checkClosingBalances(client: LedgerClient, additions: Additions, isResumed: boolean): Promise<void> {
-    const { checkBalance, closingBalance, overlap, openingBalance } = this.context.options;
+    const { checkBalance, overlap, openingBalance } = this.context.options;
     const isUncompared = (account: string): boolean => this.plans.has(account) && !this.plans.get(account);
     const figures = this.figures.filter(
       ({ account, isClosingGiven }) =>
@@ -260,7 +260,7 @@ export class CheckedStatement implements CheckedFile {
         (!isResumed && isUncompared(account) && additions.has(account)),
     );
     const balances = await ifReadable(this.sides.balances(client, figures));
-    const advice = closingBalance ? GIVEN_CLOSING_ADVICE : UNCOMPARED_ADVICE;
+    const advice = this.hasGivenClosing ? GIVEN_CLOSING_ADVICE : UNCOMPARED_ADVICE;
     const errors = new ValidationErrors(checkBalance ? '--check-balance requires the closing balance' : advice);
     for (const { account, closing, isClosingGiven } of figures) {
       const isRequired = checkBalance || isClosingGiven;
@@ -276,6 +276,10 @@ export class CheckedStatement implements CheckedFile {
         errors.add(line, `no closing balance shows whether the rows of ${account} are new`);
     }
     errors.throwIfAny();
+  }
+
+  private get hasGivenClosing(): boolean {
+    return this.figures.some(({ isClosingGiven }) => isClosingGiven);
   }
 
   private adviceFor(result: string): string {
