@@ -115,7 +115,7 @@ export function projectionTarget({ database, dataDir }: Pick<NodeConfig, 'databa
 /**
  * Feeds the projection processes and logs their status. All processes write to one database. On a Postgres server, each
  * partition has its own process, and if one process fails, the others continue to write. The first process runs all
- * reads, so that they share one pool of connections.
+ * reads that the node does not run itself, so that they share one pool of connections.
  */
 export class NodeProjection {
   private readonly processes: ProjectionProcess[] = [];

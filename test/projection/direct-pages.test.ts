@@ -1,4 +1,5 @@
 /** Small pages, which the node reads from a server itself, and which share their statements. */
+import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import { type HistoryQuery, type PastTransfersQuery } from '../../src/partitions/history';
 import { pageConnections, slowConnections } from '../../src/projection/connection-budget';
 import { HistoryNotReadyError, type StatementGuard } from '../../src/projection/history/history-database';
@@ -30,7 +31,13 @@ beforeAll(async () => {
   log.switchRules();
   for (const text of TEXTS) {
     const accounts = { debit: { name: 'one' }, credit: { name: 'other' }, ledger: 'DEEP' };
-    const rest = { amount: { minor: 1n }, code: 0, userData: 0n, metadata: Buffer.alloc(0), flags: 0 };
+    const rest = {
+      amount: { minor: 1n },
+      code: 0,
+      userData: 0n,
+      metadata: Buffer.alloc(0),
+      flags: TransferFlag.PENDING,
+    };
     log.appendCommands({ kind: 'transfer', id: { kind: 'text', text }, labels: { order: text }, ...accounts, ...rest });
   }
 });
@@ -121,19 +128,20 @@ function pagesOfAllAccounts(): PastTransfersQuery[] {
   return Array.from({ length: log.state.reader.counts().accounts }, (_, i) => ({ ...PAGE, account: i + 1 }));
 }
 
-function somePages(): PastTransfersQuery[] {
+/** The pages of each list have the same statement. */
+function alikePages(): PastTransfersQuery[][] {
   return [
-    ...pagesOfAllAccounts().slice(0, 24),
-    ...[1, 2, 3, 4].map((account) => ({ ...PAGE, account, newestFirst: false, asJson: true, results: ['ok'] })),
-    ...[1, 2, 3].map((account) => ({ ...PAGE, account, limit: account, side: 'credit' as const })),
-    ...TEXTS.map((order) => ({ ...PAGE, labels: { order } })),
-    ...TEXTS.map((id) => ({ ...PAGE, ids: [id] })),
+    pagesOfAllAccounts().slice(0, 16),
+    [1, 2, 3, 4].map((account) => ({ ...PAGE, account, newestFirst: false, asJson: true, results: ['ok'] })),
+    [1, 2, 3].map((account) => ({ ...PAGE, account, limit: account, side: 'credit' })),
+    TEXTS.map((order) => ({ ...PAGE, labels: { order } })),
+    TEXTS.map((id) => ({ ...PAGE, ids: [id] })),
   ];
 }
 
 test.each(['directly', 'through a pooler'])('pages that are read together %s equal single ones', async (way) => {
   const alone = await startNode(server.url, 2);
-  const queries = somePages();
+  const queries = alikePages().flat();
   const expected = [];
   for (const query of queries) expected.push(await alone.ask(query));
   await alone.stop();
@@ -146,6 +154,9 @@ test.each(['directly', 'through a pooler'])('pages that are read together %s equ
   expect(await node.ask(queries[0]!)).toEqual(expected[0]);
   expect(sentToProcess).not.toHaveBeenCalled();
   const prepared = jest.spyOn(PostgresDatabase.prototype, 'prepared');
+  const pages = [];
+  for (const alike of alikePages()) pages.push(...(await Promise.all(alike.map(node.ask))));
+  expect(pages).toEqual(expected);
   expect(await Promise.all(queries.map(node.ask))).toEqual(expected);
   if (pooler) return;
   // The pages would also be right if a shared statement had failed, because each is then repeated alone.

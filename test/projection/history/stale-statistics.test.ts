@@ -44,10 +44,14 @@ class Plans {
   async largeSteps(query: PastTransfersQuery): Promise<string[]> {
     const spy = jest.spyOn(this.history, 'rows');
     expect((await queryTransfers(this.history, 0, query, () => false))?.transfers.length).toBeGreaterThan(0);
-    const calls = [...spy.mock.calls];
+    const calls = spy.mock.calls.flatMap(([{ name, sql, sharedSql, isShort }, parameters]) => {
+      const arrays = parameters.map((value) => `{${value === null ? 'NULL' : JSON.stringify(value)}}`);
+      const shared = isShort && sharedSql ? [{ name: `*${name}`, sql: sharedSql, parameters: arrays }] : [];
+      return [{ name, sql, parameters }, ...shared];
+    });
     spy.mockRestore();
     const steps: string[] = [];
-    for (const [{ name, sql }, parameters] of calls) {
+    for (const { name, sql, parameters } of calls) {
       if (!this.prepared.has(name)) await this.database.script(`PREPARE "${name}" AS ${sql}`);
       this.prepared.add(name);
       const values = parameters.map((value) => (value === null ? 'NULL' : `'${value}'`)).join();
