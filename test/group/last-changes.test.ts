@@ -1,6 +1,5 @@
 /** The table of last changes in the state machine. integration/lagging-pages tests it for every kind of command. */
 import { LedgerMachine } from '../../src/group/ledger-machine';
-import { type Command } from '../../src/ledger/codecs/command-codec';
 import { readHeader } from '../../src/log/batch';
 import { History } from '../projection/history';
 import { account, ledger } from '../projection/random-history';
@@ -20,7 +19,7 @@ function apply(to: LedgerMachine, fromIndex: number, toIndex = log.lastIndex): v
 function pay(from: string, to: string, labels = {}): number {
   const id = { kind: 'text', text: `p${log.lastIndex}` } as const;
   const rest = { ledger: '', code: 0, userData: 0n, metadata: Buffer.alloc(0), flags: 0, amount: { minor: 1n } };
-  log.appendCommands({ kind: 'transfer', id, debit: { name: from }, credit: { name: to }, labels, ...rest } as Command);
+  log.appendCommands({ kind: 'transfer', id, debit: { name: from }, credit: { name: to }, labels, ...rest });
   apply(machine, log.lastIndex);
   return log.lastIndex;
 }
@@ -28,7 +27,7 @@ function pay(from: string, to: string, labels = {}): number {
 beforeEach(() => {
   [log, machine] = [new History(), newMachine()];
   log.switchRules();
-  log.appendCommands(ledger('USD', 2), ...['ann', 'bob', 'cy'].map((name) => account(name, 'USD')));
+  log.appendCommands(ledger('USD', 2, {}), ...['ann', 'bob', 'cy'].map((name) => account(name, 'USD', 'none')));
   apply(machine, 1);
 });
 
