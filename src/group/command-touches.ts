@@ -48,3 +48,6 @@ for (const kind of COMMAND_KINDS) {
 export function touchesOf(field: number): number {
   return TOUCHES_BY_FIELD[field] ?? EVERYTHING;
 }
+
+/** Packed rows are transfers that have no labels, and refer to no other transfer. */
+export const PACKED_TOUCHES = touchesOf(definitionOf('transfer').field) & ~STORED_LABELS;

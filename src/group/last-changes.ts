@@ -14,8 +14,7 @@ import { OUTCOME_ROW_WORDS, OutcomeFlag } from '../ledger/records/outcome-row';
 import { TransferExtras } from '../ledger/tables/transfer-extras';
 import { type TransferTable } from '../ledger/tables/transfer-table';
 import { type Chunk, chunksIfValid, RECORD_LENGTH_BYTES, RecordType } from '../log/chunk';
-import { LogRecordField } from '../proto/generated/fields-v1';
-import { Touch, touchesOf } from './command-touches';
+import { PACKED_TOUCHES, Touch, touchesOf } from './command-touches';
 
 /** What a read depends on: the rows of one account, the successful transfers with all these labels, or any record. */
 export type HistorySubject = { readonly account: number } | { readonly labels: Labels } | 'records';
@@ -84,8 +83,7 @@ export class LastChanges {
   /** Notes the accounts, and returns all that the chunk's commands touch. A retry has no row in the history. */
   private noteChunk({ width, body }: Chunk, words: Uint32Array, index: number): number {
     const { range } = scratch;
-    // Packed rows are transfers without labels, which refer to no other transfer.
-    let touches = width === PACKED_ROW_BYTES ? touchesOf(LogRecordField.TRANSFER) & ~Touch.STORED_LABELS : touchesOf(0);
+    let touches = width === PACKED_ROW_BYTES ? PACKED_TOUCHES : Touch.EVERYTHING;
     let all: number = Touch.NOTHING;
     for (let at = 0, next = 0; at < words.length; at += OUTCOME_ROW_WORDS) {
       if (width === 0) {
