@@ -1,4 +1,4 @@
-/** Pages of history with four partitions, while the projection lags. The last node has only the first partition. */
+/** Pages of history on three nodes with four partitions, while the projection lags. */
 import { describeLaggingPages } from './lagging-pages';
 
-describeLaggingPages({ partitions: 4, nonVoters: 1, flags: ['--partition-replicas', '3'] });
+describeLaggingPages({ partitions: 4, crossings: [false, true] });

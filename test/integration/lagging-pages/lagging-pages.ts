@@ -26,6 +26,8 @@ interface Copy {
 
 interface Layout extends Pick<ClusterOptions, 'nonVoters'> {
   readonly partitions: number;
+  /** Whether the steps with money are made within a partition, across two, or both. */
+  readonly crossings: readonly boolean[];
   readonly flags?: readonly string[];
 }
 
@@ -64,10 +66,9 @@ class LaggingPages {
     await this.postgres?.stop();
   }
 
-  /** With several partitions, each step with money is made within one of them and across two. */
   async runSteps(): Promise<void> {
     const steps = Object.entries(STEPS).flatMap(([name, step]) =>
-      (this.layout.partitions > 1 && !(name in OTHER_STEPS) ? [false, true] : [false]).map((crosses) => ({
+      (name in OTHER_STEPS ? [false] : this.layout.crossings).map((crosses) => ({
         name,
         step,
         crosses,
@@ -104,11 +105,11 @@ class LaggingPages {
     const command = await step(this.scene(crosses));
     await this.readPages();
     const waiting: Promise<unknown>[] = [];
-    // The seal of a period reads the projection.
-    const closed = step === STEPS['close'] ? await command() : undefined;
+    // These two read the projection themselves.
+    const early = step === STEPS['close'] || (step === STEPS['expiry'] && crosses) ? await command() : undefined;
     await this.blocker.query('BEGIN; LOCK TABLE ledger.checkpoint IN EXCLUSIVE MODE');
     try {
-      const touched = closed ?? (await command());
+      const touched = early ?? (await command());
       const prompt: Promise<unknown>[] = [];
       for (const page of PAGES) {
         const copy = this.copies.get(page)!;
@@ -188,7 +189,7 @@ class LaggingPages {
       const text = await response.text();
       expect(response.ok || text).toBe(true);
     };
-    return { client, model, random, ...pair, post, newId: () => `r${++this.ids}` };
+    return { client, model, random, crosses, ...pair, post, newId: () => `r${++this.ids}` };
   }
 }
 

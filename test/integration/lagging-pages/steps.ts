@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { type LedgerClient, packTransfers } from '../../../src/client';
 import { type SeededRandom } from '../../support/seeded-random';
-import { eventually } from '../../support/until';
+import { eventually, until } from '../../support/until';
 import { ACCOUNTS, COLOURS, FIRST_MINIMUM, type PageModel, type Row } from './page-model';
 
 export interface Touched {
@@ -16,7 +16,8 @@ export interface Scene {
   readonly client: LedgerClient;
   readonly model: PageModel;
   readonly random: SeededRandom;
-  /** Two accounts, in different partitions half of the time if there are several. */
+  /** Whether the two accounts are in different partitions. */
+  readonly crosses: boolean;
   readonly from: string;
   readonly to: string;
   readonly newId: () => string;
@@ -144,6 +145,10 @@ const FOLLOW_UP_STEPS: Record<string, Step> = {
         'the expiry',
         async () => (await client.getTransfer(pending.name)).hold?.status === 'expired' || undefined,
       );
+      // The payee's partition learns of it later. A list with subaccounts waits for every record.
+      const payees = { account: to, subaccounts: true, newestFirst: true, pageSize: 1 };
+      if (scene.crosses)
+        await until('the release', async () => (await client.listTransfers(payees)).transfers[0]?.kind === 'expiry');
       pending.hold.status = 'expired';
       model.add({ name: '', kind: 'expiry', from, to, moved: 0 });
       return ofOlderRow(scene);
