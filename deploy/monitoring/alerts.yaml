@@ -149,7 +149,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: The projection of {{ $labels.instance }} is {{ $value }} records behind and is not catching up.
-          runbook: 'docs/projection.md'
+          runbook: 'docs/postgres.md#when-it-is-paused'
 
       - alert: LedgerArchiveIsBehind
         expr: max by (cluster, namespace, job) (ledger_archive_lag_seconds) > 120 or sum by (cluster, namespace, job) (increase(ledger_archive_failures_total[2m])) > 1 or max by (cluster, namespace, job) (ledger_archive_failing) > 0

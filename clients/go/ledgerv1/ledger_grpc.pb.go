@@ -114,7 +114,7 @@ type LedgerClient interface {
 	// permissions, deadline and result, and counts against the quotas like a unary call. Calls start in order, and their
 	// results are sent as they finish. If the stream fails, calls without a result may have been made.
 	BatchCalls(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[BatchCallsRequest, BatchCallsResponse], error)
-	// Moves an amount from several sources to several destinations, all or nothing (docs/money-flows.md).
+	// Moves an amount from several sources to several destinations, all or nothing (docs/splits.md).
 	Send(ctx context.Context, in *SendRequest, opts ...grpc.CallOption) (*TransactionResponse, error)
 	// Posts the holds of a transaction, in full or in part.
 	PostTransaction(ctx context.Context, in *FollowUpRequest, opts ...grpc.CallOption) (*TransactionResponse, error)
@@ -123,7 +123,7 @@ type LedgerClient interface {
 	// Refunds a transaction, in full or in part.
 	ReverseTransaction(ctx context.Context, in *FollowUpRequest, opts ...grpc.CallOption) (*TransactionResponse, error)
 	// Charges the cost of a job in one transaction: posts what its reservation has on hold, releases what is left, and
-	// charges the rest with force. A repeat charges nothing more. It needs rules version 9 (docs/money-flows.md).
+	// charges the rest with force. A repeat charges nothing more. It needs rules version 9 (docs/holds.md).
 	Settle(ctx context.Context, in *SettleRequest, opts ...grpc.CallOption) (*SettleResponse, error)
 	// Returns the transfers of a transaction, and how much is on hold, posted and reversed.
 	GetTransaction(ctx context.Context, in *GetTransactionRequest, opts ...grpc.CallOption) (*GetTransactionResponse, error)
@@ -518,7 +518,7 @@ type LedgerServer interface {
 	// permissions, deadline and result, and counts against the quotas like a unary call. Calls start in order, and their
 	// results are sent as they finish. If the stream fails, calls without a result may have been made.
 	BatchCalls(grpc.BidiStreamingServer[BatchCallsRequest, BatchCallsResponse]) error
-	// Moves an amount from several sources to several destinations, all or nothing (docs/money-flows.md).
+	// Moves an amount from several sources to several destinations, all or nothing (docs/splits.md).
 	Send(context.Context, *SendRequest) (*TransactionResponse, error)
 	// Posts the holds of a transaction, in full or in part.
 	PostTransaction(context.Context, *FollowUpRequest) (*TransactionResponse, error)
@@ -527,7 +527,7 @@ type LedgerServer interface {
 	// Refunds a transaction, in full or in part.
 	ReverseTransaction(context.Context, *FollowUpRequest) (*TransactionResponse, error)
 	// Charges the cost of a job in one transaction: posts what its reservation has on hold, releases what is left, and
-	// charges the rest with force. A repeat charges nothing more. It needs rules version 9 (docs/money-flows.md).
+	// charges the rest with force. A repeat charges nothing more. It needs rules version 9 (docs/holds.md).
 	Settle(context.Context, *SettleRequest) (*SettleResponse, error)
 	// Returns the transfers of a transaction, and how much is on hold, posted and reversed.
 	GetTransaction(context.Context, *GetTransactionRequest) (*GetTransactionResponse, error)

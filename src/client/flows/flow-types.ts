@@ -1,4 +1,4 @@
-/** Arguments and results of sends and of whole transactions (docs/money-flows.md). */
+/** Arguments and results of sends and of whole transactions (docs/splits.md). */
 import { type ResultName } from '../names';
 import {
   type BalanceView,

@@ -1,4 +1,4 @@
-/** Turns a send request into a split, the command that moves money between several accounts (docs/money-flows.md). */
+/** Turns a send request into a split, the command that moves money between several accounts (docs/splits.md). */
 import { isLedgerCode, normaliseName } from '../../ledger/commands/identifiers';
 import { ownerOf } from '../../ledger/grants/grant-listing';
 import { type LedgerReader, type LedgerView } from '../../ledger/reader';

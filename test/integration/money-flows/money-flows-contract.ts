@@ -1,4 +1,4 @@
-/** What docs/money-flows.md promises, through every API of a real node. */
+/** What docs/splits.md promises, through every API of a real node. */
 import { type FlowOutcome, LedgerClient, partitionOfKey, type SendInput } from '../../../src/client';
 import { ledgerOutput } from '../../cli/ledger/run-command';
 import { runCommand } from '../../cli/node-command';

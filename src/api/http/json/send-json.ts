@@ -1,6 +1,6 @@
 /**
  * The JSON form of a transaction's `send` field. Also defines the fields that a send has in common with posts, voids
- * and reversals of whole transactions (docs/money-flows.md).
+ * and reversals of whole transactions (docs/splits.md).
  */
 import { type z } from 'zod';
 import { definedFields } from '../../../platform/values';
