@@ -48,8 +48,19 @@ export function ledgerApplication(
       await http.send('POST', '/api/v1/transactions', { id, labels, send });
       return 1;
     },
-    settle: () => shop.untilProjected(),
+    settle: () => untilReadable(shop),
   };
+}
+
+/** A list is answered as soon as the projection has caught up. Polling the metrics would add its pauses to a short round. */
+async function untilReadable({ cluster, options }: Shop): Promise<void> {
+  if (options.database === 'off') return;
+  const readers = cluster.nodes.map(({ addresses }) => new PageReader(addresses.http));
+  try {
+    await Promise.all(readers.map((reader) => list(reader, '/api/v1/transfers?newest_first=true&page_size=1')));
+  } finally {
+    for (const reader of readers) reader.disconnect();
+  }
 }
 
 export function newestPath(n: number, sizes: Sizes): string {

@@ -1,5 +1,6 @@
 /** An account's newest page finds reversals among its own rows, and every other page searches for them. Both must agree. */
 import { resolve } from 'node:path';
+import { LedgerClient } from '../../src/client';
 import { startTemporaryNode, type TemporaryNode } from '../../src/client/temporary-node';
 import { fetch } from '../api/http/documented-fetch';
 import { start, type TestPostgres } from '../support/postgres';
@@ -11,8 +12,8 @@ const LABELS = { note: 'a "b", \\ é' };
 let postgres: TestPostgres;
 let node: TemporaryNode;
 
-async function get(path: string): Promise<any> {
-  const response = await fetch(`${node.url}/api/v1/${path}`);
+async function get(path: string, key?: string): Promise<any> {
+  const response = await fetch(`${node.url}/api/v1/${path}`, key ? { headers: { authorization: `Bearer ${key}` } } : {});
   expect(response.status).toBe(200);
   return response.json();
 }
@@ -65,6 +66,19 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
         expect(transfers.filter((transfer: any) => transfer.id === id)).toMatchObject([
           { labels: LABELS, reversed_by: [`${id} first`, `${id} second`] },
         ]);
+    }
+  });
+
+  // This comes last, because the first key makes every later request need one.
+  test('only the payments of an authenticated caller have a subject', async () => {
+    const accessToken = await node.client.createAccessKey('root');
+    const root = await LedgerClient.connect({ addresses: [node.address], accessToken, timeoutMs: MINUTES });
+    try {
+      await root.transfer({ debitAccount: 'a', creditAccount: 'b', amount: '1' });
+      const { transfers } = await get('transfers?account=a&newest_first=true&page_size=2', accessToken);
+      expect(transfers).toMatchObject([{ subject: 'root' }, { subject: null }]);
+    } finally {
+      await root.close();
     }
   });
 });

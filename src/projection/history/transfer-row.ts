@@ -34,6 +34,9 @@ function postedSql(account: string): string {
                 ELSE t.payee_credits - t.payee_debits END`;
 }
 
+/** Postgres checks this once for a statement, which saves a ledger without authentication an index search for each row. */
+const HAS_CALLERS_SQL = '(SELECT true FROM ledger.callers ORDER BY partition DESC, last_offset DESC LIMIT 1)';
+
 /** The SQL for the values that are sent for every row `t`. The handle 0 means that the row has no such account. */
 const COMMON_COLUMNS = {
   offset: 't.log_offset',
@@ -46,7 +49,7 @@ const COMMON_COLUMNS = {
   moved: 't.amount_moved',
   group: `coalesce(${escapedSql('t.group_id')}, '')`,
   posted: '0',
-  subject: `coalesce(${escapedSql(subjectSql('t'))}, '')`,
+  subject: `coalesce(CASE WHEN ${HAS_CALLERS_SQL} THEN ${escapedSql(subjectSql('t'))} END, '')`,
   labels: `''`,
 };
 
