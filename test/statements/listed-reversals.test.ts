@@ -13,7 +13,10 @@ let postgres: TestPostgres;
 let node: TemporaryNode;
 
 async function get(path: string, key?: string): Promise<any> {
-  const response = await fetch(`${node.url}/api/v1/${path}`, key ? { headers: { authorization: `Bearer ${key}` } } : {});
+  const response = await fetch(
+    `${node.url}/api/v1/${path}`,
+    key ? { headers: { authorization: `Bearer ${key}` } } : {},
+  );
   expect(response.status).toBe(200);
   return response.json();
 }
