@@ -19,7 +19,7 @@ import { PACKED_TOUCHES, Touch, touchesOf } from './command-touches';
 /** What a read depends on: the rows of one account, the successful transfers with all these labels, or any record. */
 export type HistorySubject = { readonly account: number } | { readonly labels: Labels } | 'records';
 
-/** The slots of accounts grow with the handles, to at most 8 MB. Those of labels take 1 MB once a label is used. */
+/** The slots of accounts grow with the handles, to at most 8 MB. Those of labels take 1 MB from the first search on. */
 const ACCOUNT_MASK = (1 << 20) - 1;
 const LABEL_MASK = (1 << 17) - 1;
 
@@ -46,6 +46,7 @@ export class LastChanges {
   private anyRecord = 0;
   private everyLabel = 0;
   private accounts = new Float64Array(0);
+  /** Until the first search, each transfer counts as touching every label, which spares the payments the hashing. */
   private labels: Float64Array | undefined;
   private readonly extras = new TransferExtras();
 
@@ -55,7 +56,8 @@ export class LastChanges {
     if ('account' in subject) return Math.max(this.everything, this.accounts[subject.account & ACCOUNT_MASK] ?? 0);
     // A transfer must have all of the labels, so the one that was used longest ago is a bound.
     let oldest = this.anyRecord;
-    forEachLabelSlot(encodeLabels(subject.labels), (slot) => (oldest = Math.min(oldest, this.labels?.[slot] ?? 0)));
+    const labels = (this.labels ??= new Float64Array(LABEL_MASK + 1));
+    forEachLabelSlot(encodeLabels(subject.labels), (slot) => (oldest = Math.min(oldest, labels[slot]!)));
     return Math.max(this.everything, this.everyLabel, oldest);
   }
 
@@ -82,15 +84,13 @@ export class LastChanges {
 
   /** Notes the accounts, and returns all that the chunk's commands touch. A retry has no row in the history. */
   private noteChunk({ width, body }: Chunk, words: Uint32Array, index: number): number {
-    const { range } = scratch;
     let touches = width === PACKED_ROW_BYTES ? PACKED_TOUCHES : Touch.EVERYTHING;
     let all: number = Touch.NOTHING;
     for (let at = 0, next = 0; at < words.length; at += OUTCOME_ROW_WORDS) {
       if (width === 0) {
         const start = next + RECORD_LENGTH_BYTES;
         next = start + body.readUInt32LE(next);
-        range.find(body, start, next);
-        touches = touchesOf(range.field);
+        touches = touchesOfRecord(body, start, next);
       }
       if (words[at]! & REPLAYED_BIT) continue;
       all |= touches;
@@ -110,7 +110,9 @@ export class LastChanges {
   }
 
   private noteStoredLabels({ index, transfers, firstRow }: AppliedBatch): void {
-    const noteSlot = (slot: number): void => void ((this.labels ??= new Float64Array(LABEL_MASK + 1))[slot] = index);
+    const { labels } = this;
+    if (!labels) return void (this.everyLabel = index);
+    const noteSlot = (slot: number): void => void (labels[slot] = index);
     for (let row = firstRow; row < transfers.count; row++) {
       if (transfers.result(row) !== 0) continue;
       const extras = transfers.readExtras(row, this.extras);
@@ -119,6 +121,15 @@ export class LastChanges {
       forEachLabelSlot(extras.labels, noteSlot);
     }
   }
+}
+
+/** Most records begin with the one-byte tag of their command. If the rest is malformed, the record has no effect. */
+function touchesOfRecord(body: Buffer, start: number, end: number): number {
+  const tag = body[start]!;
+  const touches = start < end && tag < 0x80 ? touchesOf(tag >>> 3) : Touch.EVERYTHING;
+  if (touches !== Touch.EVERYTHING) return touches;
+  scratch.range.find(body, start, end);
+  return touchesOf(scratch.range.field);
 }
 
 /** Hashes the keys and values, and not their encoding, which a client is free to vary. */

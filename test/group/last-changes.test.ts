@@ -32,6 +32,7 @@ beforeEach(() => {
 });
 
 test('a search for several labels depends on the one that was used longest ago', () => {
+  machine.lastChange({ labels: { any: 'label' } });
   const first = pay('ann', 'bob', { order: '1', shop: 'a', note: '' });
   const second = pay('ann', 'bob', { order: '2', shop: 'a' });
   const searches = [{ order: '1', shop: 'a' }, { note: '' }, { shop: 'a' }, { a: 'shop' }];
@@ -49,7 +50,19 @@ test('all that an installed snapshot covers counts as changed at its end', async
   const next = pay('bob', 'cy');
   apply(follower, next);
   const subjects = [ANN, { labels: { order: '1' } }, BOB, CY];
-  expect(subjects.map((subject) => follower.lastChange(subject))).toEqual([end, end, next, next]);
+  expect(subjects.map((subject) => follower.lastChange(subject))).toEqual([end, next, next, next]);
+});
+
+test('a transfer before the first search counts as having every label', () => {
+  const index = pay('ann', 'bob', { order: '1' });
+  expect([{ order: '1' }, { order: '2' }].map((labels) => machine.lastChange({ labels }))).toEqual([index, index]);
+});
+
+test('the record that removes finished steps touches nothing', () => {
+  const index = pay('ann', 'bob');
+  log.appendCommands({ kind: 'finish_crossings', starts: [0] });
+  apply(machine, log.lastIndex);
+  expect([machine.lastChange(ANN), machine.lastChange('records')]).toEqual([index, index]);
 });
 
 test('a malformed record counts as touching everything', () => {

@@ -174,8 +174,10 @@ class LaggingPages {
 
   private async untilAllNodesAnswer(): Promise<void> {
     const everything = { path: '/transfers?page_size=1' };
+    // A node tells labels apart only from its first search on.
     for (const node of NODES)
-      await eventually('the projection', async () => (await this.read(node, everything)).ok || undefined);
+      for (const page of [everything, PAGES.at(-1)!])
+        await eventually('the projection', async () => (await this.read(node, page)).ok);
   }
 
   private scene(crosses: boolean): Scene {
