@@ -2,7 +2,7 @@ import { type Queries } from '../database';
 import { parseRowLiteral } from './row-literal';
 
 /** Number of rows per fetch. */
-const PAGE_SIZE = 2_000;
+const PAGE_SIZE = 4_000;
 
 export type FoundRow = readonly (string | null)[];
 

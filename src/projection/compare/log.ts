@@ -117,11 +117,14 @@ export class LogComparison {
       group: this.group,
       timeOf: ({ timestamp }) => (timestamp === time ? batchTime : timeText(timestamp)),
     };
-    const events = decidedRecords(records, header, outcomes);
-    const steps = events.map((event) => this.steps.next(event, batchTime));
+    const { events, steps, transfers } = await this.tables.get(TRANSFER_TABLE)!.readAheadDuring(() => {
+      const decided = decidedRecords(records, header, outcomes);
+      const nextSteps = decided.map((event) => this.steps.next(event, batchTime));
+      return { events: decided, steps: nextSteps, transfers: this.transferRows(decided, nextSteps, context, reader) };
+    });
     const expectRows = (table: ComparedTable, rows: ExpectedRow[]): Promise<void> =>
       this.tables.get(table)!.expect(rows);
-    await expectRows(TRANSFER_TABLE, this.transferRows(events, steps, context, reader));
+    await expectRows(TRANSFER_TABLE, transfers);
     await expectRows(CHANGE_TABLE, changes.rows(events, reader, context));
     await expectRows(BATCH_TABLE, [
       { offset: lastOffset, values: [String(this.group), String(baseOffset), batchTime] },

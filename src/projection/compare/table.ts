@@ -45,6 +45,7 @@ export interface ExpectedRow {
 export class TableComparison {
   private readonly pages: ReturnType<typeof pagesOf>;
   private page: readonly FoundRow[] = [];
+  private nextPage: readonly FoundRow[] | undefined;
   private nextRowIndex = 0;
 
   /**
@@ -61,6 +62,14 @@ export class TableComparison {
     const { name, offset, partition, select } = table;
     const sql = `${select} WHERE ${partition ?? group} = ${group} AND ${offset} >= ${from} ORDER BY ${offset}`;
     this.pages = pagesOf(queries, name, sql);
+  }
+
+  /** Runs `work` while a server prepares the next page, and returns its result. */
+  async readAheadDuring<T>(work: () => T): Promise<T> {
+    if (this.nextPage) return work();
+    const [page, result] = await Promise.all([this.pages.next(), Promise.resolve().then(work)]);
+    this.nextPage = page.value ?? [];
+    return result;
   }
 
   /** Compares the table's next rows with `rows`, which must be sorted by offset. */
@@ -111,7 +120,8 @@ export class TableComparison {
 
   private async fetch(): Promise<FoundRow | undefined> {
     if (this.nextRowIndex < this.page.length) return this.peek();
-    this.page = (await this.pages.next()).value ?? [];
+    this.page = this.nextPage ?? (await this.pages.next()).value ?? [];
+    this.nextPage = undefined;
     this.nextRowIndex = 0;
     return this.peek();
   }
