@@ -1,17 +1,15 @@
 /** Measures `ledger import`: single rows against transactions, and how time and memory grow with a journal's length. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { type Command } from 'commander';
+import { type Command, Option } from 'commander';
 import { ClusterProcess } from '../src/bench/cluster-process';
 import { LedgerClient } from '../src/client';
 import { buildRelease } from '../test/support/released-build';
 import { parseInteger } from './arguments';
-import { memoryOf } from './process-memory';
+import { measureImportedHistory } from './imported-history';
+import { LEDGER, measureCommand } from './measured-command';
 
-const LEDGER = join(__dirname, '..', 'dist', 'cli', 'ledger.js');
 const TRANSFER_HEADER = 'id,transaction,from,to,amount,effective_time';
 const ENTRY_HEADER = 'transaction,account,amount,date';
 
@@ -20,6 +18,8 @@ interface ImportFlags {
   readonly nodes: string;
   readonly partitions: string;
   readonly against?: string;
+  readonly history?: boolean;
+  readonly postgres?: string;
 }
 
 export function addImportOptions(command: Command): Command {
@@ -28,7 +28,18 @@ export function addImportOptions(command: Command): Command {
     .option('--rows <n>', 'rows of each file; the long journal has ten times as many', '100000')
     .option('--nodes <n>', 'size of the cluster', '1')
     .option('--partitions <n>', 'partitions of the ledger', '1')
-    .option('--against <checkout|commit>', 'compare the long journal with the command of a built checkout or a commit');
+    .option('--against <checkout|commit>', 'compare the long journal with the command of a built checkout or a commit')
+    .addOption(
+      new Option(
+        '--history',
+        'instead, compare the history with the import, and verify --projection with a rebuild',
+      ).conflicts(['nodes', 'against']),
+    )
+    .addOption(
+      new Option('--postgres <url>', 'like --history, but in this database, whose ledger schemas are deleted')
+        .implies({ history: true })
+        .conflicts(['nodes', 'against']),
+    );
 }
 
 function transfersOf(order: number, transaction: string): string[] {
@@ -42,6 +53,11 @@ function entriesOf(order: number): string[] {
 }
 
 export async function measureImport(flags: ImportFlags, signal: AbortSignal): Promise<string> {
+  if (flags.history) {
+    const rows = parseInteger('--rows', flags.rows, 100, 5_000_000);
+    const partitions = parseInteger('--partitions', flags.partitions, 1, 16);
+    return measureImportedHistory({ rows, partitions, url: flags.postgres, signal });
+  }
   const orders = Math.ceil(parseInteger('--rows', flags.rows, 3, 500_000) / 3);
   if (flags.against !== undefined) return compareJournals(10 * orders, flags.against, flags, signal);
   const files: [string, string, number, (order: number) => string[]][] = [
@@ -138,22 +154,5 @@ async function importIntoNewCluster(
     return await measureCommand([program, 'import', path, ...options], signal);
   } finally {
     await cluster.close();
-  }
-}
-
-async function measureCommand(
-  args: readonly string[],
-  signal: AbortSignal,
-): Promise<{ seconds: number; peak: number }> {
-  const startedAt = performance.now();
-  const child = spawn(process.execPath, args, { signal, stdio: ['ignore', 'ignore', 'inherit'] });
-  let peak = 0;
-  const sampler = setInterval(() => (peak = Math.max(peak, memoryOf(child.pid).peak)), 100);
-  try {
-    await once(child, 'exit');
-    if (child.exitCode !== 0) throw new Error(`The import ended with status ${String(child.exitCode)}.`);
-    return { seconds: (performance.now() - startedAt) / 1000, peak };
-  } finally {
-    clearInterval(sampler);
   }
 }
