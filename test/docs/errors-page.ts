@@ -4,7 +4,7 @@
  */
 import { explain, explainedNames, type Explanation } from '../../src/cli/ledger/errors/explain';
 import { REASON_SECTIONS } from '../../src/errors/catalogue';
-import { FIX_REQUEST_ADVICE, type Reasons } from '../../src/errors/reason-table';
+import type { Reasons } from '../../src/errors/reason-table';
 
 const TABLES = /(<!-- tables of (\w+): start -->\n)[\s\S]*?(<!-- tables of \w+: end -->)/g;
 
@@ -30,7 +30,7 @@ const RESULTS: Readonly<Record<string, Section>> = {
   },
   'Taken ids and names': {
     belongs: ({ grpc }) => grpc === 'ALREADY_EXISTS',
-    intro: 'Nothing was changed. Look up what the id or name stands for, or use a new one.',
+    intro: 'Something else has this id or name, and nothing was changed. Look it up, or use a new one.',
   },
   'Invalid requests': {
     belongs: ({ grpc }) => grpc === 'INVALID_ARGUMENT',
@@ -42,6 +42,20 @@ const RESULTS: Readonly<Record<string, Section>> = {
 
 /** These errors say nothing about a write, because no write can get them. */
 const READ_ERRORS = /^(sql|dry_run)_/;
+
+/** Sentences of the catalogue that the page says once for all reasons, or that only turn a row's meaning around. */
+const COMMON_SENTENCES = new RegExp(
+  ` (${[
+    'Nothing was done',
+    'Correct the (request|statement|\\w+ that the message names)',
+    'Retry shortly',
+    'The client (retries automatically until its deadline|does this automatically)',
+    'The message says why',
+    'List the members and their roles with `ledger members`',
+    'Use a shorter key|Send less metadata|Request a smaller page|Split it into smaller \\w+',
+  ].join('|')})\\.`,
+  'g',
+);
 
 /** @returns the page with up-to-date tables */
 export function withTables(page: string): string {
@@ -84,7 +98,7 @@ function resultTables(): string[] {
 /** Leaves out what the introduction of the result's section says, and adds the one advice that differs from it. */
 function rowText({ name, meaning, advice }: Explanation): string {
   if (name === 'id_expired') return `${meaning} ${advice}`;
-  return meaning.replace(/^This already exists with (.*); nothing was changed\.$/, 'The existing one has $1.');
+  return meaning.replace(/^This already exists with (.*); nothing was changed\.$/, 'It has $1.');
 }
 
 /** Names the status of the first result, and then the results that have another. */
@@ -104,7 +118,7 @@ function reasonTables(): string[] {
       own.map(([name, [grpc, meaning, advice]]) => [
         `\`${name}\``,
         grpc ? `\`${grpc}\`` : '–',
-        advice === FIX_REQUEST_ADVICE ? meaning : `${meaning} ${advice}`,
+        `${meaning} ${advice}`.replace(COMMON_SENTENCES, ''),
       ]),
     );
   });
