@@ -14,6 +14,7 @@ import {
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
 import { parseSafeInteger } from './number-parsing';
 import { timestampSql } from './sql-fragments';
+import { Parameters } from './sql-parameters';
 
 const LAST_RANK = 2 ** 32;
 
@@ -22,13 +23,17 @@ interface Round {
   readonly positions: readonly number[];
 }
 
-const ROUNDS_QUERY: HistoryStatement = {
+const PARAMETERS = new Parameters<readonly number[]>();
+const TIMES = PARAMETERS.declare('times', 'bigint[]', (times) => [...new Set(times)]);
+
+const ROUNDS_QUERY = {
   name: 'history rounds',
-  sql: `
+  isShort: true,
+  ...PARAMETERS.build(`
 SELECT micros::text, r.log_offset::text, encode(r.positions, 'hex') AS positions
-  FROM unnest($1::text::bigint[]) micros,
-       LATERAL (SELECT * FROM ledger.rounds WHERE time = ${timestampSql('micros')} ORDER BY time, log_offset LIMIT 1) r`,
-};
+  FROM unnest(${TIMES}) micros,
+       LATERAL (SELECT * FROM ledger.rounds WHERE time = ${timestampSql('micros')} ORDER BY time, log_offset LIMIT 1) r`),
+} satisfies HistoryStatement;
 
 async function roundsAt(
   database: HistoryDatabase,
@@ -37,7 +42,7 @@ async function roundsAt(
 ): Promise<ReadonlyMap<number, Round>> {
   // The cursor of an account's refusals has no rank. Their order does not matter, because they move nothing.
   if (times.length === 0 || refusedPayee) return new Map();
-  const rows = await database.rows(ROUNDS_QUERY, [`{${[...new Set(times)].join()}}`]);
+  const rows = await database.rows(ROUNDS_QUERY, ROUNDS_QUERY.valuesOf(times));
   return new Map(
     rows.map((row) => [
       parseSafeInteger(row['micros']),
