@@ -54,7 +54,7 @@ interface Moments {
 
 export class DatedTotals {
   private readonly accounts = new Map<CachedAccount, Moments>();
-  /** The number of moments. Each becomes at most three rows. */
+  /** The most rows that the totals can have. Each moment may need one on every level. */
   size = 0;
 
   /**
@@ -99,7 +99,7 @@ export class DatedTotals {
 
   private add(moments: Total[], at: number, debits: Quantity, credits: Quantity): void {
     // A time that is not a safe integer is stored as `infinity`, which no query can reach.
-    if (Number.isSafeInteger(at) && addToLast(moments, at, debits, credits)) this.size++;
+    if (Number.isSafeInteger(at) && addToLast(moments, at, debits, credits)) this.size += BUCKET_MICROS.length;
   }
 }
 
