@@ -315,6 +315,15 @@ SELECT ${STATE_COLUMNS_SQL}, e.seen::text, rows::text,
 type WindowStatement = HistoryStatement & NumberedSql<WindowRequest>;
 const STATEMENTS = new Map<string, WindowStatement>();
 
+/** A window that reads at most this many rows is as quick as a page in one pass, even if it has to sort them. */
+const MAX_SHORT_WINDOW_ROWS = 128;
+
+function isShort({ scan, query, size }: WindowRequest): boolean {
+  if (scan.isOnePass) return true;
+  const isPlain = query.by === 'posting' && !query.scope && !query.tree && !hasRareFilters(scan, query);
+  return isPlain && size.scanLimit <= MAX_SHORT_WINDOW_ROWS && (scan.index !== 'labels' || scan.countsLabels === true);
+}
+
 function cachedStatementOf({ scan, query, bounds }: WindowRequest): WindowStatement {
   const [restriction, filters] = [restrictionOf(scan, query), filterSetOf(scan, query)];
   const isLarge = scan.index === 'tree' && isLargeTree(bounds.members);
@@ -326,7 +335,6 @@ function cachedStatementOf({ scan, query, bounds }: WindowRequest): WindowStatem
   const statement = STATEMENTS.get(name) ?? {
     name,
     readsCheckpoint: true,
-    isShort: scan.isOnePass === true,
     ...WINDOW.build(statementSql(scan, { restriction, filters, isLarge })),
   };
   STATEMENTS.set(name, statement);
@@ -345,7 +353,7 @@ export interface Window {
 export async function readWindow(database: HistoryDatabase, request: WindowRequest): Promise<Window> {
   const { scan, query, size } = request;
   const statement = cachedStatementOf(request);
-  const [summary] = await database.rows(statement, statement.valuesOf(request));
+  const [summary] = await database.rows({ isShort: isShort(request), ...statement }, statement.valuesOf(request));
   if (!summary) throw new Error('The query for a window of transfers returned no row; expected one.');
   return windowOf(summary, scan, query, size);
 }

@@ -11,7 +11,10 @@ import { queryBalance } from '../../../src/projection/history/balance-query';
 import { ServerHistory } from '../../../src/projection/history/server-history';
 import { timestampSql } from '../../../src/projection/history/sql-fragments';
 import { querySums } from '../../../src/projection/history/sums-query';
-import { queryTransfers } from '../../../src/projection/history/transfer-page';
+import { queryTransfers, readTransfersIn } from '../../../src/projection/history/transfer-page';
+import { AccountNames } from '../../../src/projection/history/account-names';
+import { resolveQueryRange } from '../../../src/projection/history/query-range';
+import { PostgresDatabase } from '../../../src/projection/postgres/postgres-database';
 import { mergedTransfers } from '../../../src/service/history/merged-transfers';
 import { dumpRows } from '../../support/projected-rows';
 import { testSeed } from '../../support/test-seed';
@@ -126,6 +129,26 @@ beforeAll(async () => {
 afterAll(async () => {
   await Promise.all([queries.close(), database.close()]);
   await place.remove();
+});
+
+test('sorted pages that share a statement equal single ones', async () => {
+  const base = { kind: 'transfers', by: 'posting', newestFirst: true, limit: 17 } as const;
+  const pages = [
+    ...names.map((name) => ({ ...base, account: handleOf(name) })),
+    ...['0', '1'].map((code) => ({ ...base, labels: { code } })),
+  ];
+  const expected = [];
+  for (const page of pages) expected.push(await readPage(page));
+  const prepared = jest.spyOn(PostgresDatabase.prototype, 'prepared');
+  // The pages must reach their windows in the same turn of the event loop.
+  const state = await resolveQueryRange(queries, 0, base);
+  const source = { database: queries, group: 0, names: new AccountNames(), isLate: () => false };
+  const together = await Promise.all(pages.map((page) => readTransfersIn(source, page, state!)));
+  expect(together.map(({ page }) => page)).toEqual(expected);
+  await Promise.all(prepared.mock.results.map(({ value }) => value));
+  const shared = prepared.mock.calls.filter(([name]) => /^\*.* sorted/.test(name));
+  prepared.mockRestore();
+  expect(shared.length).toBeGreaterThan(1);
 });
 
 describe.each(['posting', 'effective'] as const)(`by %s time, with shifted records (${REPEAT})`, (by) => {
