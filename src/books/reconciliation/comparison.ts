@@ -127,13 +127,14 @@ function compareLines(
   const posted = unmatched.filter(({ isHold, time }) => !isHold && time < period.end);
   const clearedEarlier = unmatched.filter(({ clearedAt = Infinity }) => clearedAt < period.start);
   const earlier = posted.filter(({ time, clearedAt }) => time < period.start && clearedAt === undefined);
+  const isOfEarlierReport = earlierReportTest(lines, period);
   const certain = {
     ...best,
     earlier: { count: earlier.length, isPartial: searched.start > -Infinity },
     isSideKnown:
       sides.length > 0 || first!.matches.size !== second?.matches.size || (transfers.length === 0 && balance === 0n),
     onlyAtBank: lines.filter((line) => !best.matches.has(line)),
-    onlyInLedger: posted.filter(({ time, clearedAt = time }) => clearedAt >= period.start),
+    onlyInLedger: posted.filter((one) => (one.clearedAt ?? one.time) >= period.start && !isOfEarlierReport(one)),
     ledgerClosing: best.moneyIn === 'credit' ? balance : -balance,
     datedLater: sumOf([...matched, ...clearedEarlier].filter(({ time }) => time >= period.end)),
   };
@@ -149,6 +150,13 @@ function compareLines(
   const balances = closing === undefined ? undefined : differenceOf(closing, result);
   const evidence = { ranks, possiblyStored, windowMicros, period, balances, carried: new Set(carried), searched };
   return { ...result, doubts: findDoubts(result.onlyAtBank, unmatched, { ...evidence, hasRetired }) };
+}
+
+/** A provider's month begins at midnight in the merchant's zone, so two reports can share a day of the file's zone. */
+function earlierReportTest(lines: readonly BankLine[], { start }: Period): (transfer: LedgerTransfer) => boolean {
+  if (!lines[0]?.event.isFromProvider) return () => false;
+  const firstTime = lines.reduce((first, { time = -Infinity }) => Math.min(first, time), Infinity);
+  return ({ time, clearedAt = Infinity }) => clearedAt < start + DAY_MICROS && time < firstTime;
 }
 
 function differenceOf(

@@ -1,7 +1,7 @@
 /** Finds the unmatched lines that the ledger may already contain. Such a line is listed for review and never booked. */
 import { hasSizeOfInstalment, isBankCharge } from './bank-charges';
 import { groupsBySum, ItemsBySize } from './combinations';
-import { DAY_MICROS } from '../../text/calendar';
+import { DAY_MICROS, midnightOf } from '../../text/calendar';
 import { hasRivalId, isOtherEvent, stripeKindsOf } from './events';
 import {
   covers,
@@ -70,6 +70,7 @@ export function findDoubts(
   noteNamed(lines, transfers, evidence, note);
   for (const [kinds, some] of groupByKeys(lines, (line) => [stripeKindsOf(line)]))
     noteAmounts(some, kinds === '' ? transfers : withoutOtherEvents(some, transfers), evidence, note);
+  noteCorrections(lines, transfers, evidence, note);
   const rest = lines.filter((line) => !doubts.has(line));
   for (const line of rest)
     if (mayBeUnread(line, evidence)) doubts.set(line, { doubt: 'possible_match', candidates: [] });
@@ -81,6 +82,41 @@ export function findDoubts(
 function withoutOtherEvents(lines: readonly StatementLine[], transfers: readonly LedgerItem[]): LedgerItem[] {
   const own = new Set(lines.flatMap(({ event }) => event!.ids));
   return transfers.filter((one) => one.names?.some((name) => own.has(name)) || !hasRivalId(lines[0]!.event!.ids, one));
+}
+
+/**
+ * If the statement has lost a line that an earlier export had, a new line may replace it with any amount, as a card
+ * payment replaces its reservation. A provider's report selects events, and never changes one.
+ */
+function noteCorrections(
+  lines: readonly StatementLine[],
+  transfers: readonly LedgerItem[],
+  { period, windowMicros, balances }: Evidence,
+  note: Note,
+): void {
+  const ofBank = lines.filter(({ event }) => !event?.isFromProvider);
+  if (ofBank.length === 0) return;
+  const reversed = new Set(transfers.map(({ reverses }) => reverses));
+  const texts = new Set(ofBank.map(({ text }) => text));
+  // An export can begin or end within a day, so there it takes the balances or a line with the same text.
+  const inner = { start: period.start + DAY_MICROS, end: period.end - DAY_MICROS };
+  const isLost = ({ id, clearedAt, clearedText }: LedgerItem): boolean =>
+    clearedAt !== undefined &&
+    isWithin(clearedAt, period) &&
+    !reversed.has(id) &&
+    (isWithin(clearedAt, inner) || (balances ? balances.unexplained === 0n : !!clearedText && texts.has(clearedText)));
+  const lostByDay = groupByKeys(transfers.filter(isLost), (one) => [
+    `${one.amount > 0n} ${midnightOf(one.clearedAt!)}`,
+  ]);
+  if (lostByDay.size === 0) return;
+  for (const line of ofBank) {
+    if (line.time === undefined) continue;
+    const day = midnightOf(line.time);
+    const candidates: LedgerItem[] = [];
+    for (let other = day - GROUP_MICROS; other <= day + windowMicros; other += DAY_MICROS)
+      candidates.push(...(lostByDay.get(`${line.amount > 0n} ${other}`)?.slice(0, MAX_CANDIDATES) ?? []));
+    note(line, 'amount_differs', candidates.reverse());
+  }
 }
 
 /** A provider's event is recorded close to its time, whereas a cheque can be of any age. */

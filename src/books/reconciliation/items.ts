@@ -50,6 +50,8 @@ export interface LedgerItem extends Item {
   readonly reconciledWith: string | undefined;
   /** The bank's date of the payment, if the transfer was reconciled or came from a statement. */
   readonly clearedAt: number | undefined;
+  /** The description of such a transfer. */
+  readonly clearedText?: string;
   /** Whether that date may be a day of another zone, so that the statement has the day before or after it. */
   readonly isDayInexact?: boolean;
   /** Whether the statement's time zone differs from UTC. */

@@ -125,7 +125,7 @@ export class LedgerTransfers {
       isMatchLabel(key) || key === PARTY_LABEL || key === REFERENCE_LABEL || value === ledger ? [] : [value],
     );
     const otherAccount = creditAccount === name ? transfer.debitAccount : creditAccount;
-    const description = transfer.metadata ? Buffer.from(transfer.metadata, 'hex').toString('utf8') : '';
+    const description = descriptionOf(transfer);
     const ids = [...new Set([id, group ?? id, refersTo ?? id])];
     const embedded = stripeIdsIn([...ids, ...values, description].join(' '));
     return {
@@ -155,23 +155,34 @@ export class LedgerTransfers {
   /** A transfer is compared as one item for each line that it was matched to, and one for the rest of its amount. */
   private splitByLine(item: LedgerTransfer, transfer: ComparedFields): LedgerTransfer[] {
     const { parts, isUndone } = decodeMatches(this.account.name, item, transfer.labels ?? {});
-    if (parts.length === 0 && !isUndone)
-      return [this.isImported(transfer, item.time) ? { ...item, clearedAt: item.time } : item];
-    const matched = parts.map(({ id, time, ...part }) => ({ ...item, ...part, reconciledWith: id, clearedAt: time }));
+    const isOpen = parts.length === 0 && !isUndone;
+    if (isOpen && !this.isImported(transfer, item.time)) return [item];
+    const cleared = { ...item, clearedText: descriptionOf(transfer) };
+    if (isOpen) return [{ ...cleared, clearedAt: item.time }];
+    const matched = parts.map(({ id, time, ...part }) => ({
+      ...cleared,
+      ...part,
+      reconciledWith: id,
+      clearedAt: time,
+    }));
     const rest = item.amount - sumOf(parts);
     return rest === 0n ? matched : [...matched, { ...item, amount: rest, isUndone, mayIncludeCharges: true }];
   }
 
   private isImported(transfer: ComparedFields, localTime: number): boolean {
-    const { id, group = id, creditAccount, moved: amount, effectiveTime = 0, metadata } = transfer;
+    const { id, group = id, creditAccount, moved: amount, effectiveTime = 0 } = transfer;
     if (id === this.openingId) return true;
     // The payment of a statement's row gives its id to its transaction.
     if (group !== id || !isDerivedId(id)) return false;
-    const text = Buffer.from(metadata, 'hex').toString('utf8');
+    const text = descriptionOf(transfer);
     return [...new Set([effectiveTime, localTime])].some((time) =>
       provenSide(this.account.name, { id, creditAccount, amount, effectiveTime: time, text }),
     );
   }
+}
+
+function descriptionOf({ metadata }: ComparedFields): string {
+  return metadata ? Buffer.from(metadata, 'hex').toString('utf8') : '';
 }
 
 const NO_REFERENCES: readonly string[] = [];

@@ -4,6 +4,7 @@ import { columnName } from '../../../books/import-files/profiles/column-mapping'
 import { checkAccounts, requireLedger } from './account-check';
 import { type CheckContext, type CheckedFile } from './checked-file';
 import { checkedExport } from './export-import';
+import { type ImportOptions } from './import-options';
 import { LateBookings } from './journal/late-entries';
 import { haveThreeDecimals } from './ledger-scales';
 import { requireNoConflicts } from './id-conflicts';
@@ -41,6 +42,7 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
   if (options.force && !passes.file.omissions && (accountFigures || check.hasAccountRows))
     throw new UsageError('import --force: the file must have transfers or journal entries');
   if (accountFigures) return new CheckedStatement(scannedFile, withClosingBalances(accountFigures, options), context);
+  if (!isJournal) rejectBookLate(options);
   if (passes.file.omissions) return checkedExport(scannedFile, passes.file.omissions, context);
   // Columns that all have the names of their fields need no explanation.
   const isMapped = check.columnUses.some(({ column, usedAs }) => usedAs.join() !== columnName(column));
@@ -64,4 +66,8 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
     report: () => Promise.resolve({ notes, ...(isMapped && { columns: check.columnUses }) }),
   };
   return checked;
+}
+
+export function rejectBookLate({ bookLate }: ImportOptions): void {
+  if (bookLate) throw new UsageError('import --book-late: the file must have journal entries, or be a statement');
 }

@@ -13,7 +13,7 @@ import { describeNeed, missingOption, MissingOptions } from '../../../books/impo
 import { quoted } from '../../../books/import-files/option-text';
 import { providerNeed } from '../../../books/import-files/profiles/provider-profiles';
 import { FilePasses } from '../../../books/import-files/file-passes';
-import { checkFile } from './check-file';
+import { checkFile, rejectBookLate } from './check-file';
 import { profileFromOptions, withEnvironmentZone } from './given-profile';
 import { dryRunImport, printTally } from './import-dry-run';
 import { detectFileFormat, type InputText, openText } from '../../../books/import-files/import-input';
@@ -111,6 +111,7 @@ async function importInput(
   const text = await openText(input.path, profile.encoding, input.sheet !== undefined);
   if (isUsedIdList(text)) {
     checkJournalOptions(options, false);
+    rejectBookLate(options);
     return importUsedIds(session, text, options);
   }
   if (refusedPath === undefined && !options.dryRun)
@@ -286,9 +287,9 @@ function reportResult(session: Session, tally: ImportTally, report: ImportReport
     throw new CommandRefusedError('rows_refused', `${tally.refused} of ${tally.rows} rows, in ${file}`);
 }
 
-function checkJournalOptions({ bookLate, trialBalance }: ImportOptions, isJournal: boolean): void {
-  const flag = bookLate ? '--book-late' : trialBalance === undefined ? undefined : '--trial-balance';
-  if (flag && !isJournal) throw new UsageError(`import ${flag}: the file must have journal entries`);
+function checkJournalOptions({ trialBalance }: ImportOptions, isJournal: boolean): void {
+  if (trialBalance !== undefined && !isJournal)
+    throw new UsageError('import --trial-balance: the file must have journal entries');
 }
 
 function rejectResumeOptions({ resume, state }: ImportOptions): void {

@@ -135,7 +135,10 @@ function addComparisonOptions(command: Command): Command {
       '--trial-balance <file|none>',
       "import a journal only if the accounts would end with the source's balances in this file; none if the source never changes what it has exported",
     )
-    .option('--book-late', "book a journal's transactions of a closed period at the start of the open period");
+    .option(
+      '--book-late',
+      'book the rows of a journal or statement that are in a closed period at the start of the open period',
+    );
 }
 
 /** Adds those options of the import that apply to any table of accounts and amounts. */

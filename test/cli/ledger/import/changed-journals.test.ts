@@ -230,6 +230,23 @@ describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions
     await stops('01=5 02=9', /duplicate: /, '--map', 'transaction=date');
   });
 
+  test('an export of all days need not have the opening balances', async () => {
+    const { books, stops } = newBooks();
+    await books('opening@01=100', 100);
+    await books('1@02=5 2@03=9', 114);
+    await books('1@02=5 2@03=9 3@20=1', 115);
+    await stops('0@01=7 1@02=5 2@03=9 3@20=1', /lacks transaction \S+:opening/);
+  });
+
+  test('a recurring payment is not blamed for a difference that it does not explain', async () => {
+    const { books, stops, run, trialBalance } = newBooks();
+    await books('1@01=800 2@10=45', 845);
+    for (const total of [1654, 1636])
+      await stops('3@20=800', /^(?![^]*undo it)[^]*import all days/, ...trialBalance(total));
+    const { exitCode, stdout } = await run('3@20=800', ...trialBalance(1645));
+    expect([exitCode, stdout]).toEqual([0, expect.not.stringContaining('plan: skip')]);
+  });
+
   test('a dry run prints the plan', async () => {
     const { books, run } = newBooks();
     await books('1@01=1 2@10=2', 3);

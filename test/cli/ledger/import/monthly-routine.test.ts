@@ -34,7 +34,12 @@ beforeAll(async () => {
   cluster = await ClusterInProcess.start({ nodes: 1, flags: STEADY, database: postgres.url });
   client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
   await client.createLedgers(
-    ['CAD', 'CHF', 'EUR', 'GBP'].map((code) => ({ code, scale: 2, autoOpen: true, defaultMinBalance: null })),
+    ['CAD', 'CHF', 'EUR', 'GBP', 'NOK', 'SEK'].map((code) => ({
+      code,
+      scale: 2,
+      autoOpen: true,
+      defaultMinBalance: null,
+    })),
   );
 });
 afterAll(async () => {
@@ -98,6 +103,113 @@ test('a cheque whose number is on only one transfer of its transaction is matche
     exitCode: 0,
   });
   expect((await reconcile('split', ['2025-05-03,CHECK 1077,-50'])).stdout).toMatch(/^matched: 2/);
+});
+
+test('a line that the bank has corrected is not booked beside the old one', async () => {
+  await client.openAccounts([{ name: 'corrected', ledger: 'CAD' }]);
+  const book = (...rows: string[]) => reconcile('corrected', rows, '--apply', '--book', 'costs:CAD');
+  const [first, hotel, corrected] = ['2025-06-01,Wages,900', '2025-06-10,Hotel,-80', '2025-06-10,Hotel,-95'];
+  await book(first, hotel);
+  for (const rows of [[corrected], [first, '2025-06-12,HOTEL OSLO,-95']]) {
+    expect((await book(...rows)).stdout).toMatch(/-95.00 .* amount_differs/);
+    expect(await posted('corrected')).toBe('820.00');
+  }
+  const { transfers } = await client.listTransfers({ account: 'corrected' });
+  const { id } = transfers.find(({ amountMoved }) => amountMoved === '80.00')!;
+  expect(await run('reverse', id, '--effective-time', '2025-06-10')).toMatchObject({ exitCode: 0 });
+  await book(first, corrected);
+  expect(await posted('corrected')).toBe('805.00');
+});
+
+test("the last events of a provider's previous report are not in transit", async () => {
+  await client.openAccounts([{ name: 'provider', ledger: 'CAD' }]);
+  const report = (id: string, time: string) =>
+    run(
+      'reconcile',
+      file(
+        'balance_transaction_id,created_utc,currency,gross,fee,net,reporting_category,source_id',
+        `txn_${id},${time},cad,50.00,0.00,50.00,charge,ch_${id}`,
+      ),
+      ...'--profile stripe --account provider --money-in credit --apply --book costs:CAD'.split(' '),
+    );
+  await report('1A', '2025-10-01 02:00:00');
+  expect((await report('2B', '2025-10-01 09:00:00')).stdout).toMatch(/only in the ledger: 0\n/);
+  expect(await posted('provider')).toBe('100.00');
+});
+
+test('rows of a statement in a closed month are booked once, in the open one', async () => {
+  const options = '--profile bank --own-account card --set counter_account=spent --ledger SEK --derive-ids card';
+  const importRows = (rows: string[], closing: number, ...further: string[]) =>
+    run(
+      'import',
+      file('Date,Description,Amount', ...rows),
+      ...options.split(' '),
+      `--closing-balance=${closing}`,
+      ...further,
+    );
+  const succeeds = async (rows: string[], closing: number, balance: number, ...further: string[]): Promise<string> => {
+    const { exitCode, stdout, stderr } = await importRows(rows, closing, ...further);
+    expect([exitCode, stderr, Number(await posted('card'))]).toEqual([0, stderr, balance]);
+    return stdout;
+  };
+  const [shop, hotel, taxi, bus] = ['03-03,Shop,-10', '03-08,Hotel,-100', '03-12,Taxi,-33', '04-20,Bus,-2'].map(
+    (row) => `2025-${row}`,
+  ) as [string, string, string, string];
+  await succeeds([shop, hotel], -110, -110);
+  await client.accounting.closePeriod('SEK', micros('2025-04-01'), { accept: ['uncovered_accounts'] });
+  expect(await importRows([taxi, bus], -145)).toMatchObject({
+    exitCode: 1,
+    stderr: matching(/period_closed[^]*--book-late/),
+  });
+  expect(await succeeds([taxi, bus], -145, -145, '--book-late')).toMatch(/-145.00 +closing balance/);
+  await succeeds([taxi, bus], -145, -145);
+  await succeeds([shop, hotel, taxi], -143, -145, '--book-late');
+  await succeeds([shop, hotel, taxi.replace('Taxi', 'TAXI 4711')], -143, -145, '--book-late');
+
+  expect((await importRows(['2025-05-02,Books,-7'], -172)).stderr).toMatch(/export that also has the earlier days/);
+  const corrected = [shop, hotel.replace('-100', '-120'), taxi];
+  const [, undo] = /undo it: ledger (.*)/.exec((await importRows(corrected, -163, '--book-late')).stderr)!;
+  expect(await run(...undo!.split(' '))).toMatchObject({ exitCode: 0 });
+  for (let i = 0; i < 2; i++) await succeeds(corrected, -163, -165, '--book-late');
+  await succeeds(['2025-05-02,Books,-7'], -172, -172);
+  const before = { time: '2025-04-01', by: 'effective' } as const;
+  expect((await client.balance('card', { before })).posted).toBe('-110.00');
+});
+
+test('a trial balance may begin its income and expenses anew with the fiscal year', async () => {
+  const types = { 'fy:bank': 'asset', 'fy:*': 'expense' } as const;
+  await client.accounting.setChart('NOK', {
+    accounts: Object.entries(types).map(([pattern, type]) => ({ pattern, type })),
+  });
+  const importBooks = (payments: string[], balances: string, ...options: string[]) => {
+    const rows = payments.flatMap((payment) => {
+      const [id, day, account, amount] = payment.split(' ');
+      return [`${id},2025-${day},fy:${account},${amount},`, `${id},2025-${day},fy:bank,,${amount}`];
+    });
+    const trialBalance = ['--trial-balance', file('account,balance', ...balances.split(';'))];
+    const journal = file('txn,date,account,debit,credit', ...rows);
+    return run('import', journal, '--ledger', 'NOK', '--derive-ids', 'fy', ...trialBalance, ...options);
+  };
+  const june = ['1 06-01 rent 800', '2 06-20 paper 45'];
+  expect(await importBooks(june, 'fy:bank,845;fy:rent,-800;fy:paper,-45')).toMatchObject({ exitCode: 0 });
+  await client.accounting.closePeriod('NOK', micros('2025-07-01'));
+  const july = ['3 07-01 rent 800', '4 07-09 paper 5'];
+  expect(await importBooks(july, 'fy:bank,1650;fy:rent,-795;fy:paper,-10;Retained Earnings,-845')).toMatchObject({
+    exitCode: 1,
+    stderr: matching(/: \n {2}fy:rent would hold -800.00.*\n {2}fy:paper would hold -5.00.*\nNothing/),
+  });
+  expect(await importBooks(july, 'fy:bank,1650;fy:rent,-800;fy:paper,-5;Retained Earnings,-845')).toMatchObject({
+    exitCode: 0,
+  });
+
+  await client.reverseTransaction('fy:2', { effectiveTime: '2025-07-01' });
+  const corrected = ['1 06-01 rent 800', '2 06-20 paper 54', ...july];
+  const [balances, later] = ['fy:rent,-800;Retained Earnings,-854', ['5 08-02 paper 1']];
+  expect(await importBooks(corrected, `fy:bank,1659;fy:paper,-5;${balances}`, '--book-late')).toMatchObject({
+    exitCode: 0,
+  });
+  expect(await importBooks(later, `fy:bank,1660;fy:paper,-6;${balances}`)).toMatchObject({ exitCode: 0 });
+  expect(await posted('fy:paper')).toBe('-60.00');
 });
 
 describe.each([

@@ -6,6 +6,8 @@ import { type Effect, mirrored } from './fingerprints';
 
 /** With more transactions beyond one of its ends, a file is clearly an export of only some days. */
 const MAX_OUTSIDE = 20;
+/** The id that the manual gives to the opening balances, in any namespace and edition. */
+const OPENING_PATTERN = /(?:^|:)opening(?:~\d+)?$/i;
 
 export interface BookedTransaction extends Readonly<Effect> {
   readonly id: string;
@@ -108,6 +110,8 @@ class Matching {
     this.pair([...unclaimed], (index, one) => this.claim(index, one));
     this.pairReversed(reversed, corrections);
     if (file.hasIds) for (const one of unclaimed) if (one.index !== undefined) this.compareById(one.index, one);
+    // The opening balances stand for the time before the journal, so not even an export of all days has them.
+    for (const one of unclaimed) if (OPENING_PATTERN.test(one.id) && one.day < file.firstDay) unclaimed.delete(one);
     const lacking = this.lacking();
     if (file.hasIds) this.findSimilar(lacking);
     return { same: this.same, differences: [...this.ofRows.values(), ...lacking] };

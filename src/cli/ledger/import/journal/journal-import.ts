@@ -17,19 +17,21 @@ import { DoubtfulRows } from '../needed-options';
 import { type RowResult, type RowSink } from '../row-sender';
 import { type ImportReport } from '../statement/statement-report';
 import { transfersWithId } from './booked-transactions';
+import { BOOK_LATE_HINT } from './late-entries';
 import { type Plan, type Step } from './plan';
-import { describeEntry, describeStops, summaryOf } from './plan-text';
+import { describeEntry, describeStops, type PlanEntry, summaryOf } from './plan-text';
 import { Planner } from './planner';
-import { TrialBalance } from './trial-balance';
+import { describeDifferences, type Differences, isSurplus, TrialBalance } from './trial-balance';
 
 /** A dry run can find used ids that the history has not shown, and the plan for those can meet further ones. */
 const MAX_DRY_RUNS = 50;
 const MAX_IDS_PER_DRY_RUN = 1_000_000;
+const MAX_SUSPECTS = 1000;
 
 const SAME_MOMENT_ADVICE = '. Before you undo anything, check that the trial balance is of the same moment as the file';
 const TRIAL_BALANCE_ADVICE =
   '\nNothing was done and no id was used. The source has changed imported transactions, or its trial balance is not ' +
-  'of the same moment as the file. Import all days of the books without --trial-balance, to find those transactions';
+  'of the same moment as the file. To find those transactions, import all days of the books with --dry-run instead of --trial-balance';
 
 export async function checkJournal(
   entries: FilePasses,
@@ -70,7 +72,7 @@ class CheckedJournal implements CheckedFile {
     await this.transfers.prepare(client, isResumed);
     const isAppendOnly = path === 'none';
     const trialBalance =
-      path === undefined || isAppendOnly ? undefined : await TrialBalance.read(client, path, context);
+      path === undefined || isAppendOnly ? undefined : await TrialBalance.read(client, path, context, passes.calendar);
     const answers = { overlap, isAppendOnly, isVouchedFor: isResumed || trialBalance !== undefined };
     const planner = new Planner(client, { passes, paired, accounts, answers, signal: context.session.terminal.signal });
     let usedIds = await this.usedIdsOfEmptyTransactions(client);
@@ -90,13 +92,15 @@ class CheckedJournal implements CheckedFile {
     if (stops.length > 0) throw new CommandRefusedError('file_has_mistakes', await describe(stops));
     // A dry run lists the refusals itself.
     if (!dryRun && !rowByRow) refusals.throwIfAny();
-    const differences = await trialBalance?.differences(client, [...(accounts ?? []), ...planner.accounts]);
-    if (!differences) return;
-    const missing = steps.filter(({ finding }) => finding === 'missing');
-    const similar = steps.filter(({ finding, booked }) => finding === 'similar' && booked);
-    const suspects = missing.length > 0 ? missing : similar;
+    const differences = await trialBalance?.differences(
+      client,
+      [...(accounts ?? []), ...planner.accounts],
+      planner.lastTime,
+    );
+    if (!differences?.size) return;
+    const suspects = await suspectsOf(client, steps, differences);
     const cause = suspects.length > 0 ? (await describe(suspects)) + SAME_MOMENT_ADVICE : TRIAL_BALANCE_ADVICE;
-    throw new CommandRefusedError('file_has_mistakes', differences + cause);
+    throw new CommandRefusedError('file_has_mistakes', describeDifferences(differences) + cause);
   }
 
   wrapSink(client: LedgerClient, sink: RowSink): RowSink {
@@ -109,8 +113,11 @@ class CheckedJournal implements CheckedFile {
   report(): Promise<ImportReport> {
     const { fates, rowCount, columns, chequeNote } = this.paired;
     const plan = this.plan && summaryOf(this.plan);
-    const isShown = ({ finding }: { readonly finding: string }): boolean =>
-      this.context.options.dryRun || (finding !== 'new' && finding !== 'same');
+    // That a file has only some days is the rule once the trial balance has settled it, and no row is skipped for it.
+    const isShown = ({ finding, lines }: PlanEntry): boolean =>
+      this.context.options.dryRun ||
+      finding === 'missing' ||
+      (lines.length > 0 && finding !== 'new' && finding !== 'same');
     const notes = [
       ...(chequeNote === undefined ? [] : [chequeNote]),
       ...(plan ?? []).filter(isShown).map(describeEntry),
@@ -167,7 +174,7 @@ class CheckedJournal implements CheckedFile {
       } else if (result !== 'linked_transfer_failed') {
         refusals.add(row.line, refusalText(one));
         if (LIMIT_RESULT.test(result)) hints.add('if the old system allowed them, --force imports them as they were');
-        if (result === 'period_closed') hints.add('--book-late books them at the start of the open period');
+        if (result === 'period_closed') hints.add(BOOK_LATE_HINT);
         if (result.includes('same_ledger')) hints.add('an account has one currency, so add the currency to its name');
       }
     };
@@ -177,6 +184,15 @@ class CheckedJournal implements CheckedFile {
     refusals.hint = [...hints].join('; ');
     return { usedIds: [...usedIds], refusals };
   }
+}
+
+/** Returns the findings that may explain the differences. Last month's rent resembles this month's in any case. */
+async function suspectsOf(client: LedgerClient, steps: readonly Step[], differences: Differences): Promise<Step[]> {
+  const missing = steps.filter(({ finding }) => finding === 'missing');
+  if (missing.length > 0) return missing;
+  const similar = steps.filter(({ finding, booked }) => finding === 'similar' && booked).slice(0, MAX_SUSPECTS);
+  const transfers = await inGroups(similar, ({ booked }) => transfersWithId(client, booked!.id));
+  return similar.filter((_, i) => transfers[i]?.length && isSurplus(transfers[i], differences));
 }
 
 function midnightNote({ first, count }: MovedEntries): string {

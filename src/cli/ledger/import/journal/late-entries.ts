@@ -1,16 +1,53 @@
-/** Handles the transactions that the old books have gained in a period that the ledger has already closed. */
-import { type ImportRow } from '../../../../books/import-files/import-row';
-import { type LedgerClient, type LedgerInfo, type TransferView } from '../../../../client';
+/** Handles the transactions that a journal or a statement has gained in a period that the ledger has already closed. */
+import { type ImportRow, type NamedTransfer } from '../../../../books/import-files/import-row';
+import { type LedgerClient, type LedgerInfo, type TransferFilter, type TransferView } from '../../../../client';
 import { type RowUnit } from '../input-chunks';
-import { inGroups } from '../known-ids';
+import { inGroups, lookUp } from '../known-ids';
 import { type RowResult, type RowSink } from '../row-sender';
-import { ifReadable } from '../statement/account-history';
+import { ifReadable, listHistory } from '../statement/account-history';
+
+export const BOOK_LATE_HINT = '--book-late books them at the start of the open period';
 
 const ORIGINAL_TIME_LABEL = 'original-time';
+const MAX_TRANSFERS_AT_CLOSE = 100_000;
+
+export interface LateTransfer {
+  readonly view: TransferView;
+  /** The time at which it counts in the source. */
+  readonly time: number;
+}
 
 /** Returns the time that a transfer has in the books from which it was imported, or zero if it has none. */
-export function sourceTimeOf({ labels, effectiveTime }: TransferView): number {
+export function sourceTimeOf({ labels, effectiveTime = 0 }: Pick<NamedTransfer, 'labels' | 'effectiveTime'>): number {
   return Date.parse(labels?.[ORIGINAL_TIME_LABEL] ?? '') * 1000 || effectiveTime;
+}
+
+/**
+ * Returns the transfers that were booked at the end of a closed period in place of an earlier time. A reversal there
+ * counts at the time of the transfer that it undoes.
+ * @param fromTime the earliest end of a period to read
+ */
+export async function lateTransfers(
+  client: LedgerClient,
+  ledger: string,
+  fromTime: number,
+  filter: TransferFilter = { ledger },
+): Promise<LateTransfer[]> {
+  const periods = (await ifReadable(client.accounting.closedPeriods(ledger))) ?? [];
+  const late: LateTransfer[] = [];
+  for (const { before } of periods.filter((period) => period.before >= fromTime)) {
+    const atClose = { ...filter, fromTime: before, toTime: before + 1 };
+    const views = (await listHistory(client, atClose, MAX_TRANSFERS_AT_CLOSE)) ?? [];
+    const undone = await lookUp(
+      client,
+      views.map(({ reverses }) => reverses),
+    );
+    for (const [i, view] of views.entries()) {
+      const time = sourceTimeOf(undone[i] ?? view);
+      if (time > 0 && time < before) late.push({ view, time });
+    }
+  }
+  return late;
 }
 
 /** Implements `--book-late`. The ids stay, so a transaction cannot be booked both on its own day and late. */
@@ -24,19 +61,24 @@ export class LateBookings implements RowSink {
 
   async submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
     const moved: RowUnit[] = [];
-    for (const unit of units) moved.push({ ...unit, rows: await inGroups(unit.rows, (row) => this.moved(row)) });
+    for (const unit of units) moved.push({ ...unit, rows: await inGroups(unit.rows, (row) => this.movedRow(row)) });
     return this.next.submit(moved, isWholeInput);
   }
 
-  private async moved(row: ImportRow): Promise<ImportRow> {
+  private async movedRow(row: ImportRow): Promise<ImportRow> {
+    const { transfer, fee } = row;
+    if (!transfer) return row;
+    return { ...row, transfer: await this.moved(transfer), ...(fee && { fee: await this.moved(fee) }) };
+  }
+
+  private async moved(transfer: NamedTransfer): Promise<NamedTransfer> {
     const { client } = this;
-    const { transfer } = row;
     const ledgers = await (this.ledgers ??= ifReadable(client.accounting.ledgers()));
-    if (!transfer?.effectiveTime) return row;
+    if (!transfer.effectiveTime) return transfer;
     const ledger = transfer.ledger ?? (await ifReadable(client.balance(transfer.debitAccount ?? '')))?.ledger;
     const effectiveTime = ledgers?.find(({ code }) => code === ledger)?.closedBefore ?? 0;
-    if (transfer.effectiveTime >= effectiveTime) return row;
+    if (transfer.effectiveTime >= effectiveTime) return transfer;
     const labels = { ...transfer.labels, [ORIGINAL_TIME_LABEL]: new Date(transfer.effectiveTime / 1000).toISOString() };
-    return { ...row, transfer: { ...transfer, effectiveTime, labels } };
+    return { ...transfer, effectiveTime, labels };
   }
 }

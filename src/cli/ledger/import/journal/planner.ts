@@ -39,6 +39,11 @@ export class Planner {
     return this.read?.ledger.accounts ?? [];
   }
 
+  /** The time of the file's last entry, if the file has been compared. */
+  get lastTime(): number {
+    return this.read?.file.lastTime ?? -Infinity;
+  }
+
   hasLookedUp(id: string): boolean {
     return this.lookedUp.get(id) !== undefined;
   }

@@ -8,6 +8,7 @@ import { type AccountFigures } from '../../../../books/import-files/statement/st
 import { contentId } from '../../../../books/import-files/statement/statement-ids';
 import { dateText } from '../../../../text/time-text';
 import { type ImportOptions } from '../import-options';
+import { lateTransfers, sourceTimeOf } from '../journal/late-entries';
 import { inGroups, lookUp } from '../known-ids';
 import { answerAt } from '../overlap-answers';
 import { UndoCommands } from '../undo-command';
@@ -80,7 +81,15 @@ export class AccountPlan {
       fromTime: Math.max(1, calendar.timeAt(period.start - MARGIN)),
       toTime: calendar.timeAt(period.end + MARGIN),
     };
-    const history = await listHistory(client, filter, MAX_COMPARED);
+    const onTime = await listHistory(client, filter, MAX_COMPARED);
+    const late = onTime ? await this.bookedAfterPeriod() : [];
+    const further = late.filter(
+      (view) =>
+        view.effectiveTime >= filter.toTime &&
+        sourceTimeOf(view) < filter.toTime &&
+        sourceTimeOf(view) >= filter.fromTime,
+    );
+    const history = onTime?.concat(further).sort((a, b) => this.timeOf(a) - this.timeOf(b));
     await this.checkUndoneRows(history, openings.ids);
     if (!history) return this.computeWithoutHistory();
     this.isCompared = true;
@@ -97,7 +106,10 @@ export class AccountPlan {
         (this.acceptsDifference && options.overlap !== undefined) ||
         // The rows that the interrupted run has sent would look like an overlap.
         (options.resume && !figures.closing),
-      balanceAtEnd: adjusted(new ExactDecimal(atEnd.posted).times(sign), period.end),
+      balanceAtEnd: adjusted(
+        late.reduce((sum, view) => sum.plus(this.amountOf(view)), new ExactDecimal(atEnd.posted).times(sign)),
+        period.end,
+      ),
       balanceNow: adjusted(new ExactDecimal(balance.posted), Infinity),
     };
     const { skipped = [], repeated = [], problems = [], difference } = findOverlap(comparison, options.overlap);
@@ -114,6 +126,15 @@ export class AccountPlan {
     const isFirst = hasNewRows && !/[1-9]/.test(atEnd.debitsPosted + atEnd.creditsPosted) && !openings.current;
     if (isFirst && options.overlap?.rest !== 'take') await this.checkManualOpening();
     if (this.problems.length === 0) this.checkClosingBalance();
+  }
+
+  /** Returns the rows and corrections that the bank has within the period or before it, but a close has moved past it. */
+  private async bookedAfterPeriod(): Promise<TransferView[]> {
+    const { balance, calendar, paidIds } = this.account;
+    const end = calendar.timeAt(this.period.end);
+    const late = await lateTransfers(this.client, balance.ledger, end, { account: this.name });
+    // If the statement still has a row, its reversal is no correction.
+    return late.filter(({ view, time }) => time < end && !paidIds.has(view.reverses)).map(({ view }) => view);
   }
 
   /**
@@ -243,8 +264,8 @@ export class AccountPlan {
     this.problems = problems;
   }
 
-  private timeOf({ effectiveTime, timestamp }: TransferView): number {
-    return this.account.calendar.localTime(effectiveTime || timestamp);
+  private timeOf(view: TransferView): number {
+    return this.account.calendar.localTime(sourceTimeOf(view) || view.timestamp);
   }
 
   private amountOf({ creditAccount, amountMoved }: TransferView): Decimal {
@@ -369,7 +390,7 @@ export class AccountPlan {
     const { difference = ZERO } = this;
     if (!closing || difference.isZero() || this.acceptsDifference) return;
     const advice = isClosingGiven
-      ? ' (book a missing opening balance with ledger transfer, at an --effective-time before the first statement)'
+      ? '. Check the amount and the sign of --closing-balance. If the bank may have changed an earlier row, import an export that also has the earlier days. Only if the account never got its opening balance, book that with ledger transfer, at an --effective-time before the first statement'
       : ' (--opening-balance none accepts that)';
     const message = `${this.name} would hold ${formatDecimal(closing.minus(difference))}, but the statement closes at ${formatDecimal(closing)}; a row is wrong, or an earlier statement or the opening balance is missing${advice}`;
     this.problems.push({ line: this.rows.at(-1)!.line, message, hasOwnAdvice: true });

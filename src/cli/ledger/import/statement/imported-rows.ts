@@ -3,6 +3,7 @@ import { type LedgerClient, LedgerError, type TransferView } from '../../../../c
 import { normaliseName } from '../../../../ledger/commands/identifiers';
 import { transfersOf, type ImportRow, type NamedTransfer } from '../../../../books/import-files/import-row';
 import { type RowUnit } from '../input-chunks';
+import { sourceTimeOf } from '../journal/late-entries';
 import { inGroups, knownIds, lookUp } from '../known-ids';
 import { type RowResult, type RowSink } from '../row-sender';
 import { ExactDecimal } from '../../../../books/import-files/statement/exact';
@@ -96,8 +97,13 @@ function isSamePayment(view: TransferView | undefined, transfer: NamedTransfer):
   return hasSameAccounts && hasSameAmountAndTime(view, transfer);
 }
 
+/** A row that was booked late has its own time in a label, in milliseconds. */
 function hasSameAmountAndTime(view: TransferView, { amount = '0', effectiveTime }: NamedTransfer): boolean {
-  const hasSameTime = view.effectiveTime === 0 || effectiveTime === undefined || view.effectiveTime === effectiveTime;
+  const hasSameTime =
+    view.effectiveTime === 0 ||
+    effectiveTime === undefined ||
+    view.effectiveTime === effectiveTime ||
+    sourceTimeOf(view) === effectiveTime - (effectiveTime % 1000);
   return hasSameTime && new ExactDecimal(view.amount || 0).equals(amount);
 }
 

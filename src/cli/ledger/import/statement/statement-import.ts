@@ -4,6 +4,7 @@ import { type LedgerClient } from '../../../../client';
 import { type FilePasses } from '../../../../books/import-files/file-passes';
 import { ValidationErrors } from '../../../../books/import-files/validation-errors';
 import { checkWithDryRun } from '../dry-run-check';
+import { BOOK_LATE_HINT, LateBookings } from '../journal/late-entries';
 import { describeStops } from '../journal/plan-text';
 import { Planner } from '../journal/planner';
 import { SHIFTED_ADVICE } from '../id-conflicts';
@@ -89,9 +90,10 @@ export class CheckedStatement implements CheckedFile {
   }
 
   wrapSink(client: LedgerClient, sink: RowSink): RowSink {
+    const next = this.context.options.bookLate ? new LateBookings(client, sink) : sink;
     return new OpeningRowsSink(
       this.openingBalanceRows,
-      new PlannedRows(this.sides, this.changes, new ImportedRows(client, sink)),
+      new PlannedRows(this.sides, this.changes, new ImportedRows(client, next)),
     );
   }
 
@@ -222,6 +224,7 @@ export class CheckedStatement implements CheckedFile {
       if (result.startsWith('exists') && origin?.hasBankId === false && !origin.hasContentId)
         shifted.add(record.line, `${result}: ${message}`);
       else if (result !== 'ok') refusals.add(record.line, `${result}: ${message}${this.adviceFor(result)}`);
+      if (result === 'period_closed') refusals.hint = BOOK_LATE_HINT;
       if (result !== 'ok' || replayed) return;
       for (const { debitAccount = '', creditAccount = '', amount = '0' } of transfersOf(row))
         for (const [account, sign] of [

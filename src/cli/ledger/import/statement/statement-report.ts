@@ -56,7 +56,9 @@ export async function statementReport(
     notes.push(`the resulting balance could not be read: ${error.message}`);
     return undefined;
   });
-  const uncheckedFigures = figures.filter(({ checks }) => checks.length === 0);
+  const checksOf = ({ account, checks }: AccountFigures): readonly string[] =>
+    checks.length === 0 && plans.get(account)?.difference?.isZero() ? ['closing balance'] : checks;
+  const uncheckedFigures = figures.filter((each) => checksOf(each).length === 0);
   if (uncheckedFigures.some(({ closing }) => closing === undefined)) {
     notes.push(
       'the file offers no check (no balance or total was used), so it is not checked; compare the result with your bank',
@@ -66,7 +68,8 @@ export async function statementReport(
       'the file has only one balance, so it offers no check of its own; that balance is compared with the account',
     );
   }
-  const statements = figures.map(({ account, moneyIn, moneyOut, opening, closing, checks }) => {
+  const statements = figures.map((each) => {
+    const { account, moneyIn, moneyOut, opening, closing } = each;
     const balance = balances?.get(account)?.posted;
     const plan = plans.get(account);
     const isUncompared = plans.has(account) && plan?.isCompared !== true;
@@ -86,7 +89,7 @@ export async function statementReport(
       opening: opening ? formatDecimal(opening) : null,
       closing: closing ? formatDecimal(closing) : null,
       balance: balance ?? null,
-      checks,
+      checks: checksOf(each),
     };
   });
   return { statements, notes };
