@@ -70,7 +70,7 @@ export interface Condition {
   readonly version?: number;
   /**
    * This and the next fields are decimal bounds on the balance that the account would have after the request. This one
-   * always passes on an account without a minimum balance; use `postedLessHoldsGte` there.
+   * counts from zero on an account without a minimum balance.
    */
   readonly availableGte?: string;
   readonly postedLessHoldsGte?: string;

@@ -67,7 +67,7 @@ function expectExactBounds(start: () => LedgerUnderTest, request: Command | Spli
     const { posted, debitsPending, available } = after.balance(account);
     const exact: Record<ConditionTest, bigint> = {
       version: BigInt(before.state.reader.account(account) ? before.balance(account).version : 0),
-      available_gte: available!,
+      available_gte: available ?? posted - debitsPending,
       posted_gte: posted,
       posted_lte: posted,
       posted_less_holds_gte: posted - debitsPending,
@@ -147,11 +147,8 @@ test('a condition has the scale of its own account, and its value may have more 
   expect(['20', '20.000', '20.001', '21'].map((value) => passes('payee', value))).toEqual([true, true, false, false]);
 });
 
-test('an account without a minimum has any amount available, but not any balance less holds', () => {
-  const results = (['available_gte', 'posted_less_holds_gte'] as const).map((test) =>
-    tried(prepared(), transfer(PAYMENT), { account: 'bank', test, value: '0' }),
-  );
-  expect(results).toEqual(['ok', 'condition_failed 1']);
+test('without a minimum, what is available counts from zero', () => {
+  expectExactBounds(prepared, pending({ ...PAYMENT, from: 'bank' }), ['bank']);
 });
 
 describe('of several conditions', () => {

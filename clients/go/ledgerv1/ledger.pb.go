@@ -6047,12 +6047,12 @@ type Condition struct {
 	Account string                 `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
 	// The version of the account's balance before the request.
 	Version *uint64 `protobuf:"varint,2,opt,name=version,proto3,oneof" json:"version,omitempty"`
-	// Decimals, which may be negative. They are compared with the balance after the request. available_gte always passes
-	// on an account without a minimum balance; use posted_less_holds_gte there.
+	// Decimals, which may be negative. They are compared with the balance after the request. Without a minimum balance,
+	// available_gte counts from zero. Before rules version 9, it always passes there.
 	AvailableGte *string `protobuf:"bytes,3,opt,name=available_gte,json=availableGte,proto3,oneof" json:"available_gte,omitempty"`
 	PostedGte    *string `protobuf:"bytes,4,opt,name=posted_gte,json=postedGte,proto3,oneof" json:"posted_gte,omitempty"`
 	PostedLte    *string `protobuf:"bytes,5,opt,name=posted_lte,json=postedLte,proto3,oneof" json:"posted_lte,omitempty"`
-	// The posted balance less outgoing holds. Unlike available_gte, this also applies without a minimum balance.
+	// The posted balance less outgoing holds. Unlike available_gte, this ignores the minimum balance.
 	PostedLessHoldsGte *string `protobuf:"bytes,6,opt,name=posted_less_holds_gte,json=postedLessHoldsGte,proto3,oneof" json:"posted_less_holds_gte,omitempty"` // rules: 5
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache

@@ -111,5 +111,7 @@ export const BOUNDED_LOCK_CHECK_VERSION = 9;
 export const OVERWRITTEN_NOTES_VERSION = 9;
 /** A send can settle a reservation, and the note of a send without legs says whose it was. */
 export const SETTLEMENTS_VERSION = 9;
+/** The condition `available_gte` counts from zero on an account without a minimum balance, instead of always passing. */
+export const BOUNDED_CONDITIONS_VERSION = 9;
 /** A node can no longer go back to 0.7.0, so it may store rows and indexes in formats which that release cannot read. */
 export const LOCAL_FORMATS_VERSION = 9;

@@ -143,18 +143,20 @@ export class FieldDrawer {
   /** Sometimes returns conditions on the accounts that the request changes. At most one fails, by the smallest amount. */
   private closeConditions(commands: readonly Command[]): Condition[] | undefined {
     const { random } = this;
-    // Few requests succeed on a hold that has ended, so most of those that can get conditions.
-    if (!random.chance(commands.some((one) => one.kind === 'refer' && one.force) ? 0.8 : 0.3)) return undefined;
+    // Few requests succeed on a hold that has ended, so most of those that can get conditions of every kind.
+    const mayBeLate = commands.some((one) => one.kind === 'refer' && one.force);
+    if (!random.chance(mayBeLate ? 0.8 : 0.3)) return undefined;
     const [before, after] = [this.balances(), this.balancesAfter(commands)];
     const changed = [...after.keys()].filter((name) => after.get(name)!.version !== before.get(name)?.version);
-    const tests = CONDITION_TESTS.flatMap((test) => new Array<ConditionTest>(random.below(3)).fill(test));
+    const count = (): number => Math.max(random.below(3), Number(mayBeLate));
+    const tests = CONDITION_TESTS.flatMap((test) => new Array<ConditionTest>(count()).fill(test));
     const failing = random.chance(0.3) ? random.below(tests.length) : -1;
     return tests.map((test, i) => {
       const account = random.pick(changed.length > 0 && random.chance(0.9) ? changed : ACCOUNTS);
       const miss = i === failing ? 1 : 0;
       if (test === 'version')
         return { account, test, number: i + 1, value: `${(before.get(account)?.version ?? 0) + miss}` };
-      const { posted, debitsPending, available = 0n } = after.get(account)!;
+      const { posted, debitsPending, available = posted - debitsPending } = after.get(account)!;
       const exact =
         { available_gte: available, posted_less_holds_gte: posted - debitsPending }[test as string] ?? posted;
       const value = formatMinor(exact + BigInt(test === 'posted_lte' ? -miss : miss), 2);

@@ -33,7 +33,8 @@ function isMet(facts: Facts, { account: name, test, value }: Condition, parties:
   if (account === undefined) return parties.includes(name) && value === '0';
   if (test === 'version') return account.version === Number(value);
   const held = test === 'posted_less_holds_gte' ? account.debitsHeld : 0n;
-  const balance = test === 'available_gte' ? availableOf(account) : account.credits - account.debits - held;
+  const min = account.min ?? (account.ledger.hasRules9 ? 0n : undefined);
+  const balance = test === 'available_gte' ? availableOf({ ...account, min }) : account.credits - account.debits - held;
   if (balance === undefined) return true;
   const { coefficient, digits } = readDecimal(value);
   const [has, bound] = [balance * 10n ** BigInt(digits), coefficient * 10n ** BigInt(account.ledger.scale)];

@@ -521,6 +521,9 @@ const LOCKS_AND_NOTES: ShortHistory[] = [
   single(9, 'labels that are changed twice', change(LABELS), change({ labels: { order: '2' } })),
 ];
 
+const ON_UNLIMITED = [{ account: 'a', test: 'available_gte', value: '1000', number: 1 }];
+const CONDITIONS = [single(9, 'a condition without a minimum', having(pay('x'), { conditions: ON_UNLIMITED }))];
+
 export const SHORT_HISTORIES = [
   ...GRANTS,
   ...NEW_FIELDS,
@@ -529,6 +532,7 @@ export const SHORT_HISTORIES = [
   ...PARTITIONS,
   ...LOCKS_AND_NOTES,
   ...SETTLEMENTS,
+  ...CONDITIONS,
 ];
 
 /** Returns the logs of a history under the version before its own, under its own, and under each later one. */

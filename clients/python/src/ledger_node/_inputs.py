@@ -114,7 +114,7 @@ class Condition:
     _: KW_ONLY
     version: int | Omitted = OMITTED
     available_gte: Amount | Omitted = OMITTED
-    """This always passes on an account without a minimum balance; use `posted_less_holds_gte` there."""
+    """On an account without a minimum balance, this counts from zero."""
     posted_less_holds_gte: Amount | Omitted = OMITTED
     posted_gte: Amount | Omitted = OMITTED
     posted_lte: Amount | Omitted = OMITTED

@@ -80,7 +80,7 @@ const ConditionBody = requestBody(
     account: field.text().default(''),
     version: field.wholeNumber.optional().describe('The version of its balance before the request.'),
     available_gte: balanceBoundField(
-      'The least that must be available afterwards. It always passes without a minimum balance; see `posted_less_holds_gte`.',
+      'The least that must be available afterwards. Without a minimum balance, it counts from zero.',
     ),
     posted_less_holds_gte: balanceBoundField('The lowest posted balance less outgoing holds afterwards.'),
     posted_gte: balanceBoundField('The lowest posted balance afterwards.'),
