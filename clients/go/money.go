@@ -10,8 +10,12 @@ import (
 	"ledger-node/clients/go/ledgerv1"
 )
 
-// Transfer is a payment, or with Kind or Reverses, a hold, post, void, adjustment or reversal.
+// Transfer is a payment, or with Kind or Reverses, a hold, post, void, adjustment or reversal. A post or a
+// reversal needs an Amount, which may be [All].
 type Transfer = ledgerv1.Transfer
+
+// All is the Amount of a post or a reversal of the whole original amount, or of a send of all that is available.
+const All = "all"
 
 // Receipt describes a transfer or transaction that the ledger has accepted.
 type Receipt struct {
@@ -99,6 +103,19 @@ func (c *Client) followUp(ctx context.Context, method string, request *ledgerv1.
 }
 
 func (c *Client) createTransfers(ctx context.Context, id string, transfers []*Transfer) (*Receipt, error) {
+	for i, transfer := range transfers {
+		if transfer.Kind != ledgerv1.TransferKind_POST && transfer.Reverses == "" {
+			continue
+		}
+		// On the wire, an empty amount means everything, which a variable that was never set must not ask for.
+		switch transfer.Amount {
+		case "":
+			return nil, invalidArgument("A post or a reversal needs an Amount. Write ledger.All for the whole original amount.")
+		case All:
+			transfers[i] = proto.CloneOf(transfer)
+			transfers[i].Amount = ""
+		}
+	}
 	p := plan{ledgerv1.Ledger_CreateTransfers_FullMethodName, idempotent, true, id}
 	response, err := call[ledgerv1.CreateTransfersResponse](ctx, c, p, &ledgerv1.CreateTransfersRequest{Transfers: transfers})
 	if err != nil {

@@ -130,3 +130,26 @@ func TestWithANode(t *testing.T) {
 		}
 	})
 }
+
+func TestAnEmptyAmountMovesNothing(t *testing.T) {
+	client := ledgertest.Start(t, "--database-url=off").Client
+	_, err := client.Transfer(t.Context(), &ledger.Transfer{
+		Id: "stay", Kind: ledgerv1.TransferKind_PENDING, DebitAccount: "wallet", CreditAccount: "hotel", Amount: "80", Ledger: "USD",
+	})
+	require(t, err == nil, err)
+	for _, transfer := range []*ledger.Transfer{
+		{Id: "bill", Kind: ledgerv1.TransferKind_POST, PendingId: "stay"},
+		{Id: "refund", Reverses: "bill"},
+	} {
+		_, err = client.Transfer(t.Context(), transfer)
+		require(t, errors.Is(err, ledger.ReasonInvalidArgument), err)
+		_, err = client.Transaction(t.Context(), "", transfer)
+		require(t, errors.Is(err, ledger.ReasonInvalidArgument), err)
+
+		transfer.Amount = ledger.All
+		receipt, err := client.Transfer(t.Context(), transfer)
+		require(t, err == nil, err)
+		require(t, !receipt.Replayed && receipt.Legs[0].AmountMoved == "80.00", receipt)
+		require(t, transfer.Amount == ledger.All, transfer)
+	}
+}

@@ -47,14 +47,14 @@ func (r request) write(ctx context.Context, c *ledger.Client) (object, error) {
 		}
 		return paid(c.Transfer(ctx, transfer))
 	case "post":
-		return paid(c.Transfer(ctx, &ledger.Transfer{Id: r.ID, Kind: ledgerv1.TransferKind_POST, PendingId: r.Of, Amount: r.Amount, Force: r.Force,
+		return paid(c.Transfer(ctx, &ledger.Transfer{Id: r.ID, Kind: ledgerv1.TransferKind_POST, PendingId: r.Of, Amount: cmp.Or(r.Amount, ledger.All), Force: r.Force,
 			DebitAccount: r.From, CreditAccount: r.To}))
 	case "adjust":
 		return paid(c.Transfer(ctx, &ledger.Transfer{Kind: ledgerv1.TransferKind_ADJUST, PendingId: r.Of, Amount: r.Amount}))
 	case "void":
 		return paid(c.Transfer(ctx, &ledger.Transfer{Kind: ledgerv1.TransferKind_VOID, PendingId: r.Of}))
 	case "reverse":
-		return paid(c.Transfer(ctx, &ledger.Transfer{Reverses: r.Of, Amount: r.Amount}))
+		return paid(c.Transfer(ctx, &ledger.Transfer{Reverses: r.Of, Amount: cmp.Or(r.Amount, ledger.All)}))
 	case "transaction":
 		return paid(c.Transaction(ctx, r.ID,
 			&ledger.Transfer{DebitAccount: r.From, CreditAccount: r.To, Amount: r.Amount, Force: r.Force, ReturnBalances: r.ReturnBalances},
