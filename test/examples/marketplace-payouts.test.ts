@@ -42,9 +42,9 @@ async function sell(seller: string, amount: string, day: string): Promise<string
 }
 
 /** Resolves to the signal that has ended the job, or to its status. */
-async function runJob(): Promise<string | number> {
+async function runJob(day = '2025-12-01'): Promise<string | number> {
   const program = ['--import', join(__dirname, 'killed-after-effect.mjs'), join(EXAMPLE, 'lib', 'pay-out.mjs')];
-  const job = spawn(process.execPath, [...program, '--addr', node.rpc, '--day', '2025-12-01', '--bank', bank], {
+  const job = spawn(process.execPath, [...program, '--addr', node.rpc, '--day', day, '--bank', bank], {
     env: { ...process.env, EXAMPLE_TIMEOUT_MS: '60000' },
     stdio: ['ignore', 'ignore', 'inherit'],
   });
@@ -75,13 +75,13 @@ test('a payout job that is killed after each of its effects pays each seller onc
 });
 
 /** Runs the job to its end, and resolves to what the seller has been paid in all, and has on hold. */
-async function payOut(day: string, seller: string): Promise<unknown> {
+async function payOut(day: string, seller: string, status = 0): Promise<unknown> {
   const program = [join(EXAMPLE, 'lib', 'pay-out.mjs'), '--addr', node.rpc, '--day', day, '--bank', bank];
   const job = spawn(process.execPath, program, {
     env: { ...process.env, EXAMPLE_TIMEOUT_MS: '60000' },
     stdio: 'inherit',
   });
-  expect(await once(job, 'exit')).toEqual([0, null]);
+  expect(await once(job, 'exit')).toEqual([status, null]);
   const account = `sellers:${seller}:payable`;
   const orders = readdirSync(bank).map((name) => readFileSync(join(bank, name), 'utf8').trim().split(' to '));
   const paid = orders.filter(([, payee]) => payee === account).map(([amount]) => amount);
@@ -113,4 +113,16 @@ test('the reserve leaves out what was refunded', async () => {
   const sale = await sell('refunded', '200', '2026-01-06');
   await client.reverse(sale, { amount: '190', effectiveTime: new Date('2026-01-06T13:00:00Z') });
   expect(await payOut('2026-01-06', 'refunded')).toEqual({ paid: [], held: '1.00' });
+});
+
+test('a payout that is on hold waits while its seller is frozen', async () => {
+  const account = 'sellers:frozen:payable';
+  await sell('frozen', '100', '2026-01-07');
+  // The job is killed after it has placed the payout's hold.
+  for (let effect = 1; (await client.balance(account)).debitsPending !== '100.00'; effect++)
+    expect([effect < 20, await runJob('2026-01-07')]).toEqual([true, 'SIGKILL']);
+  await client.updateAccounts([{ account, frozen: 'debits' }]);
+  expect(await payOut('2026-01-07', 'frozen', 1)).toEqual({ paid: [], held: '100.00' });
+  await client.updateAccounts([{ account, frozen: 'none' }]);
+  expect(await payOut('2026-01-07', 'frozen')).toEqual({ paid: ['90.00'], held: '10.00' });
 });

@@ -79,8 +79,13 @@ export class Payouts {
     return this.client.send({ id, ledger, labels: PAYOUT, amount: 'all', ...accounts, pending: true });
   }
 
-  /** The money stays on hold until the bank has the order. The bank has then paid, so the post is forced. */
+  /**
+   * The money stays on hold until the bank has the order. The bank has then paid, so the post is forced. A freeze does not
+   * stop a post, so the payout of a seller who was frozen after the hold waits here.
+   */
   async #send({ transaction, debitAccount, hold }) {
+    const { frozen } = (await this.client.account(debitAccount)).account;
+    if (frozen === 'debits' || frozen === 'all') return { result: 'debit_account_frozen' };
     await this.bank.pay({ reference: transaction, account: debitAccount, amount: hold.amount });
     return this.client.postTransaction(transaction, { id: `${transaction}-paid`, force: true });
   }
