@@ -196,6 +196,9 @@ describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions
       accounts: [
         ...assets.map((pattern) => ({ pattern, type: 'asset' as const, minBalance: null })),
         { pattern: 'card', type: 'liability', minBalance: null },
+        ...['plain:*', 'old:*']
+          .filter((pattern) => !assets.includes(pattern))
+          .map((pattern) => ({ pattern, type: 'equity' as const, minBalance: null })),
       ],
     });
   const run = (...args: string[]) => ledger(['--addr', cluster.addresses.join(','), '--timeout', '120s', ...args]);

@@ -123,3 +123,16 @@ test('the side of a statement is not guessed if the caller may not read the char
     ['05-02,Wages,20', -30, '--closing-balance=none'],
   ]).finally(() => chart.mockRestore());
 });
+
+test('the side of a first statement is not guessed if the chart lacks its account', async () => {
+  const accounts = [{ pattern: 'assets:*', type: 'asset', autoOpen: true, minBalance: null } as const];
+  const [before, fresh] = [node.newName(), node.newName()];
+  const run = (own: string, row: string, ...options: string[]) =>
+    statement('Date,Description,Amount')(own, row, ['--closing-balance=none', ...options]);
+  expect(await run(before, '05-01,Wages,10')).toMatchObject({ exitCode: 0 });
+  await node.client.accounting.setChart('USD', { strict: false, accounts });
+  expect(await run(fresh, '05-01,Wages,10')).toMatchObject({ stderr: matching(/not in the chart[^]*--money-in/) });
+  expect(await run(fresh, '05-01,Wages,10', '--money-in', 'debit')).toMatchObject({ exitCode: 0 });
+  expect(await run(before, '05-02,Wages,20')).toMatchObject({ exitCode: 0 });
+  expect([before, fresh].map((own) => Number(node.posted(own)))).toEqual([30, -10]);
+});

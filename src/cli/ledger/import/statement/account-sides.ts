@@ -19,7 +19,8 @@ import { balancesOf } from '../account-lookup';
 import { lookUp } from '../known-ids';
 import { ifReadable, otherAccount, provenSideOf } from './account-history';
 
-type TypeLookup = (account: string) => AccountType | undefined;
+/** Returns undefined if the ledger has no chart. */
+type TypeLookup = (account: string) => AccountType | 'outside' | undefined;
 
 export function hasTransfers(balance: BalanceView | undefined): balance is BalanceView {
   return balance !== undefined && /[1-9]/.test(balance.debitsPosted + balance.creditsPosted);
@@ -54,7 +55,8 @@ export class AccountSides {
         first.ledger ??
         (await ifReadable(client.account(otherAccount(name, first))))?.account.ledger ??
         '';
-      side = given ?? chartSide(await this.typeOf(client, ledger, name), showsDebt(figures));
+      const isNew = !hasTransfers(existing?.balance);
+      side = given ?? chartSide(await this.typeOf(client, ledger, name, isNew), showsDebt(figures));
       if (!given && side === 'debit' && hasTransfers(existing?.balance))
         side = await sideInUse(client, existing.balance, figures, first);
       if (given || side === 'debit') this.unrecorded.push({ name, side, ledger, exists: existing !== undefined });
@@ -112,12 +114,21 @@ export class AccountSides {
     return new Map([...balances].flatMap(([name, view]) => (view.ledger ? [[name, this.stated(name, view)]] : [])));
   }
 
-  private async typeOf(client: LedgerClient, ledger: string, account: string): Promise<AccountType | undefined> {
+  /** @param isNew whether the account has no transfers yet, so that this import decides its side for good */
+  private async typeOf(
+    client: LedgerClient,
+    ledger: string,
+    account: string,
+    isNew: boolean,
+  ): Promise<AccountType | undefined> {
     const isLedgerKnown = /^[\w.-]{1,32}$/.test(ledger);
     if (isLedgerKnown && !this.charts.has(ledger)) this.charts.set(ledger, await readChart(client, ledger, {}));
     const lookUpType = isLedgerKnown && (this.charts.get(ledger) ?? (await readChart(client, ledger, { account })));
-    if (lookUpType) return lookUpType(account.normalize('NFC'));
-    throw missingOption(`you may not read the chart, which says on which side ${account} books money that comes in`, {
+    const type = lookUpType ? lookUpType(account.normalize('NFC')) : 'unreadable';
+    if (type === 'outside' && !isNew) return undefined;
+    if (type !== 'outside' && type !== 'unreadable') return type;
+    const cause = type === 'outside' ? `${account} is not in the chart` : 'you may not read the chart';
+    throw missingOption(`${cause}, which says on which side ${account} books money that comes in`, {
       '--money-in credit': 'if such money raises its balance in the ledger',
       '--money-in debit': 'if it is an asset of your own books',
     });
@@ -133,7 +144,7 @@ async function readChart(
   try {
     const { accounts: entries } = await client.accounting.chart(ledger, options);
     const patterns = new PatternList(entries.map(({ pattern }) => pattern));
-    return (name) => entries[patterns.indexOf(name)]?.type;
+    return (name) => entries[patterns.indexOf(name)]?.type ?? (entries.length > 0 ? 'outside' : undefined);
   } catch (error) {
     if (error instanceof LedgerError && error.code === 'PERMISSION_DENIED') return undefined;
     if (error instanceof LedgerError && error.code === 'NOT_FOUND') return () => undefined;
