@@ -114,6 +114,7 @@ test(
       expect((await client.proof('new')).id).toBe('new');
     });
     const dataDir = ['--data-dir', join(folder, 'second')];
+    mkdirSync(join(folder, 'second', 'projection'), { recursive: true });
     expect((await runOffline(['rebuild-projection', ...dataDir])).stderr).toContain('--archive-url');
     expect(await runOffline(['rebuild-projection', ...dataDir, '--archive-url', archive])).toMatchObject({ code: 0 });
     expect(await runOffline(['verify', ...dataDir, '--projection'])).toMatchObject({ code: 0 });

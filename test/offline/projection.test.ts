@@ -146,14 +146,15 @@ describe('the rows of a stopped node', () => {
     "are found through the node's variable, with the node's name in the URL",
     async () => {
       const verify = ['verify', '--projection', '--data-dir', written.copy()];
-      expect((await runOffline(verify)).stdout).toContain('repeat the command with its --database-url');
+      const rebuild = ['rebuild-projection', ...verify.slice(2)];
+      const refusal = { code: 2, stderr: expect.stringContaining('repeat the command with its --database-url') };
+      for (const words of [rebuild, verify]) expect(await runOffline(words)).toMatchObject(refusal);
 
       const env = { LEDGER_NODE_DATABASE_URL: new URL('/of-$(NODE_NAME)', server.url).href };
       const name = /^node (\S+) of/.exec((await runOffline(['verify', '--data-dir', written.dataDir])).stdout)?.[1];
       const database = await PostgresDatabase.connect(server.url);
       await database.script(`CREATE DATABASE "of-${name}"`);
       await database.close();
-      const rebuild = ['rebuild-projection', ...verify.slice(2)];
       expect(await runOffline(rebuild, { env })).toMatchObject({ code: 0, stderr: '' });
       expect(await runOffline(verify, { env })).toMatchObject({ code: 0, stdout: expect.stringContaining('equal') });
     },

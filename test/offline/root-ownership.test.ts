@@ -25,6 +25,7 @@ describeUnless(process.geteuid?.() === 0 ? undefined : 'only root can give files
       await withNode(folder, 'node', ['--bootstrap', '--database-url', 'off'], async (client) => {
         await client.openAccounts([{ name: 'a', ledger: 'USD' }]);
       });
+      mkdirSync(at('node/projection'), { recursive: true });
       giveAway();
       for (const line of [
         'verify --data-dir node',

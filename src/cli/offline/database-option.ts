@@ -24,16 +24,22 @@ export function databaseOf(url: string | undefined): NodeConfig['database'] {
 }
 
 /**
- * Returns advice if the command uses an embedded Postgres that does not exist. The node probably uses a server then, but
- * the operator may also have deleted a damaged folder, so this is no reason to refuse.
+ * The commands do not read the node's configuration file. Without an embedded Postgres, the node probably uses a server,
+ * whose rows a command would leave as they are, although it succeeds.
+ * @param otherwise returns the advice for a node that does use the embedded Postgres in this folder
+ * @throws OptionError if the command would use an embedded Postgres that does not exist
  */
-export async function missingDatabaseAdvice(
+export async function requireDatabase(
   database: NodeConfig['database'],
   dataDir: string,
-): Promise<string | undefined> {
+  otherwise: (folder: string) => string,
+): Promise<void> {
   // Loaded lazily, so that it does not slow down the other uses of `verify`.
   const { projectionTarget } = await import('../../node/projection.js');
   const target = projectionTarget({ database, dataDir });
-  if (target.kind === 'postgres' || existsSync(target.dir)) return undefined;
-  return 'If the node uses a Postgres server, repeat the command with its --database-url.';
+  if (target.kind === 'postgres' || existsSync(target.dir)) return;
+  throw new OptionError(
+    `${dataDir} has no embedded Postgres. If the node uses a Postgres server, repeat the command with its ` +
+      `--database-url. Otherwise ${otherwise(target.dir)}`,
+  );
 }

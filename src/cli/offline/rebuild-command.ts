@@ -4,7 +4,7 @@ import { OptionError } from '../../node/config/units';
 import { NodeFiles } from '../../platform/node-files';
 import { withDirectoryLock } from '../../offline/locked-directory';
 import { addArchiveKeyOption, type ArchiveOptions, withArchive } from './archive-options';
-import { addDatabaseOption, databaseOf, missingDatabaseAdvice } from './database-option';
+import { addDatabaseOption, databaseOf, requireDatabase } from './database-option';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 
 interface RebuildOptions extends OutputOptions, ArchiveOptions {
@@ -35,10 +35,10 @@ async function run({ dataDir, databaseUrl, ...output }: RebuildOptions, archive?
   const database = databaseOf(databaseUrl);
   // Loaded lazily, so that it does not slow down node startup.
   const { rebuildProjection } = await import('../../offline/projection.js');
-  const advice = await missingDatabaseAdvice(database, dataDir);
   const startedAt = performance.now();
-  const rebuildResult = await withDirectoryLock(dataDir, () =>
-    rebuildProjection(
+  const rebuildResult = await withDirectoryLock(dataDir, async () => {
+    await requireDatabase(database, dataDir, (folder) => `create the empty folder ${folder}, and repeat the command`);
+    return rebuildProjection(
       {
         dataDir,
         files: new NodeFiles(),
@@ -46,13 +46,12 @@ async function run({ dataDir, databaseUrl, ...output }: RebuildOptions, archive?
         onProgress: printer.progress,
       },
       archive,
-    ),
-  );
+    );
+  });
   const seconds = (performance.now() - startedAt) / 1000;
   const { index, offset, records, warning, setAside } = rebuildResult;
   printer.end();
   if (warning !== undefined) process.stderr.write(`Warning: ${warning}\n`);
-  if (advice !== undefined) process.stderr.write(`Warning: The rows are in a new embedded Postgres. ${advice}\n`);
   printer.print(
     { type: 'summary', index, offset, records, seconds: Number(seconds.toFixed(3)) },
     `${records} records in ${seconds.toFixed(1)} s; the rows reflect entry ${index}, offset ${offset}` +

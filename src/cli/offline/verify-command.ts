@@ -6,7 +6,7 @@ import { OptionError } from '../../node/config/units';
 import { addArchiveOptions } from './archive-options';
 import { type ArchiveCheckOptions, printArchiveCheck } from './archive-verify';
 import { isBackupFile, printBackupCheck } from './backup-verify';
-import { addDatabaseOption, databaseOf, missingDatabaseAdvice } from './database-option';
+import { addDatabaseOption, databaseOf, requireDatabase } from './database-option';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
 
 const EXIT_DAMAGED = 1;
@@ -79,11 +79,9 @@ async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments):
     checkProjection({ dataDir, files: new NodeFiles(), database, onProgress: printer.progress }),
   );
   if (!report) {
-    const advice = await missingDatabaseAdvice(database, dataDir);
+    await requireDatabase(database, dataDir, () => 'start and stop the node first');
     const description =
-      advice === undefined
-        ? 'There are no rows to compare yet, or the embedded Postgres was not shut down cleanly. Start and stop the node first.'
-        : `There are no rows to compare, because ${dataDir} has no embedded Postgres. ${advice}`;
+      'There are no rows to compare yet, or the embedded Postgres was not shut down cleanly. Start and stop the node first.';
     printer.print({ type: 'note', what: description }, `note: ${description}`);
     return;
   }
