@@ -1,9 +1,6 @@
 import type { GroupRuntime } from '../group/group-runtime';
-import { decodeCommands } from '../ledger/codecs/command-codec';
-import type { Command } from '../ledger/commands/commands';
+import { systemCommandsOf } from '../group/storage/system-commands';
 import type { LedgerReader } from '../ledger/reader';
-import { BatchKind, payloadOf, readHeader } from '../log/batch';
-import { chunksIfValid } from '../log/chunk';
 import { type EventLog, systemClock } from '../platform/environment';
 
 export type AccessSettings = Pick<LedgerReader, 'accessKey' | 'accessKeys' | 'isAccessKeyName' | 'accessPolicy'>;
@@ -67,9 +64,4 @@ export async function scanAccess({ log, machine: { reader }, replica }: GroupRun
     isAccessKeyName: (name) => keys.has(name) || revoked.has(name) || reader.isAccessKeyName(name),
     accessKey: (hash) => [...keys.values()].find((key) => key.hash.equals(hash)),
   };
-}
-
-function systemCommandsOf(batch: Buffer): Command[] {
-  if (readHeader(batch).kind !== BatchKind.System) return [];
-  return chunksIfValid(payloadOf(batch)).flatMap(({ body }) => decodeCommands(body));
 }

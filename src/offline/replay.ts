@@ -3,7 +3,7 @@
  * position of each snapshot, and every outcome. Finally it checks the ledger's invariants.
  */
 
-import type { CatalogReader } from '../ledger/reader';
+import type { LedgerReader } from '../ledger/reader';
 import { type SealAudit } from './seal-audit';
 import { BatchKind, type BatchHeader, payloadOf } from '../log/batch';
 import { isAllZero } from '../log/flush-mark';
@@ -30,8 +30,8 @@ interface ReplayOptions {
   readonly committed: number;
   readonly outcomes: OutcomeFileReader;
   readonly report: OnFinding;
-  /** Called with the catalog after the last entry. */
-  readonly onCatalog?: ((catalog: CatalogReader) => void) | undefined;
+  /** Called with the state after the last entry. */
+  readonly onState?: ((reader: LedgerReader) => void) | undefined;
   /** Receives the state after the last entry, and the entries that are not applied. */
   readonly seals: Pick<SealAudit, 'add' | 'addUnapplied'>;
 }
@@ -111,7 +111,7 @@ export class Replay {
       rulesVersion: machine.reader.rulesVersion(),
       catalog: machine.reader.catalog.groups().map(({ group }) => group),
     };
-    this.options.onCatalog?.(machine.reader.catalog);
+    this.options.onState?.(machine.reader);
     await machine.close();
     return replayed;
   }

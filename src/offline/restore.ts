@@ -1,5 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import type { Command } from '../ledger/commands/commands';
+import type { LedgerReader } from '../ledger/reader';
 import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
 import { PROJECTION_FOLDER } from '../projection/database';
@@ -10,6 +12,7 @@ import type { Finding, OnProgress } from './finding';
 import { holdingLock } from './locked-directory';
 import { appendSystemCommands, makeDirectory, newCopyId, type NewDirectory } from './new-directory';
 import { RestoredDeliveries, type RestoredWebhook } from './restored-deliveries';
+import { type RestoredKey, RestoredKeys } from './restored-keys';
 import { verifyDirectory, type VerifyReport } from './verify';
 
 export interface RestoreOptions {
@@ -21,6 +24,10 @@ export interface RestoreOptions {
   readonly clusterId?: string | undefined;
   /** Whether the new cluster is a copy for tests, which must not disturb the systems around the original. */
   readonly copy?: boolean | undefined;
+  /** Whether the webhooks wait for an operator, because nothing says that the original has stopped for good. */
+  readonly pausesWebhooks?: boolean;
+  /** The system commands of group 0 after the restore point, if the source has them. */
+  readonly laterCommands?: AsyncIterable<Command>;
   readonly files: FileSystem;
   readonly onProgress: OnProgress;
   /** The approximate size of the source; 0 if unknown. */
@@ -40,6 +47,7 @@ export interface RestoreResult extends NewDirectory {
   readonly nodeName: string;
   readonly verified: VerifyReport;
   readonly webhooks: readonly RestoredWebhook[];
+  readonly accessKeys: readonly RestoredKey[];
   /** Describes each seal that does not match the log. Omitted if there are none. */
   readonly wrongSeals?: readonly string[];
   /** Omitted if the backup has no section for the embedded Postgres. */
@@ -85,15 +93,21 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
       },
     });
     const history = await options.restoreHistory?.(join(directory, PROJECTION_FOLDER));
-    const deliveries = new RestoredDeliveries(copy);
-    const { verified, wrongSeals } = await verifyOrThrow(directory, options, deliveries);
+    const deliveries = new RestoredDeliveries(options);
+    const keys = new RestoredKeys();
+    const { verified, wrongSeals } = await verifyOrThrow(directory, options, (reader) => {
+      deliveries.read(reader.catalog);
+      keys.read(reader);
+    });
     options.check?.(verified);
-    await appendSystemCommands({ dataDir: directory, files }, deliveries.commands(verified));
+    await keys.findRevoked(options.laterCommands ?? []);
+    await appendSystemCommands({ dataDir: directory, files }, [...keys.commands(), ...deliveries.commands(verified)]);
     return {
       ...created,
       nodeName,
       verified,
       webhooks: deliveries.webhooks,
+      accessKeys: keys.keys,
       ...(history && { history }),
       ...(wrongSeals.length > 0 && { wrongSeals }),
     };
@@ -106,7 +120,7 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
 async function verifyOrThrow(
   dataDir: string,
   { files, onProgress, keepsWrongSeals }: RestoreOptions,
-  deliveries: RestoredDeliveries,
+  onState: (reader: LedgerReader) => void,
 ): Promise<{ verified: VerifyReport; wrongSeals: string[] }> {
   const wrongSeals: string[] = [];
   const damage: Finding[] = [];
@@ -119,7 +133,7 @@ async function verifyOrThrow(
       else if (finding.kind === 'damage') damage.push(finding);
     },
     onProgress: (done, total) => onProgress(done, total, 'verifying'),
-    onCatalog: (catalog) => deliveries.read(catalog),
+    onState,
   });
   const [first] = damage;
   if (!first) return { verified: report, wrongSeals };

@@ -14,13 +14,17 @@ export interface RestoredWebhook {
   readonly isPaused: boolean;
 }
 
+/** Unlike the pause in a copy, this one is reported in the cluster's health until an operator ends it. */
+const PAUSED_BY_RESTORE =
+  'This cluster was restored, and would post with the secret of the original, which may still be running.';
+
 export class RestoredDeliveries {
   private storedWebhooks: readonly Webhook[] = [];
   private consumers: readonly ConsumerPositions[] = [];
   /** The groups of the streams' partitions, keyed by stream name and partition. */
   private readonly groups = new Map<string, number>();
 
-  constructor(private readonly isCopy: boolean) {}
+  constructor(private readonly options: { readonly copy?: boolean | undefined; readonly pausesWebhooks?: boolean }) {}
 
   /** Keeps what is needed of the catalog at the restore point. */
   read(catalog: CatalogReader): void {
@@ -33,19 +37,24 @@ export class RestoredDeliveries {
     return this.storedWebhooks.map(({ name, url, state }) => ({
       name,
       url: redactUrl(url),
-      isPaused: this.isCopy || state === WebhookState.PAUSED,
+      isPaused: this.pauseReason !== undefined || state === WebhookState.PAUSED,
     }));
   }
 
   /** The commands to append to the log of group 0. */
   commands(verified: VerifyReport): Command[] {
-    const pauses = (this.isCopy ? this.storedWebhooks : []).map(({ name }): Command => ({
-      kind: 'report_webhook',
-      name,
-      state: WebhookState.PAUSED,
-      reason: PAUSED_IN_COPY,
-    }));
+    const reason = this.pauseReason;
+    const pauses = this.storedWebhooks.flatMap(({ name, state }): Command[] =>
+      reason === undefined || (state === WebhookState.PAUSED && !this.options.copy)
+        ? []
+        : [{ kind: 'report_webhook', name, state: WebhookState.PAUSED, reason }],
+    );
     return [...pauses, ...this.rewinds(verified)];
+  }
+
+  private get pauseReason(): string | undefined {
+    if (this.options.copy) return PAUSED_IN_COPY;
+    return this.options.pausesWebhooks ? PAUSED_BY_RESTORE : undefined;
   }
 
   /**

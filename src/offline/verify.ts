@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import type { CatalogReader } from '../ledger/reader';
+import type { LedgerReader } from '../ledger/reader';
 import { groupFolder } from '../raft/stable/group-folders';
 import { SealAudit } from './seal-audit';
 import type { FileSystem } from '../platform/files';
@@ -21,8 +21,8 @@ interface VerifyOptions {
   readonly mayWrite?: boolean;
   readonly onFinding: OnFinding;
   readonly onProgress: OnProgress;
-  /** Called with the catalog after the last committed entry of group 0. */
-  readonly onCatalog?: (catalog: CatalogReader) => void;
+  /** Called with the state after the last committed entry of group 0. */
+  readonly onState?: (reader: LedgerReader) => void;
 }
 
 /** The verification result for one group. */
@@ -213,9 +213,9 @@ class GroupVerifier {
     const report: OnFinding = (finding) => this.report(finding);
     const { group, start, seals } = this;
     const directory = join(groupFolder(this.options.dataDir, group), 'snapshots');
-    const onCatalog = group === FIRST_GROUP ? this.options.onCatalog : undefined;
+    const onState = group === FIRST_GROUP ? this.options.onState : undefined;
     const source = { files, group, directory, snapshots, start, committed, outcomes };
-    const replay = new Replay({ ...source, report, seals, onCatalog });
+    const replay = new Replay({ ...source, report, seals, onState });
     try {
       for await (const item of auditLog({ files, group, segments })) {
         if (item.kind === 'segment') {

@@ -105,19 +105,19 @@ test(
 );
 
 test(
-  'a restored cluster has the keys and the policy of the restore point',
+  'a restored cluster has the keys and the policy of the restore point, less the keys that were revoked since',
   async () => {
     await restoreInto(folder, 'second', ['--from', archive, '--until', String(restorePoint)]);
-    const check = async (b: LedgerClient, node: NodeProcess): Promise<void> => {
-      expect((await b.balance('b:2')).posted).toBe('1.00');
-      await expect(b.balance('a:2')).rejects.toMatchObject(NOT_PERMITTED);
+    const check = async (a: LedgerClient, node: NodeProcess): Promise<void> => {
+      expect((await a.balance('a:2')).posted).toBe('1.00');
+      await expect(a.balance('b:2')).rejects.toMatchObject(NOT_PERMITTED);
       const anonymous = LedgerClient.connect({ addresses: [node.addresses.rpc] });
       await expect(anonymous).rejects.toMatchObject({ reason: 'CREDENTIALS_REQUIRED' });
-      await expect(connect(node, 'later')).rejects.toMatchObject({ reason: 'CREDENTIALS_INVALID' });
+      for (const name of ['later', 'b'])
+        await expect(connect(node, name)).rejects.toMatchObject({ reason: 'CREDENTIALS_INVALID' });
       await expectPermissionsOnOldRecords(node, oldRecords);
     };
-    // The revocation of this key was left out too, which the manual warns of.
-    await withNode(folder, 'second', FLAGS, check, { accessToken: keys['b']! });
+    await withNode(folder, 'second', FLAGS, check, { accessToken: keys['a']! });
   },
   3 * TIMEOUT_MS,
 );

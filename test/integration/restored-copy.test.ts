@@ -70,10 +70,19 @@ afterAll(async () => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-test('a restore lists what the new cluster will contact, without credentials', async () => {
+test('a restore posts nothing until an operator resumes the webhook, and health asks for that', async () => {
   const { stdout } = await restore('real');
-  expect(stdout).toContain(`webhook "shop" will post to ${receiver.url('/live?token=***')}`);
+  expect(stdout).toContain(`webhook "shop" to ${receiver.url('/live?token=***')} is paused`);
   expect(stdout).toContain('--copy');
+  await withNode(folder, 'real', ['--webhook-allow', '127.0.0.1', '--database-url', 'off'], async (client) => {
+    await pay(client, 'restored-1');
+    expect(await client.webhooks()).toMatchObject([{ state: 'paused' }]);
+    const advice = async () => (await client.health()).problems.map((problem) => problem.advice).join();
+    await until('the warning', async () => (await advice()).includes('ledger webhook resume shop'));
+    expect(pathsOf('restored-1')).toEqual([]);
+    await client.resumeWebhook('shop');
+    await until('the delivery', () => pathsOf('restored-1').length > 0);
+  });
 });
 
 test("a copy with the original's flags leaves its receiver, its database and its archive alone", async () => {

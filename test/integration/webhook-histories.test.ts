@@ -164,6 +164,7 @@ test.each([4, 1].slice(0, testSize(1, 2)))(
       await Promise.all(cluster.nodes.map((node) => node.discard()));
       await restoreInto(cluster.folder, 'restored', ['--from', backup]);
       await withNode(cluster.folder, 'restored', [...FLAGS, '--database-url', 'off'], async (client) => {
+        for (const format of FORMATS) await client.resumeWebhook(format);
         await story.pay(client, 20);
         const resent = lost.filter(() => story.random.chance(0.5));
         await client.transfers(resent);

@@ -16,7 +16,7 @@ test('a position beyond the restored end of its partition is moved back to that 
     positions: offsets.map((nextOffset, partition) => ({ partition, epoch: 0, nextOffset })),
   });
   apply([{ kind: 'create_stream', name: 'orders', partitions: 2 }, commit('orders', [4, 30]), commit('', [0, 12, 7])]);
-  const deliveries = new RestoredDeliveries(false);
+  const deliveries = new RestoredDeliveries({});
   deliveries.read(catalog);
   const groups = [1, 2, ...catalog.groups().map(({ group }) => group)].map((group) => ({
     group,

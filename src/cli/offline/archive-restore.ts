@@ -1,4 +1,5 @@
 import { KnownArchives } from '../../archive/known-archives';
+import { laterSystemCommands } from '../../archive/later-commands';
 import { timeText, type RestoreLimit } from '../../archive/restore-point';
 import {
   assertNoStreamIsLost,
@@ -63,6 +64,11 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
       source,
       dataDir: options.dataDir,
       copy: options.copy,
+      pausesWebhooks: true,
+      laterCommands: laterSystemCommands(plan[0], ({ message }) => {
+        const what = `${message} An access key that was revoked in these entries works again.`;
+        printer.print({ type: 'note', what }, `note: ${what}`);
+      }),
       keepsWrongSeals: true,
       expectedBytes: 0,
       files: new NodeFiles(),

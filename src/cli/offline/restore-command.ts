@@ -40,7 +40,13 @@ async function restoreArchive(options: RestoreOptions): Promise<void> {
   const flags = options.copy ? ` --archive-url ${shellWord(options.from)}${keyFlag}` : '';
   printer.print(
     { type: 'summary', dataDir, ...origin, ...restored },
-    [...lines, ...contactLines(restored), ...newClusterLines(restored, dataDir, flags), advice].join('\n'),
+    [
+      ...lines,
+      ...contactLines(restored),
+      ...keyLines(restored),
+      ...newClusterLines(restored, dataDir, flags),
+      advice,
+    ].join('\n'),
   );
 }
 
@@ -54,12 +60,19 @@ async function restoreBackup(options: RestoreOptions): Promise<void> {
   }
   await withBackup(options, printer, async (backup, restoreHistory) => {
     const { clusterId, nodeName } = backup.source.header;
-    const restored = await restore({ ...backup, restoreHistory, copy: options.copy, keepsWrongSeals: true });
+    const restored = await restore({
+      ...backup,
+      restoreHistory,
+      copy: options.copy,
+      pausesWebhooks: true,
+      keepsWrongSeals: true,
+    });
     printer.print(
       { type: 'summary', dataDir, oldClusterId: clusterId, ...restored },
       [
         `restored from node ${nodeName} of cluster ${clusterId}`,
         ...contactLines(restored),
+        ...keyLines(restored),
         ...newClusterLines(restored, dataDir),
         ...olderHistoryLines(restored),
       ].join('\n'),
@@ -95,8 +108,22 @@ function contactLines({ clusterId, webhooks }: RestoreResult): string[] {
     return [...webhookLines, 'this is a copy: it does not write to the archive or the database of the original'];
   return [
     ...webhookLines,
+    ...(webhooks.length > 0
+      ? ['if this cluster replaces the original, run "ledger webhook resume NAME" for each']
+      : []),
     "with the original's --database-url and --archive-url, it takes over that database and writes to that archive",
     'for a test system, restore with --copy instead',
+  ];
+}
+
+function keyLines({ accessKeys }: RestoreResult): string[] {
+  const line = (isRevoked: boolean, text: string): string[] => {
+    const names = accessKeys.filter((key) => key.isRevoked === isRevoked).map(({ name }) => JSON.stringify(name));
+    return names.length === 0 ? [] : [`${text}: ${names.join(', ')}`];
+  };
+  return [
+    ...line(true, 'these access keys stay revoked (if no admin is left, start the node with --rescue-key-file)'),
+    ...line(false, 'these access keys work, so revoke those that you have revoked since'),
   ];
 }
 
