@@ -24,6 +24,8 @@ export interface CheckedFile {
   readonly skipped: number;
   /** The accounts of its transfers, if they are known. */
   readonly accounts?: readonly string[] | undefined;
+  /** Whether `prepare` compares the rows with the history, because their ids alone do not identify them. */
+  readonly isCompared?: boolean;
   /** Throws Refused if the checks that need no cluster have found errors. */
   throwIfInvalid(): void;
   /** Runs the checks that need the cluster. Throws Refused if the file contains errors. */

@@ -3,7 +3,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { type Command } from 'commander';
-import { LedgerError } from '../../../client';
+import { type LedgerClient, LedgerError } from '../../../client';
 import { Session } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
 import { BUILT_IN_PROFILES } from '../../../books/import-files/profiles/built-in-profiles';
@@ -22,6 +22,7 @@ import { type ImportProfile, withFlags } from '../../../books/import-files/profi
 import { ImportProgressLine } from './import-progress';
 import { ImportRun, type ImportTally } from './import-run';
 import { type ImportProgress, ImportState } from './import-state';
+import { inTurn } from './import-turn';
 import { checkJournal } from './journal/journal-import';
 import { rejectGaps, withAllNeeds } from './needed-options';
 import { saveProfile } from './profile-files';
@@ -211,7 +212,7 @@ async function send(session: Session, file: string, options: ImportOptions, prep
   const state = stateOf(file, options);
   const savedProgress = options.resume ? stateToResume(state, reading) : requireNoSavedState(state);
   const { terminal } = session;
-  await session.connected(async (client) => {
+  const checkAndSend = async (client: LedgerClient): Promise<void> => {
     const { clusterId } = client;
     if (savedProgress && savedProgress.clusterId !== clusterId)
       throw new UsageError('import: the earlier import went to another cluster');
@@ -244,7 +245,12 @@ async function send(session: Session, file: string, options: ImportOptions, prep
       progressLine.end();
       refused.close();
     }
-  }, BULK_OPTIONS);
+  };
+  await session.connected(
+    (client) =>
+      checked.isCompared ? inTurn(session, client.clusterId, () => checkAndSend(client)) : checkAndSend(client),
+    BULK_OPTIONS,
+  );
 }
 
 /** The result has no id, because the command would then advise `--id`, which an import does not take. */

@@ -49,6 +49,7 @@ export async function checkJournal(
 class CheckedJournal implements CheckedFile {
   readonly passes: FilePasses;
   readonly skipped: number;
+  readonly isCompared = true;
   /** Undefined if the ledger has nothing that the file could be compared with, so that all transactions are new. */
   private plan: Plan | undefined;
 

@@ -50,6 +50,7 @@ type Additions = ReadonlyMap<string, { readonly line: number; readonly amount: D
 export class CheckedStatement implements CheckedFile {
   passes: FilePasses;
   readonly skipped: number;
+  readonly isCompared = true;
   private readonly notes: string[];
   private openingBalanceRows: readonly ImportRow[] = [];
   /** Whether the rows are the entries of transactions, each booked against a clearing account. */
