@@ -30,7 +30,7 @@ const RESULTS: Readonly<Record<string, Section>> = {
   },
   'Taken ids and names': {
     belongs: ({ grpc }) => grpc === 'ALREADY_EXISTS',
-    intro: 'Something else has this id or name, and nothing was changed. Look it up, or use a new one.',
+    intro: 'Nothing was changed. Look the id or name up first: after a retry, a new id could pay twice.',
   },
   'Invalid requests': {
     belongs: ({ grpc }) => grpc === 'INVALID_ARGUMENT',

@@ -39,6 +39,8 @@ const refusalDetails = (message: string): ResultDetails => ({
 });
 const burningRefusal = (message: string): ResultDetails => ({ ...refusalDetails(message), burns: true });
 const notFound = (message: string, burns: boolean): ResultDetails => ({ message, grpc: 'NOT_FOUND', http: 422, burns });
+const accountNotFound = (side: 'debit' | 'credit'): ResultDetails =>
+  notFound(`The ${side} account does not exist. For auto_open to open it, the transfer must name its ledger.`, true);
 const conflictDetails = (difference: string): ResultDetails => ({
   message: `This already exists with ${difference}; nothing was changed.`,
   grpc: 'ALREADY_EXISTS',
@@ -197,8 +199,8 @@ export const RESULT_CODE_COUNT = 50;
 
 const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
   [ResultCode.OK]: { message: '', grpc: 'OK', http: 201, burns: false },
-  [ResultCode.DEBIT_ACCOUNT_NOT_FOUND]: notFound('The debit account does not exist.', true),
-  [ResultCode.CREDIT_ACCOUNT_NOT_FOUND]: notFound('The credit account does not exist.', true),
+  [ResultCode.DEBIT_ACCOUNT_NOT_FOUND]: accountNotFound('debit'),
+  [ResultCode.CREDIT_ACCOUNT_NOT_FOUND]: accountNotFound('credit'),
   [ResultCode.ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER]: refusalDetails(
     'The accounts are in different ledgers, or not in the ledger that the transfer names. If a transaction is in several ledgers, the amount of a post, void or refund needs a ledger.',
   ),
@@ -245,7 +247,9 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
     'The id is older than the cluster remembers ids, so it may have been used before.',
   ),
   [ResultCode.ACCOUNT_NOT_FOUND]: notFound('The account does not exist.', false),
-  [ResultCode.REVERSED_TRANSFER_NOT_FOUND]: refusalDetails('There is no transfer with the id to reverse.'),
+  [ResultCode.REVERSED_TRANSFER_NOT_FOUND]: refusalDetails(
+    'There is no transfer with the id to reverse. For a send or a transaction, use the call for transactions.',
+  ),
   [ResultCode.REVERSED_TRANSFER_NOT_POSTED]: refusalDetails(
     'The transfer to reverse moved no money: it was refused, is pending, or is a void.',
   ),

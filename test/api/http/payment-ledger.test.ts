@@ -114,8 +114,19 @@ test('outside the default ledger, only a payment that names the ledger opens an 
   await client.createLedgers([{ code: 'EUR', scale: 2, autoOpen: true, defaultMinBalance: null }]);
   await client.openAccounts([{ name: 'euros', ledger: 'EUR' }]);
   const fields = { amount: '1', from: 'euros', to: 'unopened' };
-  expect((await pay(fields)).text).toContain('credit_account_not_found');
+  expect(JSON.parse((await pay(fields)).text)).toMatchObject({
+    code: 'credit_account_not_found',
+    message: expect.stringContaining('must name its ledger'),
+  });
   expect((await pay({ ...fields, ledger: 'EUR' })).status).toBe(201);
+});
+
+test('a refund that confuses a transfer with a transaction is directed to the other call', async () => {
+  const payment = { debitAccount: 'shop:1', creditAccount: 'secret', amount: '1' };
+  await client.transfer({ ...payment, id: 'top-up' });
+  await client.transaction({ id: 'order', transfers: [payment] });
+  expect((await client.reverse('order')).message).toContain('use the call for transactions');
+  await expect(client.reverseTransaction('top-up')).rejects.toThrow('use the call for transfers');
 });
 
 test.each(['1', '0.001', '0.000000001'])(

@@ -78,6 +78,10 @@ describe('ledger errors', () => {
     expect(stdout).toMatch(/do +This id is spent/);
   });
 
+  test('warns that a new id can pay again after a retry that differed', () => {
+    expect(explain('exists_with_different_effective_time')?.advice).toMatch(/^Look it up first\..*would pay again/);
+  });
+
   test('prints JSON on request', async () => {
     const [found] = (await ledger(['errors', 'outcome_unknown', '--output', 'json'])).json();
     expect(found).toMatchObject({ name: 'outcome_unknown', grpc: 'UNAVAILABLE', http: null, burnsId: null });

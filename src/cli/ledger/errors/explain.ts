@@ -61,7 +61,8 @@ function adviceFor({ name, grpc, burns }: ResultInfo): string {
   if (endingOfResult(name) === 'unknown') return 'Send it again with the same id: it is not done twice.';
   if (burns) return 'This id is spent: every retry with it gets the same refusal. Correct the cause and use a new id.';
   if (name === 'id_expired') return 'Look up the transfer. If it was never applied, send it with a new id.';
-  if (grpc === 'ALREADY_EXISTS') return 'Use a new id or name. Look up the existing one to see what it was used for.';
+  if (grpc === 'ALREADY_EXISTS')
+    return 'Look it up first. If this was a retry, the first attempt may have paid, and a new id would pay again.';
   if (grpc === 'INVALID_ARGUMENT') return 'Correct the request. The id is still free, and nothing was logged.';
   return 'Correct the cause. The id is still free: a retry of the same request is evaluated again and may succeed.';
 }
