@@ -335,10 +335,14 @@ describe('a ledger of several partitions answers like one of a single partition'
       await database.script('DROP SCHEMA ledger CASCADE');
       await rebuildProjection(onServer);
       await database.script(`
-        UPDATE ledger_0.crossings SET status = 'cancelled' WHERE id = 'paid';
+        UPDATE ledger_0.crossings
+           SET status = 'cancelled', payee_partition = 9, ledger = 'XXX', amount = 777, subject = 'x', began_at = 'epoch'
+         WHERE id = 'paid';
         UPDATE ledger_2.transfers SET unknown_debit = 'other' WHERE id = 'paid'`);
       expect((await checkProjection(onServer))?.differences).toEqual([
-        expect.stringMatching(/^Partition 0: The side of a cross-partition transfer .* has status cancelled/),
+        ...['status cancelled', 'payee_partition 9', 'ledger XXX', 'amount 777', 'subject x', 'began_at 1970'].map(
+          (value) => expect.stringMatching(`^Partition 0: The side of a cross-partition transfer .* has ${value}`),
+        ),
         expect.stringMatching(/^Partition 2: The transfer .* has unknown_debit other/),
       ]);
       await rebuildProjection(onServer);

@@ -5,13 +5,13 @@
 import { type CrossTransferRequest } from '../../ledger/commands/commands';
 import { formatId } from '../../ledger/commands/identifiers';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
-import { type LedgerReader } from '../../ledger/reader';
+import { type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { keyOf } from '../rows/cross-transfer-cache';
 import { type HiddenSides } from './visible-state';
 import { type AnyTransfer, type DecidedRecord } from './records';
 import { type ComparedTable, comparedTable, type ExpectedRow } from './table';
-import { timeText } from './text';
+import { amountOrNull, type ExpectedValue, timeText } from './text';
 
 const ENDED_COLUMNS = [
   'side',
@@ -23,6 +23,11 @@ const ENDED_COLUMNS = [
   'status',
   'result',
   'ended_at',
+  'payee_partition',
+  'ledger',
+  'amount',
+  'subject',
+  'began_at',
 ];
 
 /** The rows of `ledger.crossings` for those sides of cross-partition transfers that have ended. */
@@ -57,6 +62,8 @@ interface Side {
    * its caller.
    */
   readonly subject: string | undefined;
+  /** The last five of `ENDED_COLUMNS`, which the first step writes. Undefined if that step precedes the replay. */
+  readonly firstColumns?: readonly ExpectedValue[];
 }
 
 /** The rows that one record contributes to the tables. */
@@ -90,27 +97,29 @@ export class CrossTransferSteps {
   /**
    * Returns the expected rows for the next record. Call this for every record, in order.
    * @param time the timestamp of the record's batch, as Postgres prints it
+   * @param reader the ledger state after that batch
    */
-  next(record: DecidedRecord, time: string): Step {
+  next(record: DecidedRecord, time: string, reader: LedgerReader): Step {
     const { command, offset, outcome } = record;
     const isOk = outcome.result === ResultCode.OK;
     const { amount, isHiddenStep } = outcome;
     const endingStep = (side: Side, status: string, role: StepRow['role']): Step =>
       this.end(side, status, role, record, time);
+    const firstColumnsOf = (to: number, subject: string): ExpectedValue[] =>
+      firstColumnsFor(to, reader.ledgerByNumber(outcome.ledgerNumber), amount, subject, time);
     if (outcome.result === ResultCode.MALFORMED_RECORD) return {};
     switch (command?.kind) {
       case 'start_crossing': {
         const { multiPayer, transfer } = command;
         if (multiPayer && !multiPayer.proposal) return {};
         const subject = multiPayer?.proposal?.subject ?? record.subject;
-        if (command.start !== undefined) {
-          const side = { side: 'payer', from: this.group, start: command.start, transfer, amount, subject } as const;
-          return endingStep(side, isOk ? 'posted' : 'cancelled', 'own');
-        }
+        const [start, firstColumns] = [command.start ?? offset, firstColumnsOf(command.to, subject)];
+        const side = { side: 'payer', from: this.group, start, transfer, amount, subject, firstColumns } as const;
+        if (command.start !== undefined) return endingStep(side, isOk ? 'posted' : 'cancelled', 'own');
         if (outcome.result !== ResultCode.TRANSFER_UNDER_WAY) {
           return { row: { transfer, role: 'own', remote: 'credit' }, caller: { subject } };
         }
-        this.begin({ side: 'payer', from: this.group, start: offset, transfer, amount, subject }, isHiddenStep);
+        this.begin(side, isHiddenStep);
         return isHiddenStep ? {} : { row: { transfer, role: 'crossing', remote: 'credit' } };
       }
       case 'decide_crossing':
@@ -119,8 +128,9 @@ export class CrossTransferSteps {
           return endingStep({ ...this.take('payer', this.group, command.start), subject: '' }, 'postponed', 'crossing');
         return endingStep(this.take('payer', this.group, command.start), isOk ? 'posted' : 'cancelled', 'own');
       case 'reserve_crossing': {
-        const { from, start, subject, transfer } = command;
-        const side = { side: 'payee', from, start, transfer, amount, subject } as const;
+        const { from, ledger: code, scale, start, subject, to, transfer } = command;
+        const firstColumns = firstColumnsFor(to, { code, scale }, command.amount, subject, time);
+        const side = { side: 'payee', from, start, transfer, amount, subject, firstColumns } as const;
         if (LATE_RESULTS.has(outcome.result)) return {};
         if (!isOk) return { ended: endedRow(side, 'refused', record, time) };
         if (command.settles === true) return endingStep(side, 'posted', 'arrival');
@@ -135,7 +145,8 @@ export class CrossTransferSteps {
       case 'resolve_crossing': {
         const { from, start, subject, transfer } = command;
         if (!transfer) return { row: { transfer: 'expiry', role: 'arrival', remote: 'debit' } };
-        return endingStep({ side: 'payee', from, start, transfer, amount, subject }, 'posted', 'arrival');
+        const firstColumns = firstColumnsOf(this.group, subject);
+        return endingStep({ side: 'payee', from, start, transfer, amount, subject, firstColumns }, 'posted', 'arrival');
       }
       default:
         return {};
@@ -187,8 +198,19 @@ const LATE_RESULTS: ReadonlySet<ResultCode> = new Set([
   ResultCode.PENDING_TRANSFER_NOT_FOUND,
 ]);
 
+/** If the step has no amount, the row has the requested one, which is not compared. */
+function firstColumnsFor(
+  to: number,
+  ledger: Pick<LedgerView, 'code' | 'scale'> | undefined,
+  amount: bigint,
+  subject: string,
+  time: string,
+): ExpectedValue[] {
+  return [String(to), ledger?.code, (ledger && amountOrNull(amount, ledger.scale)) ?? undefined, subject, time];
+}
+
 function endedRow(
-  { side, from, start, transfer }: Side,
+  { side, from, start, transfer, firstColumns = [] }: Side,
   status: string,
   { offset, outcome }: DecidedRecord,
   time: string,
@@ -205,6 +227,7 @@ function endedRow(
       status,
       resultName(outcome.result),
       time,
+      ...firstColumns,
     ],
   };
 }

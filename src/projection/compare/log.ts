@@ -1,7 +1,8 @@
 /**
  * Compares the projection's rows with the log, batch by batch during a replay. This covers every row that has an
  * offset: transfers, account changes, batches, callers, charts, changes of labels, the sides of cross-partition
- * transfers and malformed records. The comparison finds wrong columns, missing rows and rows that are not in the log.
+ * transfers, the parties of refusals and malformed records. The comparison finds wrong columns, missing rows and rows
+ * that are not in the log.
  */
 import { type BatchHeader } from '../../log/batch';
 import { type LedgerReader } from '../../ledger/reader';
@@ -12,6 +13,7 @@ import { CONTROL_TABLE, controlRows } from './controls';
 import { LABEL_CHANGE_TABLE, labelChangeRows } from './labels';
 import { CrossTransferSteps, ENDED_SIDE_TABLE, type Step } from './cross-transfers';
 import { decidedRecords, type DecidedRecord, isMalformed, type LogRecord, recordsOf, transferOf } from './records';
+import { type OffsetRange, readRefusedRange, REFUSED_PARTY_TABLE, refusedPartyRows } from './refused-parties';
 import { ROUND_TABLE, roundRows, SHIFTED_TABLE, shiftedRows } from './shifted-records';
 import { type ComparedTable, comparedTable, type ExpectedRow, TableComparison } from './table';
 import { bytesText, timeText } from './text';
@@ -40,6 +42,7 @@ const TABLES = [
   ENDED_SIDE_TABLE,
   CHART_TABLE,
   LABEL_CHANGE_TABLE,
+  REFUSED_PARTY_TABLE,
 ];
 
 const NEVER_RETIRED_TABLES = [CONTROL_TABLE, CHANGE_TABLE, CHART_TABLE];
@@ -70,6 +73,7 @@ export class LogComparison {
     readonly from: number,
     private readonly tables: ReadonlyMap<ComparedTable, TableComparison>,
     private readonly steps: CrossTransferSteps,
+    private readonly refusedRange: OffsetRange,
   ) {}
 
   /**
@@ -90,7 +94,8 @@ export class LogComparison {
       tables.set(table, new TableComparison(queries, table, group, first, differences));
     }
     const hiddenSides = initial ? await loadHiddenSides(queries, group, initial) : new Set<string>();
-    return new LogComparison(group, from, tables, new CrossTransferSteps(group, initial, hiddenSides));
+    const steps = new CrossTransferSteps(group, initial, hiddenSides);
+    return new LogComparison(group, from, tables, steps, await readRefusedRange(queries, differences));
   }
 
   /**
@@ -119,7 +124,7 @@ export class LogComparison {
     };
     const { events, steps, transfers } = await this.tables.get(TRANSFER_TABLE)!.readAheadDuring(() => {
       const decided = decidedRecords(records, header, outcomes);
-      const nextSteps = decided.map((event) => this.steps.next(event, batchTime));
+      const nextSteps = decided.map((event) => this.steps.next(event, batchTime, reader));
       return { events: decided, steps: nextSteps, transfers: this.transferRows(decided, nextSteps, context, reader) };
     });
     const expectRows = (table: ComparedTable, rows: ExpectedRow[]): Promise<void> =>
@@ -143,6 +148,7 @@ export class LogComparison {
     await expectRows(CONTROL_TABLE, controlRows(events));
     await expectRows(CHART_TABLE, chartRows(events));
     await expectRows(LABEL_CHANGE_TABLE, labelChangeRows(events));
+    await expectRows(REFUSED_PARTY_TABLE, refusedPartyRows(events, this.refusedRange));
     const malformedRows = events.filter(isMalformed).map(({ bytes, offset, outcome }) => ({
       offset,
       values: [String(this.group), context.timeOf(outcome), bytesText(bytes)],
