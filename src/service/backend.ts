@@ -47,12 +47,29 @@ export interface Streams {
   changeConsumer(change: ConsumerChange, timeoutMs: number): Promise<void>;
 }
 
+/** How long the turn of an import lasts without a renewal. It outlasts the default timeout of a command's calls. */
+export const TURN_LEASE_MS = 20_000;
+export const TURN_STEPS = ['take', 'keep', 'end'] as const;
+
+export interface TurnRequest {
+  readonly step: (typeof TURN_STEPS)[number];
+  readonly run: string;
+  readonly caller: string;
+  /** Accounts, and other names that only one import may have at a time. */
+  readonly names: readonly string[];
+}
+
+/** `kept` means that the leader has known the turn since it was taken. */
+export type TurnAnswer = 'given' | 'kept' | 'refused';
+
 export interface AccountLocks {
   /**
    * Runs `work` while no other work for the account runs on any node. It must await `confirm` before each write.
    * Rejects with ACCOUNTING_BUSY if the account stays locked, as does `confirm` if the lock was lost.
    */
   withLock<T>(account: string, signal: AbortSignal, work: (confirm: () => Promise<void>) => Promise<T>): Promise<T>;
+  /** Takes, renews or ends a lease that excludes such work and other leases. Rejects with NO_LEADER. */
+  importTurn(request: TurnRequest): Promise<TurnAnswer>;
 }
 
 /** The cluster's members, this node's status, and administrative operations. */

@@ -6,7 +6,7 @@ const BUSY = { reason: 'ACCOUNTING_BUSY' };
 const { signal } = new AbortController();
 
 function threeNodes() {
-  const world = { leader: 'a', term: 1, now: 0, failures: {} as Record<string, string> };
+  const world = { leader: 'a', term: 1, now: 0, electedAt: 0, callMs: 3_000, failures: {} as Record<string, string> };
   const nodes = NAMES.map((id) => {
     const replica: any = {
       id,
@@ -16,11 +16,14 @@ function threeNodes() {
       get isLeader() {
         return world.leader === id;
       },
+      get leaderChangedAt() {
+        return world.electedAt;
+      },
       status: () => world,
       linearizable: async () => undefined,
     };
     const call = async (to: string, _method: number, body: Buffer): Promise<Buffer> => {
-      world.now += 3_000;
+      world.now += world.callMs;
       if (world.failures[to]) throw new CallError('UNAVAILABLE', world.failures[to], '', { sent: true });
       return nodes[NAMES.indexOf(to)]!.serve(body);
     };
@@ -64,5 +67,69 @@ test.each(['a', 'c'])('a run stops when %s leads a new term', async (leader) => 
   await b.withLock('bank', signal, async (confirm) => {
     Object.assign(world, { leader, term: 3 });
     await expect(confirm()).rejects.toMatchObject(BUSY);
+  });
+});
+
+describe('the turn of an import', () => {
+  function withTurns() {
+    const { world, b, c } = threeNodes();
+    world.callMs = 0;
+    const turn = (step: 'take' | 'keep' | 'end', run: string, names = ['bank'], caller = 'ann') =>
+      c.importTurn({ step, run, names, caller });
+    return { world, b, turn };
+  }
+
+  test('has all of its names or none, until it ends', async () => {
+    const { turn } = withTurns();
+    expect([await turn('take', '1'), await turn('take', '1')]).toEqual(['kept', 'kept']);
+    expect([await turn('take', '2', ['card', 'bank']), await turn('take', '3', ['card'])]).toEqual(['refused', 'kept']);
+    await turn('end', '1');
+    expect(await turn('take', '2')).toBe('kept');
+  });
+
+  test('outlasts its lease unless another takes it, which no repeated renewal hides', async () => {
+    const { world, turn } = withTurns();
+    await turn('take', '1');
+    world.now += 60_000;
+    expect(await turn('keep', '1')).toBe('kept');
+    world.now += 19_999;
+    expect(await turn('take', '2')).toBe('refused');
+    world.now += 1;
+    expect([await turn('take', '2'), await turn('keep', '1')]).toEqual(['kept', 'refused']);
+    await turn('end', '2');
+    expect([await turn('keep', '1'), await turn('keep', '1')]).toEqual(['given', 'given']);
+  });
+
+  test('and a reconciliation exclude each other', async () => {
+    const { world, b, turn } = withTurns();
+    await b.withLock('bank', signal, async () => expect(await turn('take', '1')).toBe('refused'));
+    await turn('take', '1');
+    world.callMs = 3_000;
+    expect(await b.withLock('bank', signal, async () => world.now)).toBeGreaterThanOrEqual(20_000);
+    expect(await turn('keep', '1')).toBe('given');
+  });
+
+  test('is only renewed by a new leader until the old leases have expired', async () => {
+    const { world, b, turn } = withTurns();
+    Object.assign(world, { leader: 'b', term: 2, now: 5_000, electedAt: 5_000 });
+    expect([await turn('take', '2'), await turn('keep', '1')]).toEqual(['refused', 'given']);
+    await b.withLock('card', signal, (confirm) => confirm());
+    expect(await turn('keep', '3', ['card'])).toBe('refused');
+    world.now += 20_000;
+    expect(await turn('take', '3', ['card'])).toBe('kept');
+  });
+
+  test('fails without a leader', async () => {
+    const { world, turn } = withTurns();
+    world.failures['a'] = 'NO_ANSWER';
+    await expect(turn('keep', '1')).rejects.toMatchObject({ reason: 'NO_LEADER' });
+  });
+
+  test('is one of at most 50 of its caller', async () => {
+    const { world, turn } = withTurns();
+    for (let i = 0; i < 50; i++) await turn('take', `${i}`, [`${i}`]);
+    expect([await turn('take', 'x'), await turn('take', 'y', ['card'], 'ben')]).toEqual(['refused', 'kept']);
+    world.now += 20_000;
+    expect(await turn('take', 'x')).toBe('kept');
   });
 });

@@ -15,6 +15,7 @@ import { type LedgerBatch, LedgerState } from '../../src/ledger/state';
 import { encodeValues, iterateChunks, RecordType, withSubject } from '../../src/log/chunk';
 import { decodeProducedRecord } from '../../src/log/produced-record';
 import { groupNotFound, NodeError } from '../../src/errors/node-error';
+import { ReconciliationLocks } from '../../src/node/peers/reconciliation-locks';
 import { type MemberView, type ServerView } from '../../src/group/member-views';
 import {
   type Committed,
@@ -81,6 +82,20 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
   webhookTargets: TargetRules | undefined;
 
   readonly backend = backendOf(this);
+
+  readonly reconciliationLocks = new ReconciliationLocks({
+    replica: {
+      id: NODE_ID,
+      leaderId: NODE_ID,
+      isLeader: true,
+      leaderChangedAt: 0,
+      status: () => ({ term: 1 }) as never,
+      linearizable: async () => undefined,
+    },
+    livePeers: () => [],
+    call: () => Promise.reject(new Error('A single node has no peers.')),
+    now: () => performance.now(),
+  });
 
   /** Milliseconds by which the consumer coordinator's clock is ahead. */
   ahead = 0;

@@ -4231,6 +4231,141 @@ func (x *CsvChunk) GetData() []byte {
 	return nil
 }
 
+type ImportTurnRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// "take", "keep" or "end".
+	Step string `protobuf:"bytes,1,opt,name=step,proto3" json:"step,omitempty"`
+	// A random text of up to 64 characters, which is the same in all steps of one turn.
+	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	// At most 1,000 names. The turn covers those that the caller may read, and either debit or credit.
+	Accounts []string `protobuf:"bytes,3,rep,name=accounts,proto3" json:"accounts,omitempty"`
+	// Also excludes the caller's other journals, and those of callers that may use the whole of the same ledger.
+	Journal       bool `protobuf:"varint,4,opt,name=journal,proto3" json:"journal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportTurnRequest) Reset() {
+	*x = ImportTurnRequest{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[51]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportTurnRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportTurnRequest) ProtoMessage() {}
+
+func (x *ImportTurnRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[51]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportTurnRequest.ProtoReflect.Descriptor instead.
+func (*ImportTurnRequest) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{51}
+}
+
+func (x *ImportTurnRequest) GetStep() string {
+	if x != nil {
+		return x.Step
+	}
+	return ""
+}
+
+func (x *ImportTurnRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ImportTurnRequest) GetAccounts() []string {
+	if x != nil {
+		return x.Accounts
+	}
+	return nil
+}
+
+func (x *ImportTurnRequest) GetJournal() bool {
+	if x != nil {
+		return x.Journal
+	}
+	return false
+}
+
+type ImportTurnResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Whether the caller has the turn for lease_ms, counted from when it sent the request.
+	Granted bool `protobuf:"varint,1,opt,name=granted,proto3" json:"granted,omitempty"`
+	// Whether the leader knows that the caller has had the turn since it took it. Otherwise, it has kept the turn only if
+	// this response arrives within the previous lease.
+	Uninterrupted bool   `protobuf:"varint,2,opt,name=uninterrupted,proto3" json:"uninterrupted,omitempty"`
+	LeaseMs       uint32 `protobuf:"varint,3,opt,name=lease_ms,json=leaseMs,proto3" json:"lease_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportTurnResponse) Reset() {
+	*x = ImportTurnResponse{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[52]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportTurnResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportTurnResponse) ProtoMessage() {}
+
+func (x *ImportTurnResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[52]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportTurnResponse.ProtoReflect.Descriptor instead.
+func (*ImportTurnResponse) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{52}
+}
+
+func (x *ImportTurnResponse) GetGranted() bool {
+	if x != nil {
+		return x.Granted
+	}
+	return false
+}
+
+func (x *ImportTurnResponse) GetUninterrupted() bool {
+	if x != nil {
+		return x.Uninterrupted
+	}
+	return false
+}
+
+func (x *ImportTurnResponse) GetLeaseMs() uint32 {
+	if x != nil {
+		return x.LeaseMs
+	}
+	return 0
+}
+
 var File_ledger_v1_accounting_proto protoreflect.FileDescriptor
 
 const file_ledger_v1_accounting_proto_rawDesc = "" +
@@ -4642,12 +4777,21 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x06report\x18\x01 \x01(\v2\x1b.ledger.v1.GetReportRequestR\x06report\x12\x18\n" +
 	"\adetails\x18\x02 \x01(\bR\adetails\"\x1e\n" +
 	"\bCsvChunk\x12\x12\n" +
-	"\x04data\x18\x01 \x01(\fR\x04data*H\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\"m\n" +
+	"\x11ImportTurnRequest\x12\x12\n" +
+	"\x04step\x18\x01 \x01(\tR\x04step\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1a\n" +
+	"\baccounts\x18\x03 \x03(\tR\baccounts\x12\x18\n" +
+	"\ajournal\x18\x04 \x01(\bR\ajournal\"o\n" +
+	"\x12ImportTurnResponse\x12\x18\n" +
+	"\agranted\x18\x01 \x01(\bR\agranted\x12$\n" +
+	"\runinterrupted\x18\x02 \x01(\bR\runinterrupted\x12\x19\n" +
+	"\blease_ms\x18\x03 \x01(\rR\aleaseMs*H\n" +
 	"\n" +
 	"ReportKind\x12\x11\n" +
 	"\rTRIAL_BALANCE\x10\x00\x12\x11\n" +
 	"\rBALANCE_SHEET\x10\x01\x12\x14\n" +
-	"\x10INCOME_STATEMENT\x10\x022\xd0\b\n" +
+	"\x10INCOME_STATEMENT\x10\x022\x9b\t\n" +
 	"\n" +
 	"Accounting\x12L\n" +
 	"\vListLedgers\x12\x1d.ledger.v1.ListLedgersRequest\x1a\x1e.ledger.v1.ListLedgersResponse\x12@\n" +
@@ -4663,7 +4807,9 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\tReconcile\x12\x1b.ledger.v1.ReconcileRequest\x1a\x1c.ledger.v1.ReconcileResponse0\x01\x12K\n" +
 	"\rExportJournal\x12\x1f.ledger.v1.ExportJournalRequest\x1a\x17.ledger.v1.JournalChunk0\x01\x12O\n" +
 	"\fGetStatement\x12\x1e.ledger.v1.GetStatementRequest\x1a\x1f.ledger.v1.GetStatementResponse\x12[\n" +
-	"\x10GetDailyBalances\x12\".ledger.v1.GetDailyBalancesRequest\x1a#.ledger.v1.GetDailyBalancesResponseB8\n" +
+	"\x10GetDailyBalances\x12\".ledger.v1.GetDailyBalancesRequest\x1a#.ledger.v1.GetDailyBalancesResponse\x12I\n" +
+	"\n" +
+	"ImportTurn\x12\x1c.ledger.v1.ImportTurnRequest\x1a\x1d.ledger.v1.ImportTurnResponseB8\n" +
 	"\x14ledgernode.ledger.v1P\x01Z\x1eledger-node/ledger/v1;ledgerv1b\x06proto3"
 
 var (
@@ -4679,7 +4825,7 @@ func file_ledger_v1_accounting_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_accounting_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_ledger_v1_accounting_proto_msgTypes = make([]protoimpl.MessageInfo, 51)
+var file_ledger_v1_accounting_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
 var file_ledger_v1_accounting_proto_goTypes = []any{
 	(ReportKind)(0),                   // 0: ledger.v1.ReportKind
 	(*ListLedgersRequest)(nil),        // 1: ledger.v1.ListLedgersRequest
@@ -4733,92 +4879,94 @@ var file_ledger_v1_accounting_proto_goTypes = []any{
 	(*JournalChunk)(nil),              // 49: ledger.v1.JournalChunk
 	(*ExportTrialBalanceRequest)(nil), // 50: ledger.v1.ExportTrialBalanceRequest
 	(*CsvChunk)(nil),                  // 51: ledger.v1.CsvChunk
-	(*Consistency)(nil),               // 52: ledger.v1.Consistency
-	(Rounding)(0),                     // 53: ledger.v1.Rounding
-	(*ReadPosition)(nil),              // 54: ledger.v1.ReadPosition
-	(AccountType)(0),                  // 55: ledger.v1.AccountType
-	(*SpendingLimit)(nil),             // 56: ledger.v1.SpendingLimit
-	(*PointInTime)(nil),               // 57: ledger.v1.PointInTime
-	(*Label)(nil),                     // 58: ledger.v1.Label
-	(TimeBasis)(0),                    // 59: ledger.v1.TimeBasis
-	(*StatementEntry)(nil),            // 60: ledger.v1.StatementEntry
-	(*Balance)(nil),                   // 61: ledger.v1.Balance
-	(Side)(0),                         // 62: ledger.v1.Side
+	(*ImportTurnRequest)(nil),         // 52: ledger.v1.ImportTurnRequest
+	(*ImportTurnResponse)(nil),        // 53: ledger.v1.ImportTurnResponse
+	(*Consistency)(nil),               // 54: ledger.v1.Consistency
+	(Rounding)(0),                     // 55: ledger.v1.Rounding
+	(*ReadPosition)(nil),              // 56: ledger.v1.ReadPosition
+	(AccountType)(0),                  // 57: ledger.v1.AccountType
+	(*SpendingLimit)(nil),             // 58: ledger.v1.SpendingLimit
+	(*PointInTime)(nil),               // 59: ledger.v1.PointInTime
+	(*Label)(nil),                     // 60: ledger.v1.Label
+	(TimeBasis)(0),                    // 61: ledger.v1.TimeBasis
+	(*StatementEntry)(nil),            // 62: ledger.v1.StatementEntry
+	(*Balance)(nil),                   // 63: ledger.v1.Balance
+	(Side)(0),                         // 64: ledger.v1.Side
 }
 var file_ledger_v1_accounting_proto_depIdxs = []int32{
-	52, // 0: ledger.v1.ListLedgersRequest.consistency:type_name -> ledger.v1.Consistency
-	53, // 1: ledger.v1.LedgerInfo.rounding:type_name -> ledger.v1.Rounding
+	54, // 0: ledger.v1.ListLedgersRequest.consistency:type_name -> ledger.v1.Consistency
+	55, // 1: ledger.v1.LedgerInfo.rounding:type_name -> ledger.v1.Rounding
 	2,  // 2: ledger.v1.ListLedgersResponse.ledgers:type_name -> ledger.v1.LedgerInfo
-	54, // 3: ledger.v1.ListLedgersResponse.position:type_name -> ledger.v1.ReadPosition
-	55, // 4: ledger.v1.ChartEntrySpec.type:type_name -> ledger.v1.AccountType
-	56, // 5: ledger.v1.ChartEntrySpec.spending_limits:type_name -> ledger.v1.SpendingLimit
+	56, // 3: ledger.v1.ListLedgersResponse.position:type_name -> ledger.v1.ReadPosition
+	57, // 4: ledger.v1.ChartEntrySpec.type:type_name -> ledger.v1.AccountType
+	58, // 5: ledger.v1.ChartEntrySpec.spending_limits:type_name -> ledger.v1.SpendingLimit
 	4,  // 6: ledger.v1.SetChartRequest.accounts:type_name -> ledger.v1.ChartEntrySpec
-	52, // 7: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
+	54, // 7: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
 	4,  // 8: ledger.v1.ChartResponse.accounts:type_name -> ledger.v1.ChartEntrySpec
-	54, // 9: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
-	57, // 10: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
-	52, // 11: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
-	54, // 12: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
-	58, // 13: ledger.v1.GetSumsRequest.labels:type_name -> ledger.v1.Label
-	59, // 14: ledger.v1.GetSumsRequest.by:type_name -> ledger.v1.TimeBasis
+	56, // 9: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
+	59, // 10: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
+	54, // 11: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
+	56, // 12: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
+	60, // 13: ledger.v1.GetSumsRequest.labels:type_name -> ledger.v1.Label
+	61, // 14: ledger.v1.GetSumsRequest.by:type_name -> ledger.v1.TimeBasis
 	21, // 15: ledger.v1.GetSumsRequest.conversion:type_name -> ledger.v1.Conversion
-	52, // 16: ledger.v1.GetSumsRequest.consistency:type_name -> ledger.v1.Consistency
+	54, // 16: ledger.v1.GetSumsRequest.consistency:type_name -> ledger.v1.Consistency
 	11, // 17: ledger.v1.Sum.values:type_name -> ledger.v1.SumValue
 	12, // 18: ledger.v1.GetSumsResponse.rows:type_name -> ledger.v1.Sum
 	12, // 19: ledger.v1.GetSumsResponse.rounding:type_name -> ledger.v1.Sum
 	12, // 20: ledger.v1.GetSumsResponse.total:type_name -> ledger.v1.Sum
 	21, // 21: ledger.v1.GetSumsResponse.conversion:type_name -> ledger.v1.Conversion
-	54, // 22: ledger.v1.GetSumsResponse.position:type_name -> ledger.v1.ReadPosition
-	59, // 23: ledger.v1.GetStatementRequest.by:type_name -> ledger.v1.TimeBasis
-	58, // 24: ledger.v1.GetStatementRequest.labels:type_name -> ledger.v1.Label
-	52, // 25: ledger.v1.GetStatementRequest.consistency:type_name -> ledger.v1.Consistency
-	58, // 26: ledger.v1.StatementRow.labels:type_name -> ledger.v1.Label
-	60, // 27: ledger.v1.StatementRow.entry:type_name -> ledger.v1.StatementEntry
+	56, // 22: ledger.v1.GetSumsResponse.position:type_name -> ledger.v1.ReadPosition
+	61, // 23: ledger.v1.GetStatementRequest.by:type_name -> ledger.v1.TimeBasis
+	60, // 24: ledger.v1.GetStatementRequest.labels:type_name -> ledger.v1.Label
+	54, // 25: ledger.v1.GetStatementRequest.consistency:type_name -> ledger.v1.Consistency
+	60, // 26: ledger.v1.StatementRow.labels:type_name -> ledger.v1.Label
+	62, // 27: ledger.v1.StatementRow.entry:type_name -> ledger.v1.StatementEntry
 	15, // 28: ledger.v1.GetStatementResponse.rows:type_name -> ledger.v1.StatementRow
-	54, // 29: ledger.v1.GetStatementResponse.position:type_name -> ledger.v1.ReadPosition
-	61, // 30: ledger.v1.GetStatementResponse.opening:type_name -> ledger.v1.Balance
-	61, // 31: ledger.v1.GetStatementResponse.closing:type_name -> ledger.v1.Balance
-	59, // 32: ledger.v1.GetDailyBalancesRequest.by:type_name -> ledger.v1.TimeBasis
-	52, // 33: ledger.v1.GetDailyBalancesRequest.consistency:type_name -> ledger.v1.Consistency
+	56, // 29: ledger.v1.GetStatementResponse.position:type_name -> ledger.v1.ReadPosition
+	63, // 30: ledger.v1.GetStatementResponse.opening:type_name -> ledger.v1.Balance
+	63, // 31: ledger.v1.GetStatementResponse.closing:type_name -> ledger.v1.Balance
+	61, // 32: ledger.v1.GetDailyBalancesRequest.by:type_name -> ledger.v1.TimeBasis
+	54, // 33: ledger.v1.GetDailyBalancesRequest.consistency:type_name -> ledger.v1.Consistency
 	18, // 34: ledger.v1.GetDailyBalancesResponse.days:type_name -> ledger.v1.DailyBalance
-	54, // 35: ledger.v1.GetDailyBalancesResponse.position:type_name -> ledger.v1.ReadPosition
+	56, // 35: ledger.v1.GetDailyBalancesResponse.position:type_name -> ledger.v1.ReadPosition
 	0,  // 36: ledger.v1.GetReportRequest.kind:type_name -> ledger.v1.ReportKind
-	59, // 37: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
-	52, // 38: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
+	61, // 37: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
+	54, // 38: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
 	21, // 39: ledger.v1.GetReportRequest.conversion:type_name -> ledger.v1.Conversion
 	22, // 40: ledger.v1.Conversion.rates:type_name -> ledger.v1.ExchangeRate
-	55, // 41: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
+	57, // 41: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
 	23, // 42: ledger.v1.GetReportResponse.rows:type_name -> ledger.v1.ReportRow
 	23, // 43: ledger.v1.GetReportResponse.types:type_name -> ledger.v1.ReportRow
 	23, // 44: ledger.v1.GetReportResponse.total:type_name -> ledger.v1.ReportRow
-	54, // 45: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
+	56, // 45: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
 	25, // 46: ledger.v1.GetReportResponse.uncovered:type_name -> ledger.v1.UncoveredAccounts
 	26, // 47: ledger.v1.GetReportResponse.earnings:type_name -> ledger.v1.Earnings
 	21, // 48: ledger.v1.GetReportResponse.conversion:type_name -> ledger.v1.Conversion
 	30, // 49: ledger.v1.ClosePreview.totals:type_name -> ledger.v1.TypeTotal
-	55, // 50: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
+	57, // 50: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
 	29, // 51: ledger.v1.ClosedPeriodInfo.seal:type_name -> ledger.v1.SignedSeal
 	30, // 52: ledger.v1.ClosedPeriodInfo.totals:type_name -> ledger.v1.TypeTotal
 	31, // 53: ledger.v1.ClosePeriodResponse.period:type_name -> ledger.v1.ClosedPeriodInfo
-	54, // 54: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
+	56, // 54: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
 	28, // 55: ledger.v1.ClosePeriodResponse.preview:type_name -> ledger.v1.ClosePreview
-	52, // 56: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
+	54, // 56: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
 	31, // 57: ledger.v1.ListClosedPeriodsResponse.periods:type_name -> ledger.v1.ClosedPeriodInfo
-	54, // 58: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
+	56, // 58: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
 	29, // 59: ledger.v1.GetBalanceProofResponse.seal:type_name -> ledger.v1.SignedSeal
-	62, // 60: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
+	64, // 60: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
 	38, // 61: ledger.v1.ReconcileRequest.match:type_name -> ledger.v1.ManualMatch
 	40, // 62: ledger.v1.ReconcileResponse.summary:type_name -> ledger.v1.ReconciliationSummary
 	44, // 63: ledger.v1.ReconcileResponse.matched:type_name -> ledger.v1.MatchedLine
 	45, // 64: ledger.v1.ReconcileResponse.only_at_bank:type_name -> ledger.v1.UnmatchedLine
 	46, // 65: ledger.v1.ReconcileResponse.only_in_ledger:type_name -> ledger.v1.UnmatchedTransfer
 	47, // 66: ledger.v1.ReconcileResponse.refused:type_name -> ledger.v1.RefusedLine
-	54, // 67: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
-	62, // 68: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
+	56, // 67: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
+	64, // 68: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
 	42, // 69: ledger.v1.ReconciliationSummary.balances:type_name -> ledger.v1.ReconciledBalances
 	43, // 70: ledger.v1.ReconciliationSummary.applied:type_name -> ledger.v1.AppliedCounts
 	41, // 71: ledger.v1.ReconciliationSummary.report:type_name -> ledger.v1.ReconciliationReport
-	52, // 72: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
+	54, // 72: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
 	20, // 73: ledger.v1.ExportTrialBalanceRequest.report:type_name -> ledger.v1.GetReportRequest
 	1,  // 74: ledger.v1.Accounting.ListLedgers:input_type -> ledger.v1.ListLedgersRequest
 	5,  // 75: ledger.v1.Accounting.SetChart:input_type -> ledger.v1.SetChartRequest
@@ -4834,22 +4982,24 @@ var file_ledger_v1_accounting_proto_depIdxs = []int32{
 	48, // 85: ledger.v1.Accounting.ExportJournal:input_type -> ledger.v1.ExportJournalRequest
 	14, // 86: ledger.v1.Accounting.GetStatement:input_type -> ledger.v1.GetStatementRequest
 	17, // 87: ledger.v1.Accounting.GetDailyBalances:input_type -> ledger.v1.GetDailyBalancesRequest
-	3,  // 88: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
-	7,  // 89: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
-	7,  // 90: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
-	9,  // 91: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
-	13, // 92: ledger.v1.Accounting.GetSums:output_type -> ledger.v1.GetSumsResponse
-	24, // 93: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
-	51, // 94: ledger.v1.Accounting.ExportTrialBalance:output_type -> ledger.v1.CsvChunk
-	32, // 95: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
-	34, // 96: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
-	36, // 97: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
-	39, // 98: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
-	49, // 99: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
-	16, // 100: ledger.v1.Accounting.GetStatement:output_type -> ledger.v1.GetStatementResponse
-	19, // 101: ledger.v1.Accounting.GetDailyBalances:output_type -> ledger.v1.GetDailyBalancesResponse
-	88, // [88:102] is the sub-list for method output_type
-	74, // [74:88] is the sub-list for method input_type
+	52, // 88: ledger.v1.Accounting.ImportTurn:input_type -> ledger.v1.ImportTurnRequest
+	3,  // 89: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
+	7,  // 90: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
+	7,  // 91: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
+	9,  // 92: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
+	13, // 93: ledger.v1.Accounting.GetSums:output_type -> ledger.v1.GetSumsResponse
+	24, // 94: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
+	51, // 95: ledger.v1.Accounting.ExportTrialBalance:output_type -> ledger.v1.CsvChunk
+	32, // 96: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
+	34, // 97: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
+	36, // 98: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
+	39, // 99: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
+	49, // 100: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
+	16, // 101: ledger.v1.Accounting.GetStatement:output_type -> ledger.v1.GetStatementResponse
+	19, // 102: ledger.v1.Accounting.GetDailyBalances:output_type -> ledger.v1.GetDailyBalancesResponse
+	53, // 103: ledger.v1.Accounting.ImportTurn:output_type -> ledger.v1.ImportTurnResponse
+	89, // [89:104] is the sub-list for method output_type
+	74, // [74:89] is the sub-list for method input_type
 	74, // [74:74] is the sub-list for extension type_name
 	74, // [74:74] is the sub-list for extension extendee
 	0,  // [0:74] is the sub-list for field type_name
@@ -4887,7 +5037,7 @@ func file_ledger_v1_accounting_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_accounting_proto_rawDesc), len(file_ledger_v1_accounting_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   51,
+			NumMessages:   53,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

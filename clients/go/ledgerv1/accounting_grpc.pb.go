@@ -37,6 +37,7 @@ const (
 	Accounting_ExportJournal_FullMethodName      = "/ledger.v1.Accounting/ExportJournal"
 	Accounting_GetStatement_FullMethodName       = "/ledger.v1.Accounting/GetStatement"
 	Accounting_GetDailyBalances_FullMethodName   = "/ledger.v1.Accounting/GetDailyBalances"
+	Accounting_ImportTurn_FullMethodName         = "/ledger.v1.Accounting/ImportTurn"
 )
 
 // AccountingClient is the client API for Accounting service.
@@ -69,6 +70,9 @@ type AccountingClient interface {
 	GetStatement(ctx context.Context, in *GetStatementRequest, opts ...grpc.CallOption) (*GetStatementResponse, error)
 	// Returns the closing balance of each day in a range, one page at a time. It needs the projection.
 	GetDailyBalances(ctx context.Context, in *GetDailyBalancesRequest, opts ...grpc.CallOption) (*GetDailyBalancesResponse, error)
+	// Takes, renews or ends the lease with which `ledger import` keeps other imports and reconciliations away from its
+	// accounts. It does not wait, does not hold up transfers, and is safe to retry.
+	ImportTurn(ctx context.Context, in *ImportTurnRequest, opts ...grpc.CallOption) (*ImportTurnResponse, error)
 }
 
 type accountingClient struct {
@@ -246,6 +250,16 @@ func (c *accountingClient) GetDailyBalances(ctx context.Context, in *GetDailyBal
 	return out, nil
 }
 
+func (c *accountingClient) ImportTurn(ctx context.Context, in *ImportTurnRequest, opts ...grpc.CallOption) (*ImportTurnResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(ImportTurnResponse)
+	err := c.cc.Invoke(ctx, Accounting_ImportTurn_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // AccountingServer is the server API for Accounting service.
 // All implementations must embed UnimplementedAccountingServer
 // for forward compatibility.
@@ -276,6 +290,9 @@ type AccountingServer interface {
 	GetStatement(context.Context, *GetStatementRequest) (*GetStatementResponse, error)
 	// Returns the closing balance of each day in a range, one page at a time. It needs the projection.
 	GetDailyBalances(context.Context, *GetDailyBalancesRequest) (*GetDailyBalancesResponse, error)
+	// Takes, renews or ends the lease with which `ledger import` keeps other imports and reconciliations away from its
+	// accounts. It does not wait, does not hold up transfers, and is safe to retry.
+	ImportTurn(context.Context, *ImportTurnRequest) (*ImportTurnResponse, error)
 	mustEmbedUnimplementedAccountingServer()
 }
 
@@ -327,6 +344,9 @@ func (UnimplementedAccountingServer) GetStatement(context.Context, *GetStatement
 }
 func (UnimplementedAccountingServer) GetDailyBalances(context.Context, *GetDailyBalancesRequest) (*GetDailyBalancesResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method GetDailyBalances not implemented")
+}
+func (UnimplementedAccountingServer) ImportTurn(context.Context, *ImportTurnRequest) (*ImportTurnResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method ImportTurn not implemented")
 }
 func (UnimplementedAccountingServer) mustEmbedUnimplementedAccountingServer() {}
 func (UnimplementedAccountingServer) testEmbeddedByValue()                    {}
@@ -580,6 +600,24 @@ func _Accounting_GetDailyBalances_Handler(srv interface{}, ctx context.Context, 
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Accounting_ImportTurn_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(ImportTurnRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountingServer).ImportTurn(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounting_ImportTurn_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountingServer).ImportTurn(ctx, req.(*ImportTurnRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Accounting_ServiceDesc is the grpc.ServiceDesc for Accounting service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -630,6 +668,10 @@ var Accounting_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "GetDailyBalances",
 			Handler:    _Accounting_GetDailyBalances_Handler,
+		},
+		{
+			MethodName: "ImportTurn",
+			Handler:    _Accounting_ImportTurn_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -7,12 +7,14 @@ import * as wire from '../../proto/generated/ledger-v1';
 import { type ChartEntrySpec, getChart, setChart, type StoredChartSpec } from '../../service/accounting/charts';
 import { previewClose } from '../../service/accounting/close-preview';
 import { readConvertedReport } from '../../service/accounting/converted-reports';
+import { importTurn } from '../../service/accounting/import-turn';
 import { readLabelSums } from '../../service/accounting/label-sums';
 import { type ListedLedger, listLedgers } from '../../service/accounting/ledger-list';
 import { closePeriod, listClosedPeriods, type PeriodView, proveBalance } from '../../service/accounting/periods';
 import { type ReportRow } from '../../service/accounting/report-rows';
 import { readReport } from '../../service/accounting/reports';
 import { readTotals } from '../../service/accounting/totals';
+import { TURN_LEASE_MS, TURN_STEPS } from '../../service/backend';
 import { type CallContext } from '../../service/call-context';
 import { labelFilterOf } from '../../service/ledger/label-items';
 import { invalid } from '../../service/errors';
@@ -32,6 +34,7 @@ function accountingCalls(api: GrpcApi): UnaryHandlers<'partial'> {
   return {
     GetStatement: (request, context) => getStatement(api, request, context),
     GetDailyBalances: (request, context) => getDailyBalances(api, request, context),
+    ImportTurn: (request, context) => answerImportTurn(api, request, context),
     async ListLedgers({ consistency }, context) {
       const { value, position } = await listLedgers(node.ledger, decodeConsistency(consistency), context);
       return { ledgers: value.map(ledgerToWire), position };
@@ -89,6 +92,17 @@ function accountingCalls(api: GrpcApi): UnaryHandlers<'partial'> {
       return { ...proof, path: [...proof.path], seal: sealToWire(proof.seal) };
     },
   };
+}
+
+async function answerImportTurn(
+  { node }: GrpcApi,
+  request: wire.ImportTurnRequest,
+  context: CallContext,
+): Promise<wire.ImportTurnResponseOut> {
+  const step = TURN_STEPS.find((name) => name === request.step);
+  if (!step) throw invalid('step', 'FILTER_INVALID', `The step must be one of ${TURN_STEPS.join(', ')}.`);
+  const answer = await importTurn(node, { ...request, step, isJournal: request.journal }, context);
+  return { granted: answer !== 'refused', uninterrupted: answer === 'kept', lease_ms: TURN_LEASE_MS };
 }
 
 async function getSums(

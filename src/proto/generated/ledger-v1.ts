@@ -1743,6 +1743,32 @@ export interface HoldOut {
   changed_by?: string[];
 }
 
+export interface ImportTurnRequest {
+  step: string;
+  id: string;
+  accounts: string[];
+  journal: boolean;
+}
+
+export interface ImportTurnRequestOut {
+  step?: string;
+  id?: string;
+  accounts?: string[];
+  journal?: boolean;
+}
+
+export interface ImportTurnResponse {
+  granted: boolean;
+  uninterrupted: boolean;
+  lease_ms: number;
+}
+
+export interface ImportTurnResponseOut {
+  granted?: boolean;
+  uninterrupted?: boolean;
+  lease_ms?: number;
+}
+
 export interface ItemResult<N = string> {
   result: string;
   message: string;
@@ -3872,6 +3898,7 @@ export interface AccountingDefinition extends ServiceDefinition {
   GetStatement: MethodDefinition<GetStatementRequestOut, GetStatementResponse>;
   GetSums: MethodDefinition<GetSumsRequestOut, GetSumsResponse>;
   GetTotals: MethodDefinition<GetTotalsRequestOut, GetTotalsResponse>;
+  ImportTurn: MethodDefinition<ImportTurnRequestOut, ImportTurnResponse>;
   ListClosedPeriods: MethodDefinition<ListClosedPeriodsRequestOut, ListClosedPeriodsResponse>;
   ListLedgers: MethodDefinition<ListLedgersRequestOut, ListLedgersResponse>;
   Reconcile: MethodDefinition<ReconcileRequestOut, ReconcileResponse>;
@@ -4016,6 +4043,8 @@ export interface Messages {
   'ledger.v1.GrantTerms': MessageTypeDefinition<GrantTermsOut, GrantTerms>;
   'ledger.v1.GroupResult': MessageTypeDefinition<GroupResultOut, GroupResult>;
   'ledger.v1.Hold': MessageTypeDefinition<HoldOut, Hold>;
+  'ledger.v1.ImportTurnRequest': MessageTypeDefinition<ImportTurnRequestOut, ImportTurnRequest>;
+  'ledger.v1.ImportTurnResponse': MessageTypeDefinition<ImportTurnResponseOut, ImportTurnResponse>;
   'ledger.v1.ItemResult': MessageTypeDefinition<ItemResultOut, ItemResult>;
   'ledger.v1.JournalChunk': MessageTypeDefinition<JournalChunkOut, JournalChunk>;
   'ledger.v1.Label': MessageTypeDefinition<LabelOut, Label>;

@@ -29,6 +29,7 @@ export interface UnaryMethods {
   GetStatement: { request: ledger.GetStatementRequest; complete: ledger.GetStatementResponse<log.Int64>; partial: ledger.GetStatementResponseOut };
   GetSums: { request: ledger.GetSumsRequest; complete: ledger.GetSumsResponse<log.Int64>; partial: ledger.GetSumsResponseOut };
   GetTotals: { request: ledger.GetTotalsRequest; complete: ledger.GetTotalsResponse<log.Int64>; partial: ledger.GetTotalsResponseOut };
+  ImportTurn: { request: ledger.ImportTurnRequest; complete: ledger.ImportTurnResponse; partial: ledger.ImportTurnResponseOut };
   ListClosedPeriods: { request: ledger.ListClosedPeriodsRequest; complete: ledger.ListClosedPeriodsResponse<log.Int64>; partial: ledger.ListClosedPeriodsResponseOut };
   ListLedgers: { request: ledger.ListLedgersRequest; complete: ledger.ListLedgersResponse<log.Int64>; partial: ledger.ListLedgersResponseOut };
   SetChart: { request: ledger.SetChartRequest; complete: ledger.ChartResponse<log.Int64>; partial: ledger.ChartResponseOut };

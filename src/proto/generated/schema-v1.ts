@@ -2380,6 +2380,7 @@ export const SCHEMA: object = {
                 ExportJournal: {"requestType":"ExportJournalRequest","responseType":"JournalChunk","responseStream":true},
                 GetStatement: {"requestType":"GetStatementRequest","responseType":"GetStatementResponse"},
                 GetDailyBalances: {"requestType":"GetDailyBalancesRequest","responseType":"GetDailyBalancesResponse"},
+                ImportTurn: {"requestType":"ImportTurnRequest","responseType":"ImportTurnResponse"},
               },
             },
             ListLedgersRequest: {
@@ -3029,6 +3030,21 @@ export const SCHEMA: object = {
             CsvChunk: {
               fields: {
                 data: {"type":"bytes","id":1},
+              },
+            },
+            ImportTurnRequest: {
+              fields: {
+                step: {"type":"string","id":1},
+                id: {"type":"string","id":2},
+                accounts: {"rule":"repeated","type":"string","id":3},
+                journal: {"type":"bool","id":4},
+              },
+            },
+            ImportTurnResponse: {
+              fields: {
+                granted: {"type":"bool","id":1},
+                uninterrupted: {"type":"bool","id":2},
+                lease_ms: {"type":"uint32","id":3},
               },
             },
             Events: {
@@ -3733,7 +3749,9 @@ export const FILES = [
       "ExportJournalRequest",
       "JournalChunk",
       "ExportTrialBalanceRequest",
-      "CsvChunk"
+      "CsvChunk",
+      "ImportTurnRequest",
+      "ImportTurnResponse"
     ]
   },
   {

@@ -39,6 +39,8 @@ export class Replica {
    * When the newest entry was committed, in milliseconds of the monotonic clock; 0 unless `recordCommitTime` is set.
    */
   committedAt = 0;
+  /** When this replica last learned of a change of leader, on the same clock. */
+  leaderChangedAt = 0;
   private readonly applier: Applier;
   private readonly proposer: Proposer;
   private readonly waiters = new ProposalWaiters();
@@ -356,6 +358,7 @@ export class Replica {
 
   private onLeaderChanged(leader: NodeId): void {
     this.leader = leader;
+    this.leaderChangedAt = this.options.clock.monotonicMs();
     if (leader !== this.id) {
       this.proposer.rejectAll(new ReplicaError('NOT_LEADER', 'This node is no longer the leader.', leader));
     }

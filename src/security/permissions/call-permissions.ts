@@ -128,6 +128,10 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Accounting/ListClosedPeriods': READ_ACCOUNTS,
   'ledger.v1.Accounting/GetBalanceProof': READ_ACCOUNTS,
   'ledger.v1.Accounting/Reconcile': RECONCILE,
+  'ledger.v1.Accounting/ImportTurn': needsOnListedObjects(
+    'covers only accounts that the caller may also read',
+    'transfer',
+  ),
   'ledger.v1.Accounting/ExportTrialBalance': READ_ACCOUNTS,
   'ledger.v1.Accounting/ExportJournal': READ_ACCOUNTS,
 

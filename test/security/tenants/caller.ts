@@ -7,6 +7,7 @@ import { describeFailure } from '../../support/api-servers';
 
 const METHODS: Record<string, any> = {
   ...clientDefinition('ledger.v1.Ledger'),
+  ImportTurn: clientDefinition('ledger.v1.Accounting').ImportTurn,
   ...clientDefinition('log.v1.Log'),
   ...clientDefinition('cluster.v1.Cluster'),
 };

@@ -176,6 +176,21 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
   describe('after another ledger has taken a name that a send left unused', testTakenNames);
   describe('the sends of other callers', testForeignSends);
 
+  test("the turn of an import neither blocks nor shows another tenant's", async () => {
+    const turn = async (who: string, step: string, accounts: string[] = [], id = 'same'): Promise<boolean> =>
+      (await cluster.as(who).must('ImportTurn', { step, id, accounts, journal: id === 'same' })).granted;
+    for (const who of ['e', 'a']) expect(await turn(who, 'take', [`${who}:1`, 'b:1'])).toBe(true);
+    expect(await turn('b', 'take', ['b:1', 'b:new', 'a:1', 'e:1'])).toBe(true);
+    expect(await turn('a', 'take', ['b:1', 'b:new'], 'probe')).toBe(true);
+    for (const who of ['a', 'e']) await turn(who, 'end');
+    for (const account of ['b:1', 'b:new'])
+      for (const who of ['b', 'root']) expect(await turn(who, 'take', [account], 'other')).toBe(false);
+    // Callers with a whole ledger share one turn for its journals.
+    expect([await turn('root', 'take', ['e:1']), await turn('e', 'take', ['e:2'])]).toEqual([true, false]);
+    const tooMany = { step: 'take', id: 'x', accounts: Array(1001).fill('a:1') };
+    expect(await cluster.as('a').call('ImportTurn', tooMany)).toMatchObject({ error: 'INVALID_ARGUMENT' });
+  });
+
   test("a payer's labels prevent only one match, and the answer says what to do", async () => {
     const labels = Object.fromEntries(Array.from({ length: 32 }, (_, i) => [`k${i}`, 'v']));
     const payment = { from: 'a:1', to: 'b:3', effective_time: '2025-11-03' };

@@ -16,6 +16,12 @@ export interface CheckContext {
   readonly isJournal?: boolean;
 }
 
+/** What no other import may change from the comparison to the last row. */
+export interface TurnScope {
+  readonly accounts: readonly string[];
+  readonly isJournal: boolean;
+}
+
 /** A file that has passed the first scan and whose rows are ready to be read. */
 export interface CheckedFile {
   /** Reads the rows of the file. `prepare` may change how the rows are read. */
@@ -24,8 +30,10 @@ export interface CheckedFile {
   readonly skipped: number;
   /** The accounts of its transfers, if they are known. */
   readonly accounts?: readonly string[] | undefined;
-  /** Whether `prepare` compares the rows with the history, because their ids alone do not identify them. */
-  readonly isCompared?: boolean;
+  /** The same, or the first of them if there are too many. */
+  readonly firstAccounts?: readonly string[];
+  /** Set if `prepare` compares the rows with the history, because their ids alone do not identify them. */
+  readonly turn?: TurnScope;
   /** Throws Refused if the checks that need no cluster have found errors. */
   throwIfInvalid(): void;
   /** Runs the checks that need the cluster. Throws Refused if the file contains errors. */

@@ -22,7 +22,7 @@ import { type ImportProfile, withFlags } from '../../../books/import-files/profi
 import { ImportProgressLine } from './import-progress';
 import { ImportRun, type ImportTally } from './import-run';
 import { type ImportProgress, ImportState } from './import-state';
-import { inTurn } from './import-turn';
+import { inTurn, TurnLost } from './import-turn';
 import { checkJournal } from './journal/journal-import';
 import { rejectGaps, withAllNeeds } from './needed-options';
 import { saveProfile } from './profile-files';
@@ -107,6 +107,7 @@ async function importInput(
   input: Input,
   options: ImportOptions,
   refusedPath: string | undefined,
+  hasLostTurn = false,
 ): Promise<void> {
   const profile = profileOf(session, options);
   const text = await openText(input.path, profile.encoding, input.sheet !== undefined);
@@ -128,12 +129,15 @@ async function importInput(
   const { format, table } = checked.passes.file;
   const refused =
     refusedPath === undefined ? undefined : new RefusedRows(refusedPath, format, table, profile.encoding !== undefined);
-  if (refused && !options.dryRun)
-    return send(session, file, options, {
-      checked,
-      refused,
-      reading: serializeReadOptions(checked.passes.reader, profile),
+  if (refused && !options.dryRun) {
+    const reading = serializeReadOptions(checked.passes.reader, profile);
+    return send(session, file, options, { checked, refused, reading, hasLostTurn }).catch(async (error: unknown) => {
+      if (!(error instanceof TurnLost) || stateOf(file, options)?.exists !== true) throw error;
+      session.output.printError('the import lost its turn, and compares the file with the ledger again');
+      const folder = await mkdtemp(join(input.folder, 'turn-'));
+      return importInput(session, file, { ...input, folder }, { ...options, resume: true }, refusedPath, true);
     });
+  }
   refused?.begin();
   const isJson = options.json || session.output.json;
   await session.connected(async (client) => {
@@ -204,26 +208,31 @@ interface PreparedImport {
   readonly refused: RefusedRows;
   /** The serialized options that determine how rows are parsed. */
   readonly reading: string;
+  /** Whether another import may have run since the last comparison, which then vouches for nothing. */
+  readonly hasLostTurn: boolean;
 }
 
 async function send(session: Session, file: string, options: ImportOptions, prepared: PreparedImport): Promise<void> {
-  const { checked, refused, reading } = prepared;
+  const { checked, refused, reading, hasLostTurn } = prepared;
   const isJson = options.json || session.output.json;
   const state = stateOf(file, options);
   const savedProgress = options.resume ? stateToResume(state, reading) : requireNoSavedState(state);
   const { terminal } = session;
-  const checkAndSend = async (client: LedgerClient): Promise<void> => {
+  const checkAndSend = async (client: LedgerClient, confirmTurn?: () => Promise<void>): Promise<void> => {
     const { clusterId } = client;
     if (savedProgress && savedProgress.clusterId !== clusterId)
       throw new UsageError('import: the earlier import went to another cluster');
     if (savedProgress) await refused.resume(savedProgress);
     else refused.begin();
-    await session.waiting('checking the accounts', () => checked.prepare(client, savedProgress !== undefined));
+    await session.waiting('checking the accounts', () => checked.prepare(client, options.resume && !hasLostTurn));
     const { stream, bytes } = checked.passes.file.open();
     const lines = isJson ? terminal.stdout : terminal.stderr;
     const progressLine = new ImportProgressLine(terminal.stderr, lines, { isJson, isQuiet: session.isQuiet }, bytes);
     const run = new ImportRun({
-      sink: checked.wrapSink(client, withUnchartedAccounts(client, new RowSender(client, options.controls))),
+      sink: checked.wrapSink(
+        client,
+        withUnchartedAccounts(client, new RowSender(client, options.controls, confirmTurn)),
+      ),
       reader: checked.passes.reader,
       skipped: checked.skipped,
       refused,
@@ -246,9 +255,10 @@ async function send(session: Session, file: string, options: ImportOptions, prep
       refused.close();
     }
   };
+  const { turn } = checked;
   await session.connected(
     (client) =>
-      checked.isCompared ? inTurn(session, client.clusterId, () => checkAndSend(client)) : checkAndSend(client),
+      turn ? inTurn(session, client, turn, (confirm) => checkAndSend(client, confirm)) : checkAndSend(client),
     BULK_OPTIONS,
   );
 }

@@ -44,10 +44,14 @@ export class RowSender implements RowSink {
   private readonly rowPacker: PackableRows;
   private readonly order: PartitionOrder;
 
-  /** @param setsOnlyControls the value of `--controls` */
+  /**
+   * @param setsOnlyControls the value of `--controls`
+   * @param confirmTurn rejects if the next call may not be made
+   */
   constructor(
     private readonly client: LedgerClient,
     private readonly setsOnlyControls = false,
+    private readonly confirmTurn?: () => Promise<void>,
   ) {
     this.rowPacker = new PackableRows(client);
     this.order = new PartitionOrder(client);
@@ -67,6 +71,7 @@ export class RowSender implements RowSink {
   }
 
   private async send(call: Call): Promise<RowResult[]> {
+    await this.confirmTurn?.();
     const { units, isOrdered, coordinated } = call;
     if (units.some(({ transaction }) => transaction !== ''))
       return units.length === 1 ? this.sendTransaction(units[0]!) : this.sendBatch(call);

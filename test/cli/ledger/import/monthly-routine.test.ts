@@ -176,29 +176,6 @@ test('rows of a statement in a closed month are booked once, in the open one', a
   expect((await client.balance('card', { before })).posted).toBe('-110.00');
 });
 
-test.each([
-  [
-    'statements',
-    (i: number) => ['Date,Description,Amount', `2025-05-02,Wages ${i},900`],
-    '--profile bank --own-account statements --set counter_account=employer',
-  ],
-  [
-    'journals',
-    (i: number) => ['txn,date,account,debit,credit', `${i},2025-05-02,payer,900,`, `${i},2025-05-02,journals,,900`],
-    '--trial-balance none',
-  ],
-])('%s that are imported at the same time do not pay twice', async (account, linesOf, options) => {
-  const results = await Promise.all(
-    [1, 2].map((i) =>
-      run('import', file(...linesOf(i)), '--ledger', 'CAD', '--derive-ids', account, ...options.split(' ')),
-    ),
-  );
-  expect([results.map(({ exitCode }) => exitCode).sort((a, b) => a - b), await posted(account)]).toEqual([
-    [0, 1],
-    '900.00',
-  ]);
-});
-
 test('a trial balance may begin its income and expenses anew with the fiscal year', async () => {
   const types = { 'fy:bank': 'asset', 'fy:*': 'expense' } as const;
   await client.accounting.setChart('NOK', {

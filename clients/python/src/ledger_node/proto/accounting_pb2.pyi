@@ -760,3 +760,25 @@ class CsvChunk(_message.Message):
     DATA_FIELD_NUMBER: _ClassVar[int]
     data: bytes
     def __init__(self, data: _Optional[bytes] = ...) -> None: ...
+
+class ImportTurnRequest(_message.Message):
+    __slots__ = ("step", "id", "accounts", "journal")
+    STEP_FIELD_NUMBER: _ClassVar[int]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    JOURNAL_FIELD_NUMBER: _ClassVar[int]
+    step: str
+    id: str
+    accounts: _containers.RepeatedScalarFieldContainer[str]
+    journal: bool
+    def __init__(self, step: _Optional[str] = ..., id: _Optional[str] = ..., accounts: _Optional[_Iterable[str]] = ..., journal: _Optional[bool] = ...) -> None: ...
+
+class ImportTurnResponse(_message.Message):
+    __slots__ = ("granted", "uninterrupted", "lease_ms")
+    GRANTED_FIELD_NUMBER: _ClassVar[int]
+    UNINTERRUPTED_FIELD_NUMBER: _ClassVar[int]
+    LEASE_MS_FIELD_NUMBER: _ClassVar[int]
+    granted: bool
+    uninterrupted: bool
+    lease_ms: int
+    def __init__(self, granted: _Optional[bool] = ..., uninterrupted: _Optional[bool] = ..., lease_ms: _Optional[int] = ...) -> None: ...

@@ -8,7 +8,7 @@ import { ValidationErrors } from '../../../../books/import-files/validation-erro
 import { type LedgerClient } from '../../../../client';
 import { CommandRefusedError } from '../../terminal';
 import { checkFile } from '../check-file';
-import { type CheckContext, type CheckedFile } from '../checked-file';
+import { type CheckContext, type CheckedFile, type TurnScope } from '../checked-file';
 import { checkWithDryRun, LIMIT_RESULT } from '../dry-run-check';
 import { type RowUnit } from '../input-chunks';
 import { canonicalId, inGroups } from '../known-ids';
@@ -49,7 +49,7 @@ export async function checkJournal(
 class CheckedJournal implements CheckedFile {
   readonly passes: FilePasses;
   readonly skipped: number;
-  readonly isCompared = true;
+  readonly turn: TurnScope;
   /** Undefined if the ledger has nothing that the file could be compared with, so that all transactions are new. */
   private plan: Plan | undefined;
 
@@ -59,6 +59,7 @@ class CheckedJournal implements CheckedFile {
     private readonly context: CheckContext,
   ) {
     this.passes = transfers.passes;
+    this.turn = { accounts: transfers.firstAccounts ?? [], isJournal: true };
     this.skipped = paired.fates.of('zero');
   }
 
@@ -74,7 +75,7 @@ class CheckedJournal implements CheckedFile {
     const isAppendOnly = path === 'none';
     const trialBalance =
       path === undefined || isAppendOnly ? undefined : await TrialBalance.read(client, path, context, passes.calendar);
-    const answers = { overlap, isAppendOnly, isVouchedFor: isResumed || trialBalance !== undefined };
+    const answers = { overlap, isAppendOnly, isResumed, isVouchedFor: trialBalance !== undefined };
     const planner = new Planner(client, { passes, paired, accounts, answers, signal: context.session.terminal.signal });
     let usedIds = await this.usedIdsOfEmptyTransactions(client);
     let refusals: ValidationErrors;

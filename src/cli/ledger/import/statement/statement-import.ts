@@ -15,7 +15,7 @@ import { ImportedRows } from './imported-rows';
 import { openingRows, OpeningRowsSink } from './opening-balance';
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
 import { type ImportReport, statementReport } from './statement-report';
-import { type CheckContext, type CheckedFile } from '../checked-file';
+import { type CheckContext, type CheckedFile, type TurnScope } from '../checked-file';
 import { type ImportRow, transfersOf } from '../../../../books/import-files/import-row';
 import { formatDecimal, ZERO } from '../../../../books/import-files/statement/exact';
 import { type ScannedFile } from '../../../../books/import-files/scanned-file';
@@ -50,7 +50,7 @@ type Additions = ReadonlyMap<string, { readonly line: number; readonly amount: D
 export class CheckedStatement implements CheckedFile {
   passes: FilePasses;
   readonly skipped: number;
-  readonly isCompared = true;
+  readonly turn: TurnScope;
   private readonly notes: string[];
   private openingBalanceRows: readonly ImportRow[] = [];
   /** Whether the rows are the entries of transactions, each booked against a clearing account. */
@@ -65,6 +65,7 @@ export class CheckedStatement implements CheckedFile {
     private readonly context: CheckContext,
   ) {
     this.passes = scanned.passes;
+    this.turn = { accounts: figures.map(({ account }) => account), isJournal: false };
     this.skipped = scanned.skipped;
     this.notes = [...scanned.notes];
   }
@@ -85,7 +86,7 @@ export class CheckedStatement implements CheckedFile {
     const firstTransferOf = (account: string): ImportRow['transfer'] => check.firstTransferOf(account);
     this.openingBalanceRows = await openingRows(client, this.sides, this.figures, firstTransferOf, options);
     await this.planAccounts(client, statements);
-    if (this.isJournal && !isResumed) await this.requireNoDuplicates(client);
+    if (this.isJournal) await this.requireNoDuplicates(client);
     await this.checkClosingBalances(client, await this.dryRunAllRows(client), isResumed);
     if (!options.dryRun) await this.sides.record(client);
   }
