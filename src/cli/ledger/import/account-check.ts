@@ -16,6 +16,7 @@ const NOT_FOUND_RESULTS: ReadonlySet<string> = new Set([
   'credit_account_not_found',
   'ledger_not_found',
 ]);
+const OPEN_HINT = 'to import all rows, first open each missing account with ledger account open';
 
 /** An account can never move to another ledger, so the default applies only where there is no other one. */
 export async function requireLedger(client: LedgerClient, { lineWithoutLedger }: FileCheck): Promise<void> {
@@ -79,6 +80,7 @@ export async function checkAccounts(
         ledger === undefined && !isLedgerAdvised ? { problem, choices, remark: 'otherwise open it' } : problem,
       );
       isLedgerAdvised ||= ledger === undefined;
+      if (ledger !== undefined && result !== 'ledger_not_found') errors.hint ||= OPEN_HINT;
     }
   }
   errors.throwIfAny();

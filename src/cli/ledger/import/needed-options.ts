@@ -135,7 +135,12 @@ function messageOf(needs: readonly Need[], args: readonly string[], isComplete: 
 }
 
 function commandOf(args: readonly string[], added: readonly string[]): string {
-  const given = args.map((arg, i) => (args[i - 1] === '--access-token' ? REDACTED : arg));
+  // An added value replaces `none`, unless it is for one of several accounts.
+  const isReplaced = (at: number): boolean =>
+    args[at + 1] === 'none' && added.some((word, i) => word === args[at] && /^<\w+>$/.test(added[i + 1] ?? ''));
+  const given = args
+    .map((arg, i) => (args[i - 1] === '--access-token' ? REDACTED : arg))
+    .filter((_, i) => !isReplaced(i) && !isReplaced(i - 1));
   const gaps = added.some((word) => GAP_PATTERN.test(word)) ? 'Replace each <…> with your choice, and run' : 'Run';
   return `${gaps}:\n  ledger ${[...given, ...added].map(quoted).join(' ')}`;
 }

@@ -279,3 +279,33 @@ describe.each([
     expect(await posted(bank)).toBe('-293.00');
   });
 });
+
+describe('the advice of a statement can be followed', () => {
+  const load = (account: string, rows: string[], options: string, code = 'CAD'): Promise<CommandResult> => {
+    const flags = `--profile bank --own-account ${account} --set counter_account=${account}:other --ledger ${code}`;
+    const args = `${flags} --derive-ids ${account} ${options}`.trim().split(' ');
+    return run('import', file('Date,Description,Amount', ...rows), ...args);
+  };
+
+  test('to keep a transfer that it lacks', async () => {
+    await load('kept', ['2025-05-10,Cash,5'], '');
+    const rows = ['2025-05-01,Sale,10', '2025-05-20,Sale,20'];
+    const keep = '--overlap take --opening-balance none';
+    expect((await load('kept', rows, `${keep} --closing-balance 30`)).stderr).toContain(
+      `${keep} instead of --closing-balance,`,
+    );
+    expect([(await load('kept', rows, keep)).exitCode, await posted('kept')]).toEqual([0, '35.00']);
+  });
+
+  test('to give the closing balance', async () => {
+    await load('rent', ['2025-05-01,Rent,800'], '');
+    const { stderr } = await load('rent', ['2025-06-01,Rent,800'], '--closing-balance none');
+    expect(stderr).toMatch(/--derive-ids rent --closing-balance '<AMOUNT>'$/m);
+  });
+
+  test('to open its accounts', async () => {
+    await client.createLedgers([{ code: 'DKK', scale: 2 }]);
+    const { stderr } = await load('unopened', ['2025-05-01,Sale,10'], '', 'DKK');
+    expect(stderr).toMatch(/first open each missing account with ledger account open/);
+  });
+});

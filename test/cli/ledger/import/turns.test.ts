@@ -2,8 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Client, credentials } from '@grpc/grpc-js';
+import { RowSender } from '../../../../src/cli/ledger/import/row-sender';
 import { CheckedStatement } from '../../../../src/cli/ledger/import/statement/statement-import';
-import { LedgerClient } from '../../../../src/client';
+import { LedgerClient, LedgerError } from '../../../../src/client';
 import { Accounting } from '../../../../src/client/accounting/accounting';
 import { clientDefinition } from '../../../../src/proto/load';
 import { ClusterInProcess, STEADY } from '../../../support/cluster-process';
@@ -117,6 +118,22 @@ test.each([
   });
   expect(await importStatement(1, account)).toMatchObject(result);
   expect(await posted(account)).toBe('900.00');
+});
+
+test('a resumed journal stops at a similar transaction that another import has booked since', async () => {
+  const load = (name: string, day: number, ...options: string[]): Promise<CommandResult> => {
+    const path = join(cluster.folder, name);
+    const entries = ['boss,900,', 'resumed,,900'].map((entry) => `${name},2025-05-0${day},${entry}`);
+    writeFileSync(path, ['txn,date,account,debit,credit', ...entries].join('\n'));
+    const args = `--timeout 120s import ${path} --ledger CAD --derive-ids resumed`.split(' ');
+    return ledger(['--addr', cluster.addresses.join(), ...args, ...options]);
+  };
+  const refusal = new LedgerError('RESOURCE_EXHAUSTED', 'OVERLOADED', 'The node is busy.');
+  jest.spyOn(RowSender.prototype, 'submit').mockRejectedValueOnce(refusal);
+  expect((await load('first', 2)).stderr).toMatch(/--resume/);
+  expect(await load('second', 3)).toMatchObject({ exitCode: 0 });
+  expect(await load('first', 2, '--resume')).toMatchObject({ exitCode: 1, stderr: matching(/entered this again/) });
+  expect(await posted('resumed')).toBe('900.00');
 });
 
 test('an import keeps its turn when the leader stops', async () => {

@@ -102,6 +102,7 @@ export class AccountPlan {
       others: await this.describe(history.filter(({ id }) => !paidIds.has(id) && !openings.ids.has(id))),
       underOtherReferences: figures.closing ? rowsOfOtherParties(rows, history, REFERENCE_LABEL) : [],
       closing: figures.closing,
+      isClosingGiven: figures.isClosingGiven,
       acceptsDifference:
         (this.acceptsDifference && options.overlap !== undefined) ||
         // The rows that the interrupted run has sent would look like an overlap.

@@ -58,6 +58,8 @@ export interface Comparison extends Period {
   /** The rows that seem paid, although the identical transfers have other references. */
   readonly underOtherReferences: readonly FileRow[];
   readonly closing: Decimal | undefined;
+  /** Whether the user has typed that balance, which no option then overrides. */
+  readonly isClosingGiven?: boolean | undefined;
   /** Whether the account may end at another balance. */
   readonly acceptsDifference: boolean;
   /** The account's balances before the import. */
@@ -137,7 +139,7 @@ export function findOverlap(comparison: Comparison, answers: OverlapAnswers | un
   const remaining = differenceOf(comparison, skipped);
   if (problems.length > 0 || comparison.acceptsDifference) return { skipped, difference: remaining, problems };
   const lacking = remaining ? unlistedTransfers(comparison, skipped, remaining) : vanishedRows(comparison, skipped);
-  return { skipped, difference: remaining, problems: lackingProblems(rows, lacking) };
+  return { skipped, difference: remaining, problems: lackingProblems(comparison, lacking) };
 }
 
 /**
@@ -262,13 +264,14 @@ function vanishedRows(comparison: Comparison, skipped: readonly Twin[]): OtherTr
 }
 
 /** Reports each transfer at the first row that is not older. */
-function lackingProblems(rows: readonly FileRow[], transfers: readonly OtherTransfer[]): Problem[] {
+function lackingProblems({ rows, isClosingGiven }: Comparison, transfers: readonly OtherTransfer[]): Problem[] {
+  const keep = `--overlap take --opening-balance none${isClosingGiven ? ' instead of --closing-balance' : ''}`;
   let next = 0;
   return transfers.map((transfer) => {
     while (next < rows.length - 1 && rows[next]!.time < transfer.time) next++;
     return {
       line: rows[next]!.line,
-      message: `the statement lacks ${describePayment(transfer)}, so the balances would differ; keep it with --overlap take --opening-balance none, or undo it: ${transfer.undoCommand()}`,
+      message: `the statement lacks ${describePayment(transfer)}, so the balances would differ; keep it with ${keep}, or undo it: ${transfer.undoCommand()}`,
       hasOwnAdvice: true,
     };
   });
