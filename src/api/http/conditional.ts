@@ -3,7 +3,7 @@
  * anybody's history. A program keeps its own copy, and sends its tag.
  */
 import { type PageCondition } from '../../service/history/page-tags';
-import { CONSISTENCY_PARAMETERS } from './query';
+import { CONSISTENCY_PARAMETERS, fieldTooLarge } from './query';
 import { NOT_MODIFIED, type Reply } from './reply';
 import { type HttpRequest } from './route';
 
@@ -11,11 +11,14 @@ export const NOT_MODIFIED_RESPONSE = {
   [NOT_MODIFIED]: ['The page has not changed since the response whose `ETag` is in `If-None-Match`.'],
 } as const;
 
+/** This leaves room for about a hundred tags. */
+const MAX_CONDITION_LENGTH = 4_096;
 /** Matches the text of each tag in a list. `If-None-Match` compares weak and strong tags alike. */
 const TAG_PATTERN = /"([^"]*)"/g;
 
 /** @param variant what decides the response's text, apart from its rows and the query string */
 export function conditionOf({ query, ifNoneMatch = '' }: HttpRequest, variant: string): PageCondition {
+  if (ifNoneMatch.length > MAX_CONDITION_LENGTH) throw fieldTooLarge('If-None-Match', MAX_CONDITION_LENGTH);
   // These parameters only say how recent the page has to be.
   const parameters = [...query].filter(([name]) => !Object.hasOwn(CONSISTENCY_PARAMETERS, name));
   return {
