@@ -99,8 +99,17 @@ export function unreadableBackupError(source: string, error: unknown): StartupEr
 }
 
 /** Parses the backup while writing it, to verify that it can be restored. */
-function writeAndVerify(bytes: AsyncIterable<Buffer>, write: (piece: Buffer) => Promise<void>): Promise<BackupSummary> {
-  return readToEnd(tee(bytes, write));
+async function writeAndVerify(
+  bytes: AsyncIterable<Buffer>,
+  write: (piece: Buffer) => Promise<void>,
+): Promise<BackupSummary> {
+  const written = tee(bytes, write);
+  try {
+    return await readToEnd(written);
+  } finally {
+    // After an error of the parser, the open call to the node would keep the command from exiting.
+    await written.return();
+  }
 }
 
 /**

@@ -139,3 +139,24 @@ test('a backup does not overwrite one that was written to the same file in the m
     rmSync(folder, { recursive: true });
   }
 });
+
+test('a backup of an unknown format closes its source, so that the command can exit', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'ledger-backups-'));
+  const bytes = await collected(writeBackup(source()));
+  bytes.writeUInt16LE(99, 4);
+  let isClosed = false;
+  async function* fromNewerNode() {
+    try {
+      yield bytes;
+    } finally {
+      isClosed = true;
+    }
+  }
+  try {
+    await expect(writeBackupToTarget(join(folder, 'daily.backup'), fromNewerNode())).rejects.toThrow('format 99');
+    expect(isClosed).toBe(true);
+    expect(readdirSync(folder)).toEqual([]);
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+});
