@@ -51,5 +51,5 @@ test('every request is refused with the cause until the last older member is rem
 
 test('the rules cannot be held at a version that the node does not serve', () => {
   const configure = () => nodeConfig(mergeSources({ dev: true, 'max-rules-version': '7' }, {}, undefined), false);
-  expect(configure).toThrow(/max-rules-version.*serves only under rules version 8 or later/);
+  expect(configure).toThrow(/max-rules-version.*serves only under rules version 8 or later; set it to 8/);
 });
