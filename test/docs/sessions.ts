@@ -182,7 +182,8 @@ ledger create-ledger EUR --auto-open --min-balance none\nledger transfer u17 u42
   ),
   step('offline.md#verify', /\d/, { stopsNodes: true }),
   step('offline.md#dump', /order-1/, { values: { '2063': '1' } }),
-  step('offline.md#rebuild-projection', /\w/),
+  // The nodes of these sessions run without a projection, so the embedded Postgres has no folder yet.
+  step('offline.md#rebuild-projection', /\w/, { before: 'mkdir -p data/node-1/projection' }),
   step('archive.md#Expire old snapshots', /snapshot/, { before: 'ARCHIVE=file://$PWD/archive' }),
   step('limits.md#Size limits and quotas', /voter/, { ...NEW_CLUSTER, after: 'ledger members' }),
   step('partitions.md#A model that scales', /^0 /m, { ...NEW_CLUSTER, after: 'ledger partition list' }),
