@@ -144,6 +144,13 @@ describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions
     await books('1@01=1 2@10=2', 39);
   });
 
+  test('an export of all days needs no trial balance, although another journal has its accounts', async () => {
+    const { name, books } = newBooks();
+    await books('1@01=1 2@10=2', 3);
+    await books('1@20=4', 7, '--derive-ids', `${name}-other`, ...APPEND_ONLY);
+    await books('1@01=1 3@05=8 2@10=2', 15);
+  });
+
   test('an export with ids of later days cannot hide that a transaction was replaced with another amount', async () => {
     const { name, books, stops, trialBalance } = newBooks();
     await books('1@01=900 2@02=16', 916);

@@ -211,7 +211,6 @@ class Matching {
       ({ finding, index, booked }) =>
         finding === 'duplicate' && booked!.origin !== 'other' && !this.options.isAnother(file.at(index!).line),
     );
-    const isKnown = this.same.includes(1) || this.booked.transactions.some(({ origin }) => origin === 'books');
     // That a file is a batch explains why it lacks a transaction, but not why it has one like it.
     const named = [...ofRows.values(), ...lacking.filter(({ finding }) => finding !== 'divided')];
     const listed = new Set(named.map(({ booked }) => booked));
@@ -219,7 +218,9 @@ class Matching {
     if (candidates.length === 0 && this.booked.hasAllDays) return;
     candidates.sort((a, b) => a.time - b.time);
     const latest = new Map(candidates.map((one) => [one.sums, one]));
-    const ofDays = new Map((isKnown && !isRenumbered ? [] : candidates).map((one) => [`${one.day} ${one.total}`, one]));
+    const ofDays = new Map(
+      (this.areBooksKnown && !isRenumbered ? [] : candidates).map((one) => [`${one.day} ${one.total}`, one]),
+    );
     for (let index = 0; index < file.count; index++) {
       const { sums, daily, day, total } = file.at(index);
       if (!this.isOpen(index) || daily === 0) continue;
@@ -227,6 +228,10 @@ class Matching {
       if (booked || !this.booked.hasAllDays)
         ofRows.set(index, { finding: 'similar', index, ...(booked && { booked }) });
     }
+  }
+
+  private get areBooksKnown(): boolean {
+    return this.same.includes(1) || this.booked.transactions.some(({ origin }) => origin === 'books');
   }
 
   private sideOf({ day }: BookedTransaction): 'before' | 'within' | 'after' {
@@ -263,8 +268,8 @@ class Matching {
     }
     const listed = new Set(differences.map((difference) => difference.booked));
     const candidates = [...ofBooks, ...[...this.unclaimed].filter((one) => one.origin !== 'other' && one.isNumbered)];
-    // A new namespace does not show whether the source is another one.
-    const ofOtherJournals = [...this.unclaimed].filter(({ origin }) => origin === 'journal');
+    // A new namespace may stand for the same source as an earlier one.
+    const ofOtherJournals = this.areBooksKnown ? [] : [...this.unclaimed].filter(({ origin }) => origin === 'journal');
     const hasUnlisted = !booked.hasAllDays || candidates.some((one) => !listed.has(one));
     if (booked.gap !== undefined) differences.push({ finding: file.hasIds ? 'unchecked' : 'unseen' });
     else if (mayHaveMoved && hasUnlisted) differences.push({ finding: 'unseen' });
