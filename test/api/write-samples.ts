@@ -21,9 +21,9 @@ export interface Sample {
   readonly body: Record<string, unknown>;
 }
 
-/** These change a node or the membership, or only pretend to write. BatchCalls carries the other methods. */
+/** These change a node, a lease or the membership, or only pretend to write. BatchCalls carries the other methods. */
 const NOT_LOGGED =
-  /\/(cluster|dev)\/|DryRun|BatchCalls|Cluster\/(Audit|Backup|TakeSnapshot|TransferLeadership|\w+Member)$/;
+  /\/(cluster|dev)\/|DryRun|BatchCalls|ImportTurn|Cluster\/(Audit|Backup|TakeSnapshot|TransferLeadership|\w+Member)$/;
 
 function mayWrite(name: string, permission: CallPermission | undefined): boolean {
   const actions = permission && 'actions' in permission ? permission.actions : [];
