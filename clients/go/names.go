@@ -178,6 +178,7 @@ const (
 	ReasonIdempotencyKeyReused       Reason = "IDEMPOTENCY_KEY_REUSED"
 	ReasonIdempotencyKeyTooLong      Reason = "IDEMPOTENCY_KEY_TOO_LONG"
 	ReasonIdsDamaged                 Reason = "IDS_DAMAGED"
+	ReasonImportTurnLost             Reason = "IMPORT_TURN_LOST"
 	ReasonInternal                   Reason = "INTERNAL"
 	ReasonInvalidArgument            Reason = "INVALID_ARGUMENT"
 	ReasonIssuerKeysUnavailable      Reason = "ISSUER_KEYS_UNAVAILABLE"

@@ -49,18 +49,18 @@ export interface Streams {
 
 /** How long the turn of an import lasts without a renewal. It outlasts the default timeout of a command's calls. */
 export const TURN_LEASE_MS = 20_000;
-export const TURN_STEPS = ['take', 'keep', 'end'] as const;
+export const TURN_STEPS = ['take', 'regain', 'add', 'add-all', 'keep', 'end'] as const;
+/** The name that conflicts with every other. A NUL cannot be part of an account's name. */
+export const ALL_NAMES = '\0all';
 
 export interface TurnRequest {
-  readonly step: (typeof TURN_STEPS)[number];
+  /** With `write`, a node renews the turn for one of its writes. */
+  readonly step: (typeof TURN_STEPS)[number] | 'write';
   readonly run: string;
   readonly caller: string;
   /** Accounts, and other names that only one import may have at a time. */
   readonly names: readonly string[];
 }
-
-/** `kept` means that the leader has known the turn since it was taken. */
-export type TurnAnswer = 'given' | 'kept' | 'refused';
 
 export interface AccountLocks {
   /**
@@ -68,8 +68,8 @@ export interface AccountLocks {
    * Rejects with ACCOUNTING_BUSY if the account stays locked, as does `confirm` if the lock was lost.
    */
   withLock<T>(account: string, signal: AbortSignal, work: (confirm: () => Promise<void>) => Promise<T>): Promise<T>;
-  /** Takes, renews or ends a lease that excludes such work and other leases. Rejects with NO_LEADER. */
-  importTurn(request: TurnRequest): Promise<TurnAnswer>;
+  /** Resolves to whether the run now has a lease that excludes such work and other leases. Rejects with NO_LEADER. */
+  importTurn(request: TurnRequest): Promise<boolean>;
 }
 
 /** The cluster's members, this node's status, and administrative operations. */

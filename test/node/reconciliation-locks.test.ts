@@ -1,5 +1,6 @@
 import { ReconciliationLocks } from '../../src/node/peers/reconciliation-locks';
 import { CallError } from '../../src/raft/transport';
+import { ALL_NAMES, type TurnRequest } from '../../src/service/backend';
 
 const NAMES = ['a', 'b', 'c'];
 const BUSY = { reason: 'ACCOUNTING_BUSY' };
@@ -74,49 +75,57 @@ describe('the turn of an import', () => {
   function withTurns() {
     const { world, b, c } = threeNodes();
     world.callMs = 0;
-    const turn = (step: 'take' | 'keep' | 'end', run: string, names = ['bank'], caller = 'ann') =>
-      c.importTurn({ step, run, names, caller });
+    const turn = (step: TurnRequest['step'], run: string, names = ['bank'], caller = 'ann') =>
+      c.importTurn({ step, run, names: ['take', 'regain', 'add'].includes(step) ? names : [], caller });
     return { world, b, turn };
   }
 
   test('has all of its names or none, until it ends', async () => {
     const { turn } = withTurns();
-    expect([await turn('take', '1'), await turn('take', '1')]).toEqual(['kept', 'kept']);
-    expect([await turn('take', '2', ['card', 'bank']), await turn('take', '3', ['card'])]).toEqual(['refused', 'kept']);
+    expect([await turn('take', '1'), await turn('take', '1')]).toEqual([true, true]);
+    expect([await turn('take', '2', ['card', 'bank']), await turn('take', '3', ['card'])]).toEqual([false, true]);
+    expect([await turn('add', '3'), await turn('add', '3', ['cash'])]).toEqual([false, false]);
+    expect([await turn('add', '1', ['card']), await turn('take', '1')]).toEqual([true, true]);
+    expect(await turn('take', '2', ['card'])).toBe(false);
     await turn('end', '1');
-    expect(await turn('take', '2')).toBe('kept');
+    expect([await turn('write', '1'), await turn('take', '2')]).toEqual([false, true]);
   });
 
-  test('outlasts its lease unless another takes it, which no repeated renewal hides', async () => {
+  test.each(['keep', 'write'] as const)('is renewed by %s until another has taken it', async (step) => {
     const { world, turn } = withTurns();
     await turn('take', '1');
     world.now += 60_000;
-    expect(await turn('keep', '1')).toBe('kept');
+    expect(await turn(step, '1')).toBe(true);
     world.now += 19_999;
-    expect(await turn('take', '2')).toBe('refused');
+    expect(await turn('take', '2')).toBe(false);
     world.now += 1;
-    expect([await turn('take', '2'), await turn('keep', '1')]).toEqual(['kept', 'refused']);
+    expect([await turn('take', '2'), await turn(step, '1')]).toEqual([true, false]);
     await turn('end', '2');
-    expect([await turn('keep', '1'), await turn('keep', '1')]).toEqual(['given', 'given']);
+    expect([await turn('regain', '1'), await turn(step, '1')]).toEqual([false, false]);
   });
 
-  test('and a reconciliation exclude each other', async () => {
+  test.each(['bank', ALL_NAMES])('for %j and a reconciliation exclude each other', async (name) => {
     const { world, b, turn } = withTurns();
-    await b.withLock('bank', signal, async () => expect(await turn('take', '1')).toBe('refused'));
-    await turn('take', '1');
+    await b.withLock('bank', signal, async (confirm) => {
+      await confirm();
+      expect(await turn('take', '1', [name])).toBe(false);
+    });
+    await turn('take', '1', [name]);
     world.callMs = 3_000;
     expect(await b.withLock('bank', signal, async () => world.now)).toBeGreaterThanOrEqual(20_000);
-    expect(await turn('keep', '1')).toBe('given');
+    expect(await turn('write', '1')).toBe(false);
   });
 
-  test('is only renewed by a new leader until the old leases have expired', async () => {
+  test('can only be regained from a new leader until the old leases have expired', async () => {
     const { world, b, turn } = withTurns();
     Object.assign(world, { leader: 'b', term: 2, now: 5_000, electedAt: 5_000 });
-    expect([await turn('take', '2'), await turn('keep', '1')]).toEqual(['refused', 'given']);
+    expect([await turn('take', '2'), await turn('keep', '1'), await turn('regain', '1')]).toEqual([false, false, true]);
+    for (const run of ['1', '2']) await expect(turn('write', run)).rejects.toMatchObject({ reason: 'NO_LEADER' });
+    expect([await turn('keep', '1'), await turn('write', '1')]).toEqual([true, true]);
     await b.withLock('card', signal, (confirm) => confirm());
-    expect(await turn('keep', '3', ['card'])).toBe('refused');
+    expect(await turn('regain', '3', ['card'])).toBe(false);
     world.now += 20_000;
-    expect(await turn('take', '3', ['card'])).toBe('kept');
+    expect([await turn('write', '2'), await turn('take', '3', ['card'])]).toEqual([false, true]);
   });
 
   test('fails without a leader', async () => {
@@ -125,11 +134,17 @@ describe('the turn of an import', () => {
     await expect(turn('keep', '1')).rejects.toMatchObject({ reason: 'NO_LEADER' });
   });
 
-  test('is one of at most 50 of its caller', async () => {
+  test.each([
+    [50, 1],
+    [2, 125_000],
+  ])('waits if its caller has %i turns of %i names', async (count, length) => {
     const { world, turn } = withTurns();
-    for (let i = 0; i < 50; i++) await turn('take', `${i}`, [`${i}`]);
-    expect([await turn('take', 'x'), await turn('take', 'y', ['card'], 'ben')]).toEqual(['refused', 'kept']);
+    for (let i = 0; i < count; i++) {
+      const names = Array.from({ length }, (_, n) => `${i}:${n}`);
+      expect(await turn('take', `${i}`, names)).toBe(true);
+    }
+    expect([await turn('take', 'x'), await turn('take', 'y', ['card'], 'ben')]).toEqual([false, true]);
     world.now += 20_000;
-    expect(await turn('take', 'x')).toBe('kept');
+    expect(await turn('take', 'x')).toBe(true);
   });
 });

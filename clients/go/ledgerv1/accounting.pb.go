@@ -4233,7 +4233,9 @@ func (x *CsvChunk) GetData() []byte {
 
 type ImportTurnRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// "take", "keep" or "end".
+	// "take" begins a turn, "add" adds further accounts to it, and "add-all" adds all accounts. "keep" renews it, and "end"
+	// ends it. "regain" takes it again from a new leader, which accepts its writes after the next "keep". The caller may
+	// send that "keep" only if it has regained all accounts within the previous lease.
 	Step string `protobuf:"bytes,1,opt,name=step,proto3" json:"step,omitempty"`
 	// A random text of up to 64 characters, which is the same in all steps of one turn.
 	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
@@ -4306,11 +4308,8 @@ func (x *ImportTurnRequest) GetJournal() bool {
 type ImportTurnResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Whether the caller has the turn for lease_ms, counted from when it sent the request.
-	Granted bool `protobuf:"varint,1,opt,name=granted,proto3" json:"granted,omitempty"`
-	// Whether the leader knows that the caller has had the turn since it took it. Otherwise, it has kept the turn only if
-	// this response arrives within the previous lease.
-	Uninterrupted bool   `protobuf:"varint,2,opt,name=uninterrupted,proto3" json:"uninterrupted,omitempty"`
-	LeaseMs       uint32 `protobuf:"varint,3,opt,name=lease_ms,json=leaseMs,proto3" json:"lease_ms,omitempty"`
+	Granted       bool   `protobuf:"varint,1,opt,name=granted,proto3" json:"granted,omitempty"`
+	LeaseMs       uint32 `protobuf:"varint,2,opt,name=lease_ms,json=leaseMs,proto3" json:"lease_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4348,13 +4347,6 @@ func (*ImportTurnResponse) Descriptor() ([]byte, []int) {
 func (x *ImportTurnResponse) GetGranted() bool {
 	if x != nil {
 		return x.Granted
-	}
-	return false
-}
-
-func (x *ImportTurnResponse) GetUninterrupted() bool {
-	if x != nil {
-		return x.Uninterrupted
 	}
 	return false
 }
@@ -4782,11 +4774,10 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x04step\x18\x01 \x01(\tR\x04step\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1a\n" +
 	"\baccounts\x18\x03 \x03(\tR\baccounts\x12\x18\n" +
-	"\ajournal\x18\x04 \x01(\bR\ajournal\"o\n" +
+	"\ajournal\x18\x04 \x01(\bR\ajournal\"I\n" +
 	"\x12ImportTurnResponse\x12\x18\n" +
-	"\agranted\x18\x01 \x01(\bR\agranted\x12$\n" +
-	"\runinterrupted\x18\x02 \x01(\bR\runinterrupted\x12\x19\n" +
-	"\blease_ms\x18\x03 \x01(\rR\aleaseMs*H\n" +
+	"\agranted\x18\x01 \x01(\bR\agranted\x12\x19\n" +
+	"\blease_ms\x18\x02 \x01(\rR\aleaseMs*H\n" +
 	"\n" +
 	"ReportKind\x12\x11\n" +
 	"\rTRIAL_BALANCE\x10\x00\x12\x11\n" +

@@ -101,8 +101,8 @@ async function answerImportTurn(
 ): Promise<wire.ImportTurnResponseOut> {
   const step = TURN_STEPS.find((name) => name === request.step);
   if (!step) throw invalid('step', 'FILTER_INVALID', `The step must be one of ${TURN_STEPS.join(', ')}.`);
-  const answer = await importTurn(node, { ...request, step, isJournal: request.journal }, context);
-  return { granted: answer !== 'refused', uninterrupted: answer === 'kept', lease_ms: TURN_LEASE_MS };
+  const granted = await importTurn(node, { ...request, step, isJournal: request.journal }, context);
+  return { granted, lease_ms: TURN_LEASE_MS };
 }
 
 async function getSums(

@@ -437,7 +437,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   private contextOf(
     method: BatchedMethod,
     budget: Budget,
-    { access, caller, quotaOwner, receivedAt }: CallContext,
+    { access, caller, quotaOwner, receivedAt, importTurn }: CallContext,
     turn: Turn | undefined,
   ): CallContext {
     return {
@@ -448,6 +448,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       receivedAt,
       trace: budget.timeline?.trace,
       turn,
+      importTurn,
     };
   }
 

@@ -85,15 +85,16 @@ export class Session {
    * Connects, runs `work`, and disconnects. Use this for work that streams its output or shows its own progress.
    * @param isBulk whether the calls are large. Large calls get a longer attempt timeout, because a busy node needs more
    * time for them and retries would only add load.
+   * @param importTurn the id of the turn to which all writes belong
    */
-  async connected<T>(work: (client: LedgerClient) => Promise<T>, { isBulk = false } = {}): Promise<T> {
+  async connected<T>(
+    work: (client: LedgerClient) => Promise<T>,
+    { isBulk = false, importTurn }: { readonly isBulk?: boolean; readonly importTurn?: string } = {},
+  ): Promise<T> {
     const { timeoutMs } = this;
+    const options = { ...this.settings, timeoutMs, ...(isBulk && { attemptTimeoutMs: Math.ceil(timeoutMs / 2) }) };
     const client = await this.waiting('connecting', () =>
-      LedgerClient.connect({
-        ...this.settings,
-        timeoutMs,
-        ...(isBulk && { attemptTimeoutMs: Math.ceil(timeoutMs / 2) }),
-      }),
+      importTurn === undefined ? LedgerClient.connect(options) : LedgerClient.connectInTurn(options, importTurn),
     );
     try {
       return await work(client);

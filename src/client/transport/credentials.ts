@@ -4,7 +4,7 @@ import { isIP } from 'node:net';
 import { checkServerIdentity, createSecureContext } from 'node:tls';
 import { type ChannelCredentials, credentials, InterceptingCall, type Interceptor } from '@grpc/grpc-js';
 import { redactSecrets } from '../../platform/redact';
-import { SESSION_METADATA_KEY } from '../../proto/metadata-keys';
+import { IMPORT_TURN_METADATA_KEY, SESSION_METADATA_KEY } from '../../proto/metadata-keys';
 import { insecureKeyMode } from '../../platform/key-file-mode';
 import { withTrustAnchors } from '../../platform/trust-anchors';
 import { invalidArgument, type LedgerError } from '../errors';
@@ -37,8 +37,14 @@ export class ClientCredentials {
   private hasTokenChanged = false;
   private readonly sessionId = randomUUID();
 
-  /** Throws a LedgerError (INVALID_ARGUMENT) if options conflict or a file cannot be used. */
-  constructor(private readonly options: CredentialOptions) {
+  /**
+   * Throws a LedgerError (INVALID_ARGUMENT) if options conflict or a file cannot be used.
+   * @param importTurn the id of the turn without which the client's writes are refused
+   */
+  constructor(
+    private readonly options: CredentialOptions,
+    private readonly importTurn?: string,
+  ) {
     const { accessToken, accessTokenFile, caFile, certFile, keyFile } = options;
     if ((certFile === undefined) !== (keyFile === undefined)) {
       throw invalidArgument('A certificate and its key belong together: give certFile and keyFile (--cert and --key).');
@@ -57,7 +63,7 @@ export class ClientCredentials {
 
   /** Returns the gRPC credentials and channel options for a new connection. */
   channel(address: string): ChannelSecurity {
-    const interceptors = this.token === undefined ? {} : { interceptors: [this.tokenInterceptor] };
+    const interceptors = (this.token ?? this.importTurn) === undefined ? {} : { interceptors: [this.interceptor] };
     if (this.tls === undefined) return { credentials: credentials.createInsecure(), options: interceptors };
     const { ca, cert, key } = this.reloadTls(this.tls);
     const host = address.replace(/:\d+$/, '').replace(/^\[|\]$/g, '');
@@ -82,10 +88,11 @@ export class ClientCredentials {
     return this.tls;
   }
 
-  private readonly tokenInterceptor: Interceptor = (options, nextCall) =>
+  private readonly interceptor: Interceptor = (options, nextCall) =>
     new InterceptingCall(nextCall(options), {
       start: (metadata, listener, next) => {
-        metadata.set('authorization', `Bearer ${this.currentToken()}`);
+        if (this.importTurn !== undefined) metadata.set(IMPORT_TURN_METADATA_KEY, this.importTurn);
+        if (this.token !== undefined) metadata.set('authorization', `Bearer ${this.currentToken()}`);
         if (this.options.accessTokenFile !== undefined) metadata.set(SESSION_METADATA_KEY, this.sessionId);
         next(metadata, listener);
       },

@@ -1759,13 +1759,11 @@ export interface ImportTurnRequestOut {
 
 export interface ImportTurnResponse {
   granted: boolean;
-  uninterrupted: boolean;
   lease_ms: number;
 }
 
 export interface ImportTurnResponseOut {
   granted?: boolean;
-  uninterrupted?: boolean;
   lease_ms?: number;
 }
 

@@ -3043,8 +3043,7 @@ export const SCHEMA: object = {
             ImportTurnResponse: {
               fields: {
                 granted: {"type":"bool","id":1},
-                uninterrupted: {"type":"bool","id":2},
-                lease_ms: {"type":"uint32","id":3},
+                lease_ms: {"type":"uint32","id":2},
               },
             },
             Events: {

@@ -1,16 +1,22 @@
 /** Decides what the turn of an import covers, and asks the cluster for it; see docs/internals/imports.md. */
+import { NodeError } from '../../errors/node-error';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type LedgerReader } from '../../ledger/reader';
+import { Deadline } from '../../platform/deadline';
 import { ledgerCoverage } from '../../security/permissions/ledger-coverage';
 import { accountObject, type AccountOperation, actionOf } from '../../security/permissions/objects';
 import { type Grants } from '../../security/permissions/permissions';
-import { type Backend, type TurnAnswer, type TurnRequest } from '../backend';
-import { type CallContext } from '../call-context';
+import { ALL_NAMES, type Backend, type Cluster, TURN_LEASE_MS, type TurnRequest } from '../backend';
+import { type CallContext, type TurnCheck } from '../call-context';
 import { remainingWorkMs } from '../deadline';
 import { ApiError, invalid } from '../errors';
 
 const MAX_ACCOUNTS = 1_000;
 const MAX_ID_LENGTH = 64;
+/** A write that has waited longer than this after its confirmation needs another. */
+const CONFIRMATION_MS = 5_000;
+/** How long after its confirmation a write may look for a leader. The rest of the lease is a margin for its delivery. */
+const WRITE_MS = TURN_LEASE_MS - 5_000;
 
 interface ImportTurnRequest {
   readonly step: TurnRequest['step'];
@@ -23,13 +29,19 @@ export async function importTurn(
   { ledger, cluster }: Backend,
   { step, id, accounts, isJournal }: ImportTurnRequest,
   { caller: { subject }, access: { grants }, budget }: CallContext,
-): Promise<TurnAnswer> {
+): Promise<boolean> {
   if (id === '' || id.length > MAX_ID_LENGTH)
     throw invalid('id', 'FILTER_INVALID', `The id of a turn must have 1 to ${MAX_ID_LENGTH} characters.`);
   if (accounts.length > MAX_ACCOUNTS)
     throw invalid('accounts', 'FILTER_INVALID', `A turn can name at most ${MAX_ACCOUNTS} accounts.`);
-  const locks = cluster.reconciliationLocks;
-  if (!locks) throw new ApiError('NOT_READY', 'The node has not joined its cluster yet.');
+  if (step === 'keep' || step === 'end') return ask(cluster, step, subject, id);
+  if (step === 'add-all') {
+    if (ledger.reader.ledgers().every(({ code }) => mayImportAll(grants, code)))
+      return ask(cluster, step, subject, id, [ALL_NAMES]);
+    const message =
+      'A file with so many accounts excludes all other imports, which needs the permission to read and change the accounts of all ledgers. Split the file, or import it as such a caller.';
+    throw invalid('step', 'FILTER_INVALID', message);
+  }
   // No account can have an invalid name, so the import refuses such a row itself.
   const valid = accounts.flatMap((name) => normaliseName(name) ?? []);
   const names = await ledger.lookUp(remainingWorkMs(budget), (reader) => {
@@ -38,17 +50,52 @@ export async function importTurn(
   });
   // A NUL cannot be part of an account's name.
   if (isJournal) names.push(`\0journals of ${subject}`);
+  return ask(cluster, step, subject, id, names);
+}
+
+/** Confirms the turn that a call has named before each of its writes, which also extends the lease. */
+export class TurnOfWrite implements TurnCheck {
+  deadline: Deadline | undefined;
+
+  constructor(
+    private readonly cluster: Cluster,
+    private readonly subject: string,
+    private readonly id: string,
+  ) {}
+
+  confirm(): Promise<void> | undefined {
+    if (this.deadline && this.deadline.remainingMs() > WRITE_MS - CONFIRMATION_MS) return undefined;
+    const deadline = new Deadline(performance, WRITE_MS);
+    return ask(this.cluster, 'write', this.subject, this.id).then((isGranted) => {
+      if (!isGranted) throw new NodeError('IMPORT_TURN_LOST', 'The import has lost its turn, so this was not done.');
+      this.deadline = deadline;
+    });
+  }
+}
+
+async function ask(
+  { reconciliationLocks: locks }: Cluster,
+  step: TurnRequest['step'],
+  subject: string,
+  id: string,
+  names: readonly string[] = [],
+): Promise<boolean> {
+  if (!locks) throw new ApiError('NOT_READY', 'The node has not joined its cluster yet.');
   return locks.importTurn({ step, run: JSON.stringify([subject, id]), caller: subject, names });
+}
+
+function mayImport(allows: (operation: AccountOperation) => boolean): boolean {
+  return allows('read') && (allows('debit') || allows('credit'));
+}
+
+function mayImportAll(grants: Grants, code: string): boolean {
+  return mayImport((use) => grants.allowsPrefix(actionOf(use), accountObject(use, code, '')));
 }
 
 /** Leaves out what the caller may not both read and change, so that it neither blocks nor observes other tenants. */
 function namesToLock(reader: LedgerReader, grants: Grants, accounts: readonly string[], isJournal: boolean): string[] {
-  const mayImport = (allows: (operation: AccountOperation) => boolean): boolean =>
-    allows('read') && (allows('debit') || allows('credit'));
   const codes = reader.ledgers().map(({ code }) => code);
-  const wholeLedgers = new Set(
-    codes.filter((code) => mayImport((use) => grants.allowsPrefix(actionOf(use), accountObject(use, code, '')))),
-  );
+  const wholeLedgers = new Set(codes.filter((code) => mayImportAll(grants, code)));
   const uses = ['read', 'debit', 'credit'] as const;
   const otherLedgers = [
     ...new Set(uses.flatMap((use) => ledgerCoverage(grants, use, reader.ledgers()).dependingOnName)),

@@ -187,6 +187,15 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
       for (const who of ['b', 'root']) expect(await turn(who, 'take', [account], 'other')).toBe(false);
     // Callers with a whole ledger share one turn for its journals.
     expect([await turn('root', 'take', ['e:1']), await turn('e', 'take', ['e:2'])]).toEqual([true, false]);
+    for (const who of ['a', 'e'])
+      expect(await cluster.as(who).call('ImportTurn', { step: 'add-all', id: 'probe' })).toMatchObject({
+        message: expect.stringContaining('Split the file'),
+      });
+    expect(await turn('root', 'add-all')).toBe(false);
+    await turn('b', 'end');
+    expect([await turn('root', 'take'), await turn('root', 'add-all')]).toEqual([true, true]);
+    expect(await turn('b', 'take', ['b:2'])).toBe(false);
+    await turn('root', 'end');
     const tooMany = { step: 'take', id: 'x', accounts: Array(1001).fill('a:1') };
     expect(await cluster.as('a').call('ImportTurn', tooMany)).toMatchObject({ error: 'INVALID_ARGUMENT' });
   });

@@ -50,7 +50,6 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
     passes,
     skipped,
     accounts: check.allAccounts,
-    firstAccounts: [...check.accounts.keys()],
     throwIfInvalid: () => errors.throwIfAny(),
     // A resumed import checks again, because the ledger and the rest of the input may have changed.
     prepare: async (client) => {

@@ -18,7 +18,8 @@ export interface CheckContext {
 
 /** What no other import may change from the comparison to the last row. */
 export interface TurnScope {
-  readonly accounts: readonly string[];
+  /** Undefined if there are too many to list, so that the turn has to cover all accounts. */
+  readonly accounts: readonly string[] | undefined;
   readonly isJournal: boolean;
 }
 
@@ -30,14 +31,12 @@ export interface CheckedFile {
   readonly skipped: number;
   /** The accounts of its transfers, if they are known. */
   readonly accounts?: readonly string[] | undefined;
-  /** The same, or the first of them if there are too many. */
-  readonly firstAccounts?: readonly string[];
   /** Set if `prepare` compares the rows with the history, because their ids alone do not identify them. */
   readonly turn?: TurnScope;
   /** Throws Refused if the checks that need no cluster have found errors. */
   throwIfInvalid(): void;
   /** Runs the checks that need the cluster. Throws Refused if the file contains errors. */
-  prepare(client: LedgerClient, isResumed: boolean): Promise<void>;
+  prepare(client: LedgerClient): Promise<void>;
   /**
    * Wraps the sink that sends or dry-runs the rows, in order to detect rows that were already imported under another
    * id.

@@ -39,10 +39,10 @@ export function checkedExport(
     passes,
     skipped,
     throwIfInvalid: () => errors.throwIfAny(),
-    prepare: async (client, isResumed) => {
+    prepare: async (client) => {
       if (options.rowByRow) return;
       await checkAccounts(client, check, errors);
-      if (!isResumed) notes.push(...(await checkSpending(client, spending)));
+      if (!options.resume) notes.push(...(await checkSpending(client, spending)));
       // A dry run lists its refusals itself.
       if (options.dryRun) return;
       const refusals = new ValidationErrors();
@@ -54,7 +54,7 @@ export function checkedExport(
       const wrap = (sink: RowSink): RowSink => new CopiedRows(client, sink, { ...options, dryRun: true });
       const file = { passes, lastLine: check.lastLine, options, wrap, onResult };
       await requireNoConflicts(client, file, session.terminal.signal);
-      if (!options.force && !isResumed) refusals.throwIfAny();
+      if (!options.force && !options.resume) refusals.throwIfAny();
     },
     wrapSink: (client, sender) => {
       const sink = options.dryRun ? sender : new CopiedExpiries(client, sender);

@@ -82,7 +82,7 @@ async function importFile(session: Session, program: Command, file: string, opti
         const input = { path, sheet, folder: await mkdtemp(join(folder, 'trial-')) };
         const text = await openText(path, profileOf(session, assumed).encoding, sheet !== undefined);
         const checked = await checkInput(silent, input, text, { ...assumed, dryRun: true });
-        await silent.connected((client) => checked.prepare(client, options.resume), BULK_OPTIONS);
+        await silent.connected((client) => checked.prepare(client), BULK_OPTIONS);
       });
       // The advised command saves the complete profile, and would not overwrite this one.
       if (failure !== error && options.saveProfile !== undefined) await rm(options.saveProfile);
@@ -107,7 +107,6 @@ async function importInput(
   input: Input,
   options: ImportOptions,
   refusedPath: string | undefined,
-  hasLostTurn = false,
 ): Promise<void> {
   const profile = profileOf(session, options);
   const text = await openText(input.path, profile.encoding, input.sheet !== undefined);
@@ -131,17 +130,18 @@ async function importInput(
     refusedPath === undefined ? undefined : new RefusedRows(refusedPath, format, table, profile.encoding !== undefined);
   if (refused && !options.dryRun) {
     const reading = serializeReadOptions(checked.passes.reader, profile);
-    return send(session, file, options, { checked, refused, reading, hasLostTurn }).catch(async (error: unknown) => {
-      if (!(error instanceof TurnLost) || stateOf(file, options)?.exists !== true) throw error;
+    return send(session, file, options, { checked, refused, reading }).catch(async (error: unknown) => {
+      const state = stateOf(file, options);
+      if (!(error instanceof TurnLost) || !state) throw error;
       session.output.printError('the import lost its turn, and compares the file with the ledger again');
       const folder = await mkdtemp(join(input.folder, 'turn-'));
-      return importInput(session, file, { ...input, folder }, { ...options, resume: true }, refusedPath, true);
+      return importInput(session, file, { ...input, folder }, { ...options, resume: state.exists }, refusedPath);
     });
   }
   refused?.begin();
   const isJson = options.json || session.output.json;
   await session.connected(async (client) => {
-    await session.waiting('checking the accounts', () => checked.prepare(client, false));
+    await session.waiting('checking the accounts', () => checked.prepare(client));
     await dryRunImport(client, session, checked, { refused, isJson });
   }, BULK_OPTIONS);
 }
@@ -208,31 +208,26 @@ interface PreparedImport {
   readonly refused: RefusedRows;
   /** The serialized options that determine how rows are parsed. */
   readonly reading: string;
-  /** Whether another import may have run since the last comparison, which then vouches for nothing. */
-  readonly hasLostTurn: boolean;
 }
 
 async function send(session: Session, file: string, options: ImportOptions, prepared: PreparedImport): Promise<void> {
-  const { checked, refused, reading, hasLostTurn } = prepared;
+  const { checked, refused, reading } = prepared;
   const isJson = options.json || session.output.json;
   const state = stateOf(file, options);
   const savedProgress = options.resume ? stateToResume(state, reading) : requireNoSavedState(state);
   const { terminal } = session;
-  const checkAndSend = async (client: LedgerClient, confirmTurn?: () => Promise<void>): Promise<void> => {
+  const checkAndSend = async (client: LedgerClient): Promise<void> => {
     const { clusterId } = client;
     if (savedProgress && savedProgress.clusterId !== clusterId)
       throw new UsageError('import: the earlier import went to another cluster');
     if (savedProgress) await refused.resume(savedProgress);
     else refused.begin();
-    await session.waiting('checking the accounts', () => checked.prepare(client, options.resume && !hasLostTurn));
+    await session.waiting('checking the accounts', () => checked.prepare(client));
     const { stream, bytes } = checked.passes.file.open();
     const lines = isJson ? terminal.stdout : terminal.stderr;
     const progressLine = new ImportProgressLine(terminal.stderr, lines, { isJson, isQuiet: session.isQuiet }, bytes);
     const run = new ImportRun({
-      sink: checked.wrapSink(
-        client,
-        withUnchartedAccounts(client, new RowSender(client, options.controls, confirmTurn)),
-      ),
+      sink: checked.wrapSink(client, withUnchartedAccounts(client, new RowSender(client, options.controls))),
       reader: checked.passes.reader,
       skipped: checked.skipped,
       refused,
@@ -256,11 +251,7 @@ async function send(session: Session, file: string, options: ImportOptions, prep
     }
   };
   const { turn } = checked;
-  await session.connected(
-    (client) =>
-      turn ? inTurn(session, client, turn, (confirm) => checkAndSend(client, confirm)) : checkAndSend(client),
-    BULK_OPTIONS,
-  );
+  await (turn ? inTurn(session, turn, checkAndSend) : session.connected(checkAndSend, BULK_OPTIONS));
 }
 
 /** The result has no id, because the command would then advise `--id`, which an import does not take. */

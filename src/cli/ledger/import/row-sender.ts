@@ -44,14 +44,10 @@ export class RowSender implements RowSink {
   private readonly rowPacker: PackableRows;
   private readonly order: PartitionOrder;
 
-  /**
-   * @param setsOnlyControls the value of `--controls`
-   * @param confirmTurn rejects if the next call may not be made
-   */
+  /** @param setsOnlyControls the value of `--controls` */
   constructor(
     private readonly client: LedgerClient,
     private readonly setsOnlyControls = false,
-    private readonly confirmTurn?: () => Promise<void>,
   ) {
     this.rowPacker = new PackableRows(client);
     this.order = new PartitionOrder(client);
@@ -71,7 +67,6 @@ export class RowSender implements RowSink {
   }
 
   private async send(call: Call): Promise<RowResult[]> {
-    await this.confirmTurn?.();
     const { units, isOrdered, coordinated } = call;
     if (units.some(({ transaction }) => transaction !== ''))
       return units.length === 1 ? this.sendTransaction(units[0]!) : this.sendBatch(call);

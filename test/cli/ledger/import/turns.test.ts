@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { Client, credentials } from '@grpc/grpc-js';
 import { RowSender } from '../../../../src/cli/ledger/import/row-sender';
 import { CheckedStatement } from '../../../../src/cli/ledger/import/statement/statement-import';
-import { LedgerClient, LedgerError } from '../../../../src/client';
+import { LedgerClient, LedgerError, packTransfers } from '../../../../src/client';
 import { Accounting } from '../../../../src/client/accounting/accounting';
+import { unknownOutcome } from '../../../../src/client/errors';
 import { clientDefinition } from '../../../../src/proto/load';
 import { ClusterInProcess, STEADY } from '../../../support/cluster-process';
 import { start, type TestPostgres } from '../../../support/postgres';
@@ -106,18 +107,130 @@ test.each([
   ['goes on if nothing has changed', 'quiet', { exitCode: 0, stderr: matching(/lost its turn/) }],
   ['stops at a row that was booked meanwhile', 'busy', { exitCode: 1, stderr: matching(/lost its turn[^]*--overlap/) }],
 ])('an import that has lost its turn compares again, and %s', async (_, account, result) => {
-  afterComparison(async (id, renewals) => {
+  afterComparison(async (id) => {
     await until('the rival has the turn', async () => {
       await isGranted(0, 'end', id, account);
       return isGranted(0, 'take', 'rival', account);
     });
     const wages = { debitAccount: 'employer', creditAccount: account, amount: '900', ledger: 'CAD' };
     if (account === 'busy') await client.transfer({ ...wages, effectiveTime: Date.UTC(2025, 4, 2) * 1000 });
-    await afterRenewal(renewals);
     await isGranted(0, 'end', 'rival', account);
   });
   expect(await importStatement(1, account)).toMatchObject(result);
   expect(await posted(account)).toBe('900.00');
+});
+
+test('an import compares again if a write loses its turn after an attempt with an unknown outcome', async () => {
+  const calls = jest.spyOn(Accounting.prototype, 'importTurn');
+  jest.spyOn(RowSender.prototype, 'submit').mockImplementationOnce(async function (this: RowSender, units) {
+    await this.submit(units);
+    await isGranted(0, 'end', calls.mock.calls[0]![1].id, 'doubt');
+    throw unknownOutcome(await this.submit(units).catch((error) => error));
+  });
+  expect(await importStatement(1, 'doubt')).toMatchObject({ exitCode: 0, stderr: matching(/lost its turn/) });
+  expect(await posted('doubt')).toBe('900.00');
+});
+
+test('no form of write that arrives after its turn does anything or uses an id', async () => {
+  const payment = { debitAccount: 'early', creditAccount: 'late', amount: '1', ledger: 'CAD' };
+  await client.transfer(payment);
+  const [debit, credit] = await client.accountHandles(['early', 'late']);
+  const id = 'a0eebc99-9c0b-4ef8-bb6d-000000000001';
+  const rows = packTransfers([{ id, debitHandle: debit!.handle, creditHandle: credit!.handle, amountMinor: 100n }]);
+  const writesOf = (sender: LedgerClient): Promise<unknown>[] => [
+    sender.transfer({ ...payment, id: 'late-1' }),
+    sender.batch([{ ...payment, id: 'late-2' }]),
+    sender.transaction({ id: 'late-3', transfers: [payment] }),
+    sender.submitRows(rows),
+    sender.openAccounts([{ name: 'unopened', ledger: 'CAD' }]),
+  ];
+  const delayed = await LedgerClient.connectInTurn({ addresses: cluster.addresses, timeoutMs: 120_000 }, 'delayed');
+  try {
+    const refused = { status: 'rejected', reason: { reason: 'IMPORT_TURN_LOST', outcomeUnknown: false } };
+    expect(await Promise.allSettled(writesOf(delayed))).toMatchObject(Array(5).fill(refused));
+    expect(await posted('late')).toBe('1.00');
+    expect(await isGranted(0, 'take', 'delayed', 'late')).toBe(true);
+    await Promise.all(writesOf(delayed));
+    expect(await posted('late')).toBe('5.00');
+  } finally {
+    await delayed.close();
+  }
+});
+
+test('the turn of a journal covers its accounts beyond the first 1,000', async () => {
+  const entries = Array.from({ length: 501 }, (_, i) => [`${i},2025-06-02,from${i},1,`, `${i},2025-06-02,to${i},,1`]);
+  let isRivalGranted: boolean | undefined;
+  jest.spyOn(RowSender.prototype, 'submit').mockImplementationOnce(async function (this: RowSender, units) {
+    isRivalGranted = await isGranted(2, 'take', 'rival', 'to500');
+    return this.submit(units);
+  });
+  const result = await importOn(1, ['txn,date,account,debit,credit', ...entries.flat()], 'wide', '--yes');
+  expect([result.exitCode, isRivalGranted]).toEqual([0, false]);
+});
+
+describe('without a history, a resumed', () => {
+  let node: ClusterInProcess;
+  const run = (args: string): Promise<CommandResult> =>
+    ledger(['--addr', node.addresses[0]!, '--timeout', '120s', ...args.split(' ')]);
+  const KINDS = {
+    statement: (account: string, amounts: number[]) => ({
+      lines: ['Description,Amount', ...amounts.map((amount) => `Wages,${amount}`)],
+      options: ` --profile bank --own-account ${account} --set counter_account=${account}-payer`,
+    }),
+    journal: (account: string, amounts: number[]) => ({
+      lines: ['txn,date,account,debit,credit'].concat(
+        ...amounts.map((n) => [`${n},2025-05-02,${account}-payer,${n},`, `${n},2025-05-02,${account},,${n}`]),
+      ),
+      options: '',
+    }),
+  };
+
+  beforeAll(async () => {
+    node = await ClusterInProcess.start({ nodes: 1, flags: STEADY });
+    const admin = await LedgerClient.connect({ addresses: node.addresses, timeoutMs: 120_000 });
+    const cad = { code: 'CAD', scale: 2, autoOpen: true, defaultMinBalance: null };
+    await admin.createLedgers([cad]).finally(() => admin.close());
+  });
+  afterAll(() => node?.close());
+
+  test.each([
+    ['statement', 'passes its own rows', 0],
+    ['statement', "stops at another import's rows", 1],
+    ['journal', 'passes its own rows', 0],
+    ['journal', "stops at another import's rows", 1],
+  ] as const)('%s %s', async (kind, _, exitCode) => {
+    const account = `${kind}${exitCode}`;
+    const load = (name: string, amounts: number[], further = ''): Promise<CommandResult> => {
+      const { lines, options } = KINDS[kind](account, amounts);
+      const path = join(node.folder, `${account}-${name}`);
+      writeFileSync(path, lines.join('\n'));
+      return run(`import ${path} --ledger CAD --derive-ids ${account}-${name}${options}${further}`);
+    };
+    jest.spyOn(RowSender.prototype, 'submit').mockImplementationOnce(async function (this: RowSender, units) {
+      await this.submit(units.slice(0, 1));
+      throw new LedgerError('RESOURCE_EXHAUSTED', 'OVERLOADED', 'The node is busy.');
+    });
+    expect((await load('first', [100, 900])).stderr).toMatch(/--resume/);
+    if (exitCode === 1) expect(await load('second', [900], ' --overlap take')).toMatchObject({ exitCode: 0 });
+    expect(await load('first', [100, 900], ' --resume')).toMatchObject({ exitCode });
+    expect(JSON.parse((await run(`--output json balance ${account}`)).stdout)).toMatchObject({ posted: '1000.00' });
+  });
+});
+
+test("a resumed journal does not take its own transactions for an export that lacks last month's", async () => {
+  const load = (month: number, amounts: number[], options = ''): Promise<CommandResult> => {
+    const entries = amounts.flatMap((n) => [`chief,${n},`, `monthly,,${n}`].map((e) => `${n},2025-0${month}-02,${e}`));
+    const lines = ['txn,date,account,debit,credit', ...entries];
+    return importOn(1, lines, 'monthly', `--trial-balance none --state ${join(cluster.folder, 'state')}${options}`);
+  };
+  expect(await load(1, [1])).toMatchObject({ exitCode: 0 });
+  jest.spyOn(RowSender.prototype, 'submit').mockImplementationOnce(async function (this: RowSender, units) {
+    await this.submit(units.slice(0, 2));
+    throw new LedgerError('RESOURCE_EXHAUSTED', 'OVERLOADED', 'The node is busy.');
+  });
+  expect((await load(2, [2, 3, 4])).stderr).toMatch(/--resume/);
+  expect(await load(2, [2, 3, 4], ' --resume')).toMatchObject({ exitCode: 0 });
+  expect(await posted('monthly')).toBe('10.00');
 });
 
 test('a resumed journal stops at a similar transaction that another import has booked since', async () => {

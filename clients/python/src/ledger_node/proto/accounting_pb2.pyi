@@ -774,11 +774,9 @@ class ImportTurnRequest(_message.Message):
     def __init__(self, step: _Optional[str] = ..., id: _Optional[str] = ..., accounts: _Optional[_Iterable[str]] = ..., journal: _Optional[bool] = ...) -> None: ...
 
 class ImportTurnResponse(_message.Message):
-    __slots__ = ("granted", "uninterrupted", "lease_ms")
+    __slots__ = ("granted", "lease_ms")
     GRANTED_FIELD_NUMBER: _ClassVar[int]
-    UNINTERRUPTED_FIELD_NUMBER: _ClassVar[int]
     LEASE_MS_FIELD_NUMBER: _ClassVar[int]
     granted: bool
-    uninterrupted: bool
     lease_ms: int
-    def __init__(self, granted: _Optional[bool] = ..., uninterrupted: _Optional[bool] = ..., lease_ms: _Optional[int] = ...) -> None: ...
+    def __init__(self, granted: _Optional[bool] = ..., lease_ms: _Optional[int] = ...) -> None: ...

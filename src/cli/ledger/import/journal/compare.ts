@@ -74,6 +74,8 @@ export interface Comparison {
 
 export interface CompareOptions {
   readonly hasNamespace: boolean;
+  /** Whether the transactions that the ledger has may be those of an interrupted run, and not of an earlier export. */
+  readonly isResumed?: boolean;
   /** Whether the user has said that the transaction in a line is not the one that it resembles. */
   readonly isAnother: (line: number) => boolean;
 }
@@ -289,7 +291,8 @@ class Matching {
     let [repeats, hasNew] = [0, false];
     for (let index = 0; index < this.file.count; index++) {
       const { line, daily } = this.file.at(index);
-      if (this.same[index] || (this.ofRows.has(index) && !this.options.isAnother(line))) repeats++;
+      if (this.same[index]) repeats += this.options.isResumed ? 0 : 1;
+      else if (this.ofRows.has(index) && !this.options.isAnother(line)) repeats++;
       else hasNew ||= daily !== 0;
     }
     return { repeats, hasNew };

@@ -59,7 +59,7 @@ class CheckedJournal implements CheckedFile {
     private readonly context: CheckContext,
   ) {
     this.passes = transfers.passes;
-    this.turn = { accounts: transfers.firstAccounts ?? [], isJournal: true };
+    this.turn = { accounts: transfers.accounts, isJournal: true };
     this.skipped = paired.fates.of('zero');
   }
 
@@ -67,11 +67,11 @@ class CheckedJournal implements CheckedFile {
     this.transfers.throwIfInvalid();
   }
 
-  async prepare(client: LedgerClient, isResumed: boolean): Promise<void> {
+  async prepare(client: LedgerClient): Promise<void> {
     const { passes, paired, context } = this;
-    const { overlap, trialBalance: path, dryRun, rowByRow } = context.options;
+    const { overlap, trialBalance: path, dryRun, rowByRow, resume: isResumed } = context.options;
     const { accounts } = this.transfers;
-    await this.transfers.prepare(client, isResumed);
+    await this.transfers.prepare(client);
     const isAppendOnly = path === 'none';
     const trialBalance =
       path === undefined || isAppendOnly ? undefined : await TrialBalance.read(client, path, context, passes.calendar);

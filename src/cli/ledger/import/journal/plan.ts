@@ -12,7 +12,7 @@ export interface Answers {
   readonly overlap: OverlapAnswers | undefined;
   /** Whether the plan is checked against the source's trial balance. */
   readonly isVouchedFor: boolean;
-  /** Whether an interrupted run has accepted the plan. That does not settle `similar`, which a later import can cause. */
+  /** Whether an interrupted run may have sent some of the transactions. That settles no finding. */
   readonly isResumed?: boolean;
   /** Whether the user has stated that the source never changes or deletes what it has exported. */
   readonly isAppendOnly?: boolean;
@@ -22,7 +22,7 @@ type Rule = (answers: Answers, line: number) => Action;
 
 const OF_ANSWER = { take: 'send', skip: 'skip', none: 'stop' } as const;
 const asAnswered: Rule = ({ overlap }, line) => OF_ANSWER[answerAt(overlap, line) ?? 'none'];
-const ifBalancesAgree: Rule = ({ isVouchedFor, isResumed }) => (isVouchedFor || isResumed ? 'skip' : 'stop');
+const ifBalancesAgree: Rule = ({ isVouchedFor }) => (isVouchedFor ? 'skip' : 'stop');
 const ifAppendOnly: Rule = (answers, line) => (answers.isAppendOnly ? 'skip' : ifBalancesAgree(answers, line));
 const ifAllAreNew: Rule = (answers, line) => (answers.overlap?.rest === 'take' ? 'skip' : ifAppendOnly(answers, line));
 

@@ -62,7 +62,8 @@ export class Planner {
     const { booked } = ledger;
     this.gap = booked.gap;
     const isAnother = (line: number): boolean => answerAt(answers.overlap, line) === 'take';
-    const comparison = compare(file, booked, { hasNamespace: passes.reader.namespace !== undefined, isAnother });
+    const hasNamespace = passes.reader.namespace !== undefined;
+    const comparison = compare(file, booked, { hasNamespace, isAnother, isResumed: answers.isResumed === true });
     return new Plan(file, comparison, ledger.editions, answers);
   }
 

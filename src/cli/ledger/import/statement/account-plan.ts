@@ -103,10 +103,8 @@ export class AccountPlan {
       underOtherReferences: figures.closing ? rowsOfOtherParties(rows, history, REFERENCE_LABEL) : [],
       closing: figures.closing,
       isClosingGiven: figures.isClosingGiven,
-      acceptsDifference:
-        (this.acceptsDifference && options.overlap !== undefined) ||
-        // The rows that the interrupted run has sent would look like an overlap.
-        (options.resume && !figures.closing),
+      acceptsDifference: this.acceptsDifference && options.overlap !== undefined,
+      isResumed: options.resume,
       balanceAtEnd: adjusted(
         late.reduce((sum, view) => sum.plus(this.amountOf(view)), new ExactDecimal(atEnd.posted).times(sign)),
         period.end,
@@ -178,7 +176,7 @@ export class AccountPlan {
   private requireClosing(newRows: readonly FileRow[]): void {
     const { closing, isAppendOnly } = this.account.figures;
     const row = newRows.find(({ isEvent }) => !isEvent);
-    if (!row || closing || isAppendOnly || this.acceptsDifference || this.options.resume) return;
+    if (!row || closing || isAppendOnly || this.acceptsDifference) return;
     const message = `the file has no balance, so it cannot show whether the bank has changed rows of ${this.name} on other days, as it does with reserved card payments; if it never does, add --closing-balance none`;
     this.problems.push({ line: row.line, message, hasOwnAdvice: true, needsClosing: true });
   }
@@ -210,11 +208,12 @@ export class AccountPlan {
       if (overlapping.length > 0) return this.checkOverlappingRows(overlapping);
       if (!this.acceptsDifference) return this.checkClosingBalance();
     }
-    const paid = rows.filter(({ isPaid }) => isPaid);
+    // A fee is a transfer of its own.
+    const paid = rows.flatMap(({ isPaid, amount, net }) => (isPaid ? [amount, net.minus(amount)] : []));
     const unexplained = (turnover: string, sign: number): Decimal =>
-      netOf(paid.filter(({ net }) => net.times(sign).gt(0)))
-        .times(-sign)
-        .plus(turnover);
+      paid
+        .filter((amount) => amount.times(sign).gt(0))
+        .reduce((rest, amount) => rest.minus(amount.abs()), new ExactDecimal(turnover));
     const [moneyIn, moneyOut] = [unexplained(balance.creditsPosted, 1), unexplained(balance.debitsPosted, -1)];
     if (!moneyIn.isZero() || !moneyOut.isZero()) this.requireClosing(newRows);
     const message = 'the account has other transfers, and no history shows whether this is one of them';

@@ -62,6 +62,8 @@ export interface Comparison extends Period {
   readonly isClosingGiven?: boolean | undefined;
   /** Whether the account may end at another balance. */
   readonly acceptsDifference: boolean;
+  /** Whether the paid rows may be those of an interrupted run, which show no overlap with an earlier file. */
+  readonly isResumed?: boolean;
   /** The account's balances before the import. */
   readonly balanceAtEnd: Decimal;
   readonly balanceNow: Decimal;
@@ -255,7 +257,7 @@ function vanishedRows(comparison: Comparison, skipped: readonly Twin[]): OtherTr
     const { text, time, amount } = transfer;
     if (isInside(transfer, comparison)) return true;
     // The file may have only a part of its first and last day, so there it takes a row that could be the replacement.
-    if (newRows.length === rows.length) return text !== '' && timedTexts.has(`${time} ${text}`);
+    if (newRows.length === rows.length || comparison.isResumed) return text !== '' && timedTexts.has(`${time} ${text}`);
     return text === '' ? days.has(midnightOf(time)) || amounts.has(amount.toFixed()) : texts.has(text);
   };
   return others

@@ -9,6 +9,7 @@ import { describeStops } from '../journal/plan-text';
 import { Planner } from '../journal/planner';
 import { SHIFTED_ADVICE } from '../id-conflicts';
 import { DoubtfulRows } from '../needed-options';
+import { OwnTurnover } from '../own-turnover';
 import { type RowResult, type RowSink } from '../row-sender';
 import { EarlierImport } from './earlier-import';
 import { ImportedRows } from './imported-rows';
@@ -55,6 +56,7 @@ export class CheckedStatement implements CheckedFile {
   private openingBalanceRows: readonly ImportRow[] = [];
   /** Whether the rows are the entries of transactions, each booked against a clearing account. */
   private isJournal = false;
+  private readonly own = new OwnTurnover();
   private readonly sides = new AccountSides();
   private readonly plans = new Map<string, AccountPlan | undefined>();
   private readonly changes = new Map<string, RowChanges>();
@@ -74,7 +76,7 @@ export class CheckedStatement implements CheckedFile {
     this.scanned.errors.throwIfAny();
   }
 
-  async prepare(client: LedgerClient, isResumed: boolean): Promise<void> {
+  async prepare(client: LedgerClient): Promise<void> {
     const { options } = this.context;
     const { check, errors } = this.scanned;
     if (!options.rowByRow) await checkAccounts(client, check, errors, this.context.profile.encoding);
@@ -87,7 +89,7 @@ export class CheckedStatement implements CheckedFile {
     this.openingBalanceRows = await openingRows(client, this.sides, this.figures, firstTransferOf, options);
     await this.planAccounts(client, statements);
     if (this.isJournal) await this.requireNoDuplicates(client);
-    await this.checkClosingBalances(client, await this.dryRunAllRows(client), isResumed);
+    await this.checkClosingBalances(client, await this.dryRunAllRows(client));
     if (!options.dryRun) await this.sides.record(client);
   }
 
@@ -221,7 +223,9 @@ export class CheckedStatement implements CheckedFile {
     const { options, session } = this.context;
     const [refusals, shifted] = [new ValidationErrors(), new ValidationErrors(SHIFTED_ADVICE)];
     const additions = new Map<string, { line: number; amount: Decimal }>();
-    const check = ({ row, result, message, replayed }: RowResult): void => {
+    const check = (one: RowResult): void => {
+      const { row, result, message, replayed } = one;
+      if (options.resume) this.own.add(one);
       const { origin, record } = row;
       if (result.startsWith('exists') && origin?.hasBankId === false && !origin.hasContentId)
         shifted.add(record.line, `${result}: ${message}`);
@@ -255,14 +259,14 @@ export class CheckedStatement implements CheckedFile {
   }
 
   /** Checks the accounts whose rows could not be compared one by one, or all accounts with `--check-balance`. */
-  private async checkClosingBalances(client: LedgerClient, additions: Additions, isResumed: boolean): Promise<void> {
-    const { checkBalance, overlap, openingBalance } = this.context.options;
+  private async checkClosingBalances(client: LedgerClient, additions: Additions): Promise<void> {
+    const { checkBalance, overlap, openingBalance, resume } = this.context.options;
     const isUncompared = (account: string): boolean => this.plans.has(account) && !this.plans.get(account);
     const figures = this.figures.filter(
       ({ account, isClosingGiven }) =>
         checkBalance ||
         (isClosingGiven && !this.plans.get(account)) ||
-        (!isResumed && isUncompared(account) && additions.has(account)),
+        (isUncompared(account) && additions.has(account)),
     );
     const balances = await ifReadable(this.sides.balances(client, figures));
     const advice = this.hasGivenClosing ? GIVEN_CLOSING_ADVICE : UNCOMPARED_ADVICE;
@@ -270,7 +274,9 @@ export class CheckedStatement implements CheckedFile {
     for (const { account, closing, isClosingGiven } of figures) {
       const isRequired = checkBalance || isClosingGiven;
       const { line = 1, amount = ZERO } = additions.get(account) ?? {};
-      const posted = amount.plus(balances?.get(account)?.posted || 0);
+      const balance = balances?.get(account);
+      if (resume && !isRequired && balance && this.own.explains(account, balance)) continue;
+      const posted = amount.plus(balance?.posted || 0);
       if (balances && closing?.equals(posted)) continue;
       if (balances && closing && (isRequired || openingBalance !== 'none' || overlap?.rest !== 'take'))
         errors.add(
