@@ -193,7 +193,7 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
     expect(await (await http(`${path}April`)).json()).toMatchObject({ code: 'filter_invalid' });
   });
 
-  test('a balance sheet separates the years, and leaves out the future', async () => {
+  test('a balance sheet separates the years, and leaves out the future as the income statement does', async () => {
     await setChart();
     await earn('400', '2023-06-01');
     await earn('100', '2024-06-01');
@@ -203,6 +203,14 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
       rows: [{ amount: '501.00' }],
       netIncome: '501.00',
     });
+    for (const [range, netIncome] of [
+      [{}, '501.00'],
+      [{ from: '2024-01-01' }, '101.00'],
+      [{ from: '2199-01-01' }, '7.00'],
+      [{ to: '2201-01-01' }, '508.00'],
+      [{ by: 'posting' }, '508.00'],
+    ] as const)
+      expect([range, await client.accounting.incomeStatement(code, range)]).toMatchObject([range, { netIncome }]);
     expect(await print('report balance-sheet --to=2025-01-01 --output=csv')).toBe(
       `type,account,amount\nasset,${code}:asset:1,500.00\nequity,retained earnings,400.00\nequity,net income,100.00\n`,
     );

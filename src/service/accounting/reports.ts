@@ -186,12 +186,15 @@ export function checkedQuery(request: ReportRequest): ReportQuery {
 function timesOf(request: ReportRequest): Pick<ReportRequest, 'from' | 'to'> & { yearStart?: number } {
   const { kind, from, to, fiscalYearStart: firstDay = '' } = request;
   const zone = checkedZone(request.timeZone ?? '');
-  if (kind === 'income' || (kind === 'trial-balance' && firstDay === '')) return { from, to };
+  if (kind === 'trial-balance' && firstDay === '') return { from, to };
   const end = to ?? endOfPresent();
+  // Both statements end now, so that their profits agree. Only effective times can lie in the future, and a range that
+  // begins there asks for such entries.
+  const statementEnd = request.by === 'effective' && (from ?? -Infinity) < end ? end : to;
+  if (kind === 'income') return { from, to: statementEnd };
   const yearStart = fiscalYearStart(from === undefined ? end : from + 1, firstDay, zone);
   if (kind === 'trial-balance') return { from: from ?? yearStart, to, yearStart };
-  // Only effective times can lie in the future.
-  return { from, to: request.by === 'effective' ? end : to, yearStart };
+  return { from, to: statementEnd, yearStart };
 }
 
 /** Moves the income and expenses of earlier years from the opening balances to a row of equity. */
