@@ -339,6 +339,13 @@ async function expectRefusals(partitions: number): Promise<void> {
   ] as const)
     expect(await get(path)).toEqual({ status, text: expect.stringContaining(text) });
   expect((await get('accounts/a:c7/statement?subaccounts=true&from=5')).status).toBe(partitions > 1 ? 400 : undefined);
+  const byTwoLabels = (name: string, group: string): ReturnType<typeof get> =>
+    get(`accounts/${name}/statement?subaccounts=true&group=${group}&label=round=0&label=other=1`);
+  expect(await byTwoLabels('a:c7', 'transaction')).toMatchObject(
+    partitions > 1 ? { status: 400, text: expect.stringContaining('only one label') } : { entries: [] },
+  );
+  expect(await byTwoLabels('a:c7', 'transfer')).toMatchObject({ entries: [] });
+  expect(await byTwoLabels('a:{c8}', 'transaction')).toMatchObject({ entries: [] });
   expectToAddUp(await statement('a:{c8}', 'subaccounts=true&from=25&to=60&page_size=3'), false);
   expect(await get('accounts/a:c7/statement?subaccounts=true&ledger=PTS')).toMatchObject({ accounts: 1, entries: [] });
 }

@@ -19,6 +19,7 @@ import { parseMinorUnits } from '../../projection/history/number-parsing';
 import { addRunningBalances } from '../../projection/history/running-balances';
 import { type CallContext } from '../call-context';
 import { remainingTimeoutMs, remainingWorkMs, withDeadline, withTimeout } from '../deadline';
+import { invalid } from '../errors';
 import { mayListRefusedPayments } from './account-refusals';
 import {
   allPartitions,
@@ -71,10 +72,11 @@ export async function readTreePage(
   checkMembers(context.access, tree, members);
   requireMembers(list.tree, tree, members);
   const pages = allPages.filter(({ result }) => refusedTo !== undefined || result.members?.length);
-  const { rows, cursors, isEnd } = merge(await completed(ledger, pages, query, context), query);
   const homes = pages.flatMap(({ cursor: { partition, asOf }, result }) =>
     result.members?.length ? { partition, asOf, needs: asOf } : [],
   );
+  if (homes.length > 1) refuseSeveralLabels(query);
+  const { rows, cursors, isEnd } = merge(await completed(ledger, pages, query, context), query);
   const joined = await withPartsJoined(rows, query, { homes, members, read });
   const { balance, ...statement } = withBalances(joined, allPages, tree, list);
   const shown = conceals
@@ -101,6 +103,15 @@ export async function readTreePage(
     nextPageToken: isEnd ? '' : encodeTreePageToken(ledger, { balance, cursors }, list.queryKey),
     position: { token, offset },
   };
+}
+
+/** Each partition filters its own transfers, so none would find a transaction whose labels are divided between them. */
+function refuseSeveralLabels({ grouped, labels = {} }: PastTransfersQuery): void {
+  if (!grouped || Object.keys(labels).length < 2) return;
+  const message =
+    'These accounts are in several partitions, so their grouped statement can be filtered by only one label. ' +
+    'Give the rarest one, and compare the other labels of the rows.';
+  throw invalid('labels', 'FILTER_INVALID', message);
 }
 
 /** A refusal is recorded only in its payer's partition, so refused payments to the accounts can be in any partition. */
