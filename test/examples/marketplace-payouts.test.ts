@@ -55,8 +55,8 @@ async function runJob(day = '2025-12-01'): Promise<string | number> {
 test('a payout job that is killed after each of its effects pays each seller once', async () => {
   for (const [seller, amount] of Object.entries({ a: '200', b: '100', small: '40' }))
     await sell(seller, amount, '2025-12-01');
-  // Three reserves, and a hold, an order at the bank and a post for each of two sellers.
-  for (let effect = 1; effect <= 9; effect++) {
+  // Three reserves and one for the late sale, and a hold, an order at the bank and a post for each of two sellers.
+  for (let effect = 1; effect <= 10; effect++) {
     expect([effect, await runJob()]).toEqual([effect, 'SIGKILL']);
     await sell('b', '60', '2025-12-02');
     // A late sale of the same day puts a seller whose payout is on hold above the threshold again.
@@ -68,7 +68,7 @@ test('a payout job that is killed after each of its effects pays each seller onc
   expect(orders.sort()).toEqual(['180.00 to sellers:a:payable\n', '90.00 to sellers:b:payable\n']);
   const { accounts } = await client.listAccounts({ pattern: 'sellers:*:payable' });
   expect(accounts.map(({ balance }) => [balance.account, balance.debitsPosted, balance.debitsPending]).sort()).toEqual([
-    ['sellers:a:payable', '180.00', '20.00'],
+    ['sellers:a:payable', '180.00', '27.00'],
     ['sellers:b:payable', '90.00', '10.00'],
     ['sellers:small:payable', '0.00', '4.00'],
   ]);
@@ -107,6 +107,14 @@ test('the reserve covers a night on which the job did not run, and covers it onc
   await sell('missed', '100', '2026-01-05');
   for (const day of ['2026-01-05', '2026-01-04'])
     expect(await payOut(day, 'missed')).toEqual({ paid: ['90.00', '990.00'], held: '120.00' });
+});
+
+test('a sale that is dated back into a day with a reserve gets its own, once', async () => {
+  await sell('late', '100', '2026-01-05');
+  expect(await payOut('2026-01-05', 'late')).toEqual({ paid: ['90.00'], held: '10.00' });
+  await sell('late', '1000', '2026-01-04');
+  for (const day of ['2026-01-06', '2026-01-05'])
+    expect(await payOut(day, 'late')).toEqual({ paid: ['90.00', '900.00'], held: '110.00' });
 });
 
 test('the reserve leaves out what was refunded', async () => {

@@ -11,6 +11,7 @@ const PAYOUT = { kind: 'payout' };
 
 const cents = (amount) => BigInt(amount.replace('.', ''));
 const euros = (minor) => `${minor}`.replace(/\d+/, (digits) => digits.padStart(3, '0').replace(/..$/, '.$&'));
+const sumOf = (rows) => rows.reduce((sum, { change }) => sum + cents(change), 0n);
 // An id has at most 64 bytes, which a seller's name can exceed.
 const idOf = (kind, day, account) => `${kind}-${day}-${hash('sha256', account).slice(0, 32)}`;
 
@@ -52,22 +53,31 @@ export class Payouts {
   }
 
   /**
-   * Holds a share of the sales less the refunds since the seller's latest reserve, so it also covers a night on which
-   * the job did not run. The hold expires by itself, and is never posted.
+   * Holds a share of the sales less the refunds that the seller's latest reserve has not counted. Each reserve records
+   * the sum of its last 90 days, so the next one also covers a night on which the job did not run, and a sale that was
+   * dated back into those days. The hold expires by itself, and is never posted.
    */
   async #reserve(account, day, end) {
     const { client } = this;
-    let from = new Date(end.getTime() - RESERVE_MS);
-    for await (const { labels } of client.iterateHolds(account, { side: 'debit' }))
-      if (labels?.kind === 'reserve' && new Date(labels.until) > from) from = new Date(labels.until);
-    if (from >= end) return { result: 'ok' };
-    const { rows } = await client.accounting.sums(ledger, account, { sumBy: ['kind'], from, to: end });
-    const income = rows.filter(({ values }) => values[0] !== PAYOUT.kind);
-    const amount = (income.reduce((sum, { change }) => sum + cents(change), 0n) * RESERVE_PERCENT) / 100n;
+    let latest;
+    for await (const hold of client.iterateHolds(account, { side: 'debit' }))
+      if (hold.labels?.kind === 'reserve' && hold.offset > (latest?.offset ?? -1)) latest = hold;
+    const hasReserve = latest !== undefined && new Date(latest.labels.until) >= end;
+    const until = hasReserve ? new Date(latest.labels.until) : end;
+    const from = new Date(until.getTime() - RESERVE_MS);
+    const counted = latest && new Date(latest.labels.until) > from ? latest.labels : { from };
+    const range = { from: counted.from ?? counted.until, to: until };
+    const { rows } = await client.accounting.sums(ledger, account, { sumBy: ['kind', 'day'], ...range });
+    const income = rows.filter(({ values: [kind] }) => kind !== PAYOUT.kind);
+    const amount = ((sumOf(income) - cents(counted.sales ?? '0')) * RESERVE_PERCENT) / 100n;
     if (amount <= 0n) return { result: 'ok' };
+    const start = new Date(Math.max(from, new Date(range.from)));
+    const sales = euros(sumOf(income.filter(({ values: [, date] }) => new Date(date) >= start)));
+    const labels = { kind: 'reserve', from: start.toISOString(), until: until.toISOString(), sales };
+    // A further reserve of a day is named after the one before it, so that two runs cannot both place it.
+    const id = idOf('reserve', day, hasReserve ? latest.id : account);
     const accounts = { ledger, debitAccount: account, creditAccount: 'reserves' };
-    const terms = { labels: { kind: 'reserve', until: end.toISOString() }, timeoutMs: RESERVE_MS, force: true };
-    return client.hold({ id: idOf('reserve', day, account), ...accounts, amount: euros(amount), ...terms });
+    return client.hold({ id, ...accounts, amount: euros(amount), labels, timeoutMs: RESERVE_MS, force: true });
   }
 
   /** Later sales have no reserve yet, so they wait for the next day's payout. `keep` allows for a refund meanwhile. */
