@@ -133,12 +133,15 @@ async function balancesOf(client: LedgerClient): Promise<object> {
 
 test('an export, imported into an empty ledger, gives the same balances', async () => {
   await target.client.createLedgers(LEDGERS);
-  expect(await copy(['account', 'list'])).toMatchObject({ exitCode: 0 });
+  expect(await copy(['account', 'list'])).toMatchObject({
+    exitCode: 0,
+    stderr: expect.not.stringContaining('used-ids'),
+  });
   expect(await copy(['transfers', '--newest-first'])).toMatchObject({
     exitCode: 2,
     stderr: matching('--newest-first'),
   });
-  expect(await copy(['transfers', '--result', 'any'])).toMatchObject({ exitCode: 0 });
+  expect(await copy(['transfers', '--result', 'any'])).toMatchObject({ exitCode: 0, stderr: matching('used-ids') });
   const expected = await balancesOf(source);
   expect(Object.keys(expected)).toHaveLength(5 + NAMES.length + MANY);
   expect(await balancesOf(target.client)).toEqual(expected);

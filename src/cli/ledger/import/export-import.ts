@@ -17,6 +17,10 @@ import { type RowResult, type RowSink } from './row-sender';
 const FORCE_HINT =
   'if the export is complete and a limit was tightened or a hold has expired since, --force copies all rows';
 
+/** The file cannot show whether its source has such ids. */
+const USED_IDS_NOTE =
+  'an export of transfers lacks the ids of declined payments, so their retries can pay here until you also import the output of `ledger --output csv used-ids` from the source';
+
 export function checkedExport(
   { passes, skipped, check, errors }: ScannedFile,
   { controls, deadlines, spending, lacksUsage, lacksEndings }: ExportOmissions,
@@ -62,6 +66,6 @@ export function checkedExport(
       const rows = new CopiedRows(client, counts ? new CopiedSpending(client, sink, spending) : sink, options);
       return options.dryRun || deadlines.size === 0 ? rows : new CopiedHolds(client, rows, deadlines);
     },
-    report: () => Promise.resolve({ notes }),
+    report: () => Promise.resolve({ notes: check.hasAccountRows ? notes : [...notes, USED_IDS_NOTE] }),
   };
 }
