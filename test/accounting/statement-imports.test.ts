@@ -1,7 +1,7 @@
 /** Statement imports that depend on the chart or on the account's history, on real nodes. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { LedgerClient } from '../../src/client';
+import { LedgerClient, type ListedTransfer } from '../../src/client';
 import { camt, mt940, ofx } from '../cli/ledger/import/bank-files';
 import { type Statement } from '../cli/ledger/import/random-statement';
 import { ledger } from '../cli/ledger/run-command';
@@ -310,6 +310,38 @@ describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions
 
   test('--money-in works without a chart, and a statement may lie in the future', async () => {
     await play('chosen', -1, [MARCH, 200, '--money-in', 'debit', ...OPENING], [APRIL.replaceAll('2025', '2095'), 1000]);
+  });
+
+  test('a chart cannot make an asset of an account that was imported without one', async () => {
+    await client.createLedgers([{ code: 'late', scale: 2, autoOpen: true, defaultMinBalance: null }]);
+    const path = join(cluster.folder, 'late.csv');
+    writeFileSync(path, running('03-05,Wages,150,150'));
+    const reading = '--profile bank --derive-ids x --ledger late --set counter_account=wages'.split(' ');
+    const importInto = async (own: string) => (await run('import', path, ...reading, '--own-account', own)).exitCode;
+    const setType = (type: 'asset' | 'equity') =>
+      client.accounting.setChart('late', {
+        accounts: [
+          { pattern: 'wages', type: 'income' },
+          { pattern: 'late:*', type },
+        ],
+      });
+    const refusal = { reason: 'CHART_INVALID', message: expect.stringMatching(/late:1 .*negative asset/) };
+    expect(await importInto('late:1')).toBe(0);
+    await expect(setType('asset')).rejects.toMatchObject(refusal);
+    await setType('equity');
+    await expect(setType('asset')).rejects.toMatchObject(refusal);
+
+    // These are the steps that the message advises.
+    const [{ id, effectiveTime }] = (await client.listTransfers({ account: 'late:1' })).transfers as [ListedTransfer];
+    await client.reverse(id, { effectiveTime });
+    expect(await run('account', 'label', 'late:1', '--delete', 'statement:money-in')).toMatchObject({ exitCode: 0 });
+    await setType('asset');
+    expect(await importInto('late:2')).toBe(0);
+    const { rows, netIncome } = await client.accounting.balanceSheet('late');
+    expect([rows.find(({ name }) => name === 'late:2')?.amount, netIncome]).toEqual(['150.00', '150.00']);
+
+    await client.updateAccounts([{ account: 'late:1', labels: { 'statement:money-in': 'credit' } }]);
+    await setType('asset');
   });
 
   test('spending on a card increases the liability', async () => {

@@ -3,7 +3,7 @@ import { type Reasons } from '../reason-table';
 export const ACCOUNTING_REASONS = {
   CHART_INVALID: [
     'INVALID_ARGUMENT',
-    'The chart of accounts has too many entries, an entry without a type, or one that an earlier entry hides.',
+    'The chart of accounts has too many entries, an entry without a type, one that an earlier entry hides, or one that would make imported money a negative asset.',
     'Correct the entry that the message names.',
   ],
   PATTERN_INVALID: [

@@ -12,6 +12,9 @@ export type AccountType = (typeof ACCOUNT_TYPES)[number];
 
 export const MAX_CHART_ENTRIES = 500;
 
+/** The account label with the side on which statements book money that comes in, which no later chart can reverse. */
+export const MONEY_IN_LABEL = 'statement:money-in';
+
 export interface ChartEntry {
   readonly pattern: string;
   readonly type: AccountType;

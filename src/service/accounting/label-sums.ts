@@ -14,7 +14,7 @@ import { remainingTimeoutMs, remainingWorkMs, withoutDeadline, withTimeout } fro
 import { invalid } from '../errors';
 import { queryPartition } from '../history/every-partition';
 import { type Read, readAt } from '../ledger/reads';
-import { checkedPattern } from './charts';
+import { checkedPattern } from './checked-pattern';
 import { checkedRates, type Conversion, conversionError, missingRatesError } from './conversion';
 import { coveredLedgers, type CoveredNames } from './converted-reports';
 import { addConverted, NO_EXACT_SUMS, roundSums } from './converted-sums';

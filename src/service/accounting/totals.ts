@@ -11,7 +11,7 @@ import { remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
 import { ApiError, invalid } from '../errors';
 import { currentSources, partitionsOfTree, readTreeMembers, resolveTree } from '../history/account-tree';
 import { type Read, readAt, type ReadPosition } from '../ledger/reads';
-import { checkedPattern } from './charts';
+import { checkedPattern } from './checked-pattern';
 import { checkLedgerCode, existingLedger } from './ledger-lookup';
 import { addSums, closingOf, NO_SUMS, partitionSums } from './partition-sums';
 import { authorizeNames } from './readable-names';

@@ -9,7 +9,7 @@ import { type Labels } from '../../ledger/labels/labels';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
 import { MAX_SCOPE_PREFIXES } from '../../ledger/scope-search';
 import { type Access } from '../../security/access';
-import { checkedPattern } from '../accounting/charts';
+import { checkedPattern } from '../accounting/checked-pattern';
 import { mayReadNames } from '../accounting/readable-names';
 import { errorForResult, invalid, refusalInfo } from '../errors';
 import { type BalanceFilter, fundsOf } from './balance-filter';

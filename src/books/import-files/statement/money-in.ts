@@ -1,14 +1,11 @@
 /** The rules for the side on which an account books money that comes in. Imports and reconciliation share them. */
-import { type AccountType } from '../../../ledger/accounting/chart';
+import { type AccountType, MONEY_IN_LABEL } from '../../../ledger/accounting/chart';
 import { type Labels } from '../../../ledger/labels/labels';
 import { ExactDecimal } from './exact';
 import { contentId, contentKey } from './statement-ids';
 
 export const SIDES = ['debit', 'credit'] as const;
 export type Side = (typeof SIDES)[number];
-
-/** The account label that records the side, so that a later change of the chart cannot reverse it. */
-export const MONEY_IN_LABEL = 'statement:money-in';
 
 export interface BookedPayment {
   readonly id: string;

@@ -1,23 +1,28 @@
 /** Decides on which side each account of a statement books money that comes in, and converts rows and balances. */
 import { type BalanceView, type LedgerClient, LedgerError, type TransferView } from '../../../../client';
-import { type AccountType } from '../../../../ledger/accounting/chart';
+import { type AccountType, MONEY_IN_LABEL } from '../../../../ledger/accounting/chart';
 import { PatternList } from '../../../../ledger/accounting/name-pattern';
 import { type ImportRow, type NamedTransfer } from '../../../../books/import-files/import-row';
 import { missingOption } from '../../../../books/import-files/needs';
 import { ExactDecimal } from '../../../../books/import-files/statement/exact';
-import {
-  chartSide,
-  isDerivedId,
-  labelledSide,
-  MONEY_IN_LABEL,
-  type Side,
-} from '../../../../books/import-files/statement/money-in';
+import { chartSide, isDerivedId, labelledSide, type Side } from '../../../../books/import-files/statement/money-in';
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
 import { openingId } from '../../../../books/import-files/statement/statement-ids';
 import { CommandRefusedError, UsageError } from '../../terminal';
 import { balancesOf } from '../account-lookup';
 import { lookUp } from '../known-ids';
 import { ifReadable, otherAccount, provenSideOf } from './account-history';
+
+const CONCURRENT_LABELS = 100;
+
+interface UnrecordedSide {
+  readonly name: string;
+  readonly side: Side;
+  readonly ledger: string;
+  readonly exists: boolean;
+  /** Whether there was no chart to decide it. The label then keeps a later chart from making the account an asset. */
+  readonly isAssumed: boolean;
+}
 
 /** Returns undefined if the ledger has no chart. */
 type TypeLookup = (account: string) => AccountType | 'outside' | undefined;
@@ -29,7 +34,7 @@ export function hasTransfers(balance: BalanceView | undefined): balance is Balan
 export class AccountSides {
   private readonly debitAccounts = new Set<string>();
   private readonly charts = new Map<string, TypeLookup | undefined>();
-  private readonly unrecorded: { name: string; side: Side; ledger: string; exists: boolean }[] = [];
+  private readonly unrecorded: UnrecordedSide[] = [];
 
   /**
    * Decides the side of one account. Throws a UsageError if the side is unclear, or if `given` contradicts the label.
@@ -56,30 +61,27 @@ export class AccountSides {
         (await ifReadable(client.account(otherAccount(name, first))))?.account.ledger ??
         '';
       const isNew = !hasTransfers(existing?.balance);
-      side = given ?? chartSide(await this.typeOf(client, ledger, name, isNew), showsDebt(figures));
+      const type = given ? undefined : await this.typeOf(client, ledger, name, isNew);
+      side = given ?? chartSide(type, showsDebt(figures));
       if (!given && side === 'debit' && hasTransfers(existing?.balance))
         side = await sideInUse(client, existing.balance, figures, first);
-      if (given || side === 'debit') this.unrecorded.push({ name, side, ledger, exists: existing !== undefined });
+      const isAssumed = !given && type === undefined && isNew;
+      if (given || side === 'debit' || isAssumed)
+        this.unrecorded.push({ name, side, ledger, exists: existing !== undefined, isAssumed });
     }
     if (side === 'debit') this.debitAccounts.add(name);
   }
 
-  /** Labels the accounts. Call this before any money moves, so that an interrupted import keeps its side. */
-  async record(client: LedgerClient): Promise<void> {
-    for (const { name, side, ledger, exists } of this.unrecorded.splice(0)) {
-      const labels = { [MONEY_IN_LABEL]: side };
-      const write = exists
-        ? client.updateAccounts([{ account: name, labels }])
-        : client.openAccounts([{ name, ledger, labels }]);
-      const [outcome] = (await ifReadable(write)) ?? [];
-      // Credit is what an account with imports and without a label uses anyway.
-      if (outcome?.result === 'ok' || side === 'credit') continue;
-      const reason = outcome?.result ?? 'not permitted';
-      throw new CommandRefusedError(
-        'file_has_mistakes',
-        `${name} needs the label ${MONEY_IN_LABEL}=${side}, which could not be set (${reason}). Have it set, and import again. No money was moved`,
-      );
-    }
+  /**
+   * Labels the accounts. Call this before any money moves, so that an interrupted import keeps its side.
+   * @param areAccountsChecked whether it is known that the rows would open the missing accounts anyway
+   */
+  async record(client: LedgerClient, areAccountsChecked: boolean): Promise<void> {
+    const sides = this.unrecorded
+      .splice(0)
+      .filter(({ exists, isAssumed }) => exists || !isAssumed || areAccountsChecked);
+    for (let i = 0; i < sides.length; i += CONCURRENT_LABELS)
+      await Promise.all(sides.slice(i, i + CONCURRENT_LABELS).map((side) => recordSide(client, side)));
   }
 
   get hasDebitAccounts(): boolean {
@@ -133,6 +135,21 @@ export class AccountSides {
       '--money-in debit': 'if it is an asset of your own books',
     });
   }
+}
+
+async function recordSide(client: LedgerClient, { name, side, ledger, exists }: UnrecordedSide): Promise<void> {
+  const labels = { [MONEY_IN_LABEL]: side };
+  const write = exists
+    ? client.updateAccounts([{ account: name, labels }])
+    : client.openAccounts([{ name, ledger, labels }]);
+  const [outcome] = (await ifReadable(write)) ?? [];
+  // Credit is what an account with imports and without a label uses anyway.
+  if (outcome?.result === 'ok' || side === 'credit') return;
+  const reason = outcome?.result ?? 'not permitted';
+  throw new CommandRefusedError(
+    'file_has_mistakes',
+    `${name} needs the label ${MONEY_IN_LABEL}=${side}, which could not be set (${reason}). Have it set, and import again. No money was moved`,
+  );
 }
 
 /** Returns undefined if the caller may not read the chart, or the account's entry in it. */

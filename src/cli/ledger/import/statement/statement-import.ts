@@ -90,7 +90,7 @@ export class CheckedStatement implements CheckedFile {
     await this.planAccounts(client, statements);
     if (this.isJournal) await this.requireNoDuplicates(client);
     await this.checkClosingBalances(client, await this.dryRunAllRows(client));
-    if (!options.dryRun) await this.sides.record(client);
+    if (!options.dryRun) await this.sides.record(client, !options.rowByRow);
   }
 
   wrapSink(client: LedgerClient, sink: RowSink): RowSink {
