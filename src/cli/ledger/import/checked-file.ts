@@ -3,6 +3,7 @@ import { type FilePasses } from '../../../books/import-files/file-passes';
 import { type ImportProfile } from '../../../books/import-files/profiles/import-profile';
 import { type Session } from '../session';
 import { type ImportOptions } from './import-options';
+import { type Decisions } from './import-state';
 import { type RowSink } from './row-sender';
 import { type ImportReport } from './statement/statement-report';
 
@@ -33,10 +34,12 @@ export interface CheckedFile {
   readonly accounts?: readonly string[] | undefined;
   /** Set if `prepare` compares the rows with the history, because their ids alone do not identify them. */
   readonly turn?: TurnScope;
+  /** What `prepare` has decided, and needs again if the import is resumed. */
+  readonly decisions?: Decisions;
   /** Throws Refused if the checks that need no cluster have found errors. */
   throwIfInvalid(): void;
   /** Runs the checks that need the cluster. Throws Refused if the file contains errors. */
-  prepare(client: LedgerClient): Promise<void>;
+  prepare(client: LedgerClient, earlier?: Decisions): Promise<void>;
   /**
    * Wraps the sink that sends or dry-runs the rows, in order to detect rows that were already imported under another
    * id.

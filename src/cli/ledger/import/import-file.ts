@@ -222,7 +222,7 @@ async function send(session: Session, file: string, options: ImportOptions, prep
       throw new UsageError('import: the earlier import went to another cluster');
     if (savedProgress) await refused.resume(savedProgress);
     else refused.begin();
-    await session.waiting('checking the accounts', () => checked.prepare(client));
+    await session.waiting('checking the accounts', () => checked.prepare(client, savedProgress?.decisions));
     const { stream, bytes } = checked.passes.file.open();
     const lines = isJson ? terminal.stdout : terminal.stderr;
     const progressLine = new ImportProgressLine(terminal.stderr, lines, { isJson, isQuiet: session.isQuiet }, bytes);
@@ -234,7 +234,7 @@ async function send(session: Session, file: string, options: ImportOptions, prep
       state,
       from: savedProgress,
       signal: terminal.signal,
-      progress: { clusterId, reading },
+      progress: { clusterId, reading, decisions: checked.decisions },
       onProgress: (done, tally) => progressLine.show(done, tally),
     });
     try {

@@ -4,6 +4,14 @@ import { UsageError } from '../terminal';
 
 const FORMAT_VERSION = 1;
 
+/** What the comparison of a statement has decided, and cannot find out again once some of its rows are booked. */
+export interface Decisions {
+  /** The new ids of the further payments that are identical to imported ones, by their derived ids. */
+  readonly newIds: Readonly<Record<string, string>>;
+  /** If `--overlap take` had no lines, the timestamp of the latest transfer that the rows were compared with. */
+  readonly takenUpTo?: number | undefined;
+}
+
 /** Saved progress of an import: everything a later run needs to resume it and to verify that it is the same import. */
 export interface ImportProgress {
   readonly clusterId: string;
@@ -19,6 +27,7 @@ export interface ImportProgress {
   readonly refusedBytes: number;
   /** The CRC-32 of those bytes. State files of 0.7.0 and earlier lack it. */
   readonly refusedCrc?: number;
+  readonly decisions?: Decisions | undefined;
 }
 
 /**
@@ -61,11 +70,13 @@ export class ImportState {
 
 function isStateFile(value: unknown): value is ImportProgress & { readonly format: number } {
   if (!isObject(value) || value['format'] !== FORMAT_VERSION) return false;
-  const { clusterId, reading, place, results, repeats, refusedBytes } = value;
-  if (!isObject(place) || !isObject(results)) return false;
-  const counts = [place['bytes'], place['line'], repeats, refusedBytes, ...Object.values(results)];
+  const { clusterId, reading, place, results, repeats, refusedBytes, decisions = { newIds: {} } } = value;
+  if (!isObject(place) || !isObject(results) || !isObject(decisions)) return false;
+  const { newIds, takenUpTo = 0 } = decisions;
+  if (!isObject(newIds)) return false;
+  const counts = [place['bytes'], place['line'], repeats, refusedBytes, takenUpTo, ...Object.values(results)];
   return (
-    [clusterId, reading, place['sha256']].every((text) => typeof text === 'string') &&
+    [clusterId, reading, place['sha256'], ...Object.values(newIds)].every((text) => typeof text === 'string') &&
     counts.every((count) => typeof count === 'number' && count >= 0)
   );
 }

@@ -249,6 +249,50 @@ test('a resumed journal stops at a similar transaction that another import has b
   expect(await posted('resumed')).toBe('900.00');
 });
 
+describe('a resumed statement', () => {
+  const load = (account: string, rows: string[], options: string): Promise<CommandResult> =>
+    importOn(
+      1,
+      ['Date,Description,Amount', ...rows.map((row) => `2025-05-${row}`)],
+      account,
+      `--profile bank --own-account ${account} --set counter_account=guests --closing-balance ${options}`,
+    );
+  async function interrupt(account: string, rows: string[], options: string, sent: number): Promise<void> {
+    jest.spyOn(RowSender.prototype, 'submit').mockImplementationOnce(async function (this: RowSender, units) {
+      await this.submit(units.slice(0, sent));
+      throw new LedgerError('RESOURCE_EXHAUSTED', 'OVERLOADED', 'The node is busy.');
+    });
+    expect((await load(account, rows, options)).stderr).toMatch(/same command with --resume/);
+  }
+
+  test.each([
+    ['unsent', 'none --overlap take=3', 1],
+    ['sent', 'none --overlap take=3', 2],
+    ['unsent-by-balance', '221', 1],
+    ['sent-by-balance', '221', 2],
+  ])('pays a row once that is identical to an imported one: %s', async (account, answer, sent) => {
+    const rows = ['02,Tea,1', '02,Coffee,100', '02,Cake,20'];
+    const options = `${answer} --state ${join(cluster.folder, account)}`;
+    expect(await load(account, ['02,Coffee,100'], 'none')).toMatchObject({ exitCode: 0 });
+    await interrupt(account, rows, options, sent);
+    await interrupt(account, rows, `${options} --resume`, 0);
+    expect(await load(account, rows, `${options} --resume`)).toMatchObject({ exitCode: 0 });
+    expect(await posted(account)).toBe('221.00');
+  });
+
+  test('does not apply --overlap take to a row that another import has booked since', async () => {
+    const rows = ['02,Tea,1', '02,Espresso,100', '03,Rent,20'];
+    const options = `none --overlap take --state ${join(cluster.folder, 'since')}`;
+    expect(await load('since', ['02,Coffee,100'], 'none')).toMatchObject({ exitCode: 0 });
+    await interrupt('since', rows, options, 1);
+    expect(await load('since', ['03,Rent for May,20'], 'none')).toMatchObject({ exitCode: 0 });
+    const stopped = await load('since', rows, `${options} --resume`);
+    expect([stopped.exitCode, stopped.stderr.match(/line \d+/g)]).toEqual([1, ['line 4']]);
+    expect(await load('since', rows, `${options} --resume --overlap skip=4`)).toMatchObject({ exitCode: 0 });
+    expect(await posted('since')).toBe('221.00');
+  });
+});
+
 test('an import keeps its turn when the leader stops', async () => {
   afterComparison(async (_, renewals) => {
     const leader = await cluster.leader();

@@ -50,6 +50,8 @@ export class AccountPlan {
   readonly notes: string[] = [];
   problems: Problem[] = [];
   isCompared = false;
+  /** The timestamp of the latest transfer that the rows were compared with. */
+  comparedUpTo = 0;
   /** What the account will lack at the end of the statement, if that is known. */
   difference: Decimal | undefined;
   private readonly name: string;
@@ -64,7 +66,9 @@ export class AccountPlan {
     private readonly client: LedgerClient,
     private readonly account: PlannedAccount,
     private readonly options: ImportOptions,
+    private readonly takenUpTo = Infinity,
   ) {
+    for (const [id, newId] of account.newIds) this.changes.newIds.set(id, newId);
     this.name = account.balance.account;
     this.acceptsDifference = options.openingBalance === 'none' && !account.figures.isClosingGiven;
     this.rows = [...account.rows.values()].sort((a, b) => a.time - b.time);
@@ -93,6 +97,7 @@ export class AccountPlan {
     await this.checkUndoneRows(history, openings.ids);
     if (!history) return this.computeWithoutHistory();
     this.isCompared = true;
+    this.comparedUpTo = history.reduce((latest, { timestamp }) => Math.max(latest, timestamp), 0);
     const atEnd = await client.balance(name, { at: { time: calendar.timeAt(period.end) - 1, by: 'effective' } });
     const adjusted = (value: Decimal, end: number): Decimal =>
       this.adjustments.reduce((sum, { time, amount }) => (time < end ? sum.plus(amount) : sum), value);
@@ -297,6 +302,7 @@ export class AccountPlan {
         text: view.metadata.toString('utf8'),
         isMove: this.isFrom(otherAccount(name, view), view),
         isUndone: undone.has(view),
+        isAfterAnswer: view.timestamp > this.takenUpTo,
         isLikeRow: () => this.isLikeRow(view),
         undoCommand: () => commands.ofTransfer(view),
       }))
@@ -344,11 +350,12 @@ export class AccountPlan {
   /** Gives each row the id that it would have in an export of the whole day, so that such an export pays nothing. */
   private async renumber(rows: readonly FileRow[]): Promise<void> {
     const occurrences = new Map<string, number>();
+    const reserved = new Set(this.account.newIds.values());
     for (const { id, contentKey = '' } of rows) {
       let occurrence = occurrences.get(contentKey) ?? 1;
       let newId: string;
       do newId = contentId(contentKey, ++occurrence);
-      while (this.account.rows.has(newId) || (await lookUp(this.client, [newId]))[0]);
+      while (this.account.rows.has(newId) || reserved.has(newId) || (await lookUp(this.client, [newId]))[0]);
       occurrences.set(contentKey, occurrence);
       this.changes.newIds.set(id, newId);
     }

@@ -8,7 +8,7 @@ import { ExactDecimal } from '../../../../books/import-files/statement/exact';
 import { type RowSink } from '../row-sender';
 import { otherAccount } from './account-history';
 import { type AccountSides } from './account-sides';
-import { ImportedRows } from './imported-rows';
+import { ImportedRows, withId } from './imported-rows';
 import { type FileRow } from './overlap';
 import { unitOf } from './planned-rows';
 
@@ -21,6 +21,8 @@ export interface AccountRows {
   readonly paidIds: Map<string, number>;
   /** The other accounts of the rows. Those of a provider's events are left out, because its reports select events. */
   readonly counterAccounts: Set<string>;
+  /** The ids that an interrupted run has given to further payments, by the ids of their rows. */
+  readonly newIds: Map<string, string>;
 }
 
 export interface FileSurvey {
@@ -57,9 +59,13 @@ export async function readFileRows(
   passes: FilePasses,
   sides: AccountSides,
   accounts: readonly string[],
+  newIdOf: (row: ImportRow) => string | undefined,
 ): Promise<Map<string, AccountRows>> {
   const byAccount = new Map<string, AccountRows>(
-    accounts.map((name) => [name, { rows: new Map(), paidIds: new Map(), counterAccounts: new Set() }]),
+    accounts.map((name) => [
+      name,
+      { rows: new Map(), paidIds: new Map(), counterAccounts: new Set(), newIds: new Map() },
+    ]),
   );
   const probe = new ImportedRows(client, UNSENT);
   const lastTimes = new Map<string, number>();
@@ -71,7 +77,11 @@ export async function readFileRows(
       rows.map((row) => unitOf(sides.booked(row))),
       false,
     );
-    for (const [i, { row: sentRow, replayed }] of results.entries()) {
+    const renumbered = rows.filter(newIdOf);
+    const units = renumbered.map((row) => unitOf(withId(sides.booked(row), newIdOf(row)!)));
+    const furtherResults = units.length === 0 ? [] : await probe.submit(units, false);
+    const further = new Map(renumbered.map((row, i) => [row, furtherResults[i]!]));
+    for (const [i, result] of results.entries()) {
       const row = rows[i] as ImportRow & Required<Pick<ImportRow, 'transfer' | 'origin'>>;
       const {
         transfer,
@@ -96,15 +106,17 @@ export async function readFileRows(
         amount,
         net,
         text,
-        isPaid: replayed,
+        isPaid: (further.get(row) ?? result).replayed,
         isEvent: eventId !== undefined,
         contentKey,
         labels: transfer.labels,
       });
       for (const one of eventId === undefined ? transfersOf(row) : [])
         collected.counterAccounts.add(otherAccount(ownAccount, one).normalize('NFC'));
-      if (replayed)
-        for (const { id } of transfersOf(sentRow)) collected.paidIds.set(formatId(normaliseId(id)!), row.record.line);
+      if (further.has(row)) collected.newIds.set(transfer.id, newIdOf(row)!);
+      for (const paid of [result, further.get(row)])
+        for (const { id } of paid?.replayed ? transfersOf(paid.row) : [])
+          collected.paidIds.set(formatId(normaliseId(id)!), row.record.line);
     }
   }
   return byAccount;

@@ -14,6 +14,7 @@ const DAY_SHIFTS = [0, -1, 1, -2, 2, -3, 3, -4, 4];
 export const MARGIN = 4 * DAY_MICROS;
 /** A card payment stays pending for up to a month, and usually gets another text when it is booked. */
 const MAX_PENDING_TIME = 35 * DAY_MICROS;
+const AFTER_ANSWER = ', which was booked after this import began, so --overlap take must name the line';
 
 interface Payment {
   readonly id: string;
@@ -40,6 +41,8 @@ export interface OtherTransfer extends Payment {
   readonly transaction: string;
   /** Whether it is a reversal, or has been reversed in full. */
   readonly isUndone: boolean;
+  /** Whether it was booked after the interrupted run got `--overlap take`, which therefore says nothing about it. */
+  readonly isAfterAnswer?: boolean;
   /** Whether it is booked as the rows of this account's statements are. */
   readonly isLikeRow: () => boolean;
   readonly undoCommand: () => string;
@@ -129,14 +132,16 @@ export function findOverlap(comparison: Comparison, answers: OverlapAnswers | un
   }
   if (newRows.length === 0 && difference) return { difference };
   const moves = new Set(sameDay.filter(({ transfer }) => transfer.isMove));
+  const needsLine = ({ isAfterAnswer }: OtherTransfer): boolean => isAfterAnswer === true && answers?.rest === 'take';
   const choiceOf = (twin: Twin): OverlapChoice | undefined =>
-    answerFor(twin.row) ?? (moves.has(twin) ? 'skip' : undefined);
+    (needsLine(twin.transfer) ? answers?.lines?.get(twin.row.line) : answerFor(twin.row)) ??
+    (moves.has(twin) ? 'skip' : undefined);
   const skipped = likely.filter((twin) => choiceOf(twin) === 'skip');
   const problems = likely
     .filter((twin) => choiceOf(twin) === undefined)
     .map(({ row, transfer }) => ({
       line: row.line,
-      message: `this may be the same payment as ${describePayment(transfer)}`,
+      message: `this may be the same payment as ${describePayment(transfer)}${needsLine(transfer) ? AFTER_ANSWER : ''}`,
     }));
   const remaining = differenceOf(comparison, skipped);
   if (problems.length > 0 || comparison.acceptsDifference) return { skipped, difference: remaining, problems };

@@ -8,6 +8,7 @@ import { BOOK_LATE_HINT, LateBookings } from '../journal/late-entries';
 import { describeStops } from '../journal/plan-text';
 import { Planner } from '../journal/planner';
 import { SHIFTED_ADVICE } from '../id-conflicts';
+import { type Decisions } from '../import-state';
 import { DoubtfulRows } from '../needed-options';
 import { OwnTurnover } from '../own-turnover';
 import { type RowResult, type RowSink } from '../row-sender';
@@ -60,6 +61,7 @@ export class CheckedStatement implements CheckedFile {
   private readonly sides = new AccountSides();
   private readonly plans = new Map<string, AccountPlan | undefined>();
   private readonly changes = new Map<string, RowChanges>();
+  private earlier: Decisions | undefined;
 
   constructor(
     private readonly scanned: ScannedFile,
@@ -76,7 +78,15 @@ export class CheckedStatement implements CheckedFile {
     this.scanned.errors.throwIfAny();
   }
 
-  async prepare(client: LedgerClient): Promise<void> {
+  get decisions(): Decisions {
+    const newIds = Object.fromEntries([...this.changes.values()].flatMap((changes) => [...changes.newIds]));
+    const comparedUpTo = Math.max(0, ...[...this.plans.values()].flatMap((plan) => plan?.comparedUpTo ?? []));
+    const takesAll = this.context.options.overlap?.rest === 'take';
+    return { newIds, takenUpTo: this.earlier?.takenUpTo ?? (takesAll ? comparedUpTo : undefined) };
+  }
+
+  async prepare(client: LedgerClient, earlier?: Decisions): Promise<void> {
+    this.earlier = earlier;
     const { options } = this.context;
     const { check, errors } = this.scanned;
     if (!options.rowByRow) await checkAccounts(client, check, errors, this.context.profile.encoding);
@@ -169,7 +179,11 @@ export class CheckedStatement implements CheckedFile {
     );
     for (const { account } of used) this.plans.set(account, undefined);
     if (!balances || used.length === 0 || used.length > MAX_COMPARED_ACCOUNTS) return;
-    const rowsByAccount = await readFileRows(client, passes, sides, [...this.plans.keys()]);
+    const { newIds = {}, takenUpTo } = this.earlier ?? {};
+    const earlierIds = new Map(Object.entries(newIds));
+    const newIdOf = ({ record, transfer }: ImportRow): string | undefined =>
+      options.overlap?.lines?.get(record.line) === 'skip' ? undefined : earlierIds.get(transfer?.id ?? '');
+    const rowsByAccount = await readFileRows(client, passes, sides, [...this.plans.keys()], newIdOf);
     const problems = new ValidationErrors();
     let needsAnswer = false;
     const closingWords: string[] = [];
@@ -181,6 +195,7 @@ export class CheckedStatement implements CheckedFile {
         client,
         { ...rows, figures, balance: balances.get(account)!, sign: sides.signOf(account), calendar: passes.calendar },
         options,
+        takenUpTo,
       );
       await plan.compute();
       this.plans.set(account, plan);
