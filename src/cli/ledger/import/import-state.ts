@@ -4,7 +4,7 @@ import { UsageError } from '../terminal';
 
 const FORMAT_VERSION = 1;
 
-/** What the comparison of a statement has decided, and cannot find out again once some of its rows are booked. */
+/** What the comparison with the ledger has decided, and cannot find out again once some of its rows are booked. */
 export interface Decisions {
   /** The new ids of the further payments that are identical to imported ones, by their derived ids. */
   readonly newIds: Readonly<Record<string, string>>;

@@ -249,6 +249,27 @@ test('a resumed journal stops at a similar transaction that another import has b
   expect(await posted('resumed')).toBe('900.00');
 });
 
+test('a resumed journal does not apply --overlap take to a transaction that another import has booked since', async () => {
+  const load = (rows: string[], options = ''): Promise<CommandResult> => {
+    const entries = rows.map((row) => row.split(' '));
+    const lines = entries.flatMap(([id, day, n]) =>
+      [`donor,${n},`, `fund,,${n}`].map((entry) => `${id},2025-05-0${day},${entry}`),
+    );
+    const common = `--trial-balance none --state ${join(cluster.folder, `fund-${rows.length}`)}`;
+    return importOn(1, ['txn,date,account,debit,credit', ...lines], 'fund', common + options);
+  };
+  const rows = ['a 2 100', 'b 2 1', 'c 2 100', 'd 3 20'];
+  expect(await load(['a 2 100'])).toMatchObject({ exitCode: 0 });
+  const refusal = new LedgerError('RESOURCE_EXHAUSTED', 'OVERLOADED', 'The node is busy.');
+  jest.spyOn(RowSender.prototype, 'submit').mockRejectedValueOnce(refusal);
+  expect((await load(rows, ' --overlap take')).stderr).toMatch(/same command with --resume/);
+  expect(await load(['e 3 20'])).toMatchObject({ exitCode: 0 });
+  const stopped = await load(rows, ' --overlap take --resume');
+  expect(stopped).toMatchObject({ exitCode: 1, stderr: matching(/--overlap skip=8\. .*--overlap take=8/) });
+  expect(await load(rows, ' --overlap take --resume --overlap skip=8')).toMatchObject({ exitCode: 0 });
+  expect(await posted('fund')).toBe('221.00');
+});
+
 describe('a resumed statement', () => {
   const load = (account: string, rows: string[], options: string): Promise<CommandResult> =>
     importOn(

@@ -289,6 +289,7 @@ export class BookedTransactions {
       day,
       otherDay: time % DAY_MICROS === 0 ? time / DAY_MICROS : day,
       origin: this.originOf(id, one),
+      timestamp: one.timestamp,
       wasSentWithFile: this.requests.has(one.timestamp),
       isNumbered: POSITION_PATTERN.test(id) || isDerivedId(id.replace(/~\d+$/, '')),
       mayBeMirrored: isMirrored || (one.isPassedOn && one.common.length > 0 && one.namedLike === undefined),

@@ -22,6 +22,8 @@ export interface BookedTransaction extends Readonly<Effect> {
   readonly origin: 'books' | 'journal' | 'other';
   /** Whether it was imported together with a transaction that the file has. */
   readonly wasSentWithFile: boolean;
+  /** When the ledger got it. */
+  readonly timestamp?: number;
   /** Whether it may come from a journal without ids. */
   readonly isNumbered: boolean;
   /** An import through a clearing account reads signed amounts the other way round. */

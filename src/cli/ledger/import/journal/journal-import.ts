@@ -13,6 +13,7 @@ import { checkWithDryRun, LIMIT_RESULT } from '../dry-run-check';
 import { type RowUnit } from '../input-chunks';
 import { canonicalId, inGroups } from '../known-ids';
 import { scalesOfLedgers } from '../ledger-scales';
+import { type Decisions } from '../import-state';
 import { DoubtfulRows } from '../needed-options';
 import { type RowResult, type RowSink } from '../row-sender';
 import { type ImportReport } from '../statement/statement-report';
@@ -50,6 +51,7 @@ class CheckedJournal implements CheckedFile {
   readonly passes: FilePasses;
   readonly skipped: number;
   readonly turn: TurnScope;
+  decisions: Decisions = { newIds: {} };
   /** Undefined if the ledger has nothing that the file could be compared with, so that all transactions are new. */
   private plan: Plan | undefined;
 
@@ -67,7 +69,7 @@ class CheckedJournal implements CheckedFile {
     this.transfers.throwIfInvalid();
   }
 
-  async prepare(client: LedgerClient): Promise<void> {
+  async prepare(client: LedgerClient, earlier?: Decisions): Promise<void> {
     const { passes, paired, context } = this;
     const { overlap, trialBalance: path, dryRun, rowByRow, resume: isResumed } = context.options;
     const { accounts } = this.transfers;
@@ -75,7 +77,8 @@ class CheckedJournal implements CheckedFile {
     const isAppendOnly = path === 'none';
     const trialBalance =
       path === undefined || isAppendOnly ? undefined : await TrialBalance.read(client, path, context, passes.calendar);
-    const answers = { overlap, isAppendOnly, isResumed, isVouchedFor: trialBalance !== undefined };
+    const takenUpTo = earlier?.takenUpTo;
+    const answers = { overlap, takenUpTo, isAppendOnly, isResumed, isVouchedFor: trialBalance !== undefined };
     const planner = new Planner(client, { passes, paired, accounts, answers, signal: context.session.terminal.signal });
     let usedIds = await this.usedIdsOfEmptyTransactions(client);
     let refusals: ValidationErrors;
@@ -85,6 +88,10 @@ class CheckedJournal implements CheckedFile {
       ({ usedIds, refusals } = await this.dryRun(client, planner, trialBalance));
     } while (usedIds.length > 0 && ++runs < MAX_DRY_RUNS);
     if (usedIds.length > 0) refusals.add(1, `the ledger has too many earlier editions of transaction ${usedIds[0]}`);
+    this.decisions = {
+      newIds: {},
+      takenUpTo: takenUpTo ?? (overlap?.rest === 'take' ? planner.comparedUpTo : undefined),
+    };
     const steps = this.plan?.steps ?? [];
     const describe = (listed: readonly Step[]): Promise<string> =>
       describeStops(client, listed, passes.calendar, planner.gap, trialBalance !== undefined);

@@ -119,7 +119,7 @@ export async function describeStops(
     const answered =
       steps.length <= (isOfRows ? MAX_LISTED : MAX_ANSWERED)
         ? `=${steps.map(({ line }) => line).join()}`
-        : isOfRows
+        : isOfRows && !steps.some(({ isAfterAnswer }) => isAfterAnswer)
           ? ''
           : '=LINES';
     advice.add(

@@ -16,6 +16,8 @@ export interface Answers {
   readonly isResumed?: boolean;
   /** Whether the user has stated that the source never changes or deletes what it has exported. */
   readonly isAppendOnly?: boolean;
+  /** The timestamp of the latest transaction for which an interrupted run got `--overlap take` without lines. */
+  readonly takenUpTo?: number | undefined;
 }
 
 type Rule = (answers: Answers, line: number) => Action;
@@ -47,6 +49,8 @@ const RULES: Readonly<Record<Finding, Rule>> = {
 export interface Step extends Difference {
   readonly action: Action;
   readonly line: number | undefined;
+  /** Whether the ledger got the transaction after `--overlap take` was given, so that only its line can settle it. */
+  readonly isAfterAnswer?: boolean;
 }
 
 export class Plan {
@@ -89,6 +93,10 @@ export class Plan {
 
   private decide(difference: Difference): Step {
     const line = difference.index === undefined ? undefined : this.file.at(difference.index).line;
+    const { overlap, takenUpTo = Infinity } = this.answers;
+    const isLater = difference.finding === 'duplicate' && (difference.booked?.timestamp ?? 0) > takenUpTo;
+    if (isLater && overlap?.rest === 'take' && !overlap.lines?.has(line ?? 0))
+      return { ...difference, line, action: 'stop', isAfterAnswer: true };
     return { ...difference, line, action: RULES[difference.finding](this.answers, line ?? 0) };
   }
 }

@@ -24,6 +24,8 @@ export interface PlannerScope {
 }
 
 export class Planner {
+  /** The timestamp of the latest transaction that the file was compared with. */
+  comparedUpTo = 0;
   /** Why the last comparison did not know the history of the file's days. */
   gap: string | undefined;
   private read: { readonly file: FileTransactions; readonly ledger: BookedTransactions } | undefined;
@@ -61,6 +63,7 @@ export class Planner {
     await ledger.lookUp(usedIds);
     const { booked } = ledger;
     this.gap = booked.gap;
+    this.comparedUpTo = booked.transactions.reduce((latest, { timestamp = 0 }) => Math.max(latest, timestamp), 0);
     const isAnother = (line: number): boolean => answerAt(answers.overlap, line) === 'take';
     const hasNamespace = passes.reader.namespace !== undefined;
     const comparison = compare(file, booked, { hasNamespace, isAnother, isResumed: answers.isResumed === true });
