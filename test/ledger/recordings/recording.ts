@@ -15,6 +15,7 @@ export const RELEASES: Readonly<Record<number, string>> = {
   6: '46b5804',
   7: 'a57be4b',
   8: '28866f8',
+  9: '41288894',
 };
 
 /** The release of this version was the first with events, so it supplies the events of older logs too. */
