@@ -298,7 +298,9 @@ function restartAndTenant(): void {
     await page.locator('.failure').first().waitFor();
     await picture('down');
     await page.goto(`${urlOf(0)}#/books/periods?ledger=GBP`);
-    await page.getByRole('heading', { name: 'Closed periods' }).waitFor();
+    // The page's own heading shows only until the list of ledgers has failed to load.
+    await page.getByRole('combobox', { name: 'Ledger', exact: true }).waitFor();
+    await page.locator('.failure').first().waitFor();
     await cluster.restart(0);
     await row(/Sealed/).waitFor();
     await page.goBack();
