@@ -83,10 +83,14 @@ async function startCluster(partitions: number, database: string): Promise<void>
   }
   const expiries = async (): Promise<number> => (await client.listTransfers({ kinds: ['expiry'] })).transfers.length;
   await cluster.leader.until('the holds to expire', 120_000, async () => (await expiries()) === 18);
-  // The partition of a payee learns of an expiry later.
+  // The partition of a payee learns of an expiry later. Its balances allow for that, but its history does not.
   await cluster.leader.until('the payees to see that', 120_000, async () => {
-    const { balances } = await client.balances(names);
-    return sumOf(balances.map((one) => cents(one.creditsPending) - cents(one.debitsPending))) === 0;
+    let unmatched = 0;
+    for (const name of names) {
+      const { closing } = await get(`accounts/${encodeURIComponent(name)}/statement?newest_first=true&page_size=1`);
+      unmatched += cents(closing.credits_pending) - cents(closing.debits_pending);
+    }
+    return unmatched === 0;
   });
 }
 
