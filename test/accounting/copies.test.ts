@@ -29,7 +29,7 @@ test('a card cannot spend the limit of its chart entry again in a copy', async (
   await four.load(await one.csv(`account list --ledger=${code}`));
   const transfers = await one.csv(`transfers --ledger=${code} --details`);
   await four.client.updateAccounts([{ account: card, spendingLimits: [] }]);
-  expect(await four.run('import', four.file(transfers))).toMatchObject({
+  expect(await four.run('import', four.file(transfers), '--yes')).toMatchObject({
     exitCode: 1,
     stderr: expect.stringContaining('spending_used'),
   });
@@ -56,7 +56,7 @@ test('a limit that was tightened stops a copy before it uses an id, and --force 
   await one.client.updateAccounts([{ account: a, minBalance: '0' }]);
   await four.load(await one.csv(`account list --ledger=${code}`));
   const transfers = await one.csv(`transfers --ledger=${code}`);
-  expect(await four.run('import', four.file(transfers))).toMatchObject({
+  expect(await four.run('import', four.file(transfers), '--yes')).toMatchObject({
     exitCode: 1,
     stderr: expect.stringContaining('--force'),
   });

@@ -43,7 +43,7 @@ export class Site {
   }
 
   async load(text: string, ...flags: string[]): Promise<void> {
-    const result = await this.run('import', this.file(text), ...flags);
+    const result = await this.run('import', this.file(text), '--yes', ...flags);
     expect(result).toEqual({ ...result, exitCode: 0 });
     expect(result.stdout + result.stderr).not.toContain('how holds ended');
   }

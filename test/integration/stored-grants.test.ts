@@ -106,7 +106,7 @@ test('a copy has the grants in their order, although their owner has had more th
       command(addresses.rpc, ['import', '-', '--refused', join(folder, 'refused'), ...options], text);
     await copy.createLedgers([{ code: 'JPY', scale: 0 }]);
     await importText(accounts, '--dry-run');
-    for (const text of [accounts, transfers, detailed]) await importText(text);
+    for (const text of [accounts, transfers, detailed]) await importText(text, '--yes');
     await history.expectSameState(copy);
   });
 });

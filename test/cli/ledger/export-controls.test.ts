@@ -101,7 +101,7 @@ test('an export keeps forced transfers, overdrafts, freezes and spending limits,
   for (let round = 0; round < 2; round++) {
     expect(await importText(accounts)).toMatchObject({ exitCode: 0, stderr: matching(/of 2 of these.*--controls/) });
     expect(await importText(transfers, '--dry-run')).toMatchObject({ exitCode: 0 });
-    expect(await importText(transfers)).toMatchObject({ exitCode: 0 });
+    expect(await importText(transfers, ...(round === 0 ? ['--yes'] : []))).toMatchObject({ exitCode: 0 });
     expect(await importText(accounts, '--controls')).toMatchObject({ exitCode: 0 });
     for (const name of NAMES) expect(await stateOf(target.client, name)).toEqual(await stateOf(source, name));
   }

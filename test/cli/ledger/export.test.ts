@@ -141,7 +141,10 @@ test('an export, imported into an empty ledger, gives the same balances', async 
     exitCode: 2,
     stderr: matching('--newest-first'),
   });
-  expect(await copy(['transfers', '--result', 'any'])).toMatchObject({ exitCode: 0, stderr: matching('used-ids') });
+  expect(await copy(['transfers', '--result', 'any'], '--yes')).toMatchObject({
+    exitCode: 0,
+    stderr: matching('used-ids'),
+  });
   const expected = await balancesOf(source);
   expect(Object.keys(expected)).toHaveLength(5 + NAMES.length + MANY);
   expect(await balancesOf(target.client)).toEqual(expected);

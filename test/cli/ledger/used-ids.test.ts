@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { TRANSFER_EXPORT_COLUMNS } from '../../../src/books/import-files/sources/export-columns';
 import { LedgerClient } from '../../../src/client';
 import { ClusterInProcess, STEADY } from '../../support/cluster-process';
 import { until } from '../../support/until';
@@ -96,6 +97,27 @@ describe.each([
     ]);
     expect((await copy.getTransaction('declined')).result).toBe('debit_account_not_found');
     expect(await copy.settle('reserve', { cost: '1', ...FROM_WALLET })).toMatchObject({ result: 'ok', sent: '1.00' });
+  });
+
+  test('an export of transfers takes the used ids from beside it, and sends nothing without them', async () => {
+    const copy = sides[1]!.client;
+    const own = mkdtempSync(join(folder, 'export-'));
+    const [transfers, usedIds] = [join(own, 'transfers.csv'), join(own, 'used-ids.csv')];
+    const row = { id: 'deposit', kind: 'plain', from: 'bank', to: 'wallet', amount: '5', ledger: 'USD', result: 'ok' };
+    writeFileSync(transfers, [TRANSFER_EXPORT_COLUMNS, TRANSFER_EXPORT_COLUMNS.map((name) => row[name])].join('\n'));
+    const stop = { exitCode: 2, stderr: matching(/nothing was sent[^]*--yes.*ledger --output csv used-ids/) };
+    expect(await run(1, 'import', transfers)).toMatchObject(stop);
+    writeFileSync(usedIds, '');
+    expect(await run(1, 'import', transfers, '--row-by-row')).toMatchObject(stop);
+    writeFileSync(usedIds, 'used_id,kind,result,time\nrefused,transfer,insufficient_funds,\n');
+    expect(await run(1, 'import', transfers, '--dry-run')).toMatchObject({ exitCode: 0 });
+    for (const id of ['deposit', 'refused'])
+      await expect(copy.getTransfer(id)).rejects.toMatchObject({ code: 'NOT_FOUND' });
+    expect(await run(1, 'import', transfers)).toMatchObject({ exitCode: 0 });
+    expect((await copy.getTransfer('deposit')).result).toBe('ok');
+    expect((await copy.transfer({ id: 'refused', ...PAYMENT })).result).toMatch(/^exists_with_different_/);
+    rmSync(usedIds);
+    expect(await run(1, 'import', transfers)).toMatchObject({ exitCode: 0 });
   });
 
   test('a wrong row or option stops the import before it uses an id', async () => {

@@ -11,6 +11,8 @@ export interface CheckContext {
   readonly session: Session;
   readonly options: ImportOptions;
   readonly profile: ImportProfile;
+  /** The input as the command names it. */
+  readonly file: string;
   /** Directory for temporary files. */
   readonly folder: string;
   /** Whether the file has the transfers that were paired from journal entries. */

@@ -1,31 +1,31 @@
 /** The checks and notes of an import that copies another ledger's export. */
+import { MissingOptions, type Need } from '../../../books/import-files/needs';
 import { type ScannedFile } from '../../../books/import-files/scanned-file';
 import { type ExportOmissions } from '../../../books/import-files/sources/export-reader';
 import { ValidationErrors } from '../../../books/import-files/validation-errors';
-import { type Session } from '../session';
 import { checkAccounts } from './account-check';
-import { type CheckedFile } from './checked-file';
+import { type CheckContext, type CheckedFile } from './checked-file';
 import { CopiedExpiries } from './copied-expiries';
 import { CopiedHolds } from './copied-holds';
 import { CopiedRows } from './copied-rows';
 import { checkSpending, CopiedSpending } from './copied-spending';
-import { LIMIT_RESULT } from './dry-run-check';
+import { checkWithDryRun, LIMIT_RESULT } from './dry-run-check';
 import { requireNoConflicts } from './id-conflicts';
-import { type ImportOptions } from './import-options';
 import { type RowResult, type RowSink } from './row-sender';
+import { countUsedIds, usedIdsBeside, useUpAll } from './used-id-import';
 
 const FORCE_HINT =
   'if the export is complete and a limit was tightened or a hold has expired since, --force copies all rows';
 
 /** The file cannot show whether its source has such ids. */
-const USED_IDS_NOTE =
-  'an export of transfers lacks the ids of declined payments, so their retries can pay here until you also import the output of `ledger --output csv used-ids` from the source';
+const USED_IDS_NEED: Need = {
+  problem:
+    'without used-ids.csv beside the export, a payment that the source has declined can pay here when it is sent again',
+  choices: { '--yes': 'if no request is ever sent again' },
+  remark: 'otherwise write that file at the source with `ledger --output csv used-ids > used-ids.csv`, and add nothing',
+};
 
-export function checkedExport(
-  { passes, skipped, check, errors }: ScannedFile,
-  { controls, deadlines, spending, lacksUsage, lacksEndings }: ExportOmissions,
-  { session, options }: { readonly session: Session; readonly options: ImportOptions },
-): CheckedFile {
+function printOmissions({ controls, lacksUsage, lacksEndings }: ExportOmissions, { session }: CheckContext): void {
   if (controls > 0)
     session.output.printError(
       `the freezes, spending limits, locks and closings of ${controls} of these accounts are not set yet; import the transfers, and then this file again with --controls`,
@@ -38,12 +38,32 @@ export function checkedExport(
     session.output.printError(
       'the exports of version 0.5 and older do not say how holds ended, so a forced post of a transaction may charge other amounts here; export the transfers with this version to keep that',
     );
-  const notes: string[] = [];
+}
+
+export async function checkedExport(
+  { passes, skipped, check, errors }: ScannedFile,
+  omissions: ExportOmissions,
+  context: CheckContext,
+): Promise<CheckedFile> {
+  const { deadlines, spending } = omissions;
+  const { session, options } = context;
+  const { signal } = session.terminal;
+  printOmissions(omissions, context);
+  const hasTransfers = !check.hasAccountRows && !options.controls;
+  const usedIds = hasTransfers ? await usedIdsBeside(context.file) : undefined;
+  const usedIdCount = usedIds && (await countUsedIds(usedIds));
+  const lacksUsedIds = hasTransfers && !usedIds;
+  const notes = lacksUsedIds ? [`${USED_IDS_NEED.problem}; \`ledger used-ids\` writes that file`] : [];
   return {
     passes,
     skipped,
     throwIfInvalid: () => errors.throwIfAny(),
     prepare: async (client) => {
+      const wrap = (sink: RowSink): RowSink => new CopiedRows(client, sink, { ...options, dryRun: true });
+      if (lacksUsedIds && !options.yes && !options.dryRun) {
+        const unchecked = await checkWithDryRun(client, passes, signal, stopAtNewRow, wrap);
+        if (unchecked !== undefined) throw new MissingOptions([USED_IDS_NEED]);
+      }
       if (options.rowByRow) return;
       await checkAccounts(client, check, errors);
       if (!options.resume) notes.push(...(await checkSpending(client, spending)));
@@ -55,9 +75,8 @@ export function checkedExport(
         const isLatePost = result === 'pending_transfer_expired' && row.transfer?.kind === 'post';
         if (isLatePost || LIMIT_RESULT.test(result)) refusals.add(row.line, `${result}: ${message}`);
       };
-      const wrap = (sink: RowSink): RowSink => new CopiedRows(client, sink, { ...options, dryRun: true });
       const file = { passes, lastLine: check.lastLine, options, wrap, onResult };
-      await requireNoConflicts(client, file, session.terminal.signal);
+      await requireNoConflicts(client, file, signal);
       if (!options.force && !options.resume) refusals.throwIfAny();
     },
     wrapSink: (client, sender) => {
@@ -66,6 +85,14 @@ export function checkedExport(
       const rows = new CopiedRows(client, counts ? new CopiedSpending(client, sink, spending) : sink, options);
       return options.dryRun || deadlines.size === 0 ? rows : new CopiedHolds(client, rows, deadlines);
     },
-    report: () => Promise.resolve({ notes: check.hasAccountRows ? notes : [...notes, USED_IDS_NOTE] }),
+    report: async (client, isDone) => {
+      if (!usedIds || !isDone) return { notes };
+      await useUpAll(session, client, usedIds);
+      return { notes: [...notes, `the ${usedIdCount} ids of used-ids.csv are used up`] };
+    },
   };
+}
+
+function stopAtNewRow({ result, replayed }: RowResult): void {
+  if (result === 'ok' && !replayed) throw new MissingOptions([USED_IDS_NEED]);
 }

@@ -40,6 +40,8 @@ const BULK_OPTIONS = { isBulk: true };
 
 /** The input of an import, as a file that can be read several times. */
 interface Input {
+  /** As the command names it. */
+  readonly file: string;
   readonly path: string;
   readonly sheet: WrittenSheet | undefined;
   /** Directory for temporary files. */
@@ -74,21 +76,31 @@ async function importFile(session: Session, program: Command, file: string, opti
   const refusedPath = options.refused ?? (options.dryRun || file === '-' ? undefined : `${file}.refused`);
   await withInput(terminal, file, options.sheet, async (path, sheet, folder) => {
     try {
-      await importInput(session, file, { path, sheet, folder }, options, refusedPath);
+      await importInput(session, { file, path, sheet, folder }, options, refusedPath);
     } catch (error) {
       const nowhere = new PassThrough().resume();
       const silent = new Session({ ...terminal, stdout: nowhere, stderr: nowhere }, program);
       const failure = await withAllNeeds(error, argumentsOf(program), options, async (assumed) => {
-        const input = { path, sheet, folder: await mkdtemp(join(folder, 'trial-')) };
+        const input = { file, path, sheet, folder: await mkdtemp(join(folder, 'trial-')) };
         const text = await openText(path, profileOf(session, assumed).encoding, sheet !== undefined);
         const checked = await checkInput(silent, input, text, { ...assumed, dryRun: true });
         await silent.connected((client) => checked.prepare(client), BULK_OPTIONS);
       });
       // The advised command saves the complete profile, and would not overwrite this one.
       if (failure !== error && options.saveProfile !== undefined) await rm(options.saveProfile);
-      throw failure;
+      throw !options.dryRun && stateOf(file, options)?.exists ? afterInterruption(failure) : failure;
     }
   });
+}
+
+/** The checks do not know that they may follow a part of the import, as they do after a lost turn or with `--resume`. */
+function afterInterruption(error: unknown): unknown {
+  if (error instanceof UsageError || error instanceof CommandRefusedError)
+    error.message = error.message.replace(
+      /(nothing) was (?:done|sent)(?: and no id was used)?/i,
+      '$1 more was sent (rows from before the interruption stay booked, so go on with --resume)',
+    );
+  return error;
 }
 
 /** Commander keeps what it has parsed in a property that its types omit. */
@@ -103,11 +115,11 @@ function profileOf({ terminal }: Session, options: ImportOptions): ImportProfile
 
 async function importInput(
   session: Session,
-  file: string,
   input: Input,
   options: ImportOptions,
   refusedPath: string | undefined,
 ): Promise<void> {
+  const { file } = input;
   const profile = profileOf(session, options);
   const text = await openText(input.path, profile.encoding, input.sheet !== undefined);
   if (isUsedIdList(text)) {
@@ -135,7 +147,7 @@ async function importInput(
       if (!(error instanceof TurnLost) || !state) throw error;
       session.output.printError('the import lost its turn, and compares the file with the ledger again');
       const folder = await mkdtemp(join(input.folder, 'turn-'));
-      return importInput(session, file, { ...input, folder }, { ...options, resume: state.exists }, refusedPath);
+      return importInput(session, { ...input, folder }, { ...options, resume: state.exists }, refusedPath);
     });
   }
   refused?.begin();
@@ -149,7 +161,7 @@ async function importInput(
 /** Detects what the file is, and runs the checks that precede the comparison with the ledger. */
 async function checkInput(
   session: Session,
-  { sheet, folder }: Input,
+  { file, sheet, folder }: Input,
   text: InputText,
   options: ImportOptions,
 ): Promise<CheckedFile> {
@@ -165,7 +177,7 @@ async function checkInput(
   const kind = profile.kind === 'entries' ? 'transfers' : profile.kind;
   const defaults = { kind, ledger: profile.ledger, namespace: options.deriveIds };
   const passes = new FilePasses({ signal: terminal.signal, progress }, input, defaults);
-  const context = { session, options, profile, folder };
+  const context = { session, options, profile, file, folder };
   const { entryProfile } = input;
   const checked = await (entryProfile ? checkJournal(passes, entryProfile, context) : checkFile(passes, context));
   return profile['omit-descriptions'] ? omittingDescriptions(checked) : checked;

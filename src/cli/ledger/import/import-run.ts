@@ -44,6 +44,7 @@ export class ImportRun {
   private readonly reader: RowReader;
   private readonly results = new Map<string, number>();
   private repeats = 0;
+  private hasSaved = false;
 
   constructor(private readonly options: ImportRunOptions) {
     this.reader = new RowReader(options.reader);
@@ -103,8 +104,8 @@ export class ImportRun {
 
   private async processChunk(chunk: Chunk): Promise<void> {
     const { sink, from, refused, onProgress } = this.options;
-    // Create the state file before any row can be applied, but only after the first chunk was read successfully.
-    if (this.tally.rows === 0 && from === undefined) this.save(START_POSITION);
+    // Save this run's decisions before any row can be applied, but only after the first chunk was read successfully.
+    if (!this.hasSaved) this.save(from?.place ?? START_POSITION);
     const outcomes = await sink.submit(chunk.units, chunk.isWholeInput);
     for (const outcome of outcomes) {
       const { row, result, replayed } = outcome;
@@ -134,6 +135,7 @@ export class ImportRun {
     const { progress, refused, state } = this.options;
     const { results, repeats } = this.tally;
     state?.write({ ...progress, place, results, repeats, ...refused.progress });
+    this.hasSaved = true;
   }
 }
 

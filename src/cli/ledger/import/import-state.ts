@@ -10,6 +10,8 @@ export interface Decisions {
   readonly newIds: Readonly<Record<string, string>>;
   /** If `--overlap take` had no lines, the timestamp of the latest transfer that the rows were compared with. */
   readonly takenUpTo?: number | undefined;
+  /** If one answer covered all rows, the `FinalTurnover` at that time, or an empty text if it was not known. */
+  readonly finalTurnover?: string | undefined;
 }
 
 /** Saved progress of an import: everything a later run needs to resume it and to verify that it is the same import. */
@@ -72,8 +74,9 @@ function isStateFile(value: unknown): value is ImportProgress & { readonly forma
   if (!isObject(value) || value['format'] !== FORMAT_VERSION) return false;
   const { clusterId, reading, place, results, repeats, refusedBytes, decisions = { newIds: {} } } = value;
   if (!isObject(place) || !isObject(results) || !isObject(decisions)) return false;
-  const { newIds, takenUpTo = 0 } = decisions;
-  if (!isObject(newIds)) return false;
+  const { newIds, takenUpTo = 0, finalTurnover = '' } = decisions;
+  if (!isObject(newIds) || typeof finalTurnover !== 'string' || !/^(?:\d+(?:\.\d+)?)?$/.test(finalTurnover))
+    return false;
   const counts = [place['bytes'], place['line'], repeats, refusedBytes, takenUpTo, ...Object.values(results)];
   return (
     [clusterId, reading, place['sha256'], ...Object.values(newIds)].every((text) => typeof text === 'string') &&

@@ -3,8 +3,10 @@
  * refusal, so that no lookup in the copy reports a declined payment as `ok`.
  */
 import { randomUUID } from 'node:crypto';
-import { type InputText } from '../../../books/import-files/import-input';
-import { readUsedIds, type UsedId } from '../../../books/import-files/sources/used-ids';
+import { existsSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { type InputText, openText } from '../../../books/import-files/import-input';
+import { isUsedIdList, readUsedIds, type UsedId } from '../../../books/import-files/sources/used-ids';
 import { type LedgerClient, LedgerError } from '../../../client';
 import { type Session } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
@@ -24,16 +26,34 @@ export async function importUsedIds(session: Session, input: InputText, options:
       `import: --${flag} does not apply to used ids; their import moves no money and is safe to repeat`,
     );
   }
-  let rows = 0;
-  for await (const piece of readUsedIds(input)) rows += piece.length;
-  const repeats = await session.connected((client) => useUpAll(session, new IdUser(client), input));
+  const rows = await countUsedIds(input);
+  const repeats = await session.connected((client) => useUpAll(session, client, input));
   if (options.json || session.output.json) return session.output.document({ rows, repeats, done: true });
   session.output.line(`${rows} ids are used up`);
   if (repeats > 0) session.output.note(`${repeats} of them had already been used`);
 }
 
+/** Returns the list in the folder of an export. A failed `ledger used-ids` can leave an empty file, which is no list. */
+export async function usedIdsBeside(file: string): Promise<InputText | undefined> {
+  const path = join(dirname(file), 'used-ids.csv');
+  const input = existsSync(path) ? await openText(path, undefined, false) : undefined;
+  return input && isUsedIdList(input) ? input : undefined;
+}
+
+/** Throws a UsageError if a row is invalid. */
+export async function countUsedIds(input: InputText): Promise<number> {
+  let rows = 0;
+  for await (const piece of readUsedIds(input)) rows += piece.length;
+  return rows;
+}
+
 /** Returns the number of ids that were not free. */
-async function useUpAll({ progress, terminal }: Session, user: IdUser, input: InputText): Promise<number> {
+export async function useUpAll(
+  { progress, terminal }: Session,
+  client: LedgerClient,
+  input: InputText,
+): Promise<number> {
+  const user = new IdUser(client);
   let [done, repeats] = [0, 0];
   for await (const piece of readUsedIds(input)) {
     for (let i = 0; i < piece.length; i += CONCURRENT_WRITES) {

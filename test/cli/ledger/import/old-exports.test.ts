@@ -33,7 +33,7 @@ const time = new Date(Date.now() - 10 * HOUR_MS).toISOString();
 function load(rows: Record<string, unknown>[], ...options: string[]) {
   const defaults = { time, kind: 'plain', from: 'bank', to: 'shop', amount: '10.00', ledger: 'USD', result: 'ok' };
   const lines = rows.map((row) => TRANSFER_EXPORT_COLUMNS.map((name) => row[name] ?? defaults[name] ?? ''));
-  return run('import', file([TRANSFER_EXPORT_COLUMNS, ...lines].join('\n')), ...options);
+  return run('import', file([TRANSFER_EXPORT_COLUMNS, ...lines].join('\n')), '--yes', ...options);
 }
 
 const hold = (id: string, hours: number, more = {}) => ({ id, kind: 'pending', timeout_ms: hours * HOUR_MS, ...more });

@@ -40,6 +40,7 @@ test.each([
   const result = await node.run(
     'import',
     node.file(`${columns.join()}\n${columns.map((name) => row[name] ?? '').join()}\n`),
+    '--yes',
   );
   expect(result).toEqual(expect.objectContaining({ exitCode: 0 }));
   expect(await node.client.getTransfer(id)).toMatchObject({ labels: { note: "a;'=b" } });

@@ -1,5 +1,7 @@
 /** What an import can tell from ids and balances alone. */
 import { RowDryRunner } from '../../../../src/cli/ledger/import/row-dry-runner';
+import { TurnLost } from '../../../../src/cli/ledger/import/import-turn';
+import { RowSender } from '../../../../src/cli/ledger/import/row-sender';
 import { type LedgerClient, LedgerError } from '../../../../src/client';
 import { type CommandResult, matching } from '../run-command';
 import { StatementNode } from './statement-node';
@@ -112,6 +114,81 @@ test('a statement without balances stops at each row that the account could have
     ['05-21,Car,-500|05-22,Gift,2000', 1600, '--overlap', 'take', '--closing-balance=none'],
     ['05-21,Car,-500|05-22,Gift,2000', 1600, '--overlap', 'take', '--closing-balance=none'],
   ]));
+
+describe('an answer for all rows', () => {
+  const busy = new LedgerError('RESOURCE_EXHAUSTED', 'OVERLOADED', 'The node is busy.');
+  const asStatement = (header: string, date: string) => (own: string, amounts: number[], options: string[]) =>
+    node.bank(own, [header, ...amounts.map((n) => `${date}Wages,${n}`)].join('\n'), ...options);
+  const FILES = {
+    statement: asStatement('Date,Description,Amount', '2025-05-02,'),
+    'statement without dates': asStatement('Description,Amount', ''),
+    journal: (own: string, amounts: number[], options: string[]) =>
+      journal(
+        own,
+        amounts
+          .map((n) => entry(n, n))
+          .join('\n')
+          .replaceAll('|', '\n')
+          .replaceAll('@', own),
+        options,
+      ),
+  };
+  const pay = (own: string, amount: string) =>
+    node.client.transfer({ debitAccount: `${own}x`, creditAccount: own, amount, ledger: 'USD' });
+
+  /** Lets the next import send its first row, and then ends it with the error of `interruption`. */
+  function interrupt(interruption: () => Promise<Error>): void {
+    jest.spyOn(RowSender.prototype, 'submit').mockImplementationOnce(async function (this: RowSender, units) {
+      await this.submit(units.slice(0, 1));
+      throw await interruption();
+    });
+  }
+  afterEach(() => jest.restoreAllMocks());
+
+  describe.each([
+    ['statement', '--overlap=take --closing-balance=none'],
+    ['statement without dates', '--overlap=take'],
+    ['journal', '--overlap=take'],
+    ['journal', '--trial-balance=none'],
+  ] as const)('of a %s, %s,', (kind, answer) => {
+    test.each([
+      ['lasts through an interruption', false, { exitCode: 0 }],
+      ['does not cover what was booked since', true, { exitCode: 1, stderr: matching(/since the interruption/) }],
+    ])('%s', async (_, isBooked, result) => {
+      const own = node.newName();
+      const options = [...answer.split(' '), '--state', `${node.file('')}.state`];
+      await pay(own, '5000');
+      interrupt(() => Promise.resolve(busy));
+      expect((await FILES[kind](own, [100, 900], options)).stderr).toMatch(/--resume/);
+      if (isBooked) await pay(own, '900');
+      expect(await FILES[kind](own, [100, 900], [...options, '--resume'])).toMatchObject(result);
+      expect(node.posted(own)).toBe('6000.00');
+    });
+  });
+
+  test('ends with a lost turn, and the stop does not deny the rows that were sent', async () => {
+    const own = node.newName();
+    interrupt(() => pay(own, '900').then(() => new TurnLost()));
+    const { exitCode, stderr } = await FILES.journal(own, [100, 900], ['--overlap=take']);
+    expect([exitCode, stderr, node.posted(own)]).toEqual([
+      1,
+      matching(/Nothing more was sent .*stay booked/),
+      '1000.00',
+    ]);
+  });
+
+  test('is kept from the resumed run that first has it', async () => {
+    const own = node.newName();
+    const options = ['--state', `${node.file('')}.state`];
+    interrupt(() => Promise.resolve(busy));
+    await FILES.journal(own, [100, 900], options);
+    options.push('--resume', '--overlap=take');
+    jest.spyOn(RowSender.prototype, 'submit').mockRejectedValueOnce(busy);
+    await FILES.journal(own, [100, 900], options);
+    await pay(own, '900');
+    expect([(await FILES.journal(own, [100, 900], options)).exitCode, node.posted(own)]).toEqual([1, '1000.00']);
+  });
+});
 
 test('the side of a statement is not guessed if the caller may not read the chart', async () => {
   const refusal = new LedgerError('PERMISSION_DENIED', 'NOT_PERMITTED', 'Reading the chart needs more permissions.');

@@ -15,6 +15,7 @@ import { canonicalId, inGroups } from '../known-ids';
 import { scalesOfLedgers } from '../ledger-scales';
 import { type Decisions } from '../import-state';
 import { DoubtfulRows } from '../needed-options';
+import { FinalTurnover } from '../own-turnover';
 import { type RowResult, type RowSink } from '../row-sender';
 import { type ImportReport } from '../statement/statement-report';
 import { transfersWithId } from './booked-transactions';
@@ -29,6 +30,7 @@ const MAX_DRY_RUNS = 50;
 const MAX_IDS_PER_DRY_RUN = 1_000_000;
 const MAX_SUSPECTS = 1000;
 
+const RESUME_ADVICE = "Check the result against the source's balances with --trial-balance FILE";
 const SAME_MOMENT_ADVICE = '. Before you undo anything, check that the trial balance is of the same moment as the file';
 const TRIAL_BALANCE_ADVICE =
   '\nNothing was done and no id was used. The source has changed imported transactions, or its trial balance is not ' +
@@ -82,14 +84,18 @@ class CheckedJournal implements CheckedFile {
     const planner = new Planner(client, { passes, paired, accounts, answers, signal: context.session.terminal.signal });
     let usedIds = await this.usedIdsOfEmptyTransactions(client);
     let refusals: ValidationErrors;
+    let turnover: FinalTurnover | undefined;
     let runs = 0;
     do {
       this.plan = await planner.plan(usedIds);
-      ({ usedIds, refusals } = await this.dryRun(client, planner, trialBalance));
+      if (isAppendOnly || overlap?.rest === 'take') turnover = new FinalTurnover(accounts);
+      ({ usedIds, refusals } = await this.dryRun(client, planner, trialBalance, turnover));
     } while (usedIds.length > 0 && ++runs < MAX_DRY_RUNS);
     if (usedIds.length > 0) refusals.add(1, `the ledger has too many earlier editions of transaction ${usedIds[0]}`);
+    const advice = planner.gap === undefined || trialBalance ? undefined : RESUME_ADVICE;
     this.decisions = {
       newIds: {},
+      finalTurnover: (await turnover?.check(client, earlier, advice)) ?? earlier?.finalTurnover,
       takenUpTo: takenUpTo ?? (overlap?.rest === 'take' ? planner.comparedUpTo : undefined),
     };
     const steps = this.plan?.steps ?? [];
@@ -168,6 +174,7 @@ class CheckedJournal implements CheckedFile {
     client: LedgerClient,
     planner: Planner,
     trialBalance: TrialBalance | undefined,
+    turnover: FinalTurnover | undefined,
   ): Promise<{ readonly usedIds: string[]; readonly refusals: ValidationErrors }> {
     const refusals = new ValidationErrors();
     const usedIds = new Set<string>();
@@ -175,6 +182,7 @@ class CheckedJournal implements CheckedFile {
     trialBalance?.reset();
     const check = (one: RowResult): void => {
       const { row, result, replayed } = one;
+      turnover?.add(one);
       const id = replayed || result.startsWith('exists') ? canonicalId(row.transaction ?? '') : undefined;
       if (id !== undefined && !planner.hasLookedUp(id)) {
         if (usedIds.size < MAX_IDS_PER_DRY_RUN) usedIds.add(id);
@@ -189,7 +197,10 @@ class CheckedJournal implements CheckedFile {
     };
     const wrap = (sink: RowSink): RowSink => this.planned(this.transfers.wrapSink(client, sink));
     const note = await checkWithDryRun(client, this.passes, this.context.session.terminal.signal, check, wrap);
-    if (note !== undefined) refusals.add(1, note);
+    if (note !== undefined) {
+      refusals.add(1, note);
+      turnover?.markUnknown();
+    }
     refusals.hint = [...hints].join('; ');
     return { usedIds: [...usedIds], refusals };
   }

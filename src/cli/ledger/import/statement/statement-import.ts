@@ -10,7 +10,7 @@ import { Planner } from '../journal/planner';
 import { SHIFTED_ADVICE } from '../id-conflicts';
 import { type Decisions } from '../import-state';
 import { DoubtfulRows } from '../needed-options';
-import { OwnTurnover } from '../own-turnover';
+import { FinalTurnover, OwnTurnover } from '../own-turnover';
 import { type RowResult, type RowSink } from '../row-sender';
 import { EarlierImport } from './earlier-import';
 import { ImportedRows } from './imported-rows';
@@ -42,6 +42,7 @@ const CLOSING_ADVICE =
 const GIVEN_CLOSING_ADVICE =
   'Check the amount and the sign of --closing-balance. If they are right and this is the first statement of the ' +
   'account, add --opening-balance ACCOUNT to book the difference from that account';
+const RESUME_ADVICE = 'Replace --overlap take with answers for lines, or with --closing-balance';
 const UNCOMPARED_ADVICE =
   'The rows cannot be compared with the history, because they are too many or have no dates. If they are all new, add ' +
   '--overlap take, and also --opening-balance none if an earlier statement is missing';
@@ -62,6 +63,7 @@ export class CheckedStatement implements CheckedFile {
   private readonly plans = new Map<string, AccountPlan | undefined>();
   private readonly changes = new Map<string, RowChanges>();
   private earlier: Decisions | undefined;
+  private finalTurnover: string | undefined;
 
   constructor(
     private readonly scanned: ScannedFile,
@@ -82,7 +84,8 @@ export class CheckedStatement implements CheckedFile {
     const newIds = Object.fromEntries([...this.changes.values()].flatMap((changes) => [...changes.newIds]));
     const comparedUpTo = Math.max(0, ...[...this.plans.values()].flatMap((plan) => plan?.comparedUpTo ?? []));
     const takesAll = this.context.options.overlap?.rest === 'take';
-    return { newIds, takenUpTo: this.earlier?.takenUpTo ?? (takesAll ? comparedUpTo : undefined) };
+    const takenUpTo = this.earlier?.takenUpTo ?? (takesAll ? comparedUpTo : undefined);
+    return { newIds, takenUpTo, finalTurnover: this.finalTurnover ?? this.earlier?.finalTurnover };
   }
 
   async prepare(client: LedgerClient, earlier?: Decisions): Promise<void> {
@@ -99,7 +102,10 @@ export class CheckedStatement implements CheckedFile {
     this.openingBalanceRows = await openingRows(client, this.sides, this.figures, firstTransferOf, options);
     await this.planAccounts(client, statements);
     if (this.isJournal) await this.requireNoDuplicates(client);
-    await this.checkClosingBalances(client, await this.dryRunAllRows(client));
+    const turnover = options.overlap?.rest === 'take' ? new FinalTurnover(this.turn.accounts) : undefined;
+    await this.checkClosingBalances(client, await this.dryRunAllRows(client, turnover));
+    const isCompared = statements.length > 0 && this.plans.values().every((plan) => plan?.isCompared);
+    this.finalTurnover = await turnover?.check(client, earlier, isCompared ? undefined : RESUME_ADVICE);
     if (!options.dryRun) await this.sides.record(client, !options.rowByRow);
   }
 
@@ -234,13 +240,14 @@ export class CheckedStatement implements CheckedFile {
    * Checks all rows in a dry run before any row is applied, because one refused row would leave the account with the
    * wrong balance.
    */
-  private async dryRunAllRows(client: LedgerClient): Promise<Additions> {
+  private async dryRunAllRows(client: LedgerClient, turnover: FinalTurnover | undefined): Promise<Additions> {
     const { options, session } = this.context;
     const [refusals, shifted] = [new ValidationErrors(), new ValidationErrors(SHIFTED_ADVICE)];
     const additions = new Map<string, { line: number; amount: Decimal }>();
     const check = (one: RowResult): void => {
       const { row, result, message, replayed } = one;
       if (options.resume) this.own.add(one);
+      turnover?.add(one);
       const { origin, record } = row;
       if (result.startsWith('exists') && origin?.hasBankId === false && !origin.hasContentId)
         shifted.add(record.line, `${result}: ${message}`);
@@ -270,6 +277,7 @@ export class CheckedStatement implements CheckedFile {
         `import: ${note} Nothing was sent. If the ledger has none of the rows under other ids, add --overlap take`,
       );
     this.notes.push(note);
+    turnover?.markUnknown();
     return new Map();
   }
 
