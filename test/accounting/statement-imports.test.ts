@@ -344,6 +344,23 @@ describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions
     await setType('asset');
   });
 
+  test.each([
+    ['that already has transfers', 'used', []],
+    ['that --row-by-row opens', 'opened', ['--row-by-row']],
+  ])('nor of an account %s', async (_, code, options) => {
+    await client.createLedgers([{ code, scale: 2, autoOpen: true, defaultMinBalance: null }]);
+    const own = `${code}:bank`;
+    const opening = { debitAccount: `${code}:equity`, creditAccount: own, amount: '7', ledger: code };
+    if (code === 'used') await client.transfer(opening);
+    const path = join(cluster.folder, `${code}.csv`);
+    writeFileSync(path, plain('03-05,Wages,150'));
+    const reading = `--profile bank --derive-ids x --ledger ${code} --set counter_account=${code}:wages`.split(' ');
+    expect(await run('import', path, ...reading, '--own-account', own, ...options)).toMatchObject({ exitCode: 0 });
+    await expect(client.accounting.setChart(code, { accounts: [{ pattern: own, type: 'asset' }] })).rejects.toThrow(
+      /negative asset/,
+    );
+  });
+
   test('spending on a card increases the liability', async () => {
     await play('card', -1, [plain('05-04,Shop,-80'), -80]);
   });

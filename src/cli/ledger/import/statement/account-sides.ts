@@ -65,7 +65,7 @@ export class AccountSides {
       side = given ?? chartSide(type, showsDebt(figures));
       if (!given && side === 'debit' && hasTransfers(existing?.balance))
         side = await sideInUse(client, existing.balance, figures, first);
-      const isAssumed = !given && type === undefined && isNew;
+      const isAssumed = !given && type === undefined;
       if (given || side === 'debit' || isAssumed)
         this.unrecorded.push({ name, side, ledger, exists: existing !== undefined, isAssumed });
     }
@@ -74,12 +74,10 @@ export class AccountSides {
 
   /**
    * Labels the accounts. Call this before any money moves, so that an interrupted import keeps its side.
-   * @param areAccountsChecked whether it is known that the rows would open the missing accounts anyway
+   * @param getsRows whether the import books rows in an account, and so would also open it. An assumed side needs that.
    */
-  async record(client: LedgerClient, areAccountsChecked: boolean): Promise<void> {
-    const sides = this.unrecorded
-      .splice(0)
-      .filter(({ exists, isAssumed }) => exists || !isAssumed || areAccountsChecked);
+  async record(client: LedgerClient, getsRows: (account: string) => boolean): Promise<void> {
+    const sides = this.unrecorded.splice(0).filter(({ name, isAssumed }) => !isAssumed || getsRows(name));
     for (let i = 0; i < sides.length; i += CONCURRENT_LABELS)
       await Promise.all(sides.slice(i, i + CONCURRENT_LABELS).map((side) => recordSide(client, side)));
   }

@@ -103,10 +103,11 @@ export class CheckedStatement implements CheckedFile {
     await this.planAccounts(client, statements);
     if (this.isJournal) await this.requireNoDuplicates(client);
     const turnover = options.overlap?.rest === 'take' ? new FinalTurnover(this.turn.accounts) : undefined;
-    await this.checkClosingBalances(client, await this.dryRunAllRows(client, turnover));
+    const additions = await this.dryRunAllRows(client, turnover);
+    await this.checkClosingBalances(client, additions ?? new Map());
     const isCompared = statements.length > 0 && this.plans.values().every((plan) => plan?.isCompared);
     this.finalTurnover = await turnover?.check(client, earlier, isCompared ? undefined : RESUME_ADVICE);
-    if (!options.dryRun) await this.sides.record(client, !options.rowByRow);
+    if (!options.dryRun) await this.sides.record(client, (account) => additions?.has(account) ?? !options.rowByRow);
   }
 
   wrapSink(client: LedgerClient, sink: RowSink): RowSink {
@@ -238,9 +239,12 @@ export class CheckedStatement implements CheckedFile {
 
   /**
    * Checks all rows in a dry run before any row is applied, because one refused row would leave the account with the
-   * wrong balance.
+   * wrong balance. Returns undefined if no dry run is available.
    */
-  private async dryRunAllRows(client: LedgerClient, turnover: FinalTurnover | undefined): Promise<Additions> {
+  private async dryRunAllRows(
+    client: LedgerClient,
+    turnover: FinalTurnover | undefined,
+  ): Promise<Additions | undefined> {
     const { options, session } = this.context;
     const [refusals, shifted] = [new ValidationErrors(), new ValidationErrors(SHIFTED_ADVICE)];
     const additions = new Map<string, { line: number; amount: Decimal }>();
@@ -278,7 +282,7 @@ export class CheckedStatement implements CheckedFile {
       );
     this.notes.push(note);
     turnover?.markUnknown();
-    return new Map();
+    return undefined;
   }
 
   /** Checks the accounts whose rows could not be compared one by one, or all accounts with `--check-balance`. */
