@@ -437,6 +437,10 @@ export class GroupRuntime {
     handle(PEER_CALLS.submit, quarantine.guardHandler(serveSubmit));
     const serveTracedSubmit = (call: IncomingCall) => this.writes.serveTraced(call.body, remainingMs(call.deadline));
     handle(PEER_CALLS.submitTraced, quarantine.guardHandler(serveTracedSubmit));
+    const serveInTurn = (call: IncomingCall) => this.writes.serveInTurn(call.body, remainingMs(call.deadline));
+    handle(PEER_CALLS.submitInTurn, quarantine.guardHandler(serveInTurn));
+    const serveFence = (call: IncomingCall) => this.writes.serveFence(remainingMs(call.deadline));
+    handle(PEER_CALLS.fence, quarantine.guardHandler(serveFence));
     handle(PEER_CALLS.records, quarantine.guardHandler(records));
     handle(PEER_CALLS.batches, quarantine.guardHandler(batches));
     handle(

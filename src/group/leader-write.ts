@@ -31,7 +31,7 @@ const NO_OUTCOMES = Buffer.alloc(0);
 /** Creates the leader's write function, which proposes a chunk to the replica and waits until the chunk is applied. */
 export function leaderWrite({ replica, nameOf, tracing }: LeaderWriteOptions): LeaderWrite {
   return async ({ type, kind, chunk, count, trace }, deadline) => {
-    if (kind === 'request')
+    if (kind === 'request' || kind === 'fence')
       throw new ReplicaError('NOT_LEADER', 'This group does not coordinate cross-partition requests.');
     const startedAt = trace && tracing ? tracing.now() : 0;
     const entryKind = kind === 'system' ? EntryKind.system : EntryKind.records;

@@ -32,8 +32,11 @@ export type Consistency =
 export interface SubmitRequest {
   /** 0 for producer values, 1 for ledger commands. */
   readonly type: 0 | 1;
-  /** The kind of entry. `system` records have no offsets. A `request` goes to the coordinator instead of the log. */
-  readonly kind: 'records' | 'system' | 'request';
+  /**
+   * The kind of entry. `system` records have no offsets. A `request` goes to the coordinator instead of the log. A `fence`
+   * has no records, and only waits for the earlier writes that have a `turn`.
+   */
+  readonly kind: 'records' | 'system' | 'request' | 'fence';
   /** One encoded chunk, see src/log/chunk.ts. */
   readonly chunk: Buffer;
   /** Number of records in the chunk, at least 1. */
@@ -42,7 +45,11 @@ export interface SubmitRequest {
   readonly subject: string;
   /** The traces that the write belongs to. Present only if the caller's trace is sampled. */
   readonly trace?: WriteTrace | undefined;
+  /** The key of the turn without which the leader refuses the write; see turn-fence.ts. */
+  readonly turn?: string | undefined;
 }
+
+export const FENCE: SubmitRequest = { type: 1, kind: 'fence', chunk: Buffer.alloc(0), count: 0, subject: '' };
 
 /** Maximum number of traces per write. Further traces get no spans. */
 export const MAX_TRACES = 16;
@@ -72,6 +79,16 @@ export interface Committed extends Applied {
   /** The log positions in other partitions at which this chunk's cross-partition transfers were settled. */
   readonly others?: readonly GroupPosition[];
 }
+
+/** The answer to a fence. */
+export const NOTHING_COMMITTED: Committed = {
+  index: 0,
+  term: 0,
+  baseOffset: 0,
+  time: 0,
+  outcomes: Buffer.alloc(0),
+  leader: '',
+};
 
 /** How far this node has applied the log. */
 export interface NodePosition {

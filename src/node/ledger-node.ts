@@ -59,7 +59,9 @@ import { openCallForwarding } from './peers/call-forwarding';
 import { PeerAddresses } from './peers/peer-addresses';
 import { expectProjection, idleHistoryForBackup, type NodeProjection, startProjection } from './projection';
 import { shareSeenCertificates } from './peers/seen-certificates';
-import { ReconciliationLocks } from './peers/reconciliation-locks';
+import { fenceAll, ReconciliationLocks } from './peers/reconciliation-locks';
+import { TurnFence } from '../group/turn-fence';
+import { systemTimeouts } from '../platform/timers';
 import { repairPeers } from './peers/repair-peers';
 import { openRpcPort, type RpcPort } from './rpc-port';
 import type { IdMemory } from '../row-store/levels/id-memory';
@@ -557,7 +559,7 @@ export class LedgerNode {
     const scheduler = new IntervalTimers();
     const optionsOf = (number: number): GroupOptions => ({
       group: number,
-      ...this.audit?.guarded(number, ledgerGroups?.optionsOf(number)),
+      ...this.audit?.guarded(number, this.fencedWrites(number, data.partitions, ledgerGroups)),
       scheduler,
       config: this.config,
       data,
@@ -604,9 +606,25 @@ export class LedgerNode {
     });
     this.groups.start();
     this.lifecycle.started('other Raft groups', () => this.groups?.stop());
-    this.memberParts = this.openMemberParts(data, group, rpc, cluster);
+    this.memberParts = this.openMemberParts(data, group, rpc, cluster, details);
     if (ledgerGroups) this.startLedgerGroups(ledgerGroups);
     return group;
+  }
+
+  /** Returns the options with which a partition's leader checks turns and completes cross-partition requests. */
+  private fencedWrites(
+    group: number,
+    partitions: number,
+    ledgerGroups?: LedgerGroups,
+  ): Pick<GroupOptions, 'wrapWrite'> {
+    if (group >= partitions) return {};
+    const fence = new TurnFence({
+      replica: () => this.backend.state.runtime(group)?.replica,
+      confirm: async (key) => this.memberParts?.reconciliationLocks?.confirmWrite(key),
+      finishSteps: ledgerGroups && ((deadline) => ledgerGroups.finishSteps(group, deadline)),
+      time: systemTimeouts,
+    });
+    return { wrapWrite: (write) => fence.guard(ledgerGroups?.optionsOf(group).wrapWrite?.(write) ?? write) };
   }
 
   private startLedgerGroups(ledgerGroups: LedgerGroups): void {
@@ -615,7 +633,14 @@ export class LedgerNode {
     this.lifecycle.started('partitions of the ledger', () => ledgerGroups.stop());
   }
 
-  private openMemberParts(data: DataDirectory, first: GroupRuntime, rpc: RpcPort, cluster: ClusterView): MemberParts {
+  private openMemberParts(
+    data: DataDirectory,
+    first: GroupRuntime,
+    rpc: RpcPort,
+    cluster: ClusterView,
+    details: PeerDetails,
+  ): MemberParts {
+    const { ledger } = this.backend;
     return {
       first,
       others: this.groups,
@@ -623,7 +648,12 @@ export class LedgerNode {
       cluster,
       consumers: openConsumerCoordinator(first, rpc.transport, data.partitions),
       forwardCall: openCallForwarding(this.backend, rpc.transport, this.events),
-      reconciliationLocks: ReconciliationLocks.open(first.replica, rpc.transport, () => cluster.livePeers(data.nodeId)),
+      reconciliationLocks: ReconciliationLocks.open(first.replica, rpc.transport, {
+        livePeers: () => cluster.livePeers(data.nodeId),
+        fence: (deadline) => fenceAll(ledger, deadline),
+        activeRules: () => first.machine.rulesVersion,
+        describe: (id) => ({ name: cluster.nameOf(id), rulesVersion: details.rulesVersionOf(id) }),
+      }),
       hasPeerSeenCertificate: shareSeenCertificates(
         rpc.transport,
         () => cluster.livePeers(data.nodeId),

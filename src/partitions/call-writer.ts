@@ -71,7 +71,9 @@ export class CallWriter {
     request: SubmitRequest,
     onCommit = (_outcomes: Buffer) => this.options.onCommit?.(),
   ): Promise<Committed> {
-    const committed = await this.partitions.port(group).submit(request, this.deadline);
+    const { turn } = this.options;
+    const port = this.partitions.port(group);
+    const committed = await port.submit(turn === undefined ? request : { ...request, turn }, this.deadline);
     onCommit(committed.outcomes);
     return committed;
   }

@@ -47,6 +47,8 @@ export interface WriteOptions {
   /** The deadline of the call. Without it, `timeoutMs` counts from the start of the write. */
   readonly deadline?: Deadline | undefined;
   readonly trace?: WriteTrace | undefined;
+  /** See `SubmitRequest.turn`. */
+  readonly turn?: string | undefined;
   readonly waits?: WaitRecorder | undefined;
   /**
    * Called with the size of each encoded chunk before anything is written. The callback can refuse the write by

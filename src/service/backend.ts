@@ -47,29 +47,37 @@ export interface Streams {
   changeConsumer(change: ConsumerChange, timeoutMs: number): Promise<void>;
 }
 
-/** How long the turn of an import lasts without a renewal. It outlasts the default timeout of a command's calls. */
+/** How long the turn of an import lasts without a renewal. Only the wait of the next import depends on it. */
 export const TURN_LEASE_MS = 20_000;
-export const TURN_STEPS = ['take', 'regain', 'add', 'add-all', 'keep', 'end'] as const;
+export const TURN_STEPS = ['take', 'add', 'add-all', 'keep', 'end'] as const;
 /** The name that conflicts with every other. A NUL cannot be part of an account's name. */
 export const ALL_NAMES = '\0all';
 
 export interface TurnRequest {
-  /** With `write`, a node renews the turn for one of its writes. */
-  readonly step: (typeof TURN_STEPS)[number] | 'write';
+  readonly step: (typeof TURN_STEPS)[number];
   readonly run: string;
   readonly caller: string;
   /** Accounts, and other names that only one import may have at a time. */
   readonly names: readonly string[];
 }
 
+export interface HeldLock {
+  /** Rejects with ACCOUNTING_BUSY if the lock was lost. It must be awaited before each write. */
+  readonly confirm: () => Promise<void>;
+  /** The `importTurn` for the writes. Undefined while a member may run 0.7.0. */
+  readonly turn: string | undefined;
+}
+
 export interface AccountLocks {
   /**
-   * Runs `work` while no other work for the account runs on any node. It must await `confirm` before each write.
-   * Rejects with ACCOUNTING_BUSY if the account stays locked, as does `confirm` if the lock was lost.
+   * Runs `work` while no other work for the account runs on any node.
+   * Rejects with ACCOUNTING_BUSY if the account stays locked, or if the lock was lost.
    */
-  withLock<T>(account: string, signal: AbortSignal, work: (confirm: () => Promise<void>) => Promise<T>): Promise<T>;
-  /** Resolves to whether the run now has a lease that excludes such work and other leases. Rejects with NO_LEADER. */
-  importTurn(request: TurnRequest): Promise<boolean>;
+  withLock<T>(account: string, signal: AbortSignal, work: (lock: HeldLock) => Promise<T>): Promise<T>;
+  /** Resolves to the key of a turn that excludes such work and other turns, or to an empty text if the run has none. */
+  importTurn(request: TurnRequest): Promise<string>;
+  /** Resolves to whether the turn or lock with this key still lasts, or to undefined if no leader answers. */
+  confirmWrite(key: string): Promise<boolean | undefined>;
 }
 
 /** The cluster's members, this node's status, and administrative operations. */

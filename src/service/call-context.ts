@@ -1,4 +1,3 @@
-import { type Deadline } from '../platform/deadline';
 import { type Access } from '../security/access';
 import { type Caller } from '../security/caller';
 import { type CallTrace } from './call-trace';
@@ -25,15 +24,8 @@ export interface CallContext {
   readonly trace?: CallTrace | undefined;
   /** The call's place among the writes of its stream. Undefined for a call that arrived alone. */
   readonly turn?: Turn | undefined;
-  /** Present if the call belongs to an import that holds a turn; see docs/internals/imports.md. */
-  readonly importTurn?: TurnCheck | undefined;
-}
-
-export interface TurnCheck {
-  /** Returns undefined if the turn has just been confirmed. Rejects with IMPORT_TURN_LOST or NO_LEADER. */
-  confirm(): Promise<void> | undefined;
-  /** Until when the last confirmation lets a write be sent to a leader. */
-  readonly deadline: Deadline | undefined;
+  /** The key of the turn of an import or a reconciliation that the call belongs to; see docs/internals/imports.md. */
+  readonly importTurn?: string | undefined;
 }
 
 /** Calls `Access.confirm`, and records the wait. */

@@ -7,7 +7,8 @@ const BUSY = { reason: 'ACCOUNTING_BUSY' };
 const { signal } = new AbortController();
 
 function threeNodes() {
-  const world = { leader: 'a', term: 1, now: 0, electedAt: 0, callMs: 3_000, failures: {} as Record<string, string> };
+  const world = { leader: 'a', term: 1, now: 0, callMs: 3_000, failures: {} as Record<string, string> };
+  const rules = { active: 9, supported: { a: 9, b: 9, c: 9 } as Record<string, number | undefined> };
   const nodes = NAMES.map((id) => {
     const replica: any = {
       id,
@@ -16,9 +17,6 @@ function threeNodes() {
       },
       get isLeader() {
         return world.leader === id;
-      },
-      get leaderChangedAt() {
-        return world.electedAt;
       },
       status: () => world,
       linearizable: async () => undefined,
@@ -33,51 +31,62 @@ function threeNodes() {
       call,
       livePeers: () => NAMES.filter((name) => name !== id),
       now: () => world.now,
+      fence: async () => undefined,
+      activeRules: () => rules.active,
+      describe: (name) => ({ name, rulesVersion: rules.supported[name] }),
     });
   });
-  return { world, b: nodes[1]!, c: nodes[2]! };
+  return { world, rules, b: nodes[1]!, c: nodes[2]! };
 }
 
 test('one account is locked on all nodes', async () => {
   const { b, c } = threeNodes();
-  const run = b.withLock('bank', signal, async (confirm) => {
+  const run = b.withLock('bank', signal, async ({ confirm }) => {
     await Promise.all(
       [b, c].map((node) => expect(node.withLock('bank', signal, async () => 0)).rejects.toMatchObject(BUSY)),
     );
-    await c.withLock('other', signal, (confirmOther) => confirmOther());
+    await c.withLock('other', signal, (other) => other.confirm());
     await confirm();
     throw new Error('refused');
   });
   await expect(run).rejects.toThrow('refused');
-  await c.withLock('bank', signal, (confirm) => confirm());
+  await c.withLock('bank', signal, ({ confirm }) => confirm());
 });
 
 test('a node that does not answer loses its lock once its last write has had time, and cannot write again', async () => {
   const { world, b, c } = threeNodes();
-  await b.withLock('bank', signal, async (confirm) => {
+  await b.withLock('bank', signal, async ({ confirm, turn }) => {
+    expect(await b.confirmWrite(turn!)).toBe(true);
     await confirm();
     const confirmedAt = world.now;
     world.failures['b'] = 'NO_ANSWER';
     expect(await c.withLock('bank', signal, async () => world.now - confirmedAt)).toBeGreaterThanOrEqual(20_000);
     await expect(confirm()).rejects.toMatchObject(BUSY);
+    expect(await b.confirmWrite(turn!)).toBe(false);
   });
 });
 
 test.each(['a', 'c'])('a run stops when %s leads a new term', async (leader) => {
   const { world, b } = threeNodes();
-  await b.withLock('bank', signal, async (confirm) => {
+  await b.withLock('bank', signal, async ({ confirm, turn }) => {
     Object.assign(world, { leader, term: 3 });
+    expect(await b.confirmWrite(turn!)).toBe(false);
     await expect(confirm()).rejects.toMatchObject(BUSY);
   });
 });
 
 describe('the turn of an import', () => {
   function withTurns() {
-    const { world, b, c } = threeNodes();
+    const { world, rules, b, c } = threeNodes();
     world.callMs = 0;
-    const turn = (step: TurnRequest['step'], run: string, names = ['bank'], caller = 'ann') =>
-      c.importTurn({ step, run, names: ['take', 'regain', 'add'].includes(step) ? names : [], caller });
-    return { world, b, turn };
+    const keys = new Map<string, string>();
+    const turn = async (step: TurnRequest['step'] | 'write', run: string, names = ['bank'], caller = 'ann') => {
+      if (step === 'write') return c.confirmWrite(keys.get(run)!);
+      const key = await c.importTurn({ step, run, names: ['take', 'add'].includes(step) ? names : [], caller });
+      if (key !== '' && !keys.has(run)) keys.set(run, key);
+      return key !== '';
+    };
+    return { world, rules, b, turn };
   }
 
   test('has all of its names or none, until it ends', async () => {
@@ -101,12 +110,12 @@ describe('the turn of an import', () => {
     world.now += 1;
     expect([await turn('take', '2'), await turn(step, '1')]).toEqual([true, false]);
     await turn('end', '2');
-    expect([await turn('regain', '1'), await turn(step, '1')]).toEqual([false, false]);
+    expect(await turn(step, '1')).toBe(false);
   });
 
   test.each(['bank', ALL_NAMES])('for %j and a reconciliation exclude each other', async (name) => {
     const { world, b, turn } = withTurns();
-    await b.withLock('bank', signal, async (confirm) => {
+    await b.withLock('bank', signal, async ({ confirm }) => {
       await confirm();
       expect(await turn('take', '1', [name])).toBe(false);
     });
@@ -116,16 +125,38 @@ describe('the turn of an import', () => {
     expect(await turn('write', '1')).toBe(false);
   });
 
-  test('can only be regained from a new leader until the old leases have expired', async () => {
-    const { world, b, turn } = withTurns();
-    Object.assign(world, { leader: 'b', term: 2, now: 5_000, electedAt: 5_000 });
-    expect([await turn('take', '2'), await turn('keep', '1'), await turn('regain', '1')]).toEqual([false, false, true]);
-    for (const run of ['1', '2']) await expect(turn('write', run)).rejects.toMatchObject({ reason: 'NO_LEADER' });
-    expect([await turn('keep', '1'), await turn('write', '1')]).toEqual([true, true]);
-    await b.withLock('card', signal, (confirm) => confirm());
-    expect(await turn('regain', '3', ['card'])).toBe(false);
-    world.now += 20_000;
-    expect([await turn('write', '2'), await turn('take', '3', ['card'])]).toEqual([false, true]);
+  test('ends with an election', async () => {
+    const { world, turn } = withTurns();
+    await turn('take', '1');
+    world.term = 3;
+    expect([await turn('write', '1'), await turn('keep', '1'), await turn('take', '2')]).toEqual([false, false, true]);
+  });
+
+  test('is not revived by a delayed request to take it', async () => {
+    const { turn } = withTurns();
+    await turn('take', '1');
+    await turn('end', '1');
+    expect([await turn('take', '1'), await turn('write', '1')]).toEqual([true, false]);
+  });
+
+  test.each([
+    [8, { reason: 'RULES_TOO_OLD', message: expect.stringContaining('a is older') }],
+    [undefined, { reason: 'NOT_READY', message: expect.stringContaining('a has not shown its release') }],
+  ])('is refused beside a member with rules version %s, unlike a reconciliation', async (version, error) => {
+    const { rules, b, turn } = withTurns();
+    rules.active = 8;
+    rules.supported['a'] = version;
+    await expect(turn('take', '1')).rejects.toMatchObject(error);
+    expect(await b.withLock('bank', signal, async (lock) => lock.turn)).toBeUndefined();
+    rules.active = 9;
+    expect(await turn('take', '1')).toBe(true);
+  });
+
+  test('is given while the rules are held at version 8 and a member of this release is down', async () => {
+    const { world, rules, turn } = withTurns();
+    rules.active = 8;
+    world.failures['b'] = 'NO_ANSWER';
+    expect(await turn('take', '1')).toBe(true);
   });
 
   test('fails without a leader', async () => {

@@ -1,7 +1,6 @@
 /** The order of a write's steps, and when it is refused. write-sequence.test.ts changes the policy during its waits. */
 import { NEWEST_RULES_VERSION } from '../../src/ledger/rules-versions';
 import { type Ledger } from '../../src/partitions/ledger';
-import { Deadline } from '../../src/platform/deadline';
 import { pause, systemTimeouts as time } from '../../src/platform/timers';
 import { ANONYMOUS } from '../../src/security/caller';
 import { type CallContext } from '../../src/service/call-context';
@@ -156,12 +155,4 @@ test('a write gets the refusals of the memory check, and reports its commit and 
   expect(ledger.writeTimes.add.mock.calls).toEqual([[0.503]]);
   expect(timeline.noteCommands.mock.calls[0][0]()).toEqual([FORCED]);
   expect(timeline.record.mock.calls.map(([wait]) => wait)).toEqual(['order', 'permissions', 'write']);
-});
-
-test("an import's write ends with its turn, however long the caller would wait", () => {
-  const budget = callBudget(time, { stepMs: 60_000, graceMs: 10 }, undefined);
-  const deadline = new Deadline(time, 15_000);
-  const context = { caller: ANONYMOUS, budget, importTurn: { deadline } } as unknown as CallContext;
-  expect(writeOptions(context).deadline).toBe(deadline);
-  expect(writeOptions({ ...context, budget: withoutDeadline(budget) }).timeoutMs).toBe(15_000);
 });

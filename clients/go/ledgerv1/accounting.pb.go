@@ -4234,8 +4234,7 @@ func (x *CsvChunk) GetData() []byte {
 type ImportTurnRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// "take" begins a turn, "add" adds further accounts to it, and "add-all" adds all accounts. "keep" renews it, and "end"
-	// ends it. "regain" takes it again from a new leader, which accepts its writes after the next "keep". The caller may
-	// send that "keep" only if it has regained all accounts within the previous lease.
+	// ends it. An election in group 0 ends all turns.
 	Step string `protobuf:"bytes,1,opt,name=step,proto3" json:"step,omitempty"`
 	// A random text of up to 64 characters, which is the same in all steps of one turn.
 	Id string `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
@@ -4307,9 +4306,11 @@ func (x *ImportTurnRequest) GetJournal() bool {
 
 type ImportTurnResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Whether the caller has the turn for lease_ms, counted from when it sent the request.
-	Granted       bool   `protobuf:"varint,1,opt,name=granted,proto3" json:"granted,omitempty"`
-	LeaseMs       uint32 `protobuf:"varint,2,opt,name=lease_ms,json=leaseMs,proto3" json:"lease_ms,omitempty"`
+	// Whether the caller has the turn. Without a renewal within lease_ms, another caller can take it.
+	Granted bool   `protobuf:"varint,1,opt,name=granted,proto3" json:"granted,omitempty"`
+	LeaseMs uint32 `protobuf:"varint,2,opt,name=lease_ms,json=leaseMs,proto3" json:"lease_ms,omitempty"`
+	// The writes must name the key that "take" has returned.
+	Key           string `protobuf:"bytes,3,opt,name=key,proto3" json:"key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4356,6 +4357,13 @@ func (x *ImportTurnResponse) GetLeaseMs() uint32 {
 		return x.LeaseMs
 	}
 	return 0
+}
+
+func (x *ImportTurnResponse) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
 }
 
 var File_ledger_v1_accounting_proto protoreflect.FileDescriptor
@@ -4774,10 +4782,11 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x04step\x18\x01 \x01(\tR\x04step\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x1a\n" +
 	"\baccounts\x18\x03 \x03(\tR\baccounts\x12\x18\n" +
-	"\ajournal\x18\x04 \x01(\bR\ajournal\"I\n" +
+	"\ajournal\x18\x04 \x01(\bR\ajournal\"[\n" +
 	"\x12ImportTurnResponse\x12\x18\n" +
 	"\agranted\x18\x01 \x01(\bR\agranted\x12\x19\n" +
-	"\blease_ms\x18\x02 \x01(\rR\aleaseMs*H\n" +
+	"\blease_ms\x18\x02 \x01(\rR\aleaseMs\x12\x10\n" +
+	"\x03key\x18\x03 \x01(\tR\x03key*H\n" +
 	"\n" +
 	"ReportKind\x12\x11\n" +
 	"\rTRIAL_BALANCE\x10\x00\x12\x11\n" +

@@ -71,8 +71,8 @@ type AccountingClient interface {
 	// Returns the closing balance of each day in a range, one page at a time. It needs the projection.
 	GetDailyBalances(ctx context.Context, in *GetDailyBalancesRequest, opts ...grpc.CallOption) (*GetDailyBalancesResponse, error)
 	// Takes, renews or ends the lease with which `ledger import` keeps other imports and reconciliations away from its
-	// accounts. It does not wait, and is safe to retry. A write with the turn's id in the metadata `import-turn` fails with
-	// IMPORT_TURN_LOST once the turn is lost. Other writes are not affected.
+	// accounts. It waits only for the writes of earlier turns, and is safe to retry. A write with the turn's key in the
+	// metadata `import-turn` fails with IMPORT_TURN_LOST once the turn is lost. Other writes are not affected.
 	ImportTurn(ctx context.Context, in *ImportTurnRequest, opts ...grpc.CallOption) (*ImportTurnResponse, error)
 }
 
@@ -292,8 +292,8 @@ type AccountingServer interface {
 	// Returns the closing balance of each day in a range, one page at a time. It needs the projection.
 	GetDailyBalances(context.Context, *GetDailyBalancesRequest) (*GetDailyBalancesResponse, error)
 	// Takes, renews or ends the lease with which `ledger import` keeps other imports and reconciliations away from its
-	// accounts. It does not wait, and is safe to retry. A write with the turn's id in the metadata `import-turn` fails with
-	// IMPORT_TURN_LOST once the turn is lost. Other writes are not affected.
+	// accounts. It waits only for the writes of earlier turns, and is safe to retry. A write with the turn's key in the
+	// metadata `import-turn` fails with IMPORT_TURN_LOST once the turn is lost. Other writes are not affected.
 	ImportTurn(context.Context, *ImportTurnRequest) (*ImportTurnResponse, error)
 	mustEmbedUnimplementedAccountingServer()
 }

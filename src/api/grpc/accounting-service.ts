@@ -101,8 +101,8 @@ async function answerImportTurn(
 ): Promise<wire.ImportTurnResponseOut> {
   const step = TURN_STEPS.find((name) => name === request.step);
   if (!step) throw invalid('step', 'FILTER_INVALID', `The step must be one of ${TURN_STEPS.join(', ')}.`);
-  const granted = await importTurn(node, { ...request, step, isJournal: request.journal }, context);
-  return { granted, lease_ms: TURN_LEASE_MS };
+  const key = await importTurn(node, { ...request, step, isJournal: request.journal }, context);
+  return { granted: key !== '', lease_ms: TURN_LEASE_MS, key };
 }
 
 async function getSums(

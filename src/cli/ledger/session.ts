@@ -85,7 +85,7 @@ export class Session {
    * Connects, runs `work`, and disconnects. Use this for work that streams its output or shows its own progress.
    * @param isBulk whether the calls are large. Large calls get a longer attempt timeout, because a busy node needs more
    * time for them and retries would only add load.
-   * @param importTurn the id of the turn to which all writes belong
+   * @param importTurn the key of the turn to which all writes belong
    */
   async connected<T>(
     work: (client: LedgerClient) => Promise<T>,

@@ -39,7 +39,7 @@ export class ClientCredentials {
 
   /**
    * Throws a LedgerError (INVALID_ARGUMENT) if options conflict or a file cannot be used.
-   * @param importTurn the id of the turn without which the client's writes are refused
+   * @param importTurn the key of the turn without which the client's writes are refused
    */
   constructor(
     private readonly options: CredentialOptions,

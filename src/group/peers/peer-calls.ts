@@ -87,6 +87,10 @@ export const PEER_CALLS = {
   awaitProjection: 99,
   /** Asks whether a client certificate has called a node; see node/peers/seen-certificates.ts. */
   seenCertificate: 100,
+  /** Like `submitTraced`, for a write that needs a turn. It has its own number so that no older leader ignores the turn. */
+  submitInTurn: 101,
+  /** Asks a leader to wait for the writes in turns that it has received; see group/turn-fence.ts. */
+  fence: 102,
 } as const;
 
 /** Calls another member of the group with one of PEER_CALLS. Rejects with CallError. */
@@ -160,6 +164,21 @@ export function decodeTracedSubmit(body: Buffer): { readonly parents: readonly s
   return { parents: body.toString('latin1', 2, end).split(','), submit: body.subarray(end) };
 }
 
+/** Encodes a forwarded write with its turn: u32 length, the turn's key, then the body of `submitTraced`. */
+export function encodeSubmitInTurn(turn: string, traced: Buffer): Buffer {
+  const key = Buffer.from(turn, 'utf8');
+  const length = Buffer.allocUnsafe(4);
+  length.writeUInt32LE(key.length);
+  return Buffer.concat([length, key, traced]);
+}
+
+export function decodeSubmitInTurn(body: Buffer): { readonly turn: string; readonly traced: Buffer } {
+  requireBytes(body, 0, 4);
+  const end = 4 + body.readUInt32LE(0);
+  requireBytes(body, 0, end);
+  return { turn: body.toString('utf8', 4, end), traced: body.subarray(end) };
+}
+
 function countChunkRecords(chunk: Buffer): number {
   try {
     return countRecords(chunk);
@@ -169,7 +188,7 @@ function countChunkRecords(chunk: Buffer): number {
   }
 }
 
-const WRITE_KINDS = ['records', 'system', 'request'] as const;
+const WRITE_KINDS: readonly SubmitRequest['kind'][] = ['records', 'system', 'request'];
 const COMMITTED_HEADER_BYTES = 36;
 const REPLAYED_FLAG = 1;
 const OTHER_POSITIONS_FLAG = 2;

@@ -113,5 +113,7 @@ export const OVERWRITTEN_NOTES_VERSION = 9;
 export const SETTLEMENTS_VERSION = 9;
 /** The condition `available_gte` counts from zero on an account without a minimum balance, instead of always passing. */
 export const BOUNDED_CONDITIONS_VERSION = 9;
+/** Every node refuses the writes of an import that has lost its turn. */
+export const IMPORT_TURNS_VERSION = 9;
 /** A node can no longer go back to 0.7.0, so it may store rows and indexes in formats which that release cannot read. */
 export const LOCAL_FORMATS_VERSION = 9;

@@ -1,4 +1,5 @@
 /** The leases that the leader of group 0 has given to imports in one term; see docs/internals/imports.md. */
+import { randomUUID } from 'node:crypto';
 import { ALL_NAMES, type TurnRequest, TURN_LEASE_MS } from '../../service/backend';
 
 /** Beyond these limits, an import waits. */
@@ -9,51 +10,44 @@ interface Turn {
   readonly caller: string;
   readonly names: Set<string>;
   until: number;
-  /** False after `regain`, until the import has made sure that nobody else has had the names under an earlier leader. */
-  mayWrite: boolean;
+  /** Names the turn in its writes. A delayed `take` makes a turn with another key, which revives none of them. */
+  readonly key: string;
 }
 
 export class ImportTurns {
   private readonly turns = new Map<string, Turn>();
-  /** The accounts that reconciliations have locked while leases of earlier terms could be valid. */
-  private readonly reconciled = new Set<string>();
 
-  /** @param earlierLeasesEnd when all leases of earlier leaders have expired, on the clock of `now` */
   constructor(
     readonly term: number,
-    private readonly earlierLeasesEnd: number,
     private readonly now: () => number,
   ) {}
 
-  /** Returns whether the run has the turn, or undefined for a write whose import may still regain it. */
-  decide({ step, run, caller, names }: TurnRequest): boolean | undefined {
-    const { turns, reconciled } = this;
-    const isEarly = this.now() < this.earlierLeasesEnd;
-    const isNew = step === (isEarly ? 'regain' : 'take');
-    const turn = turns.get(run) ?? (isNew ? { caller, names: new Set(), until: 0, mayWrite: !isEarly } : undefined);
-    if (step === 'write' && !turn?.mayWrite) return isEarly ? undefined : false;
+  /** Returns the key of the run's turn, or an empty text if it has none. */
+  decide({ step, run, caller, names }: TurnRequest): string {
+    const { turns } = this;
+    const turn =
+      turns.get(run) ?? (step === 'take' ? { caller, names: new Set(), until: 0, key: randomUUID() } : undefined);
     turns.delete(run);
-    if (!turn || step === 'end') return false;
-    if (step !== 'keep' && step !== 'write') {
-      if ((isEarly && overlaps(names, reconciled)) || !this.free(names)) return false;
+    if (!turn || step === 'end') return '';
+    if (step !== 'keep') {
+      if (!this.free(names)) return '';
       for (const name of names) turn.names.add(name);
-      if (!this.makeRoom(turn, CALLER_LIMIT, caller) || !this.makeRoom(turn, CLUSTER_LIMIT)) return false;
+      if (!this.makeRoom(turn, CALLER_LIMIT, caller) || !this.makeRoom(turn, CLUSTER_LIMIT)) return '';
     }
-    turn.mayWrite ||= step === 'keep';
     turn.until = this.now() + TURN_LEASE_MS;
     turns.set(run, turn);
-    return true;
+    return turn.key;
   }
 
-  /** Whether a reconciliation may lock the account. It does not wait for earlier leases, but prevents their renewal. */
-  yieldTo(account: string): boolean {
-    if (!this.free([account])) return false;
-    if (this.now() < this.earlierLeasesEnd) this.reconciled.add(account);
-    return true;
+  /** Returns whether the turn with this key still lasts. */
+  renew(key: string): boolean {
+    const turn = this.turns.values().find((one) => one.key === key);
+    if (turn) turn.until = this.now() + TURN_LEASE_MS;
+    return turn !== undefined;
   }
 
   /** Ends the turns that have one of the names, if all of them have expired. */
-  private free(names: readonly string[]): boolean {
+  free(names: readonly string[]): boolean {
     const rivals = [...this.turns].filter(([, turn]) => overlaps(names, turn.names));
     if (rivals.some(([, { until }]) => this.now() < until)) return false;
     for (const [run] of rivals) this.turns.delete(run);

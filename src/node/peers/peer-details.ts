@@ -28,6 +28,7 @@ interface Details {
   readonly incarnation: number;
   readonly url: string | undefined;
   readonly zone: string | undefined;
+  readonly rulesVersion: number;
 }
 
 /**
@@ -53,6 +54,11 @@ export class PeerDetails {
     return id === this.options.self ? this.options.ownZone : this.detailsByNode.get(id)?.zone;
   }
 
+  /** Returns the newest rules that another node supports, or undefined if it has not answered since this node started. */
+  rulesVersionOf(id: NodeId): number | undefined {
+    return this.detailsByNode.get(id)?.rulesVersion;
+  }
+
   isKnown(id: NodeId): boolean {
     return id === this.options.self || this.detailsByNode.has(id);
   }
@@ -76,10 +82,10 @@ export class PeerDetails {
       const response = decodeJson(await this.options.callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeJson({})));
       const zone = typeof response['zone'] === 'string' ? response['zone'] : undefined;
       if (response['nodeId'] !== tags.nodeId) return;
-      this.detailsByNode.set(tags.nodeId, { incarnation, url: parseOrigin(response['pageUrl']), zone });
+      const rulesVersion = Number(response['rulesVersion']);
+      this.detailsByNode.set(tags.nodeId, { incarnation, url: parseOrigin(response['pageUrl']), zone, rulesVersion });
       // The newest rules that a node supports tell its release, and 0.7.0 was the first with grants.
-      if (Number(response['rulesVersion']) < GRANTS_VERSION)
-        this.options.events.warn({ node: tags.name }, OLD_PEER_WARNING);
+      if (rulesVersion < GRANTS_VERSION) this.options.events.warn({ node: tags.name }, OLD_PEER_WARNING);
     } catch (error) {
       // The node is paused, busy or gone. The next step retries.
       this.options.events.debug(

@@ -77,6 +77,19 @@ export class Coordinator {
     return { index: 0, term: 0, baseOffset: 0, leader: '', time: call.time, outcomes: call.outcomes, others };
   };
 
+  /**
+   * Waits until every request whose call has ended is committed, or never will be. The caller must have confirmed that
+   * this node leads partition 0 and has applied its log.
+   */
+  async finishRound(timeoutMs: number): Promise<void> {
+    const { partitions } = this.options;
+    // Nothing is decided before an epoch is in the log.
+    if (partitions.reader(0).rounds.decisions().epoch === 0) return;
+    // The commit of an earlier epoch may still be on its way, and only the beginning of a new one rules it out.
+    if (!this.isActive || !(await waitAtMostOn(partitions.time, timeoutMs, this.currentEpoch().betweenRounds())))
+      throw new ReplicaError('NO_LEADER', 'A round of cross-partition requests is still under way.');
+  }
+
   /** A combined call with a busy request ends early. Its node then sends each undecided request again by itself. */
   private async untilAnswered(call: Call, timeoutMs: number): Promise<void> {
     const { time } = this.options.partitions;

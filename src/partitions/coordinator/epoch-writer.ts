@@ -19,6 +19,8 @@ export interface CoordinatorOptions {
   readonly port: (partition: number) => Pick<GroupPort, 'submit'>;
   /** Whether this node leads partition 0. */
   readonly isLeader: () => boolean;
+  /** This node's term in partition 0. An epoch ends with its term, even if it has missed the election. */
+  readonly term?: (() => number | undefined) | undefined;
   /** Gets the time of each round, from its start to its commit. */
   readonly onRound?: ((ms: number) => void) | undefined;
   readonly events: EventLog;
@@ -45,11 +47,14 @@ export class EpochWriter {
   private state: EpochState = 'beginning';
   /** The offset in each partition that later records depend on; see consistent-cut.ts. */
   private readonly seen = new Map<number, number>();
+  private readonly term: number | undefined;
 
-  constructor(readonly options: CoordinatorOptions) {}
+  constructor(readonly options: CoordinatorOptions) {
+    this.term = options.term?.();
+  }
 
   get isActive(): boolean {
-    if (this.state !== 'ended' && !this.options.isLeader()) this.end();
+    if (this.state !== 'ended' && (!this.options.isLeader() || this.options.term?.() !== this.term)) this.end();
     return this.state !== 'ended';
   }
 

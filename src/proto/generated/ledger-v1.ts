@@ -1760,11 +1760,13 @@ export interface ImportTurnRequestOut {
 export interface ImportTurnResponse {
   granted: boolean;
   lease_ms: number;
+  key: string;
 }
 
 export interface ImportTurnResponseOut {
   granted?: boolean;
   lease_ms?: number;
+  key?: string;
 }
 
 export interface ItemResult<N = string> {

@@ -3044,6 +3044,7 @@ export const SCHEMA: object = {
               fields: {
                 granted: {"type":"bool","id":1},
                 lease_ms: {"type":"uint32","id":2},
+                key: {"type":"string","id":3},
               },
             },
             Events: {

@@ -1,22 +1,16 @@
 /** Decides what the turn of an import covers, and asks the cluster for it; see docs/internals/imports.md. */
-import { NodeError } from '../../errors/node-error';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { type LedgerReader } from '../../ledger/reader';
-import { Deadline } from '../../platform/deadline';
 import { ledgerCoverage } from '../../security/permissions/ledger-coverage';
 import { accountObject, type AccountOperation, actionOf } from '../../security/permissions/objects';
 import { type Grants } from '../../security/permissions/permissions';
-import { ALL_NAMES, type Backend, type Cluster, TURN_LEASE_MS, type TurnRequest } from '../backend';
-import { type CallContext, type TurnCheck } from '../call-context';
+import { ALL_NAMES, type Backend, type Cluster, type TurnRequest } from '../backend';
+import { type CallContext } from '../call-context';
 import { remainingWorkMs } from '../deadline';
 import { ApiError, invalid } from '../errors';
 
 const MAX_ACCOUNTS = 1_000;
 const MAX_ID_LENGTH = 64;
-/** A write that has waited longer than this after its confirmation needs another. */
-const CONFIRMATION_MS = 5_000;
-/** How long after its confirmation a write may look for a leader. The rest of the lease is a margin for its delivery. */
-const WRITE_MS = TURN_LEASE_MS - 5_000;
 
 interface ImportTurnRequest {
   readonly step: TurnRequest['step'];
@@ -25,11 +19,12 @@ interface ImportTurnRequest {
   readonly isJournal: boolean;
 }
 
+/** Resolves to the key of the turn, or to an empty text if the caller does not have it. */
 export async function importTurn(
   { ledger, cluster }: Backend,
   { step, id, accounts, isJournal }: ImportTurnRequest,
   { caller: { subject }, access: { grants }, budget }: CallContext,
-): Promise<boolean> {
+): Promise<string> {
   if (id === '' || id.length > MAX_ID_LENGTH)
     throw invalid('id', 'FILTER_INVALID', `The id of a turn must have 1 to ${MAX_ID_LENGTH} characters.`);
   if (accounts.length > MAX_ACCOUNTS)
@@ -53,33 +48,13 @@ export async function importTurn(
   return ask(cluster, step, subject, id, names);
 }
 
-/** Confirms the turn that a call has named before each of its writes, which also extends the lease. */
-export class TurnOfWrite implements TurnCheck {
-  deadline: Deadline | undefined;
-
-  constructor(
-    private readonly cluster: Cluster,
-    private readonly subject: string,
-    private readonly id: string,
-  ) {}
-
-  confirm(): Promise<void> | undefined {
-    if (this.deadline && this.deadline.remainingMs() > WRITE_MS - CONFIRMATION_MS) return undefined;
-    const deadline = new Deadline(performance, WRITE_MS);
-    return ask(this.cluster, 'write', this.subject, this.id).then((isGranted) => {
-      if (!isGranted) throw new NodeError('IMPORT_TURN_LOST', 'The import has lost its turn, so this was not done.');
-      this.deadline = deadline;
-    });
-  }
-}
-
 async function ask(
   { reconciliationLocks: locks }: Cluster,
   step: TurnRequest['step'],
   subject: string,
   id: string,
   names: readonly string[] = [],
-): Promise<boolean> {
+): Promise<string> {
   if (!locks) throw new ApiError('NOT_READY', 'The node has not joined its cluster yet.');
   return locks.importTurn({ step, run: JSON.stringify([subject, id]), caller: subject, names });
 }

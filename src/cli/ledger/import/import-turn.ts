@@ -2,7 +2,6 @@
 import { randomUUID } from 'node:crypto';
 import { interruptedError } from '../../../books/import-files/file-passes';
 import { type CallOptions, type LedgerClient, LedgerError } from '../../../client';
-import { mayHaveBeenApplied } from '../../../client/errors';
 import { sleep } from '../../../platform/waiting';
 import { type Session } from '../session';
 import { CommandRefusedError } from '../terminal';
@@ -27,28 +26,23 @@ export function inTurn(
   scope: TurnScope,
   work: (client: LedgerClient) => Promise<void>,
 ): Promise<void> {
-  const id = randomUUID();
-  const run = async (client: LedgerClient): Promise<void> => {
-    const turn = new Turn(client, id, scope);
+  return session.connected(async (client) => {
+    const turn = new Turn(client, randomUUID(), scope);
     const done = new AbortController();
     let renewals: Promise<void> | undefined;
-    let isWriteUnderWay = false;
     try {
-      await session.waiting('waiting for its turn', () => turn.take(session));
+      const key = await session.waiting('waiting for its turn', () => turn.take(session));
       renewals = turn.keepUntil(done.signal);
-      await work(client);
+      await session.connected(work, { isBulk: true, importTurn: key });
     } catch (error) {
       if (!(error instanceof LedgerError)) throw error;
-      isWriteUnderWay = mayHaveBeenApplied(error);
       throw turn.isLost || showsLostTurn(error) ? new TurnLost() : error;
     } finally {
       done.abort();
       await renewals;
-      // Such a write may still be applied, so the next import has to wait until the lease expires.
-      if (!isWriteUnderWay) await turn.end();
+      await turn.end();
     }
-  };
-  return session.connected(run, { isBulk: true, importTurn: id });
+  });
 }
 
 /** After an attempt with an unknown outcome, the refusal is only the cause of the error. */
@@ -56,18 +50,8 @@ function showsLostTurn(error: unknown): boolean {
   return error instanceof LedgerError && (error.reason === 'IMPORT_TURN_LOST' || showsLostTurn(error.cause));
 }
 
-/** Returns the time since this call. Only the wall clock counts a laptop's sleep, and only the other cannot be set back. */
-function stopwatch(): () => number {
-  const [wall, monotonic] = [Date.now(), performance.now()];
-  return () => Math.max(Date.now() - wall, performance.now() - monotonic);
-}
-
 class Turn {
   isLost = false;
-  /** Whether the leader has to be told the accounts again, as after an election. */
-  private isUnknown = false;
-  /** The time since the last request that has given the import the whole turn. */
-  private age = stopwatch();
   private leaseMs = 0;
 
   constructor(
@@ -76,14 +60,15 @@ class Turn {
     private readonly scope: TurnScope,
   ) {}
 
-  async take({ terminal: { signal }, output, progress }: Session): Promise<void> {
-    const waited = stopwatch();
+  /** Resolves to the key that the writes must name. */
+  async take({ terminal: { signal }, output, progress }: Session): Promise<string> {
+    const startedAt = performance.now();
     for (let isExplained = false; ; await sleep(RETRY_MS, signal)) {
       if (signal.aborted) throw interruptedError();
-      this.age = stopwatch();
-      if (await this.claim('take').catch(explainOldNode)) return;
-      // A shorter wait also follows an election.
-      if (isExplained || waited() < this.leaseMs) continue;
+      const key = await this.claim().catch(explainOldNode);
+      if (key !== '') return key;
+      // A shorter wait also follows an import that was killed.
+      if (isExplained || performance.now() - startedAt < this.leaseMs) continue;
       isExplained = true;
       progress.clear();
       output.printError('waiting until another import or reconciliation of these accounts has finished');
@@ -92,41 +77,32 @@ class Turn {
 
   async keepUntil(signal: AbortSignal): Promise<void> {
     for (await sleep(RENEWAL_MS, signal); !signal.aborted && !this.isLost; await sleep(RENEWAL_MS, signal))
-      await this.renew({ timeoutMs: 2 * RENEWAL_MS }).catch(ignoreFailedCall);
+      this.isLost = (await this.ask('keep', [], { timeoutMs: 2 * RENEWAL_MS }).catch(ignoreFailedCall)) === '';
   }
 
   end(): Promise<unknown> {
     return this.ask('end', [], { timeoutMs: RENEWAL_MS }).catch(ignoreFailedCall);
   }
 
-  private async renew(options: CallOptions): Promise<void> {
-    const age = stopwatch();
-    this.isUnknown ||= !(await this.ask('keep', [], options));
-    if (!this.isUnknown) {
-      this.age = age;
-      return;
-    }
-    // A new leader does not know the turn, but gives it to nobody else while the lease lasts.
-    this.isLost = !(await this.claim('regain', options)) || this.age() >= this.leaseMs;
-    if (this.isLost) return;
-    [this.isUnknown, this.age] = [false, age];
-    await this.ask('keep', [], options);
-  }
-
-  /** The leader drops a turn to which it cannot add, so two imports never wait for one another. */
-  private async claim(step: 'take' | 'regain', options?: CallOptions): Promise<boolean> {
+  /**
+   * Resolves to the key of the whole turn, or to an empty text. The leader drops a turn to which it cannot add, so two
+   * imports never wait for one another.
+   */
+  private async claim(): Promise<string> {
     const { accounts } = this.scope;
-    if (!accounts) return (await this.ask(step, [], options)) && this.ask('add-all', [], options);
-    for (let i = 0; i === 0 || i < accounts.length; i += ACCOUNTS_PER_CALL)
-      if (!(await this.ask(i === 0 ? step : 'add', accounts.slice(i, i + ACCOUNTS_PER_CALL), options))) return false;
-    return true;
+    const key = await this.ask('take', accounts?.slice(0, ACCOUNTS_PER_CALL) ?? []);
+    if (key === '') return '';
+    if (!accounts) return (await this.ask('add-all', [])) === key ? key : '';
+    for (let i = ACCOUNTS_PER_CALL; i < accounts.length; i += ACCOUNTS_PER_CALL)
+      if ((await this.ask('add', accounts.slice(i, i + ACCOUNTS_PER_CALL))) !== key) return '';
+    return key;
   }
 
-  private async ask(step: TurnStep, accounts: readonly string[], options?: CallOptions): Promise<boolean> {
+  private async ask(step: TurnStep, accounts: readonly string[], options?: CallOptions): Promise<string> {
     const request = { id: this.id, accounts, isJournal: this.scope.isJournal };
-    const { granted, lease_ms: leaseMs } = await this.client.accounting.importTurn(step, request, options);
+    const { key, lease_ms: leaseMs } = await this.client.accounting.importTurn(step, request, options);
     this.leaseMs = leaseMs;
-    return granted;
+    return key;
   }
 }
 

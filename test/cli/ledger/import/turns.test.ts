@@ -57,20 +57,13 @@ async function isGranted(node: number, step: string, id: string, account: string
 }
 
 /** Runs `interruption` between the first comparison of the next statement and its first row. */
-function afterComparison(interruption: (id: string, renewals: () => number) => Promise<void>) {
+function afterComparison(interruption: (id: string) => Promise<void>) {
   const calls = jest.spyOn(Accounting.prototype, 'importTurn');
-  const renewals = (): number => calls.mock.calls.filter(([step]) => step === 'keep').length;
   const prepare = jest.spyOn(CheckedStatement.prototype, 'prepare');
   return prepare.mockImplementationOnce(async function (this: CheckedStatement, ...args) {
     await this.prepare(...args);
-    await interruption(calls.mock.calls[0]![1].id, renewals);
+    await interruption(calls.mock.calls[0]![1].id);
   });
-}
-
-/** The second renewal from now begins after the first has been answered. */
-async function afterRenewal(renewals: () => number): Promise<void> {
-  const wanted = renewals() + 2;
-  await until('a renewal', () => renewals() >= wanted);
 }
 
 beforeAll(async () => {
@@ -144,16 +137,22 @@ test('no form of write that arrives after its turn does anything or uses an id',
     sender.submitRows(rows),
     sender.openAccounts([{ name: 'unopened', ledger: 'CAD' }]),
   ];
-  const delayed = await LedgerClient.connectInTurn({ addresses: cluster.addresses, timeoutMs: 120_000 }, 'delayed');
+  const turn = { id: 'delayed', accounts: ['late'], isJournal: false };
+  const connectInNewTurn = async (): Promise<LedgerClient> => {
+    await client.accounting.importTurn('end', turn);
+    const { key } = await client.accounting.importTurn('take', turn);
+    return LedgerClient.connectInTurn({ addresses: cluster.addresses, timeoutMs: 120_000 }, key);
+  };
+  const delayed = await connectInNewTurn();
+  const current = await connectInNewTurn();
   try {
     const refused = { status: 'rejected', reason: { reason: 'IMPORT_TURN_LOST', outcomeUnknown: false } };
     expect(await Promise.allSettled(writesOf(delayed))).toMatchObject(Array(5).fill(refused));
     expect(await posted('late')).toBe('1.00');
-    expect(await isGranted(0, 'take', 'delayed', 'late')).toBe(true);
-    await Promise.all(writesOf(delayed));
+    await Promise.all(writesOf(current));
     expect(await posted('late')).toBe('5.00');
   } finally {
-    await delayed.close();
+    await Promise.all([delayed.close(), current.close()]);
   }
 });
 
@@ -314,14 +313,12 @@ describe('a resumed statement', () => {
   });
 });
 
-test('an import keeps its turn when the leader stops', async () => {
-  afterComparison(async (_, renewals) => {
+test('an import takes a new turn when the leader stops', async () => {
+  afterComparison(async () => {
     const leader = await cluster.leader();
     await cluster.stop(leader);
-    await afterRenewal(renewals);
     await cluster.restart(leader);
-    expect(await isGranted(await cluster.leader(), 'take', 'rival', 'election')).toBe(false);
   });
-  expect(await importStatement(1, 'election')).toMatchObject({ exitCode: 0 });
+  expect(await importStatement(1, 'election')).toMatchObject({ exitCode: 0, stderr: matching(/lost its turn/) });
   expect(await posted('election')).toBe('900.00');
 });

@@ -774,9 +774,11 @@ class ImportTurnRequest(_message.Message):
     def __init__(self, step: _Optional[str] = ..., id: _Optional[str] = ..., accounts: _Optional[_Iterable[str]] = ..., journal: _Optional[bool] = ...) -> None: ...
 
 class ImportTurnResponse(_message.Message):
-    __slots__ = ("granted", "lease_ms")
+    __slots__ = ("granted", "lease_ms", "key")
     GRANTED_FIELD_NUMBER: _ClassVar[int]
     LEASE_MS_FIELD_NUMBER: _ClassVar[int]
+    KEY_FIELD_NUMBER: _ClassVar[int]
     granted: bool
     lease_ms: int
-    def __init__(self, granted: _Optional[bool] = ..., lease_ms: _Optional[int] = ...) -> None: ...
+    key: str
+    def __init__(self, granted: _Optional[bool] = ..., lease_ms: _Optional[int] = ..., key: _Optional[str] = ...) -> None: ...
