@@ -10,7 +10,7 @@ export interface Decisions {
   readonly newIds: Readonly<Record<string, string>>;
   /** If `--overlap take` had no lines, the timestamp of the latest transfer that the rows were compared with. */
   readonly takenUpTo?: number | undefined;
-  /** If one answer covered all rows, the `FinalTurnover` at that time, or an empty text if it was not known. */
+  /** The `FinalTurnover` of a journal, or of a statement with one answer for all rows. Empty if it was not known. */
   readonly finalTurnover?: string | undefined;
 }
 

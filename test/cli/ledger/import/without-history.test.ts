@@ -177,6 +177,19 @@ describe('an answer for all rows', () => {
     ]);
   });
 
+  test.each([[[]], [['--trial-balance=none']], [['--overlap=take']]])(
+    'is not needed in the first run of a journal for --resume %j to notice other transfers',
+    async (answer) => {
+      const own = node.newName();
+      const options = ['--state', `${node.file('')}.state`];
+      interrupt(() => Promise.resolve(busy));
+      await FILES.journal(own, [100, 900], options);
+      await pay(own, '900');
+      const { exitCode, stderr } = await FILES.journal(own, [100, 900], [...options, '--resume', ...answer]);
+      expect([exitCode, stderr, node.posted(own)]).toEqual([1, matching(/since the interruption/), '1000.00']);
+    },
+  );
+
   test('is kept from the resumed run that first has it', async () => {
     const own = node.newName();
     const options = ['--state', `${node.file('')}.state`];

@@ -88,7 +88,8 @@ class CheckedJournal implements CheckedFile {
     let runs = 0;
     do {
       this.plan = await planner.plan(usedIds);
-      if (isAppendOnly || overlap?.rest === 'take') turnover = new FinalTurnover(accounts);
+      // Every real run records it, because the answer for all rows may first be given with `--resume`.
+      if (!dryRun) turnover = new FinalTurnover(accounts);
       ({ usedIds, refusals } = await this.dryRun(client, planner, trialBalance, turnover));
     } while (usedIds.length > 0 && ++runs < MAX_DRY_RUNS);
     if (usedIds.length > 0) refusals.add(1, `the ledger has too many earlier editions of transaction ${usedIds[0]}`);
