@@ -120,7 +120,12 @@ function pagesAndLayout(): void {
     await visit(SUMS);
     await link('Jun 2026 · basic').click();
     await button('Load more').click();
-    await button('Load more').waitFor({ state: 'detached' });
+    // The button has another text while it loads, so only the last row shows that the page has arrived.
+    await table('Transfers')
+      .locator('tbody tr')
+      .nth(MANY - 1)
+      .waitFor();
+    expect(await button('Load more').count()).toBe(0);
     expect(await listedChange()).toBe(MANY * 100);
   });
 
