@@ -151,6 +151,8 @@ async function importIntoNewCluster(
     } finally {
       await client.close();
     }
+    // The long journal lacks the earlier entries, which this version would otherwise ask about.
+    if (earlier !== undefined && program === LEDGER) options.push('--trial-balance', 'none');
     return await measureCommand([program, 'import', path, ...options], signal);
   } finally {
     await cluster.close();
