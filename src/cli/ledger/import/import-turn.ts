@@ -109,7 +109,7 @@ class Turn {
 function explainOldNode(error: unknown): never {
   if (!(error instanceof LedgerError) || error.code !== 'UNIMPLEMENTED') throw error;
   const message =
-    'The node is too old to keep imports apart, so nothing was sent. Upgrade it, or use its own `ledger`.';
+    'A node runs a release that cannot keep imports apart, so nothing was sent. Upgrade all nodes, and import the file again.';
   throw new LedgerError(error.code, error.reason, message, { cause: error });
 }
 
