@@ -120,6 +120,40 @@ describe.each([
     expect(await run(1, 'import', transfers)).toMatchObject({ exitCode: 0 });
   });
 
+  test('an export of transfers sends nothing beside a list that is older than its last request', async () => {
+    const [source, copy] = [sides[0]!.client, sides[1]!.client];
+    const own = mkdtempSync(join(folder, 'export-'));
+    const transfers = join(own, 'transfers.csv');
+    const writeList = async () =>
+      writeFileSync(join(own, 'used-ids.csv'), (await run(0, '--output', 'csv', 'used-ids')).stdout);
+    await writeList();
+    const large = { id: 'later', ...PAYMENT, amount: '104' };
+    expect((await source.transfer(large)).result).toBe('insufficient_funds');
+    const { timestamp } = await source.transfer({
+      id: 'top-up',
+      debitAccount: 'bank',
+      creditAccount: 'wallet',
+      amount: '9',
+    });
+    const time = new Date(timestamp / 1000).toISOString().replace('Z', `${String(timestamp).slice(-3)}Z`);
+    const row = {
+      time,
+      id: 'top-up',
+      kind: 'plain',
+      from: 'bank',
+      to: 'wallet',
+      amount: '9',
+      ledger: 'USD',
+      result: 'ok',
+    };
+    writeFileSync(transfers, [TRANSFER_EXPORT_COLUMNS, TRANSFER_EXPORT_COLUMNS.map((name) => row[name])].join('\n'));
+    expect(await run(1, 'import', transfers)).toMatchObject({ exitCode: 2, stderr: matching(/older than the export/) });
+    await expect(copy.getTransfer('top-up')).rejects.toMatchObject({ code: 'NOT_FOUND' });
+    await writeList();
+    expect(await run(1, 'import', transfers)).toMatchObject({ exitCode: 0 });
+    expect((await copy.transfer(large)).result).toMatch(/^exists_with_different_/);
+  });
+
   test('a wrong row or option stops the import before it uses an id', async () => {
     writeFileSync(file, 'used_id,kind,result,time\nfree,transaction,ok,\n');
     expect(await run(1, 'import', file, '--dry-run')).toMatchObject({ exitCode: 2, stderr: matching(/--dry-run/) });

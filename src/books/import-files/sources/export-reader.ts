@@ -58,6 +58,8 @@ export interface ExportOmissions {
   lacksUsage: boolean;
   /** Whether a transaction posts or voids holds, and the file comes from a version that does not export how. */
   lacksEndings: boolean;
+  /** When the source applied the last request of the file, or an empty text. An expiry is no request. */
+  lastRequestTime: string;
 }
 
 /** @returns the export's columns if the text starts with the header of an export, otherwise undefined */
@@ -95,6 +97,7 @@ class ExportConverter {
     deadlines: new Map(),
     lacksUsage: false,
     lacksEndings: false,
+    lastRequestTime: '',
   };
   readonly spending = new ExportSpending();
   private line = 1;
@@ -183,6 +186,7 @@ class ExportConverter {
     const date = { effective_time: row['effective_time'] || time };
     if (kind === 'expiry')
       return { id: expiryId(hold), kind: 'void', pending_id: hold, ...pickNonEmpty(row, ['from', 'to']), ...date };
+    this.omissions.lastRequestTime = this.time;
     this.omissions.lacksEndings ||=
       (kind === 'post' || kind === 'void') && !!row['transaction'] && !('whole_transaction' in row);
     // If an adjustment only set a timeout and that timeout no longer applies, the exported row has neither an amount

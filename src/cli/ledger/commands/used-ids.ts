@@ -3,7 +3,7 @@
  * come from the events, because the projection has no row for a send that moved nothing.
  */
 import { type Command } from 'commander';
-import { USED_ID_COLUMNS } from '../../../books/import-files/sources/used-ids';
+import { momentRow, USED_ID_COLUMNS } from '../../../books/import-files/sources/used-ids';
 import { type LedgerClient, LedgerError, type LedgerEvent } from '../../../client';
 import { type Cell } from '../output';
 import { type Session } from '../session';
@@ -52,6 +52,9 @@ async function canReadFirstRecord(client: LedgerClient, partition: number): Prom
 }
 
 async function* pagesOf(session: Session, { events }: LedgerClient): AsyncGenerator<Cell[][]> {
+  // This is read first, so that the list has at least every request up to that time.
+  const [newest] = (await events.list({ newestFirst: true, pageSize: 1 })).events;
+  yield [momentRow(newest?.time)];
   let count = 0;
   for (let after: string | undefined, hasMore = true; hasMore;) {
     const page = await events.list({ types: ['transfer.refused', 'transaction.*'], after, pageSize: PAGE_SIZE });

@@ -1,8 +1,11 @@
 /** The checks and notes of an import that copies another ledger's export. */
+import { type InputText } from '../../../books/import-files/import-input';
 import { MissingOptions, type Need } from '../../../books/import-files/needs';
 import { type ScannedFile } from '../../../books/import-files/scanned-file';
 import { type ExportOmissions } from '../../../books/import-files/sources/export-reader';
+import { momentOf } from '../../../books/import-files/sources/used-ids';
 import { ValidationErrors } from '../../../books/import-files/validation-errors';
+import { calendarMicros } from '../../../text/time-text';
 import { checkAccounts } from './account-check';
 import { type CheckContext, type CheckedFile } from './checked-file';
 import { CopiedExpiries } from './copied-expiries';
@@ -24,6 +27,14 @@ const USED_IDS_NEED: Need = {
   choices: { '--yes': 'if no request is ever sent again' },
   remark: 'otherwise write that file at the source with `ledger --output csv used-ids > used-ids.csv`, and add nothing',
 };
+
+function needOfUsedIds(usedIds: InputText | undefined, { lastRequestTime }: ExportOmissions): Need | undefined {
+  if (!usedIds) return USED_IDS_NEED;
+  if ((calendarMicros(lastRequestTime) ?? 0) <= (momentOf(usedIds) ?? Infinity)) return undefined;
+  const problem =
+    'used-ids.csv is older than the export, so a payment that the source has declined since can pay here when it is sent again';
+  return { ...USED_IDS_NEED, problem };
+}
 
 function printOmissions({ controls, lacksUsage, lacksEndings }: ExportOmissions, { session }: CheckContext): void {
   if (controls > 0)
@@ -52,17 +63,20 @@ export async function checkedExport(
   const hasTransfers = !check.hasAccountRows && !options.controls;
   const usedIds = hasTransfers ? await usedIdsBeside(context.file) : undefined;
   const usedIdCount = usedIds && (await countUsedIds(usedIds));
-  const lacksUsedIds = hasTransfers && !usedIds;
-  const notes = lacksUsedIds ? [`${USED_IDS_NEED.problem}; \`ledger used-ids\` writes that file`] : [];
+  const need = hasTransfers ? needOfUsedIds(usedIds, omissions) : undefined;
+  const notes = need ? [`${need.problem}; \`ledger used-ids\` writes that file`] : [];
   return {
     passes,
     skipped,
     throwIfInvalid: () => errors.throwIfAny(),
     prepare: async (client) => {
       const wrap = (sink: RowSink): RowSink => new CopiedRows(client, sink, { ...options, dryRun: true });
-      if (lacksUsedIds && !options.yes && !options.dryRun) {
+      if (need && !options.yes && !options.dryRun) {
+        const stopAtNewRow = ({ result, replayed }: RowResult): void => {
+          if (result === 'ok' && !replayed) throw new MissingOptions([need]);
+        };
         const unchecked = await checkWithDryRun(client, passes, signal, stopAtNewRow, wrap);
-        if (unchecked !== undefined) throw new MissingOptions([USED_IDS_NEED]);
+        if (unchecked !== undefined) throw new MissingOptions([need]);
       }
       if (options.rowByRow) return;
       await checkAccounts(client, check, errors);
@@ -91,8 +105,4 @@ export async function checkedExport(
       return { notes: [...notes, `the ${usedIdCount} ids of used-ids.csv are used up`] };
     },
   };
-}
-
-function stopAtNewRow({ result, replayed }: RowResult): void {
-  if (result === 'ok' && !replayed) throw new MissingOptions([USED_IDS_NEED]);
 }
