@@ -4,7 +4,7 @@ import { ledger } from '../cli/ledger/run-command';
 
 /**
  * Runs the `ledger` commands of bash scripts in the test's process and its folder, which costs a fraction of starting the
- * program. It is for blocks that also run on the built program.
+ * program. It is for commands that also run on the built program.
  */
 export class CommandServer {
   /** A request has the number of arguments, the arguments and the input. Each of these ends with a zero byte. */

@@ -20,6 +20,8 @@ export interface Setting {
   readonly receiver?: string;
   /** Runs the `ledger` commands instead of the built program. */
   readonly commands?: CommandServer;
+  /** The commands, such as `transfer`, that the built program runs even so. */
+  readonly builtCommands?: readonly string[];
 }
 
 /** Creates a folder outside the checkout, in which the client and the server are installed. */
@@ -48,12 +50,18 @@ function pattern(output: string): RegExp {
   return new RegExp(`^${lines.join('')}$`);
 }
 
+function ledgerFunction({ node, commands, builtCommands = [] }: Setting): string {
+  const args = `--addr ${node.rpc} --timeout 2m "$@"`;
+  const built = `node "${join(ROOT, 'dist/cli/ledger.js')}" ${args}`;
+  if (commands === undefined) return `ledger() { ${built}; }`;
+  const cases = builtCommands.map((name) => `${name}) ${built} ;;`);
+  return `ledger() { case $1 in ${cases.join(' ')} *) ledger_in_test ${args} ;; esac; }`;
+}
+
 /** Runs a block that is marked `sh run`, with the commands that a reader has. */
 export async function checkShell({ block, output }: Example, setting: Setting): Promise<void> {
-  const program = setting.commands ? 'ledger_in_test' : `node "${join(ROOT, 'dist/cli/ledger.js')}"`;
-  const ledger = `${program} --addr ${setting.node.rpc} --timeout 2m`;
-  const npx = `ledger() { ${ledger} "$@"; }; npx() { [ "$1" = ledger ] || return 2; "$@"; }`;
-  const functions = [setting.commands?.shellFunction, npx, CURL];
+  const npx = 'npx() { [ "$1" = ledger ] || return 2; "$@"; }';
+  const functions = [setting.commands?.shellFunction, ledgerFunction(setting), npx, CURL];
   const script = ['set -euo pipefail', 'exec < /dev/null', ...functions, withOwnAddresses(block.text, setting)].join(
     '\n',
   );

@@ -1,8 +1,9 @@
 /** All pages share one node, as they do for a reader, so ids and accounts that collide show up here. */
 import { DevNode } from '../../support/dev-node';
 import { start as startPostgres, type TestPostgres } from '../../support/postgres';
+import { testSize } from '../../support/test-size';
 import { CommandServer } from '../command-server';
-import { examples, ROOT } from '../documents';
+import { type Example, examples, ROOT } from '../documents';
 import { describeBlocks, FIRST_PAGES, LATER_PAGES, PROGRAMS_PAGE } from './pages';
 
 const commands = new CommandServer();
@@ -24,8 +25,18 @@ const built = () => ({ node, cwd: ROOT });
 /** For the blocks that first-pages.test.ts runs on the built program. */
 const inProcess = () => ({ ...built(), commands });
 
+const commandsIn = ({ block }: Example): string[] => block.text.match(/(?<=\bnpx ledger )[a-z][a-z-]*/g) ?? [];
+const alreadyBuilt = new Set(FIRST_PAGES.flatMap((page) => examples(page)).flatMap(commandsIn));
+
+/** Starting the program is costly, so by day it runs a command only in the first block that has it. */
+function builtIfNew(example: Example) {
+  const builtCommands = commandsIn(example).filter((name) => !alreadyBuilt.has(name));
+  for (const name of builtCommands) alreadyBuilt.add(name);
+  return { ...inProcess(), builtCommands };
+}
+
 for (const page of FIRST_PAGES) describeBlocks(page, examples(page), inProcess);
-for (const page of LATER_PAGES) describeBlocks(page, examples(page), built);
+for (const page of LATER_PAGES) describeBlocks(page, examples(page), testSize(0, 1) ? built : builtIfNew);
 // programs.test.ts runs all the programs. Here they meet the accounts and the records of every page.
 describeBlocks(
   PROGRAMS_PAGE,

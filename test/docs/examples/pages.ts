@@ -11,11 +11,15 @@ export const LATER_PAGES = documents().filter(
 );
 
 /** Defines a test for each block. The blocks of a page depend on each other. */
-export function describeBlocks(title: string, blocks: readonly Example[], setting: () => Setting): void {
+export function describeBlocks(
+  title: string,
+  blocks: readonly Example[],
+  setting: (example: Example) => Setting,
+): void {
   describe(`the examples of ${title}`, () => {
     test.each(blocks.map((example) => [example.block.line, example] as const))(
       'line %d runs as written',
-      (_line, example) => checkShell(example, setting()),
+      (_line, example) => checkShell(example, setting(example)),
       EXAMPLE_TIMEOUT_MS,
     );
   });
