@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { optionalDependencies } from '../../package.json';
 import { freePorts } from '../../src/bench/free-ports';
 import { ROOT } from '../docs/documents';
+import { packServer } from '../languages/tools/packed-server';
 import { eventually } from '../support/until';
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-package-'));
@@ -18,13 +19,13 @@ const run = (command, args, cwd, env = process.env) =>
 
 const program = (name) => join(example, 'node_modules', '.bin', name);
 
-beforeAll(() => {
-  const [{ filename }] = JSON.parse(
-    run('npm', ['pack', '--json', '--ignore-scripts', '--pack-destination', folder], ROOT),
-  );
+beforeAll(async () => {
+  const packed = await packServer(folder);
   cpSync(join(ROOT, 'examples', 'embedded'), example, { recursive: true });
   const manifest = JSON.parse(readFileSync(join(example, 'package.json'), 'utf8'));
-  manifest.dependencies['ledger-node'] = `file:${join(folder, filename)}`;
+  manifest.dependencies['ledger-node'] = `file:${packed}`;
+  // The checkout supplies jest. npm would resolve all of its dependencies, even though it omits them.
+  delete manifest.devDependencies;
   writeFileSync(join(example, 'package.json'), JSON.stringify(manifest));
   run(
     'npm',
