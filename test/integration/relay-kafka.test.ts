@@ -3,8 +3,18 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { ledger } from '../cli/ledger/run-command';
 import { whyNoKafka } from '../support/kafka';
 import { describeUnless, testUnless } from '../support/optional-tests';
-import { expectFailure, prepare, read, relayAll, relays, startRelay, useSecuredKafka } from './kafka-relays';
-import { expectCompleteAndOrdered, numberedRecord } from './relays';
+import {
+  admin,
+  expectFailure,
+  kafka,
+  prepare,
+  read,
+  relayAll,
+  relays,
+  startRelay,
+  useSecuredKafka,
+} from './kafka-relays';
+import { expectCompleteAndOrdered, numberedRecord, optionsOf } from './relays';
 
 /** The partitions that the relay of 0.7.0 chose in a topic with seven. Consumers rely on them for the order of a key. */
 const PARTITION_BY_KEY = {
@@ -30,6 +40,15 @@ describeUnless(whyNoKafka(), 'Kafka', () => {
   useSecuredKafka();
   describe('messages', messageTests);
   describe('operation', operationTests);
+  describe('users', userTests);
+
+  // This test comes last, because it kills the broker that all tests share.
+  test('nothing is lost, and each key keeps its order, while relays and brokers are killed', async () => {
+    await admin('create', 'orders');
+    const options = [...optionsOf('kafka', kafka.broker), '--topic', 'orders'];
+    const count = await relays.relayThroughKills('orders', kafka.broker, options);
+    expectCompleteAndOrdered(await read('orders'), count);
+  });
 });
 
 function messageTests(): void {
@@ -100,5 +119,43 @@ function operationTests(): void {
     // A client that polls wakes up every millisecond or two.
     expect(wakeUps() - before).toBeLessThan((performance.now() - start) / 10);
     await relay.stop();
+  });
+}
+
+function userTests(): void {
+  const loginOf = (user: { user?: string; password?: string }) => optionsOf('kafka', kafka.broker, user);
+
+  beforeAll(async () => {
+    await prepare('guarded', ['x']);
+    await admin(
+      'allow',
+      ['reader', 'READ', 'guarded'],
+      ['neighbour', 'READ', 'guarded'],
+      ['neighbour', 'WRITE', 'other'],
+      ['writer', 'WRITE', 'guarded'],
+    );
+  });
+
+  test('the permission Write on the topic is enough', () =>
+    relayAll('guarded', 1, loginOf({ user: 'writer' }), 'writer'));
+
+  // Kafka refuses these users the topic's metadata, the producer's id and the records, respectively.
+  test.each(['stranger', 'reader', 'neighbour'])('the relay of a %s ends and names the permission', (user) =>
+    expectFailure('guarded', loginOf({ user }), /refused the relay to "guarded".*the permission Write on the topic/),
+  );
+
+  test('a wrong password and an unknown CA are named', async () => {
+    await expectFailure('guarded', loginOf({ password: 'wrong' }), /Check the user, the password and --to-sasl/);
+    await expectFailure('guarded', [...loginOf({}), '--to-ca', 'system'], /can't be reached.*certificate/);
+  });
+
+  test.each(['scram-sha-256', 'scram-sha-512'])('%s logs in', (mechanism) =>
+    relayAll('guarded', 1, [...loginOf({}), '--to-sasl', mechanism], mechanism),
+  );
+
+  test('a client certificate logs in', async () => {
+    const { ca, cert, key } = kafka.client;
+    const login = ['--to', `kafka://${kafka.certificateAddress}`, '--to-ca', ca, '--to-cert', cert, '--to-key', key];
+    await relayAll('guarded', 1, login, 'certificate');
   });
 }
