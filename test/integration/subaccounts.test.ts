@@ -3,6 +3,7 @@ import { LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { TenantCluster } from '../security/tenants/tenant-cluster';
 import { start, type TestPostgres } from '../support/postgres';
+import { testSize } from '../support/test-size';
 
 jest.setTimeout(240_000);
 
@@ -10,6 +11,8 @@ const BELOW = [':may', ':june', ':cards:1', ':cards:2', ':bonus'];
 /** With several partitions, the accounts of the first customer are spread, and those of the second stay together. */
 const CUSTOMERS = ['a:c7', 'a:{c8}'];
 const LARGE = Array.from({ length: 40 }, (_, i) => `a:large:${i}`);
+/** The embedded Postgres runs the same SQL as a server, at a much higher cost. */
+const ONE_PARTITION_DATABASE = ['server', 'embedded'][testSize(0, 1)]!;
 const MAY = 'from=2024-05-02&to=2024-05-05&time_zone=America/New_York';
 
 const cents = (amount: string): number => Math.round(Number(amount) * 100);
@@ -53,7 +56,7 @@ async function writeHistory(customer: string, names: readonly string[], round: n
 }
 
 async function startCluster(partitions: number, database: string): Promise<void> {
-  postgres = database === 'server' ? await start() : undefined;
+  postgres = database === 'server' ? await start({ migrated: partitions === 1 }) : undefined;
   cluster = new TenantCluster({ partitions, databaseUrl: postgres?.url ?? 'embedded', hasKeys: partitions > 1 });
   await cluster.start();
   client = await LedgerClient.connect({
@@ -161,7 +164,7 @@ async function expectSumOfSingles(name: string, members: readonly string[], quer
 }
 
 describe.each([
-  [1, 'embedded'],
+  [1, ONE_PARTITION_DATABASE],
   [4, 'server'],
 ])('with %i partitions and the %s Postgres', (partitions, database) => {
   beforeAll(() => startCluster(partitions, database));
