@@ -4,9 +4,10 @@ import { timeText } from '../../src/cli/ledger/output';
 import { type GetBalanceResponse, TimeBasis } from '../../src/proto/generated/ledger-v1';
 import { clientDefinition } from '../../src/proto/load';
 import { ledger } from '../cli/ledger/run-command';
-import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { ClusterInProcess, STEADY } from '../support/cluster-process';
 import { fetchHistory } from '../support/fetch-history';
 import { type TestPostgres, start } from '../support/postgres';
+import { eventually } from '../support/until';
 
 type Answered = GetBalanceResponse;
 
@@ -20,7 +21,7 @@ const HOUR = 3_600_000_000;
 
 describe('history in a cluster of three nodes with an external, an embedded and no Postgres', () => {
   let postgres: TestPostgres;
-  let cluster: ClusterProcess;
+  let cluster: ClusterInProcess;
   let client: LedgerClient;
   /** The offset of each payment: 1.00, 2.00, … 9.00. */
   const offsets: number[] = [];
@@ -53,8 +54,14 @@ describe('history in a cluster of three nodes with an external, an embedded and 
   };
 
   beforeAll(async () => {
-    postgres = await start();
-    cluster = await ClusterProcess.start({ nodes: 3, databases: [postgres.url, 'embedded', 'off'], flags: STEADY });
+    postgres = await start({ migrated: true });
+    // The projection of the first node keeps its own process, which has to survive the crash of its database.
+    cluster = await ClusterInProcess.start({
+      nodes: 3,
+      databases: [postgres.url, 'embedded', 'off'],
+      flags: STEADY,
+      processes: [0],
+    });
     client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
     await client.openAccounts([
       { name: 'funding', ledger: 'USD', minBalance: null },
@@ -282,12 +289,7 @@ describe('history in a cluster of three nodes with an external, an embedded and 
       expect(['projection_failed', 'projection_paused', 'projection_behind']).toContain(await reason(0));
       await postgres.restart();
       const { offset } = await client.transfer({ debitAccount: 'funding', creditAccount: 'Alice', amount: '0.01' });
-      const until = Date.now() + TIMEOUT_MS;
-      for (let answered = false; !answered;) {
-        const answer = await balanceOf(0, { offset }).catch((error: unknown) => error);
-        answered = !(answer instanceof Error);
-        if (!answered && Date.now() > until) throw answer;
-      }
+      await eventually('the history after the restart of Postgres', () => balanceOf(0, { offset }), TIMEOUT_MS);
     },
     MINUTES,
   );
