@@ -3,6 +3,7 @@ import { chmodSync, chownSync, readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runProgram } from '../../support/run-program';
+import { testSize } from '../../support/test-size';
 import { until } from '../../support/until';
 import type { ClientFiles } from './chart-certificates';
 import type { Container } from './container';
@@ -39,6 +40,8 @@ const RESOLVER = ['options ndots:0'];
 const DEFAULT_GRACE = '10s';
 const HTTP_PORT = 8000;
 const POSTGRES_PORT = 5432;
+/** The number of nodes that start their embedded database, which is costly. A node's `--database-url` always applies. */
+const EMBEDDED_DATABASES = testSize(1, Infinity);
 
 export class ComposeProject {
   private file: ComposeFile = { services: {} };
@@ -114,7 +117,8 @@ export class ComposeProject {
     // The commands of `exec` share this folder, where Postgres has its Unix socket.
     const temporary = { source: platform.makeFolder(join('tmp', sandbox.address), 0o1777), target: '/tmp' };
     const mounts = [temporary, ...this.mountsOf(service, image)];
-    const environment = service.environment ?? {};
+    const database = this.nodes.indexOf(name) < EMBEDDED_DATABASES ? {} : { LEDGER_NODE_DATABASE_URL: 'off' };
+    const environment = { ...database, ...service.environment };
     this.containers.set(name, platform.start({ sandbox, image, command, environment, mounts, userId }));
   }
 

@@ -1,5 +1,6 @@
 /** Runs a command as a container would: as process 1, without privileges, on a read-only root with only its own mounts. */
 import { type ChildProcess, spawn } from 'node:child_process';
+import { chmodSync, mkdirSync } from 'node:fs';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { type Image, IMAGE_USER_ID, type Mount } from './image';
@@ -25,6 +26,20 @@ export interface ContainerSpec {
 /** The parts of this machine that stand in for a base image. */
 const SYSTEM_PATHS = ['/usr', '/bin', '/sbin', '/lib', '/lib64', '/etc/alternatives', '/etc/ld.so.cache', '/etc/ssl'];
 const INFO_FD = 3;
+const BYTECODE_FOLDER = '/var/cache/bytecode';
+
+/** Like the other programs that the tests start, those of an image keep the code that Node.js has compiled. */
+function withBytecodeCache(spec: ContainerSpec): ContainerSpec {
+  const source = spec.image.bytecodeCache;
+  if (source === undefined) return spec;
+  // Node.js creates a folder for each user in it.
+  if (mkdirSync(source, { recursive: true }) !== undefined) chmodSync(source, 0o1777);
+  return {
+    ...spec,
+    environment: { NODE_COMPILE_CACHE: BYTECODE_FOLDER, ...spec.environment },
+    mounts: [{ source, target: BYTECODE_FOLDER }, ...(spec.mounts ?? [])],
+  };
+}
 
 function bubblewrapArguments({
   sandbox,
@@ -69,10 +84,11 @@ export class Container {
   private readonly pid: Promise<number | undefined>;
 
   constructor(readonly spec: ContainerSpec) {
-    const { sandbox, image, environment } = spec;
+    const whole = withBytecodeCache(spec);
+    const { sandbox, image, environment } = whole;
     const variables = { PATH: '/usr/local/bin:/usr/bin:/bin', HOSTNAME: sandbox.hostname, ...image.environment };
     const settings = Object.entries({ ...variables, ...environment }).flatMap((pair) => ['--setenv', ...pair]);
-    const args = [`--net=${sandbox.namespace}`, 'bwrap', '--clearenv', ...settings, ...bubblewrapArguments(spec)];
+    const args = [`--net=${sandbox.namespace}`, 'bwrap', '--clearenv', ...settings, ...bubblewrapArguments(whole)];
     this.child = spawn('nsenter', args, { stdio: ['ignore', 'pipe', 'pipe', 'pipe'], detached: true });
     this.child.stdout!.setEncoding('utf8').on('data', (chunk: string) => (this.stdout += chunk));
     this.child.stderr!.setEncoding('utf8').on('data', (chunk: string) => (this.stderr += chunk));

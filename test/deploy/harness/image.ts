@@ -23,6 +23,8 @@ export interface Image {
   /** The folders that belong to the user, with their modes. Docker copies the owner and the mode to a new volume. */
   readonly userFolders: ReadonlyMap<string, number>;
   readonly healthCheck: readonly string[] | undefined;
+  /** The folder on this machine in which the containers of the image share their compiled JavaScript. */
+  readonly bytecodeCache?: string;
 }
 
 /** Reads the last stage of the checkout's Dockerfile. `./scripts/test-image` tests that file with a real build. */
@@ -39,6 +41,7 @@ export function ledgerImage(checkout: string): Image {
   };
   const workingFolder = one(/^WORKDIR (.+)/m);
   const copied = all(/^COPY (.+)/gm).flatMap(([line]) => line!.split(/\s+/).filter((word) => word.startsWith('/src/')));
+  const { version } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8')) as { version: string };
   const node = realpathSync(process.execPath);
   const userFolders = new Map([[one(/--home-dir (\S+)/), 0o755]]);
   for (const [mode, paths] of all(/install --directory --owner \S+ --mode (\d+) ([^&\n]+)/g)) {
@@ -63,6 +66,8 @@ export function ledgerImage(checkout: string): Image {
     },
     userFolders,
     healthCheck: JSON.parse(one(/^HEALTHCHECK .* CMD (.+)/m)) as string[],
+    // Entries are found by the path of a file, which is the same in all releases.
+    bytecodeCache: join(checkout, 'node_modules', '.cache', 'ledger-node-image-bytecode', version),
   };
 }
 
