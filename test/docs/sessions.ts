@@ -19,6 +19,8 @@ interface Session {
   readonly title: string;
   readonly programs?: readonly string[];
   readonly hasPostgres?: boolean;
+  /** By day, the built `ledger` then runs each command only once; see `runRepeatsInProcess` in terminal.ts. */
+  readonly repeatsCommands?: boolean;
   readonly steps: readonly Step[];
 }
 
@@ -216,10 +218,10 @@ HOME=$PWD zsh -e <<'END'\nautoload compinit && compinit -u`,
 ];
 
 export const SESSIONS: readonly Session[] = [
-  { title: 'payments', programs: ['curl', 'grpcurl'], hasPostgres: true, steps: PAYMENTS },
-  { title: 'books', programs: ['hledger'], hasPostgres: true, steps: BOOKS },
+  { title: 'payments', programs: ['curl', 'grpcurl'], hasPostgres: true, repeatsCommands: true, steps: PAYMENTS },
+  { title: 'books', programs: ['hledger'], hasPostgres: true, repeatsCommands: true, steps: BOOKS },
   { title: 'bank-files-and-flows', programs: ['curl', 'hledger'], hasPostgres: true, steps: [...BANK_FILES, ...FLOWS] },
-  { title: 'personal-data', hasPostgres: true, steps: PERSONAL_DATA },
+  { title: 'personal-data', hasPostgres: true, repeatsCommands: true, steps: PERSONAL_DATA },
   { title: 'security', steps: SECURITY },
   { title: 'nodes', steps: NODES },
   { title: 'installation', programs: ['zsh', 'python3'], steps: INSTALLATION },

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../src/bench/free-ports';
@@ -8,6 +8,7 @@ import { auditAndClose, auditedChild } from '../support/final-audit';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { runProgram } from '../support/run-program';
 import { until } from '../support/until';
+import type { CommandServer } from './command-server';
 import { ROOT } from './documents';
 
 const WAIT_MS = 500_000;
@@ -29,6 +30,7 @@ export class Terminal {
   readonly nodes: StartedNode[] = [];
   /** Whether new nodes get a Postgres server. The embedded one can take minutes to start beside other tests. */
   hasPostgres = false;
+  private commands: CommandServer | undefined;
 
   private constructor(private readonly ports: readonly number[]) {
     const bin = join(this.folder, 'bin');
@@ -85,6 +87,32 @@ export class Terminal {
     return output;
   }
 
+  /**
+   * Saves starts of the built `ledger`: it runs each command, such as `import`, only once, and this process runs the
+   * repetitions. These get no other variable than `LEDGER_ADDR`, and their output appears only when they end.
+   * @param known the commands that other tests run on the built program
+   */
+  async runRepeatsInProcess(known: readonly string[]): Promise<void> {
+    // Loading all commands is costly, and most terminals do not need them.
+    this.commands = new (await import('./command-server')).CommandServer();
+    await this.commands.listen();
+    const [program, seen] = [join(this.folder, 'bin/ledger'), join(this.folder, 'bin/seen')];
+    renameSync(program, `${program}-built`);
+    for (const name of ['', ...known]) mkdirSync(join(seen, name), { recursive: true });
+    const script = String.raw`#!/usr/bin/env bash
+      ${this.commands.shellFunction}
+      name_of() { while [[ $1 == --* ]]; do shift 2 || return; done; echo "$1"; }
+      name=$(name_of "$@") && ! mkdir "${seen}/$name" 2> /dev/null || exec "${program}-built" "$@"
+      # The test's process has another working folder.
+      for word; do
+        shift
+        [[ $word =~ ^[a-z-]+\.(csv|json|sta|xml|yaml)$ ]] && word=$PWD/$word
+        set -- "$@" "$word"
+      done
+      ledger_in_test --addr "$LEDGER_ADDR" --timeout 4m "$@"`;
+    writeFileSync(program, script, { mode: 0o755 });
+  }
+
   /** Gives later commands the certificates of `node-1` and `root` in certs/, and returns the authority's file. */
   useCertificates(): string {
     const node = join(this.folder, 'certs/nodes/node-1');
@@ -139,6 +167,7 @@ export class Terminal {
   }
 
   async close(): Promise<void> {
+    this.commands?.close();
     await this.stopNodes();
     rmSync(this.folder, { recursive: true, force: true });
   }

@@ -4,7 +4,7 @@ import { start as startPostgres, type TestPostgres } from '../../support/postgre
 import { testSize } from '../../support/test-size';
 import { CommandServer } from '../command-server';
 import { type Example, examples, ROOT } from '../documents';
-import { describeBlocks, FIRST_PAGES, LATER_PAGES, PROGRAMS_PAGE } from './pages';
+import { commandsIn, describeBlocks, FIRST_PAGES, LATER_PAGES, PROGRAMS_PAGE } from './pages';
 
 const commands = new CommandServer();
 let postgres: TestPostgres;
@@ -25,7 +25,6 @@ const built = () => ({ node, cwd: ROOT });
 /** For the blocks that first-pages.test.ts runs on the built program. */
 const inProcess = () => ({ ...built(), commands });
 
-const commandsIn = ({ block }: Example): string[] => block.text.match(/(?<=\bnpx ledger )[a-z][a-z-]*/g) ?? [];
 const alreadyBuilt = new Set(FIRST_PAGES.flatMap((page) => examples(page)).flatMap(commandsIn));
 
 /** Starting the program is costly, so by day it runs a command only in the first block that has it. */

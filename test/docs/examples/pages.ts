@@ -10,6 +10,9 @@ export const LATER_PAGES = documents().filter(
   (page) => ![...FIRST_PAGES, PROGRAMS_PAGE, PIPELINE_PAGE].includes(page) && examples(page).length > 0,
 );
 
+/** Returns the `ledger` commands of a block, such as `transfer`. */
+export const commandsIn = ({ block }: Example): string[] => block.text.match(/(?<=\bnpx ledger )[a-z][a-z-]*/g) ?? [];
+
 /** Defines a test for each block. The blocks of a page depend on each other. */
 export function describeBlocks(
   title: string,

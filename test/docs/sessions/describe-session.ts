@@ -1,11 +1,15 @@
 import { HttpReceiver } from '../../support/http-receiver';
 import { describeUnless, missingProgram } from '../../support/optional-tests';
+import { testSize } from '../../support/test-size';
 import { commandBlocks } from '../command-blocks';
-import { ROOT } from '../documents';
+import { examples, ROOT } from '../documents';
+import { commandsIn, FIRST_PAGES, LATER_PAGES } from '../examples/pages';
 import { SESSIONS, type Step } from '../sessions';
 import { Terminal } from '../terminal';
 
 const blocks = commandBlocks();
+/** The tests in ../examples run these on the built program. */
+const COMMANDS_OF_EXAMPLES = [...FIRST_PAGES, ...LATER_PAGES].flatMap((page) => examples(page)).flatMap(commandsIn);
 
 async function typeStep(terminal: Terminal, step: Step): Promise<void> {
   let { text } = blocks.get(step.block)!.block;
@@ -20,7 +24,12 @@ async function typeStep(terminal: Terminal, step: Step): Promise<void> {
 
 /** Defines a test for each step of a session. Each session has its own test file, so that they run in parallel. */
 export function describeSession(title: string): void {
-  const { programs = [], hasPostgres = false, steps } = SESSIONS.find((session) => session.title === title)!;
+  const {
+    programs = [],
+    hasPostgres = false,
+    repeatsCommands,
+    steps,
+  } = SESSIONS.find((session) => session.title === title)!;
   describeUnless(programs.map(missingProgram).find(Boolean), title, () => {
     /** Receives the webhooks that the blocks create. */
     const receiver = new HttpReceiver();
@@ -32,6 +41,7 @@ export function describeSession(title: string): void {
       terminal.hasPostgres = hasPostgres;
       terminal.env['CHECKOUT'] = ROOT;
       terminal.env['RECEIVER'] = receiver.url('');
+      if (repeatsCommands && testSize(0, 1) === 0) await terminal.runRepeatsInProcess(COMMANDS_OF_EXAMPLES);
     });
 
     afterAll(() => terminal.close().finally(() => receiver.close()));
