@@ -6,6 +6,7 @@ import { freePorts } from '../../src/bench/free-ports';
 import { NodeProcess } from '../../src/bench/node-process';
 import { LedgerClient } from '../../src/client';
 import { auditAndKill } from '../support/final-audit';
+import { NodeInProcess } from '../support/node-in-process';
 import { type SeededRandom } from '../support/seeded-random';
 
 export interface BootstrapMembersOptions {
@@ -14,6 +15,8 @@ export interface BootstrapMembersOptions {
    * Returns the flags, which are the same for all nodes. `addresses` lists all gossip addresses, separated by commas.
    */
   readonly flags: (addresses: string) => readonly string[];
+  /** The numbers of the nodes that get a process, because the test kills or suspends them. By default, all do. */
+  readonly processes?: readonly number[];
 }
 
 /** Nodes that are all started with the same flags, as the pods of a StatefulSet are. */
@@ -23,7 +26,7 @@ export class BootstrapMembers {
     readonly nodes: readonly NodeProcess[],
   ) {}
 
-  static async createNodes({ count, flags }: BootstrapMembersOptions): Promise<BootstrapMembers> {
+  static async createNodes({ count, flags, processes }: BootstrapMembersOptions): Promise<BootstrapMembers> {
     const folder = mkdtempSync(join(tmpdir(), 'ledger-founders-'));
     const ports = (await freePorts(3 * count)).map((port) => `127.0.0.1:${port}`);
     const addresses = Array.from({ length: count }, (_, i) => {
@@ -32,9 +35,10 @@ export class BootstrapMembers {
     });
     const same = flags(addresses.map(({ gossip }) => gossip).join(','));
     const joining = { first: same, again: same };
-    const nodes = addresses.map(
-      (own, i) => new NodeProcess(`node-${i + 1}`, own, folder, ['--database-url', 'off'], joining),
-    );
+    const nodes = addresses.map((own, i) => {
+      const Node = !processes || processes.includes(i) ? NodeProcess : NodeInProcess;
+      return new Node(`node-${i + 1}`, own, folder, ['--database-url', 'off'], joining);
+    });
     return new BootstrapMembers(folder, nodes);
   }
 
@@ -116,7 +120,7 @@ export class BootstrapMembers {
   }
 
   async close(): Promise<void> {
-    for (const node of this.nodes) node.resume();
+    for (const node of this.nodes) if (!(node instanceof NodeInProcess)) node.resume();
     await auditAndKill(this.nodes);
     rmSync(this.folder, { recursive: true, force: true, maxRetries: 3 });
   }

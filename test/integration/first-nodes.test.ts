@@ -24,7 +24,7 @@ describe('nodes that are started with the same flags', () => {
   test(
     'bootstrap a cluster once the expected number is present, and later nodes join it',
     async () => {
-      bootstrapMembers = await BootstrapMembers.createNodes({ count: 4, flags: together(3) });
+      bootstrapMembers = await BootstrapMembers.createNodes({ count: 4, flags: together(3), processes: [0] });
       const [a, b, c, late] = bootstrapMembers.nodes;
       for (const node of [a!, b!]) node.start();
       await bootstrapMembers.untilSaid(a!, /"2 of 3 nodes are ready to begin a cluster"/);
