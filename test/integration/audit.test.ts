@@ -3,17 +3,21 @@ import { spawnSync } from 'node:child_process';
 import { mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as pause } from 'node:timers/promises';
 import { Client } from 'pg';
 import { PROGRAM_PATH } from '../../src/bench/node-process';
 import { LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterProcess } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
+import { testSize } from '../support/test-size';
 import { eventually } from '../support/until';
 
 const TIMEOUT_MS = 240_000;
 /** Of two partitions, a, c, e and g are in 0, and b, d, f and h in 1. */
 const ACCOUNTS = [...'abcdefgh'];
+/** The audits take seconds at any load, and the later tests have to project, audit and restore all these payments. */
+const PAYMENT_PAUSE_MS = testSize(100, 0);
 const YESTERDAY = new Date(Date.now() - 86_400_000);
 const archive = mkdtempSync(join(tmpdir(), 'ledger-audit-'));
 let postgres: TestPostgres;
@@ -85,6 +89,7 @@ test(
         const input = pay(`${name}-${n}`, name, ACCOUNTS[(i + 1 + (n % 3)) % ACCOUNTS.length]!);
         await (n % 2 === 0 ? client.transfer(input) : client.hold(input));
         if (n % 4 === 1) await client.post(input.id, { id: `post-${input.id}` });
+        if (PAYMENT_PAUSE_MS > 0) await pause(PAYMENT_PAUSE_MS);
       }
     });
     try {
