@@ -1,4 +1,4 @@
-/** Every way to read a past figure gives the same one, at every midnight of two weeks in which summer time ends. */
+/** Every way to read a past figure gives the same one, at the midnights of two weeks in which summer time ends. */
 import { resolve } from 'node:path';
 import { LedgerClient } from '../../src/client';
 import { startTemporaryNode, type TemporaryNode } from '../../src/client/temporary-node';
@@ -88,6 +88,13 @@ async function writeHistory(): Promise<void> {
   await node.advanceClock(48 * HOUR_MS);
 }
 
+/** By day, the figures that need a request each are read on every fifth day, and around the end of summer time. */
+function isReadSingly(i: number, zone: Calendar): boolean {
+  const hoursBetween = (from: string, to: string): number =>
+    ((zone.readTime(to) as number) - (zone.readTime(from) as number)) / 1000 / HOUR_MS;
+  return i % testSize(5, 1) === 0 || hoursBetween(DAYS[i]!, DAYS[i + 2] ?? TO) % 24 !== 0;
+}
+
 async function expectAgreement(account: string, by: string, time_zone: string): Promise<void> {
   const [who, zone, range] = [account[0]!, new Calendar(time_zone), { from: FROM, to: TO, by, time_zone }];
   const days = await all(who, 'daily-balances', 'days', { ...range, account, page_size: '7' });
@@ -105,13 +112,14 @@ async function expectAgreement(account: string, by: string, time_zone: string): 
     const oneDay = { by, time_zone, from: day, to: past.before };
     const sql =
       by === 'posting' ? 'posted FROM ledger.balance_before($1, $2)' : 'ledger.effective_balance_before($1, $2)';
-    const figures = [
-      before(single).at(-1)?.balance ?? '0.00',
-      before(grouped).at(-1)?.balance ?? '0.00',
-      (await get(who, `accounts/${account}/balance`, past)).posted,
-      (await get(who, `accounts/${account}/statement`, { ...oneDay, group: 'transaction' })).closing.posted,
-      (await root.sql(`SELECT round((SELECT ${sql}), 2)`, { parameters: [account, new Date(end / 1000)] })).rows[0]![0],
-    ];
+    const figures = [before(single).at(-1)?.balance ?? '0.00', before(grouped).at(-1)?.balance ?? '0.00'];
+    if (isReadSingly(i, zone))
+      figures.push(
+        (await get(who, `accounts/${account}/balance`, past)).posted,
+        (await get(who, `accounts/${account}/statement`, { ...oneDay, group: 'transaction' })).closing.posted,
+        (await root.sql(`SELECT round((SELECT ${sql}), 2)`, { parameters: [account, new Date(end / 1000)] }))
+          .rows[0]![0],
+      );
     expect([day, ...figures]).toEqual([day, ...figures.map(() => posted)]);
     expect(before(grouped).reduce((sum, { change }) => sum + cents(change), 0n)).toBe(cents(posted));
   }
@@ -163,6 +171,7 @@ async function expectPatternAgreement(by: string, time_zone: string): Promise<vo
   });
   expect(rows).toEqual(days.map(({ day, posted }) => [day, posted]));
   for (const [i, { posted }] of days.entries()) {
+    if (!isReadSingly(i, new Calendar(time_zone))) continue;
     const report = await get('b', 'reports/trial-balance', {
       ledger: 'EUR',
       prefix: 'b:',

@@ -4,6 +4,7 @@ import { startTemporaryNode, type TemporaryNode } from '../../src/client/tempora
 import { fetch } from '../api/http/documented-fetch';
 import { ledger } from '../cli/ledger/run-command';
 import { start, type TestPostgres } from '../support/postgres';
+import { testSize } from '../support/test-size';
 import { until } from '../support/until';
 
 const TIMEOUT_MS = 120_000;
@@ -44,7 +45,8 @@ const cents = (amount: string): bigint => BigInt(amount.replace('.', ''));
 const expiriesIn = (rows: any[]): any[] => rows.filter(({ kind }) => kind === 'expiry');
 const sumOf = (rows: any[], field: string): bigint => rows.reduce((sum, row) => sum + cents(row[field]), 0n);
 
-describe.each([1, 4])('with %i partitions', (partitions) => {
+// By day, agreement.test.ts has the grouped statements, refusals and daily balances of one partition.
+describe.each([4, 1].slice(0, testSize(1, 2)))('with %i partitions', (partitions) => {
   beforeAll(async () => {
     postgres = await start({ migrated: partitions === 1, settings: { jit: 'off' } });
     process.env['LEDGER_TEST_SERVER'] = resolve(__dirname, '../../dist/cli/ledger-node.js');
