@@ -8,7 +8,7 @@ import { subcommandsIn } from '../../support/help-entries';
 import { type CommandResult, ledger } from './run-command';
 
 const PUBLIC_KEY = Buffer.alloc(32).toString('base64');
-const FILES = {
+const FILES: Readonly<Record<string, string>> = {
   'rows.csv': 'name,min_balance\nCarol,none\n',
   'chart.yaml': 'ledger: USD\naccounts: [{ pattern: Alice, type: asset }]\n',
   'bank.csv': 'Date,Description,Amount\n2025-11-03,Top-up,200.00\n',
@@ -169,6 +169,13 @@ async function run(who: Subject | undefined, ...args: string[]): Promise<Command
   });
 }
 
+/** Each file gets a new directory, because an import leaves a file next to its input. */
+function newFile(name: string): string {
+  const path = join(mkdtempSync(join(folder, 'run-')), name);
+  writeFileSync(path, FILES[name]!);
+  return path;
+}
+
 /** Returns the runnable subcommands of a command, as listed in its help. */
 async function commandsOf(...parents: string[]): Promise<string[]> {
   const { stdout } = await ledger([...parents, '--help']);
@@ -184,12 +191,9 @@ test('these tests cover every command', async () => {
 
 test.each(COMMANDS)('%s %s', async (command, values) => {
   const reasonFor = async (who?: Subject): Promise<unknown[]> => {
-    // Use a new directory for each run, because an import leaves a file next to its input.
-    const own = mkdtempSync(join(folder, 'run-'));
-    for (const [name, text] of Object.entries(FILES)) writeFileSync(join(own, name), text);
     const given = values.split(' ').filter((value) => value !== '');
     const to = `nats://127.0.0.1:${(broker.address() as AddressInfo).port}`;
-    const args = given.map((value) => (value in FILES ? join(own, value) : value === 'BROKER' ? to : value));
+    const args = given.map((value) => (value in FILES ? newFile(value) : value === 'BROKER' ? to : value));
     const { exitCode, stderr } = await run(who, ...command.split(' '), ...args);
     const reason = REFUSED.exec(stderr)?.[1];
     // Status 1 is also accepted, because a single in-memory node refuses the operations that it does not support.
