@@ -94,6 +94,11 @@ let cluster: ClusterInProcess;
 let client: LedgerClient;
 let sql: Client;
 
+/** Refusals are the rows that cost an audit least. */
+async function addRefusals(length: number): Promise<void> {
+  await client.transfers(Array.from({ length }, () => ({ debitAccount: 'e', creditAccount: 'g', amount: '1' })));
+}
+
 beforeAll(async () => {
   postgres = await start();
   const flags = [...STEADY, '--partitions', '2', '--audit-interval', 'off'];
@@ -119,14 +124,12 @@ beforeAll(async () => {
     const monthly = { count: 9000, per: 'month', timeZone: 'Europe/Berlin' } as const;
     await client.updateAccounts([{ account: 'a', spendingLimits: [monthly, { amount, per: 'day' }] }]);
   }
-  // Refusals fill the blocks of amounts without making each audit slow.
-  await client.transfers(Array.from({ length: 4200 }, () => ({ ...payment, debitAccount: 'e', creditAccount: 'g' })));
+  await addRefusals(150);
   expect(await client.audit()).toMatchObject({ differences: [], unchecked: [] });
   sql = new Client(postgres.url);
   await sql.connect();
   // This role turns off the foreign keys.
   await sql.query('SET search_path = ledger_0; SET session_replication_role = replica');
-  await eventually('the blocks of amounts', async () => (await sql.query('TABLE amount_blocks')).rows.length > 3);
 });
 
 afterAll(async () => {
@@ -168,7 +171,7 @@ test('every table of the schema is tampered with, or is listed with a reason', a
   );
 });
 
-test.each(Object.keys(TAMPERINGS))('a changed, a deleted and an added row of %s fail the audit', async (table) => {
+async function expectWrongRowsToFail(table: string): Promise<void> {
   const { changes, copy } = TAMPERINGS[table]!;
   const row = oneRowOf(table);
   const statements = [
@@ -183,7 +186,12 @@ test.each(Object.keys(TAMPERINGS))('a changed, a deleted and an added row of %s 
     );
   }
   expect(await client.audit()).toMatchObject({ differences: [], unchecked: [] });
-});
+}
+
+test.each(Object.keys(TAMPERINGS).filter((table) => table !== 'amount_blocks'))(
+  'a changed, a deleted and an added row of %s fail the audit',
+  expectWrongRowsToFail,
+);
 
 test.each([
   [
@@ -208,6 +216,14 @@ test.each([
     () => statement,
     async () => expect(await causesOf()).toEqual(['projection_differs']),
   );
+});
+
+// This table needs thousands of records, which would slow down the many audits above.
+test('a changed, a deleted and an added row of amount_blocks fail the audit', async () => {
+  await addRefusals(4050);
+  await eventually('the blocks of amounts', async () => (await sql.query('TABLE amount_blocks')).rows.length > 3);
+  expect(await client.audit()).toMatchObject({ differences: [], unchecked: [] });
+  await expectWrongRowsToFail('amount_blocks');
 });
 
 test('labels that change during the audit are no difference', async () => {
