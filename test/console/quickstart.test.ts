@@ -1,7 +1,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { reportSkipped } from '../support/optional-tests';
-import { CHROMIUM, openBrowser } from './browser';
+import { CHROMIUM, HEADLESS_SHELL, openBrowser } from './browser';
 
 const PATIENCE = 120_000;
 
@@ -35,9 +35,9 @@ test('the address that the quickstart prints knows the balance of Bob', async ()
 });
 
 async function strangerFindsPayment() {
-  const browser = await openBrowser();
+  const browser = await openBrowser([], HEADLESS_SHELL);
   try {
-    const page = await browser.newPage();
+    const page = await browser.newPage({ reducedMotion: 'reduce', locale: 'en-US' });
     page.setDefaultTimeout(PATIENCE);
     await page.goto(url);
     await page.getByText(/led by node-\d/).waitFor();
