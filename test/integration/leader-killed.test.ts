@@ -7,23 +7,10 @@ import { LedgerClient, decodeLedgerRecord, type RecordView } from '../../src/cli
 import { until } from '../support/until';
 
 const TRANSFERS = testSize(1_200, 9_000);
-const KILLS = 3;
+const KILLS = testSize(2, 3);
 const IN_FLIGHT = 64;
 
-/** Creates a separate database for each node, all on one server. */
-async function databases(postgres: TestPostgres, names: readonly string[]): Promise<string[]> {
-  const admin = new Postgres({ connectionString: postgres.url });
-  await admin.connect();
-  for (const name of names) await admin.query(`CREATE DATABASE ${name}`);
-  await admin.end();
-  return names.map((name) => {
-    const url = new URL(postgres.url);
-    url.pathname = `/${name}`;
-    return url.toString();
-  });
-}
-
-describe(`${TRANSFERS} transfers while the leader is killed three times`, () => {
+describe(`${TRANSFERS} transfers while the leader is killed ${KILLS} times`, () => {
   let postgres: TestPostgres;
   let cluster: ClusterProcess;
   let client: LedgerClient;
@@ -31,8 +18,8 @@ describe(`${TRANSFERS} transfers while the leader is killed three times`, () => 
   const acknowledged = new Map<string, string>();
 
   beforeAll(async () => {
-    postgres = await startPostgres();
-    urls = await databases(postgres, ['node_1', 'node_2', 'node_3']);
+    postgres = await startPostgres({ migrated: true });
+    urls = [postgres.url, await postgres.createDatabase(), await postgres.createDatabase()];
     cluster = await ClusterProcess.start({ nodes: 3, databases: urls, flags: STEADY });
     client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
   });
