@@ -11,7 +11,8 @@ import { type NodeProcess } from '../../../src/bench/node-process';
 import { waitAtMost } from '../../../src/platform/waiting';
 
 const RULES = readFileSync(join(__dirname, '../../../deploy/monitoring/alerts.yaml'), 'utf8');
-const SCRAPE_INTERVAL_MS = 500;
+/** Each interval costs a page of metrics from every node, and an evaluation of all rules. */
+const SCRAPE_INTERVAL_MS = 1_000;
 const SCRAPE_TIMEOUT_MS = 5_000;
 
 export type ScrapedNode = Pick<NodeProcess, 'name' | 'metrics'>;
