@@ -1,3 +1,3 @@
 import { searchWithFaults } from './searches';
 
-test('overlapping calls match a serial order under every kind of fault, part 1', () => searchWithFaults(1));
+test.each([1, 2, 3])('overlapping calls match a serial order under every kind of fault, part %i', searchWithFaults);

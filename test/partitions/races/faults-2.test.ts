@@ -1,3 +1,3 @@
 import { searchWithFaults } from './searches';
 
-test('overlapping calls match a serial order under every kind of fault, part 2', () => searchWithFaults(2));
+test.each([4, 5, 6])('overlapping calls match a serial order under every kind of fault, part %i', searchWithFaults);

@@ -1,4 +1,7 @@
-/** The searches of `./scripts/races` that every commit gets. Each test file has a part, so that they run side by side. */
+/**
+ * The searches of `./scripts/races` that every commit gets. A test file has several parts, because the first part in a
+ * process also pays for optimizing the code.
+ */
 import { cleanOutputOf, race } from '../../simulator/simulate-command';
 import { testSeed } from '../../support/test-seed';
 import { testSize } from '../../support/test-size';
