@@ -126,6 +126,7 @@ function otherNodes(): void {
 
 describeConsole('the console on a cluster', [laggingNode, clusterPage, otherNodes], {
   nodes: 3,
+  processes: [1, 2],
   partitions: 2,
   days: 2,
 });

@@ -148,5 +148,6 @@ function tenantControls(): void {
 
 describeConsole('failover and tenants in the console', [slowNode, failuresAndTenants, tenantControls], {
   nodes: 3,
+  processes: [1],
   days: 2,
 });

@@ -336,6 +336,7 @@ function restartAndTenant(): void {
 }
 
 describeConsole('the figures of the console', [oneMoment, reports, previews, otherPages, restartAndTenant], {
+  processes: [0],
   partitions: 4,
   days: 1,
   flags: ['--placement-keys'],

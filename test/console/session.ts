@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type Browser, type Page } from 'playwright-core';
 import { writeMarketplaceData } from '../../src/cli/demo/marketplace-data';
 import { LedgerClient } from '../../src/client';
-import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { ClusterInProcess, STEADY } from '../support/cluster-process';
 import { describeUnless } from '../support/optional-tests';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { testSize } from '../support/test-size';
@@ -17,7 +17,7 @@ export const MARKUP = '=<img src=x onerror=alert(1)>';
 /** An account's page without entries. Each search by role and each check of a dialog reads the whole page. */
 export const BANK_PAGE = 'accounts/bank:eur?from=2100-01-01';
 
-export let cluster: ClusterProcess;
+export let cluster: ClusterInProcess;
 export let client: LedgerClient;
 export let page: Page;
 let postgres: TestPostgres;
@@ -71,14 +71,17 @@ export async function checkPage(route: string): Promise<void> {
 
 interface Layout {
   readonly nodes?: number;
-  /** Each partition costs a projection process, so the default is one, except at night. */
+  /** The nodes that get a process of their own, because the tests kill or suspend them. */
+  readonly processes?: readonly number[];
+  /** Each partition costs a projection, so the default is one, except at night. */
   readonly partitions?: number;
   /** The days of demo data. */
   readonly days?: number;
   readonly flags?: readonly string[];
 }
 
-async function startAll({ nodes = 1, partitions = testSize(1, 4), days = 7, flags: more = [] }: Layout): Promise<void> {
+async function startAll(layout: Layout): Promise<void> {
+  const { nodes = 1, processes = [], partitions = testSize(1, 4), days = 7, flags: more = [] } = layout;
   postgres = await startPostgres();
   archive = mkdtempSync(join(tmpdir(), 'ledger-console-archive-'));
   // At the default rate of heartbeats, the idle cluster would use as much processor time as the browser.
@@ -93,7 +96,7 @@ async function startAll({ nodes = 1, partitions = testSize(1, 4), days = 7, flag
     archive,
     ...more,
   ];
-  cluster = await ClusterProcess.start({ nodes, databases: [postgres.url, 'off', 'off'], flags });
+  cluster = await ClusterInProcess.start({ nodes, processes, databases: [postgres.url, 'off', 'off'], flags });
   client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
   await writeMarketplaceData(client, days);
   await client.createStream('orders', 2);
