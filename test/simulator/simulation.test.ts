@@ -1,4 +1,6 @@
-import { faultsIn, simulateCleanly, totalOf, tracesIn } from './simulate-command';
+/** These searches share a file, so that one process bundles and optimizes the code. */
+import { testSize } from '../support/test-size';
+import { faultsIn, simulate, simulateCleanly, totalOf, tracesIn } from './simulate-command';
 
 const SECONDS = 5;
 
@@ -27,5 +29,39 @@ describe('simulated clusters of 3 and 5 nodes, with 1 and 3 partitions', () => {
 
   test('have a different trace for each seed', () => {
     expect(new Set(tracesIn(text).map((line) => line.split('trace ')[1])).size).toBe(3);
+  });
+});
+
+test('a partitioned cluster keeps its guarantees while it is upgraded to newer rules', async () => {
+  // This fault can also downgrade a node before the switch. The last check fails if that happens with this seed.
+  const text = await simulateCleanly('--partitions', 2, '--rules', 8, '--seconds', 3, '--only', 'upgrade');
+  expect(totalOf(text, 'program upgraded')).toBeGreaterThanOrEqual(3);
+  expect(totalOf(text, 'rules switched on')).toBeGreaterThan(2);
+});
+
+test.each([1, 4])(
+  'a connected majority serves every request while faults last, with %i partitions',
+  async (partitions) => {
+    const seeds = testSize(3, 20);
+    const text = await simulateCleanly('--only', 'lasting', '--partitions', partitions, '--seeds', seeds);
+    expect(totalOf(text, 'seeds')).toBe(seeds);
+    expect(text).toMatch(/cut for good/);
+  },
+);
+
+describe('the command', () => {
+  test('omits the excluded kinds of faults, and starts no seed after its time limit', async () => {
+    const text = await simulateCleanly('--seeds', 9, '--minutes', 1e-9, '--seconds', 2, '--only', 'clock');
+    // Activating newer rules is not a fault: a simulated cluster starts with the first version, and its members support
+    // later ones. Quiescence is not a fault either.
+    const allowed = ['clock set', 'snapshot installed', 'rules switched on', 'member became quiescent'];
+    expect(faultsIn(text).filter((kind) => !allowed.includes(kind))).toEqual([]);
+    expect(totalOf(text, 'seeds')).toBe(1);
+  });
+
+  test('says what is wrong with its arguments, and how it is used', async () => {
+    const { status, text } = await simulate('--nodes', 4);
+    expect(text).toMatch(/^A simulated cluster has 3 or 5 nodes.\nusage: .\/scripts\/simulate/);
+    expect(status).toBe(2);
   });
 });
