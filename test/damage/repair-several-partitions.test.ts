@@ -1,5 +1,5 @@
 import { testSize } from '../support/test-size';
 import { describeRepairTable, RepairFixture } from './repair-table';
 
-// Every run has all combinations with one partition, in repair-one-partition.test.ts.
+// Every run has more combinations with one partition, in repair-one-partition.test.ts.
 describeRepairTable(new RepairFixture(testSize(2, 4)), testSize(1, 4) === 1);

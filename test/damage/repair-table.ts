@@ -9,6 +9,7 @@ import { verifyDirectory } from '../../src/offline/verify';
 import { systemScheduler } from '../../src/platform/environment';
 import { NodeFiles } from '../../src/platform/node-files';
 import { isCompressedFile, middleOfBlock } from '../row-store/stored-blocks';
+import { testSize } from '../support/test-size';
 import { DamagedCluster, until } from './damaged-cluster';
 import { type Fault, FAULTS, FileFaults } from './file-faults';
 
@@ -223,16 +224,21 @@ function inject({ faults }: RepairFixture, fault: Fault, { path, position, repai
   };
 }
 
+type RepairCase = readonly [fault: Fault, title: string, nodes: readonly number[]];
+
 /** @param isReduced runs each fault only once: on all nodes, which are running for every other fault */
 export function describeRepairTable(fixture: RepairFixture, isReduced = false): void {
   const groups = [...new Set([0, fixture.partitions - 1])];
   describe.each(['running', 'stopped'])('every kind of file is repaired if the nodes are %s', (state) => {
-    const cases = isReduced
-      ? FAULTS.filter((_, i) => i % 2 === Number(state === 'running')).map(
-          (fault) => [fault, 'all nodes', ALL] as const,
-        )
-      : FAULTS.flatMap((fault) => [[fault, 'one node', [0]] as const, [fault, 'all nodes', ALL] as const]);
-    test.each<readonly [Fault, string, readonly number[]]>(cases)('after %s on %s', async (fault, _, nodes) => {
+    const cases = FAULTS.flatMap((fault, i): RepairCase[] => {
+      const onOne = [fault, 'one node', [0]] as const;
+      const onAll = [fault, 'all nodes', ALL] as const;
+      const hasTurn = i % 2 === Number(state === 'running');
+      if (isReduced) return hasTurn ? [onAll] : [];
+      // The first node gets the same damage in both cases, so by day each fault strikes it alone in only one state.
+      return hasTurn || testSize(1, 2) === 2 ? [onOne, onAll] : [onAll];
+    });
+    test.each<RepairCase>(cases)('after %s on %s', async (fault, _, nodes) => {
       const early = state === 'running' ? await fixture.start() : undefined;
       const targets = nodes.flatMap((n) =>
         groups.flatMap((group) => targetsOf(fixture, n, group, fault, state === 'running')),
