@@ -5,6 +5,7 @@ import { LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterInProcess, STEADY } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
+import { ROOMY_POOL } from './roomy-pool';
 
 export class Site {
   client!: LedgerClient;
@@ -15,7 +16,7 @@ export class Site {
   constructor(readonly partitions: number) {
     beforeAll(async () => {
       this.postgres = await start();
-      const flags = [...STEADY, '--partitions', String(partitions)];
+      const flags = [...STEADY, ...ROOMY_POOL, '--partitions', String(partitions)];
       this.cluster = await ClusterInProcess.start({ nodes: 1, flags, database: this.postgres.url });
       this.client = await LedgerClient.connect({ addresses: this.cluster.addresses, timeoutMs: 120_000 });
     });

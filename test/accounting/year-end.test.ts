@@ -12,6 +12,7 @@ import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
 import { day, decimal } from './random-books';
+import { ROOMY_POOL } from './roomy-pool';
 
 const seed = testSeed('YEAR_END_SEED');
 process.stderr.write(`to repeat: YEAR_END_SEED=${seed} ./scripts/test test/accounting/year-end.test.ts\n`);
@@ -75,7 +76,7 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
     postgres = await start();
     cluster = await ClusterInProcess.start({
       nodes,
-      flags: [...STEADY, '--partitions', String(partitions)],
+      flags: [...STEADY, ...ROOMY_POOL, '--partitions', String(partitions)],
       database: postgres.url,
     });
     client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });

@@ -3,6 +3,7 @@ import { resolve } from 'node:path';
 import { LedgerClient } from '../../src/client';
 import { startTemporaryNode, type TemporaryNode } from '../../src/client/temporary-node';
 import { Calendar } from '../../src/text/calendar';
+import { ROOMY_POOL } from '../accounting/roomy-pool';
 import { fetch } from '../api/http/documented-fetch';
 import { ledger } from '../cli/ledger/run-command';
 import { start, type TestPostgres } from '../support/postgres';
@@ -129,7 +130,8 @@ describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- 
   beforeAll(async () => {
     postgres = await start({ migrated: partitions === 1, settings: { jit: 'off' } });
     process.env['LEDGER_TEST_SERVER'] = resolve(__dirname, '../../dist/cli/ledger-node.js');
-    node = await startTemporaryNode({ flags: ['--partitions', String(partitions), '--database-url', postgres.url] });
+    const flags = [...ROOMY_POOL, '--partitions', String(partitions), '--database-url', postgres.url];
+    node = await startTemporaryNode({ flags });
     await writeHistory();
     keys['root'] = await node.client.createAccessKey('root');
     root = await LedgerClient.connect({ addresses: [node.address], accessToken: keys['root'], timeoutMs: MINUTES });
