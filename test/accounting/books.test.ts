@@ -1,4 +1,5 @@
 /** Charts, totals, reports, journals and closes on real nodes. The tests of one cluster build on each other. */
+import { setTimeout as pause } from 'node:timers/promises';
 import { LedgerClient } from '../../src/client';
 import { runOffline } from '../offline/run-offline';
 import { fetchHistory } from '../support/fetch-history';
@@ -181,7 +182,11 @@ describe.each([
   test('a period that is closed under load never changes, and its balances can be proven', async () => {
     let isClosed = false;
     const writers = Array.from({ length: 8 }, async () => {
-      for (let i = 0; i < 5000 && !isClosed; i++) await books.pay(JANUARY, APRIL);
+      for (let i = 0, refusals = 0; i < 5000 && !isClosed; i++) {
+        if ((await books.pay(JANUARY, APRIL)) === 'period_closed') refusals++;
+        // The race with the close is over after some refusals, so by day the load is slower while the seal is built.
+        if (refusals > testSize(10, Infinity)) await pause(100);
+      }
     });
     const closed = await http('ledgers/EUR/close', {
       before: '2024-03-01T00:00:00Z',
