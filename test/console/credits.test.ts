@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { type Browser, type Page } from 'playwright-core';
 import { addCredits } from '../../src/cli/demo/credits-data';
 import { LedgerClient } from '../../src/client';
-import { DevNode } from '../support/dev-node';
+import { ClusterInProcess, STEADY } from '../support/cluster-process';
 import { describeUnless } from '../support/optional-tests';
 import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { testSize } from '../support/test-size';
@@ -14,15 +14,17 @@ const PHONE = { width: 375, height: 800 };
 const ACME = encodeURIComponent('{acme}');
 
 let postgres: TestPostgres;
-let node: DevNode;
+let cluster: ClusterInProcess;
 let client: LedgerClient;
 let browser: Browser;
 let page: Page;
 const errors: string[] = [];
 
-async function api(path: string, body?: object, target = node): Promise<any> {
+const urlOf = (path: string): string => `http://${cluster.node(0).addresses.http}/${path}`;
+
+async function api(path: string, body?: object): Promise<any> {
   const init = body && { method: 'POST', body: JSON.stringify(body) };
-  const response = await fetch(`http://${target.http}/api/v1/${path}`, init);
+  const response = await fetch(urlOf(`api/v1/${path}`), init);
   if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
   return response.json();
 }
@@ -36,11 +38,10 @@ const rowsOf = async (name: string) =>
 const untilHeading = (name: string | RegExp) => page.getByRole('heading', { level: 1, name, exact: true }).waitFor();
 const balancesOf = (...names: string[]) => Promise.all(names.map(async (name) => (await client.balance(name)).posted));
 
-async function visit(route: string, target = node): Promise<void> {
+async function visit(route: string): Promise<void> {
   await page.goto('about:blank');
-  await page.goto(`http://${target.http}/#/${route}`);
-  // The second node has no projection, so the statement of an account never loads there.
-  await (target === node ? untilLoaded(page) : page.getByRole('heading', { level: 1 }).waitFor());
+  await page.goto(urlOf(`#/${route}`));
+  await untilLoaded(page);
 }
 
 async function fill(values: Record<string, string>): Promise<void> {
@@ -76,10 +77,10 @@ async function checkLooks(name: string, within = 'html'): Promise<void> {
 }
 
 /** Books an exchange of 98.50 EUR and a fee of 1.50 for 15,894 JPY between new accounts. */
-async function exchange(id: string, fields = {}, more: object[] = [], target = node): Promise<void> {
+async function exchange(id: string, fields = {}, more: object[] = []): Promise<void> {
   const ledgers = { eur: 'EUR', 'fx:eur': 'EUR', fee: 'EUR', 'fx:jpy': 'JPY', jpy: 'JPY' };
   for (const [name, ledger] of Object.entries(ledgers))
-    await api('accounts', { name: `${id}:${name}`, ledger, min_balance: null }, target);
+    await api('accounts', { name: `${id}:${name}`, ledger, min_balance: null });
   const leg = (from: string, to: string, amount: string) => ({
     from: `${id}:${from}`,
     to: `${id}:${to}`,
@@ -87,7 +88,7 @@ async function exchange(id: string, fields = {}, more: object[] = [], target = n
     ...fields,
   });
   const transfers = [leg('eur', 'fx:eur', '98.50'), leg('eur', 'fee', '1.50'), leg('fx:jpy', 'jpy', '15894'), ...more];
-  await api('transactions', { id, transfers }, target);
+  await api('transactions', { id, transfers });
 }
 
 function customers(): void {
@@ -511,7 +512,7 @@ function baseCurrency(): void {
 
 async function checkPartialReader(): Promise<void> {
   const accessToken = await client.createAccessKey('root');
-  const admin = await LedgerClient.connect({ addresses: [node.rpc], accessToken, timeoutMs: 60_000 });
+  const admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken, timeoutMs: 60_000 });
   try {
     const key = await admin.createAccessKey('desk');
     const rules = ['{acme}', '{acme}:plan'].map((name) => `p, desk, account/CREDITS/${name}, read\n`);
@@ -536,9 +537,10 @@ async function checkPartialReader(): Promise<void> {
 describeUnless(CHROMIUM ? undefined : 'there is no Chromium on PATH', 'credits and currencies in the console', () => {
   beforeAll(async () => {
     postgres = await startPostgres();
-    const flags = [`--database-url=${postgres.url}`, '--partitions', String(testSize(1, 4)), '--placement-keys'];
-    [node, browser] = await Promise.all([DevNode.start({ hasDatabase: true, flags }), openBrowser([], HEADLESS_SHELL)]);
-    client = await LedgerClient.connect({ addresses: [node.rpc], timeoutMs: 60_000 });
+    const flags = [...STEADY, '--partitions', String(testSize(1, 4)), '--placement-keys'];
+    cluster = await ClusterInProcess.start({ nodes: 1, database: postgres.url, flags });
+    browser = await openBrowser([], HEADLESS_SHELL);
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
     await addCredits(client);
     for (const [code, scale] of Object.entries({ EUR: 2, JPY: 0 })) await api('ledgers', { code, scale });
     page = await browser.newPage({ reducedMotion: 'reduce', locale: 'en-US', viewport: DESKTOP });
@@ -549,7 +551,7 @@ describeUnless(CHROMIUM ? undefined : 'there is no Chromium on PATH', 'credits a
   afterAll(async () => {
     await browser?.close();
     await client?.close();
-    await node?.stop();
+    await cluster?.close();
     await postgres?.stop();
     expect(errors).toEqual([]);
   });
