@@ -42,7 +42,8 @@ class Connection {
   readonly socket: Socket;
   private received: Buffer | undefined;
   private request:
-    { path: string; isConditional: boolean; resolve(page: Page): void; reject(error: Error): void } | undefined;
+    | { path: string; isConditional: boolean; resolve(page: Page): void; reject(error: Error): void }
+    | undefined;
 
   constructor(private readonly address: string) {
     const { hostname, port } = new URL(`http://${address}`);

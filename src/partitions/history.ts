@@ -429,7 +429,16 @@ export interface PastHold {
 
 /** The fields of a stored transfer that the projection either lacks or stores in another form. */
 type StoredOnlyFields =
-  'ledger' | 'moved' | 'result' | 'userData' | 'metadata' | 'refersTo' | 'group' | 'hold' | 'crossTransfer' | 'labels';
+  | 'ledger'
+  | 'moved'
+  | 'result'
+  | 'userData'
+  | 'metadata'
+  | 'refersTo'
+  | 'group'
+  | 'hold'
+  | 'crossTransfer'
+  | 'labels';
 
 /** A transfer as it is stored in the projection. The id of an expiry is empty. */
 export interface PastTransfer extends Omit<TransferView, StoredOnlyFields> {

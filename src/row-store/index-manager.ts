@@ -136,13 +136,11 @@ export class IndexManager {
 
   /** Returns the names of the index files that belong to these runs, in the order of their first rows. */
   private async storedNames(runs: RunList): Promise<RunName[]> {
-    return (
-      (await listWhere(this.folder.files, this.folder.directory, (file) => parseIndexFileName(file) !== undefined))
-        .flatMap((file) => parseIndexFileName(file) ?? [])
-        // If the chain hashes are equal, then all rows up to the end of the run are identical.
-        .filter((name) => runs.endingAt(endOf(name))?.name.chain === name.chain)
-        .sort((a, b) => a.first - b.first)
-    );
+    return (await listWhere(this.folder.files, this.folder.directory, (file) => parseIndexFileName(file) !== undefined))
+      .flatMap((file) => parseIndexFileName(file) ?? [])
+      // If the chain hashes are equal, then all rows up to the end of the run are identical.
+      .filter((name) => runs.endingAt(endOf(name))?.name.chain === name.chain)
+      .sort((a, b) => a.first - b.first);
   }
 
   private async openLargestIndex(candidates: RunName[], runs: RunList): Promise<FileIndex | undefined> {

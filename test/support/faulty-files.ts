@@ -8,7 +8,16 @@ export class PowerLoss extends Error {
 }
 
 export type FileOperation =
-  'open' | 'read' | 'write' | 'datasync' | 'sync' | 'truncate' | 'rename' | 'unlink' | 'make folder' | 'sync folder';
+  | 'open'
+  | 'read'
+  | 'write'
+  | 'datasync'
+  | 'sync'
+  | 'truncate'
+  | 'rename'
+  | 'unlink'
+  | 'make folder'
+  | 'sync folder';
 
 /** A change to directory entries, which becomes durable atomically. */
 type NameChange = ReadonlyMap<string, FaultyInode | undefined>;

@@ -5,7 +5,9 @@ import { useAsync } from '../api/use-loaded';
 
 /** What an owner can spend. It is `hidden` if the caller may not read all unexpired grants, and absent while it loads. */
 export type Spendable =
-  { readonly spendable: string | null; readonly grants: readonly GrantBalance[] } | 'hidden' | undefined;
+  | { readonly spendable: string | null; readonly grants: readonly GrantBalance[] }
+  | 'hidden'
+  | undefined;
 
 export function loadSpendable(owner: string): Promise<Spendable> {
   return get<Spendable>(apiPath(['accounts', owner, 'balance'], { grants: true })).catch((error: unknown) => {

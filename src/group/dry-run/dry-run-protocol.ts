@@ -36,7 +36,8 @@ export interface SpillStoreChannel {
 
 /** A request to the spill store of a partition. See SpillStore. */
 export type SpillStoreRequest =
-  { readonly read: 'ids'; readonly ids: Uint32Array } | { readonly read: 'row' | 'extras'; readonly row: number };
+  | { readonly read: 'ids'; readonly ids: Uint32Array }
+  | { readonly read: 'row' | 'extras'; readonly row: number };
 
 export interface SpillStoreResponses {
   readonly ids: FoundRows;

@@ -44,7 +44,9 @@ export interface CreateLedgerCommand {
  * which must not have more decimal places than the ledger's scale.
  */
 export type LimitSpec =
-  { readonly kind: 'default' } | { readonly kind: 'none' } | { readonly kind: 'given'; readonly text: string };
+  | { readonly kind: 'default' }
+  | { readonly kind: 'none' }
+  | { readonly kind: 'given'; readonly text: string };
 
 export interface OpenAccountCommand extends Guarded {
   readonly kind: 'open_account';
@@ -596,7 +598,8 @@ export type EncodedStep = Encoded<StartCrossTransferCommand> | Encoded<ReserveCr
 
 /** A cross-partition command as the driver sends it and the rules apply it. */
 export type CrossTransferStep =
-  Exclude<CrossTransferCommand, StartCrossTransferCommand | ReserveCrossTransferCommand> | EncodedStep;
+  | Exclude<CrossTransferCommand, StartCrossTransferCommand | ReserveCrossTransferCommand>
+  | EncodedStep;
 
 export type Command = Guarded &
   (

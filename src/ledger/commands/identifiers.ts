@@ -18,7 +18,8 @@ const DECOMPOSED_NAME_MAX_LENGTH = 2 * NAME_MAX_BYTES;
  * not a UUID.
  */
 export type TransferId =
-  { readonly kind: 'uuid'; readonly bytes: Buffer } | { readonly kind: 'text'; readonly text: string };
+  | { readonly kind: 'uuid'; readonly bytes: Buffer }
+  | { readonly kind: 'text'; readonly text: string };
 
 // Matches the text form of RFC 9562 in upper or lower case. Like most UUID parsers, it also accepts the forms without
 // hyphens, in braces, and as a URN.

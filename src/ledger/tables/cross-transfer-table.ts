@@ -46,7 +46,15 @@ export interface MultiPayerInfo {
  * - `proposal`: this partition coordinates a multi-payer transaction. A proposal puts nothing on hold.
  */
 export type CrossTransferKind =
-  'plain' | 'pending' | 'post' | 'void' | 'reversal' | 'adjust' | 'increase' | 'expiry' | 'proposal';
+  | 'plain'
+  | 'pending'
+  | 'post'
+  | 'void'
+  | 'reversal'
+  | 'adjust'
+  | 'increase'
+  | 'expiry'
+  | 'proposal';
 
 /**
  * Whether a transfer of this kind uses an amount that is already on hold at the payee. If so, the payer's partition

@@ -14,11 +14,11 @@ export async function loadVote(files: FileSystem, dataDir: string): Promise<Vote
   const path = join(dataDir, BOOTSTRAP_VOTE_FILE);
   if (!(await files.exists(path))) return undefined;
   try {
-return decodeBody(VOTE_RECORD_SCHEMA, await readFileStart(files, path, Infinity));
+    return decodeBody(VOTE_RECORD_SCHEMA, await readFileStart(files, path, Infinity));
   } catch (error) {
-    if ( error instanceof PeerBodyError) return `${path} is damaged: ${error.message}`;
+    if (error instanceof PeerBodyError) return `${path} is damaged: ${error.message}`;
     throw error;
-}
+  }
 }
 
 /** Resolves when the record is durable. */

@@ -48,7 +48,8 @@ export class DataDirectory {
   static async open(config: NodeConfig, events: EventLog): Promise<DataDirectory> {
     const files = new NodeFiles();
     // A mistyped path must not create a directory.
-    if (!canBootstrapOrJoin(config) && (await isEmpty(config.dataDir, files))) throw noClusterFlagsError(config.dataDir);
+    if (!canBootstrapOrJoin(config) && (await isEmpty(config.dataDir, files)))
+      throw noClusterFlagsError(config.dataDir);
     await deleteReserveFileIfDiskFull(files, config.dataDir);
     const lock = acquireLock(config.dataDir);
     let stable: StableStore | undefined;
@@ -71,7 +72,11 @@ export class DataDirectory {
   static async inMemory(config: NodeConfig, capacityBytes: number): Promise<DataDirectory> {
     const files = new MemoryFiles(capacityBytes);
     const keyValues = new MemoryKeyValues();
-    const stable = await LevelStableStore.open({ dataDir: config.dataDir, files, openKeyValues: async () => keyValues });
+    const stable = await LevelStableStore.open({
+      dataDir: config.dataDir,
+      files,
+      openKeyValues: async () => keyValues,
+    });
     const directory = new DataDirectory(config.dataDir, files, stable, { release: () => undefined }, undefined);
     await directory.initializeOrCheckIdentity(config);
     return directory;
@@ -250,7 +255,8 @@ async function isEmpty(dataDir: string, files: FileSystem): Promise<boolean> {
 }
 
 function unusableDirectoryError(dataDir: string, error: unknown): StartupError {
-  const advice = errorCode(error) === 'EACCES' ? `. If root has created it, give it to the node's user with "chown -R".` : '';
+  const advice =
+    errorCode(error) === 'EACCES' ? `. If root has created it, give it to the node's user with "chown -R".` : '';
   return new StartupError(`--data-dir ${dataDir} cannot be used: ${reasonOf(error)}${advice}`, 1);
 }
 

@@ -65,7 +65,10 @@ async function loadOrCreatePrivateKey(dataDir: string): Promise<KeyObject> {
   if (key?.asymmetricKeyType !== 'ed25519') throw unusableKeyError(path, 'from byte 0 on, it holds no Ed25519 key');
   const publicKeyStart = pem.indexOf(PUBLIC_KEY_HEADER);
   if (publicKeyStart < 0 || publicPem(key) === pem.slice(publicKeyStart)) return key;
-  throw unusableKeyError(path, `the public key from byte ${publicKeyStart} on is not that of the private key before it`);
+  throw unusableKeyError(
+    path,
+    `the public key from byte ${publicKeyStart} on is not that of the private key before it`,
+  );
 }
 
 /** Refuses a key that everybody can read. Kubernetes adds the group's permissions at each mount, so those are removed. */

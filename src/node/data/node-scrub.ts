@@ -29,7 +29,9 @@ export class NodeScrub {
     const cancel = scheduler.every(INTERVAL_MS, () => {
       if (this.options.isDiskFull()) return;
       this.running ??= this.check()
-        .catch((error: unknown) => this.options.events.warn({ err: error }, "the scrub could not check the node's own files"))
+        .catch((error: unknown) =>
+          this.options.events.warn({ err: error }, "the scrub could not check the node's own files"),
+        )
         .finally(() => (this.running = undefined));
     });
     return async () => {
@@ -44,18 +46,25 @@ export class NodeScrub {
     // A file that is being written looks damaged for a moment, so only a finding that repeats counts.
     const confirmed = findings.filter((finding) => includes(this.lastFindings, finding));
     for (const finding of confirmed) {
-      if (!includes(this.damagedFiles, finding)) events.error({ ...finding }, 'the database for votes and identity is damaged; restart this node');
+      if (!includes(this.damagedFiles, finding))
+        events.error({ ...finding }, 'the database for votes and identity is damaged; restart this node');
     }
     [this.lastFindings, this.damagedFiles] = [findings, confirmed];
     if (await restoreNodeKey(data.files, data.path, key))
-      events.error({ file: join(data.path, KEY_FILE) }, 'the key file was damaged or missing, and has been written again');
+      events.error(
+        { file: join(data.path, KEY_FILE) },
+        'the key file was damaged or missing, and has been written again',
+      );
   }
 }
 
 async function auditOpenDatabase(files: FileSystem, directory: string): Promise<DamagedFile[]> {
   const names = await listIfExists(files, directory);
   const problems = await auditLevel(files, directory);
-  const findings = problems.map(({ file, position, description }) => ({ file, problem: `The damage begins at byte ${position}. ${description}` }));
+  const findings = problems.map(({ file, position, description }) => ({
+    file,
+    problem: `The damage begins at byte ${position}. ${description}`,
+  }));
   const isComplete = names.includes('CURRENT') && names.some((name) => name.endsWith('.log'));
   return isComplete ? findings : [...findings, { file: directory, problem: 'A file of the database is missing.' }];
 }

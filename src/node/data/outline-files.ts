@@ -11,7 +11,10 @@ export class OutlineFiles implements OutlineStore {
   private readonly files: FileSystem;
   private readonly folder: string;
 
-  constructor(data: { readonly files: FileSystem; readonly path: string }, private readonly events: EventLog) {
+  constructor(
+    data: { readonly files: FileSystem; readonly path: string },
+    private readonly events: EventLog,
+  ) {
     this.files = data.files;
     this.folder = join(data.path, 'seals');
   }
@@ -31,7 +34,8 @@ export class OutlineFiles implements OutlineStore {
       await files.makeDirectory(folder);
       const names = await files.list(folder);
       // The root is a hash, so this removes a random file.
-      if (names.length >= MAX_FILES) await files.unlink(join(folder, names[root.readUInt32LE() % names.length] as string));
+      if (names.length >= MAX_FILES)
+        await files.unlink(join(folder, names[root.readUInt32LE() % names.length] as string));
       await replaceFile(files, join(folder, root.toString('hex')), outline);
     } catch (error) {
       this.report(error);

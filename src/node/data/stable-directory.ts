@@ -75,7 +75,9 @@ async function openUnlessDamaged(
     store = await LevelStableStore.open({ dataDir, files });
   } catch (error) {
     if (!(error instanceof StableStoreError)) throw error;
-    const location = problems[0] ? describeProblem(problems[0]) : ` (${join(dataDir, STABLE_DIRECTORY)} from byte 0 on)`;
+    const location = problems[0]
+      ? describeProblem(problems[0])
+      : ` (${join(dataDir, STABLE_DIRECTORY)} from byte 0 on)`;
     if (error.code === 'UNREADABLE' || error.code === 'IDENTITY_LOST') return `${error.message}${location}`;
     throw new StartupError(`${dataDir}: ${error.message} (${error.code})`, 1);
   }

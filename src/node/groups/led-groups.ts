@@ -51,7 +51,8 @@ export class LedGroups {
   private readonly pauseSignal: ChangeSignal;
   private preferredLeaderByGroup: ReadonlyMap<number, NodeId> = new Map();
   private preferredCacheKey:
-    { readonly catalog: CatalogReader; readonly revision: number; readonly votersKey: string } | undefined;
+    | { readonly catalog: CatalogReader; readonly revision: number; readonly votersKey: string }
+    | undefined;
 
   constructor(private readonly options: LedGroupsOptions) {
     this.pauseSignal = new ChangeSignal(options.environment.after);

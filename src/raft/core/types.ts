@@ -159,4 +159,8 @@ export type TransferRefusal = 'not_leader' | 'not_a_voter' | 'already_leader';
  * - too_many_reads: MAX_PENDING_READS are already waiting.
  */
 export type ReadRefusalReason =
-  'no_leader' | 'not_leader' | 'not_committed_in_term' | 'leadership_lost' | 'too_many_reads';
+  | 'no_leader'
+  | 'not_leader'
+  | 'not_committed_in_term'
+  | 'leadership_lost'
+  | 'too_many_reads';

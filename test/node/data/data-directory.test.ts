@@ -22,7 +22,7 @@ describe('DataDirectory', () => {
     nodeConfig(mergeSources({ 'node-name': 'n1', 'data-dir': join(folder, 'data'), ...flags }, {}, undefined), false);
   const open = (flags?: RawOptions): Promise<DataDirectory> => DataDirectory.open(configOf(flags), recordedEvents());
 
-  test("a new one has a permanent identity and belongs to no cluster", async () => {
+  test('a new one has a permanent identity and belongs to no cluster', async () => {
     const data = await open();
     expect(data.nodeId).toMatch(/^[0-9a-f]{16}$/);
     expect(data).toMatchObject({ clusterId: '', partitions: 1, knownPeers: [] });
@@ -56,7 +56,7 @@ describe('DataDirectory', () => {
     await data.close();
   });
 
-  test("a bootstrap that a crash interrupted is discarded if the node joins a cluster instead", async () => {
+  test('a bootstrap that a crash interrupted is discarded if the node joins a cluster instead', async () => {
     const data = await open();
     const joinCluster = jest.spyOn(data.stable, 'joinCluster').mockRejectedValueOnce(new Error('the power is gone'));
     const adoption = { clusterId: CLUSTER, partitions: 1 };
@@ -70,7 +70,7 @@ describe('DataDirectory', () => {
     await again.close();
   });
 
-  test("remembers its bootstrap vote, and no longer needs it once it belongs to a cluster", async () => {
+  test('remembers its bootstrap vote, and no longer needs it once it belongs to a cluster', async () => {
     const ballot = { round: 2, proposer: idOf(1) };
     const server = { id: idOf(1), name: 'n1', rpcAddr: '127.0.0.1:1' };
     const founding = { clusterId: CLUSTER, partitions: 1, configuration: firstConfiguration([server]) };
@@ -96,7 +96,7 @@ describe('DataDirectory', () => {
     await (await open({})).close();
   });
 
-  test("an empty one without a bootstrap or join option is refused with advice each time, and stays usable", async () => {
+  test('an empty one without a bootstrap or join option is refused with advice each time, and stays usable', async () => {
     for (let round = 0; round < 2; round += 1) {
       await expect(open({})).rejects.toMatchObject({
         exitCode: 2,
@@ -106,24 +106,24 @@ describe('DataDirectory', () => {
     await (await open()).close();
   });
 
-  test("nothing is created without a bootstrap or join option", async () => {
+  test('nothing is created without a bootstrap or join option', async () => {
     await expect(open({})).rejects.toMatchObject({ exitCode: 2 });
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  test("one that is waiting for a cluster still needs join addresses", async () => {
+  test('one that is waiting for a cluster still needs join addresses', async () => {
     await (await open({ 'start-join-addrs': '127.0.0.1:1' })).close();
     await expect(open({})).rejects.toMatchObject({ exitCode: 2 });
   });
 
-  test("the node name cannot change", async () => {
+  test('the node name cannot change', async () => {
     await (await open()).close();
     await expect(open({ bootstrap: true, 'node-name': 'n2' })).rejects.toThrow(
       /belongs to node "n1", this one is started as "n2"/,
     );
   });
 
-  test("is used by one process at a time", async () => {
+  test('is used by one process at a time', async () => {
     const data = await open();
     await expect(open()).rejects.toThrow(StartupError);
     await expect(open()).rejects.toMatchObject({ exitCode: 1 });
@@ -131,7 +131,7 @@ describe('DataDirectory', () => {
     await (await open()).close();
   });
 
-  test("a folder that cannot be created is reported in one sentence", async () => {
+  test('a folder that cannot be created is reported in one sentence', async () => {
     writeFileSync(join(folder, 'data'), 'a file');
     await expect(open()).rejects.toMatchObject({
       name: 'StartupError',
@@ -139,7 +139,7 @@ describe('DataDirectory', () => {
     });
   });
 
-  test("remembers a limited number of peers", async () => {
+  test('remembers a limited number of peers', async () => {
     const data = await open();
     await data.saveKnownPeers(Array.from({ length: MAX_KNOWN_PEERS + 5 }, (_, at) => `127.0.0.1:${at + 1}`));
     expect(data.knownPeers).toHaveLength(MAX_KNOWN_PEERS);

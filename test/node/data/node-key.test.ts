@@ -15,7 +15,7 @@ afterEach(() => rmSync(folder, { recursive: true, force: true }));
 const path = (): string => join(folder, KEY_FILE);
 
 describe('the key of a node', () => {
-  test("is created once, is readable only by its owner, and persists", async () => {
+  test('is created once, is readable only by its owner, and persists', async () => {
     const first = await loadNodeKey(folder);
     expect(statSync(path()).mode & 0o777).toBe(0o600);
     expect(readdirSync(folder)).toEqual([KEY_FILE]);
@@ -36,7 +36,7 @@ describe('the key of a node', () => {
     expect(isSignedByItsKey(signed)).toBe(true);
   });
 
-  test("differs between folders", async () => {
+  test('differs between folders', async () => {
     const other = mkdtempSync(join(tmpdir(), 'ledger-key-'));
     try {
       expect((await loadNodeKey(other)).publicKey).not.toEqual((await loadNodeKey(folder)).publicKey);
@@ -59,7 +59,7 @@ describe('the key of a node', () => {
     await expect(loadNodeKey(folder)).rejects.toBeInstanceOf(StartupError);
   });
 
-  test("that is invalid or of another type is refused and left unchanged", async () => {
+  test('that is invalid or of another type is refused and left unchanged', async () => {
     const rsa = generateKeyPairSync('rsa', { modulusLength: 1024 }).privateKey.export({ format: 'pem', type: 'pkcs8' });
     for (const text of ['', 'nothing', rsa.toString()]) {
       writeFileSync(path(), text, { mode: 0o600 });
@@ -68,7 +68,7 @@ describe('the key of a node', () => {
     }
   });
 
-  test("with a flipped bit is refused with the position or is the same key, never a different one", async () => {
+  test('with a flipped bit is refused with the position or is the same key, never a different one', async () => {
     const { publicKey } = await loadNodeKey(folder);
     const written = readFileSync(path());
     let refused = 0;
@@ -84,14 +84,14 @@ describe('the key of a node', () => {
     expect(refused).toBeGreaterThan(100);
   });
 
-  test("from before the public key was stored beside it is still used", async () => {
+  test('from before the public key was stored beside it is still used', async () => {
     const { publicKey } = await loadNodeKey(folder);
     const [own] = readFileSync(path(), 'utf8').split('-----BEGIN PUBLIC KEY-----');
     writeFileSync(path(), own!, { mode: 0o600 });
     expect((await loadNodeKey(folder)).publicKey).toEqual(publicKey);
   });
 
-  test("that a crash left incomplete is created again", async () => {
+  test('that a crash left incomplete is created again', async () => {
     writeFileSync(`${path()}.new`, 'half', { mode: 0o644 });
     await loadNodeKey(folder);
     expect(readdirSync(folder)).toEqual([KEY_FILE]);

@@ -51,7 +51,7 @@ describe('the database and the vote file of a data directory', () => {
     await store.close();
   });
 
-  test("get a new node id if the votes are doubtful, even if only the disk knows of other nodes", async () => {
+  test('get a new node id if the votes are doubtful, even if only the disk knows of other nodes', async () => {
     flip(join(dataDir, 'groups/0/vote'), 40);
     const store = await open([]);
     expect(store.knownPeers()).toEqual(['127.0.0.1:9']);
@@ -67,7 +67,7 @@ describe('the database and the vote file of a data directory', () => {
     await expect(open([])).rejects.toThrow(/groups\/0\/vote from byte 0 on: .*checksum/);
   });
 
-  test("get a new node id in the same cluster if the database is gone, and keep the old files", async () => {
+  test('get a new node id in the same cluster if the database is gone, and keep the old files', async () => {
     rmSync(join(dataDir, 'stable', 'CURRENT'));
     const refusal = open([]);
     await expect(refusal).rejects.toBeInstanceOf(StartupError);
@@ -76,7 +76,7 @@ describe('the database and the vote file of a data directory', () => {
     expect(readdirSync(dataDir)).toContain('stable.damaged-1');
   });
 
-  test("are refused without a readable vote, because their owner is unknown", async () => {
+  test('are refused without a readable vote, because their owner is unknown', async () => {
     rmSync(join(dataDir, 'stable'), { recursive: true });
     rmSync(join(dataDir, 'groups/0/vote'));
     await expect(open()).rejects.toThrow(/from byte 0 on.*remove it and start/);
