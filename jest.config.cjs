@@ -20,5 +20,5 @@ module.exports = {
   globalTeardown: '<rootDir>/test/support/exit-deadline.cjs',
   testSequencer: '<rootDir>/test/support/slowest-first.cjs',
   // A worker keeps what its tests leave behind, and collects garbage among it all the time; the next one begins with none of it.
-  workerIdleMemoryLimit: '640MB',
+  workerIdleMemoryLimit: '1GB',
 };

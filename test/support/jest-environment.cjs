@@ -15,6 +15,11 @@ const { measureProcessorTime } = require('./processor-time.cjs');
 setFlagsFromString('--wasm-tiering-budget=1000000000');
 // By default, V8 marks a worker's whole heap after every 64 MiB of buffers, which some tests allocate a hundred times.
 setFlagsFromString('--external-memory-accounted-in-global-limit');
+// V8's cache of compiled code would keep the context of every test file alive, with all its modules and data.
+setFlagsFromString('--no-compilation-cache');
+setFlagsFromString('--retain-maps-for-n-gc=0');
+// A later file needs the code that compile-once.cjs has kept.
+setFlagsFromString('--no-flush-bytecode');
 shareCompiledModules();
 // The modules of built-module.ts run outside a test's context, and must recognise its dates.
 Object.defineProperty(Date, Symbol.hasInstance, { value: types.isDate, configurable: true });
