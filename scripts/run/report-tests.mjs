@@ -8,8 +8,8 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { parseArgs, stripVTControlCharacters } from 'node:util';
-import { nameOf } from '../../test/support/tiers.cjs';
-import { MEASURED, overBudget } from '../../test/support/time-budget.cjs';
+import { durationsOf, nameOf } from '../../test/support/tiers.cjs';
+import { MEASURED, overBudget, slownessOf } from '../../test/support/time-budget.cjs';
 
 const COSTLIEST_SHOWN = 10;
 const MAX_CAUSE_LENGTH = 400;
@@ -74,10 +74,14 @@ function printCauses(files) {
 /** @param {FileResult} file */
 const elapsedSeconds = ({ startTime, endTime }) => (endTime - startTime) / 1000;
 
-/** @param {FileResult[]} files */
-function printCostliest(files) {
+/**
+ * @param {FileResult[]} files
+ * @param {number} slowness
+ */
+function printCostliest(files, slowness) {
   if (files.length <= COSTLIEST_SHOWN) return;
   const total = files.reduce((sum, { seconds }) => sum + seconds, 0);
+  if (slowness > 1) console.log(`The typical file took ${slowness.toFixed(2)} times its recorded processor time.`);
   console.log(`The tests used ${total.toFixed(0)} processor seconds. The costliest files, with their elapsed time:`);
   for (const file of files.toSorted((a, b) => b.seconds - a.seconds).slice(0, COSTLIEST_SHOWN)) {
     const columns = [file.seconds, elapsedSeconds(file)].map((seconds) => `${seconds.toFixed(0).padStart(5)} s`);
@@ -88,14 +92,17 @@ function printCostliest(files) {
 /**
  * Updates the durations of the files whose tests all ran and passed, and forgets the files that no longer exist.
  * @param {FileResult[]} files
+ * @param {number} slowness
  */
-function recordDurations(files) {
+function recordDurations(files, slowness) {
   const path = new URL('../../test/support/durations.json', import.meta.url);
   const durations = JSON.parse(readFileSync(path, 'utf8'));
   const complete = files.filter((file) => [file, ...file.assertionResults].every(({ status }) => status === 'passed'));
   if (process.platform !== 'linux') throw new Error('Durations can be recorded only on Linux.');
   for (const file of complete)
-    durations[nameOf(file.name)] = [file.seconds, elapsedSeconds(file)].map((seconds) => Math.ceil(seconds * 10) / 10);
+    durations[nameOf(file.name)] = [file.seconds, elapsedSeconds(file)].map(
+      (seconds) => Math.ceil((seconds / slowness) * 10) / 10,
+    );
   const names = Object.keys(durations).filter((name) => existsSync(new URL(`../${name}.test.ts`, path)));
   const lines = names.sort().map((name) => `  "${name}": [${durations[name].join(', ')}]`);
   writeFileSync(path, `{\n${lines.join(',\n')}\n}\n`);
@@ -118,11 +125,12 @@ const { passed, skipped, failed } = outcomesOf(files, readOrEmpty(join(folder, '
 failed.push(...steps.map((step) => `the step "${step}"`));
 if (values['fail-on-skip'] && skipped.length > 0) failed.push('--fail-on-skip allows no skipped test');
 
-const used = files.map(({ name, seconds }) => [nameOf(name), seconds]);
+const slowness = slownessOf(files.map(({ name, seconds }) => [durationsOf(name).processor, seconds]));
+const used = files.map(({ name, seconds }) => [nameOf(name), seconds / slowness]);
 if (values['check-budget']) failed.push(...overBudget(used, MEASURED));
 
-printCostliest(files);
-if (values['record-durations']) recordDurations(files);
+printCostliest(files, slowness);
+if (values['record-durations']) recordDurations(files, slowness);
 for (const test of skipped) console.log(`skipped: ${test}`);
 for (const test of failed) console.log(`failed: ${test}`);
 printCauses(files);

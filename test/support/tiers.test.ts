@@ -1,7 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { durationsOf, END_TO_END, nameOf, quickFiles } from './tiers.cjs';
-import { overBudget, RECORDED } from './time-budget.cjs';
+import { overBudget, RECORDED, slownessOf } from './time-budget.cjs';
 
 const TESTS = join(__dirname, '..');
 const pathOf = (name: string): string => join(TESTS, `${name}.test.ts`);
@@ -42,4 +42,11 @@ test('the budget limits each file and their sum', () => {
   expect(overBudget(files(130, 50), RECORDED)).toEqual([]);
   expect(overBudget(files(1, 60.1), RECORDED)).toEqual([expect.stringMatching(/^a\/b uses 61 .* may use 60;/)]);
   expect(overBudget(files(131, 50), RECORDED)).toEqual([expect.stringMatching(/^the whole suite uses 6550 /)]);
+});
+
+test('a slow machine is told apart from a few files that have become slow', () => {
+  const files = (count: number, ratio: number) => Array.from({ length: count }, () => [10, 10 * ratio]);
+  expect(slownessOf([...files(150, 1.5), ...files(50, 9)])).toBe(1.5);
+  expect(slownessOf([...files(150, 1), ...files(50, 9)])).toBe(1);
+  expect([files(99, 2), files(100, 0.5), files(100, 9)].map(slownessOf)).toEqual([1, 1, 2.5]);
 });
