@@ -23,7 +23,8 @@ test('every request is refused with the cause until the last older member is rem
 
     const reasons = () => [...'ab'].map((name) => portOf(nodes.node(name)).cluster.readiness().reason);
     await eventually('the cause', () => reasons().some((reason) => reason.endsWith('waiting for c (no answer)')));
-    const client = await LedgerClient.connect({ addresses: [nodes.address('a')], timeoutMs: 6_000 });
+    // With this timeout, the last attempt has a whole second for its refusal.
+    const client = await LedgerClient.connect({ addresses: [nodes.address('a')], timeoutMs: 10_000 });
     try {
       const refusals = await Promise.allSettled([
         client.transfer({ ...PAYMENT, id: 'early' }),
