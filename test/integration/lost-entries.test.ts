@@ -30,10 +30,7 @@ async function losePayment(): Promise<void> {
     await client.openAccounts(['a', 'b'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
     await client.transfer(pay('early'));
   });
-  // The files of a suspended node are those that a crash would leave, so the images need no restart.
-  for (const node of cluster.nodes) node.suspend();
-  for (const { dataDir } of cluster.nodes) cpSync(join(dataDir, 'groups/1'), `${dataDir}.image`, { recursive: true });
-  for (const node of cluster.nodes) node.resume();
+  await whileStopped((dataDir) => cpSync(join(dataDir, 'groups/1'), `${dataDir}.image`, { recursive: true }));
   await withClient((client) => client.transfer(pay('late')));
   await whileStopped((dataDir) => {
     // The node's database has a copy of the vote. If the two disagreed, the node would rejoin with a new identity.
