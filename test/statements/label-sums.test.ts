@@ -10,8 +10,6 @@ import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
 
 const SEED = testSeed('LEDGER_TEST_SEED');
-/** One partition gives the same sums without merging them. */
-const PARTITIONS = [4, 1].slice(0, testSize(1, 2));
 const HOUR = 3_600_000_000;
 const YEAR = new Date().getUTCFullYear() + 1;
 /** The history passes the end of summer time and of a month. */
@@ -144,7 +142,7 @@ function get(who: string, query: string): Promise<Response> {
 const command = (...args: string[]) =>
   ledger(['--addr', node.address, '--access-token', keys['root']!, 'totals', ...args]);
 
-describe.each(PARTITIONS)(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- label-sums)`, (partitions) => {
+describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- label-sums)`, (partitions) => {
   beforeAll(async () => {
     postgres = await start({ migrated: partitions === 1, settings: { jit: 'off' } });
     process.env['LEDGER_TEST_SERVER'] = resolve(__dirname, '../../dist/cli/ledger-node.js');
