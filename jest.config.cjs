@@ -19,6 +19,6 @@ module.exports = {
   reporters: ['<rootDir>/test/support/start-when-idle.cjs', 'default'],
   globalTeardown: '<rootDir>/test/support/exit-deadline.cjs',
   testSequencer: '<rootDir>/test/support/slowest-first.cjs',
-  // A worker keeps what its tests leave behind, and collects garbage among it all the time; the next one begins with none of it.
-  workerIdleMemoryLimit: '1GB',
+  // A worker keeps what its tests leave behind, which slows all later files. See test/support/resident-memory.cjs.
+  workerIdleMemoryLimit: '1300MB',
 };

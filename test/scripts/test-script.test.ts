@@ -88,6 +88,14 @@ test('a file that ends its worker fails, although it passes when jest repeats it
   expect(last).toBe('1 passed, 1 failed, 0 skipped');
 });
 
+test('a worker is replaced if it keeps too much memory outside its heap', () => {
+  const keep =
+    "nativeRequire('os').kept = Buffer.alloc(500e6, 1); require('fs').appendFileSync('pids', process.pid + ' ');";
+  for (const name of ['long', 'slow']) write(`test/${name}.test.ts`, `test('keeps', () => { ${keep} });`);
+  expect(run('test/long', 'test/slow', '--workerIdleMemoryLimit=400MB').last).toBe('2 passed, 0 failed, 0 skipped');
+  expect(new Set(readFileSync(join(project, 'pids'), 'utf8').trim().split(' ')).size).toBe(2);
+});
+
 test('a run without a report fails', () => {
   expect(run('test/slow', '--showConfig')).toMatchObject({ status: 1, last: '0 passed, 1 failed, 0 skipped' });
 });

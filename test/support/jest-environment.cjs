@@ -10,6 +10,7 @@ const { auditVariables } = require('./audit-requests.cjs');
 const { shareCompiledModules } = require('./compile-once.cjs');
 const { trackTimers } = require('./leftover-timers.cjs');
 const { measureProcessorTime } = require('./processor-time.cjs');
+const { reportResidentMemory } = require('./resident-memory.cjs');
 
 // Optimizing all of PGlite's WebAssembly takes two thirds of the CPU time of its startup, and does not pay off in a test.
 setFlagsFromString('--wasm-tiering-budget=1000000000');
@@ -21,6 +22,7 @@ setFlagsFromString('--retain-maps-for-n-gc=0');
 // A later file needs the code that compile-once.cjs has kept.
 setFlagsFromString('--no-flush-bytecode');
 shareCompiledModules();
+const reportedMemory = reportResidentMemory();
 // The modules of built-module.ts run outside a test's context, and must recognise its dates.
 Object.defineProperty(Date, Symbol.hasInstance, { value: types.isDate, configurable: true });
 // The tests start the built programs thousands of times, and much of each start would go into compiling them.
@@ -57,7 +59,7 @@ module.exports = class PlainGlobalEnvironment extends TestEnvironment {
     this.testPath = context.testPath;
     this.processorSeconds = measureProcessorTime();
     // Jest replaces a worker that has too much memory only after it has given it the next file, and then repeats that file.
-    this.isWorkerDoomed = process.memoryUsage().heapUsed > (config.globalConfig.workerIdleMemoryLimit ?? Infinity);
+    this.isWorkerDoomed = reportedMemory() > (config.globalConfig.workerIdleMemoryLimit ?? Infinity);
     const prepared = this.global;
     this.context = createContext(constants.DONT_CONTEXTIFY);
     this.global = runInContext('globalThis', this.context);
