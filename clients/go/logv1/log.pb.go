@@ -292,8 +292,10 @@ type ConsumeRequest struct {
 	// Used only by ConsumeStream. If not set, all records are sent.
 	Filter *RecordFilter `protobuf:"bytes,2,opt,name=filter,proto3" json:"filter,omitempty"`
 	// Name of the stream, or empty for the default stream.
-	Stream    string `protobuf:"bytes,3,opt,name=stream,proto3" json:"stream,omitempty"`
-	Partition uint32 `protobuf:"varint,4,opt,name=partition,proto3" json:"partition,omitempty"`
+	Stream string `protobuf:"bytes,3,opt,name=stream,proto3" json:"stream,omitempty"`
+	// Required if a named stream has several partitions, because an offset belongs to one of them. For the default stream,
+	// partition 0 is read if it is not set.
+	Partition *uint32 `protobuf:"varint,4,opt,name=partition,proto3,oneof" json:"partition,omitempty"`
 	// Used only by ConsumeStream. If not 0, each response has up to this many records in `records`, which is many times
 	// faster than one record per response. The server never waits to fill a response.
 	MaxRecords uint32 `protobuf:"varint,80,opt,name=max_records,json=maxRecords,proto3" json:"max_records,omitempty"`
@@ -358,8 +360,8 @@ func (x *ConsumeRequest) GetStream() string {
 }
 
 func (x *ConsumeRequest) GetPartition() uint32 {
-	if x != nil {
-		return x.Partition
+	if x != nil && x.Partition != nil {
+		return *x.Partition
 	}
 	return 0
 }
@@ -2847,15 +2849,17 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\x0fProduceResponse\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x04R\x06offset\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x1a\n" +
-	"\breplayed\x18\x03 \x01(\bR\breplayed\"\xf4\x01\n" +
+	"\breplayed\x18\x03 \x01(\bR\breplayed\"\x87\x02\n" +
 	"\x0eConsumeRequest\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x04R\x06offset\x12,\n" +
 	"\x06filter\x18\x02 \x01(\v2\x14.log.v1.RecordFilterR\x06filter\x12\x16\n" +
-	"\x06stream\x18\x03 \x01(\tR\x06stream\x12\x1c\n" +
-	"\tpartition\x18\x04 \x01(\rR\tpartition\x12\x1f\n" +
+	"\x06stream\x18\x03 \x01(\tR\x06stream\x12!\n" +
+	"\tpartition\x18\x04 \x01(\rH\x00R\tpartition\x88\x01\x01\x12\x1f\n" +
 	"\vmax_records\x18P \x01(\rR\n" +
 	"maxRecords\x12/\n" +
-	"\x11stream_created_at\x18Q \x01(\x04H\x00R\x0fstreamCreatedAt\x88\x01\x01B\x14\n" +
+	"\x11stream_created_at\x18Q \x01(\x04H\x01R\x0fstreamCreatedAt\x88\x01\x01B\f\n" +
+	"\n" +
+	"_partitionB\x14\n" +
 	"\x12_stream_created_at\"\xd7\x01\n" +
 	"\fRecordFilter\x12\x14\n" +
 	"\x05types\x18\x01 \x03(\rR\x05types\x12\x1a\n" +

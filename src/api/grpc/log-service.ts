@@ -33,7 +33,7 @@ export function logService(api: GrpcApi): UntypedServiceImplementation {
           const message = 'Consume reads the record at one offset; filters are for ConsumeStream.';
           throw invalid('filter', 'FILTER_NOT_TAKEN', message);
         }
-        const { port, createdAt } = await api.partitions.findToRead(stream, partition, budget, Number(known ?? 0));
+        const { port, createdAt } = await api.partitions.findToRead(stream, partition ?? 0, budget, Number(known ?? 0));
         const response = await withTimeout(
           consumeOne(port, offsetOf(offset), budget),
           remainingTimeoutMs(budget),

@@ -13,7 +13,7 @@ export interface ConsumeRequest<N = string> {
   offset: N;
   filter: RecordFilter<N> | null;
   stream: string;
-  partition: number;
+  partition?: number;
   max_records: number;
   stream_created_at?: N;
 }

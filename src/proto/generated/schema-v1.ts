@@ -68,6 +68,9 @@ export const SCHEMA: object = {
             },
             ConsumeRequest: {
               oneofs: {
+                _partition: {
+                  oneof: ["partition"],
+                },
                 _stream_created_at: {
                   oneof: ["stream_created_at"],
                 },
@@ -76,7 +79,7 @@ export const SCHEMA: object = {
                 offset: {"type":"uint64","id":1},
                 filter: {"type":"RecordFilter","id":2},
                 stream: {"type":"string","id":3},
-                partition: {"type":"uint32","id":4},
+                partition: {"type":"uint32","id":4,"options":{"proto3_optional":true}},
                 max_records: {"type":"uint32","id":80},
                 stream_created_at: {"type":"uint64","id":81,"options":{"proto3_optional":true}},
               },

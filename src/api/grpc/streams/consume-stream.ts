@@ -22,7 +22,12 @@ export function consumeStream(api: GrpcApi): (call: SubscriptionCall<ConsumeRequ
     const filter = request.filter === null ? undefined : new RecordFilter(request.filter, api.limits);
     const budget = () => api.stepBudget(call);
     const knownCreatedAt = Number(request.stream_created_at ?? 0);
-    const { port, createdAt, explain } = await api.partitions.findToRead(stream, partition, budget(), knownCreatedAt);
+    const { port, createdAt, explain } = await api.partitions.findToRead(
+      stream,
+      partition ?? 0,
+      budget(),
+      knownCreatedAt,
+    );
     call.sendMetadata(api.leaderMetadata());
     if (request.stream_created_at !== undefined && stream !== '')
       await writeWithBackpressure(call, { stream_created_at: createdAt }, signal);
