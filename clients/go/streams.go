@@ -82,7 +82,7 @@ func (c *Client) Consume(ctx context.Context, request *logv1.ConsumeRequest) ite
 					yield(Record{}, malformedAnswer("The stream has offset %d where %d was expected.", record.Offset, offset))
 					return false
 				}
-				if !yield(Record{record, request.Partition}, nil) {
+				if !yield(Record{record, request.GetPartition()}, nil) {
 					return false
 				}
 				offset = record.Offset + 1

@@ -7,4 +7,4 @@ appVersion: 0.8.0
 kubeVersion: '>=1.25.0-0'
 annotations:
   # The newest rules version that appVersion supports.
-  ledger-node/rules-version: '9'
+  ledger-node/rules-version: '10'

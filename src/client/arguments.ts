@@ -26,7 +26,7 @@ import {
   type ValidationError,
 } from './shape';
 import { isSqlParameter } from './sql-parameters';
-import { type EventJoinOptions, type EventListOptions } from './streams/event-options';
+import { type EventFilter, type EventJoinOptions, type EventListOptions } from './streams/event-options';
 import { readTimeInput } from './times';
 import {
   type AccountChange,
@@ -44,6 +44,7 @@ import {
   type LedgerInput,
   type JoinOptions,
   type ConsumerStart,
+  type ConsumerUpdate,
   type StreamRetention,
   type ListOptions,
   type PathOptions,
@@ -654,6 +655,14 @@ const EVENT_FILTER_FIELDS = { types: eventTypes, accounts: names, ledgers: names
 export const eventJoinOptions = optionsOf<ReadOptions & EventJoinOptions>({
   ...JOIN_OPTION_FIELDS,
   ...EVENT_FILTER_FIELDS,
+});
+const eventFilter = objectOf<EventFilter>('"records" or a filter of events', EVENT_FILTER_FIELDS);
+export const consumerUpdate = objectOf<ConsumerUpdate>('the settings of a consumer', {
+  filter: (given) => (given === 'records' ? undefined : eventFilter(given)),
+  maxAgeMs: plain(
+    'a number of milliseconds or "default"',
+    (given) => given === 'default' || offset(given) === undefined,
+  ),
 });
 export const eventListOptions = optionsOf<ReadOptions & EventListOptions>({
   ...COMMON_OPTION_FIELDS,

@@ -2,6 +2,7 @@
  * The client's arguments and results. Amounts are decimal strings; offsets and times (microseconds since the Unix
  * epoch) are safe integers. The types for operators are in cluster-calls.ts.
  */
+import { type EventTypePattern } from '../proto/event-types';
 import { type ResultName } from './names';
 
 /**
@@ -921,6 +922,44 @@ export interface StreamView extends StreamRetention {
 export interface StreamDescription extends Omit<StreamView, 'partitions'> {
   readonly partitions: readonly PartitionView[];
   readonly positions: readonly ConsumerPosition[];
+  /** Sorted by name. A server before version 0.9 lists none. */
+  readonly consumers: readonly ConsumerView[];
+}
+
+/** What the members of a named consumer read: all records, or the ledger's events that match each list. */
+export type ConsumerFilter =
+  | 'records'
+  | {
+      readonly types?: readonly EventTypePattern[] | undefined;
+      readonly accounts?: readonly string[] | undefined;
+      readonly ledgers?: readonly string[] | undefined;
+    };
+
+export interface ConsumerView {
+  readonly name: string;
+  /** Missing if the consumer has stored none yet, or if the caller may only produce. */
+  readonly filter?: ConsumerFilter;
+  /** Health reports an older unprocessed record, or none if this is 0. Missing if the default of the nodes applies. */
+  readonly maxAgeMs?: number;
+  /** How long the oldest unprocessed record has been waiting, or 0 if there is none. */
+  readonly oldestUnprocessedAgeMs: number;
+  readonly members: readonly ConsumerMemberView[];
+}
+
+export interface ConsumerMemberView {
+  /** A random id, which lasts as long as the member's connection. */
+  readonly id: string;
+  /** Name of the node to which the member is connected. */
+  readonly node: string;
+  readonly partitions: readonly number[];
+}
+
+/** A setting that is left out stays as it is. */
+export interface ConsumerUpdate {
+  /** Replaces the whole filter. Members with another one end with CONSUMER_FILTER_MISMATCH. */
+  readonly filter?: ConsumerFilter | undefined;
+  /** The age of an unprocessed record above which health reports the consumer. 0 switches the report off. */
+  readonly maxAgeMs?: number | 'default' | undefined;
 }
 
 export interface PartitionView extends LogRange {

@@ -296,6 +296,17 @@ export interface ConsumerMembership {
   leave(): Promise<void>;
 }
 
+/** A member of a named consumer, as the node that serves it reports it. */
+export interface ServedMember {
+  readonly consumer: string;
+  /** Empty for the default stream. */
+  readonly stream: string;
+  readonly id: string;
+  readonly nodeId: string;
+  /** The partitions that the member reads, in ascending order. */
+  readonly partitions: readonly number[];
+}
+
 /** Resets or deletes a named consumer. */
 export interface ConsumerChange {
   readonly consumer: string;

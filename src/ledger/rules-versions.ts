@@ -65,6 +65,11 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
       'settlements, parts that are rounded on their running total, refunds that release holds, grants that never fall below zero',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
+  {
+    version: 10,
+    description: 'stored filters and age thresholds of named consumers',
+    apply: (state, batch, payload) => state.apply(batch, payload),
+  },
 ];
 
 export const NEWEST_RULES_VERSION = RULES_VERSIONS.length;

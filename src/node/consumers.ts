@@ -21,6 +21,7 @@ export function openConsumerCoordinator(
   const coordinator = new ConsumerCoordinator({
     replica: group.replica,
     catalog: () => group.machine.reader.catalog,
+    rulesVersion: () => group.machine.reader.rulesVersion(),
     call: (to, method, body, timeoutMs) => transport.call(to, group.id, method, body, { timeoutMs }),
     now: () => systemClock.monotonicMs(),
     after: (ms, task) => void setTimeout(task, ms).unref(),

@@ -7,7 +7,14 @@ import { type SealStatement, type SignedSeal } from '../proof/balance-proof';
 import type { ArchiveStatus } from '../archive/node-archiver';
 import { type Auditor } from '../audit/auditor';
 import { type MemberView, type ServerView } from '../group/member-views';
-import { type ConsumerChange, type ConsumerMembership, type GroupPort, type RunningBackup } from '../group/node-port';
+import { type ConsumerFilter } from '../ledger/commands/commands';
+import {
+  type ConsumerChange,
+  type ConsumerMembership,
+  type GroupPort,
+  type RunningBackup,
+  type ServedMember,
+} from '../group/node-port';
 import { type NodeInfo, type Readiness, type StatusOptions, type StatusView } from '../group/status-views';
 import { type Ledger } from '../partitions/ledger';
 import { type TargetRules } from '../security/allowed-targets';
@@ -41,8 +48,16 @@ export interface Streams {
   /**
    * Joins the named consumer as a new member.
    * @param stream empty for the default stream
+   * @param filter what the member reads, which must be what the consumer reads. A webhook stores its own filter.
    */
-  joinConsumer(consumer: string, stream: string, timeoutMs: number): Promise<ConsumerMembership>;
+  joinConsumer(
+    consumer: string,
+    stream: string,
+    timeoutMs: number,
+    filter?: ConsumerFilter,
+  ): Promise<ConsumerMembership>;
+  /** Asks all nodes for the members that they serve, and leaves out the nodes that do not answer within a second. */
+  consumerMembers(): Promise<readonly ServedMember[]>;
   /** Resets or deletes a named consumer. Rejects with CONSUMER_ACTIVE while the consumer has members. */
   changeConsumer(change: ConsumerChange, timeoutMs: number): Promise<void>;
 }

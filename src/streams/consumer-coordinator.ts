@@ -1,8 +1,9 @@
 import { z } from 'zod';
 import { type ChangeSignal } from '../platform/change-signal';
 import { NodeError } from '../errors/node-error';
-import { type ConsumerChange, type ConsumerMembership } from '../group/node-port';
+import { type ConsumerChange, type ConsumerMembership, type ServedMember } from '../group/node-port';
 import { type CallMember, decodeBody, encodeJson, PEER_CALLS, PeerBodyError } from '../group/peers/peer-calls';
+import { type ConsumerFilter } from '../ledger/commands/commands';
 import { isStreamName } from '../ledger/commands/identifiers';
 import { type NodeId } from '../raft/core';
 import { ReplicaError } from '../raft/replica/errors';
@@ -46,11 +47,15 @@ const CHANGE_SCHEMA = z.object({
     .or(z.object({ start: z.array(OFFSET_SCHEMA), createdAt: z.int() })),
   key: z.string().optional(),
 });
+const TEXTS_SCHEMA = z.array(z.string());
 const HEARTBEAT_SCHEMA = z.object({
   consumer: z.string(),
   stream: z.string(),
   createdAt: z.int(),
   member: z.string(),
+  filter: z
+    .object({ events: z.boolean(), eventTypes: TEXTS_SCHEMA, accounts: TEXTS_SCHEMA, ledgers: TEXTS_SCHEMA })
+    .optional(),
   round: z.int(),
   holds: POSITIONS_SCHEMA,
   gaveBack: POSITIONS_SCHEMA,
@@ -78,7 +83,12 @@ export class ConsumerCoordinator {
   }
 
   /** Adds a member to the consumer. Rejects with a NodeError. */
-  async join(consumer: string, stream: string, timeoutMs: number): Promise<ConsumerMembership> {
+  async join(
+    consumer: string,
+    stream: string,
+    timeoutMs: number,
+    filter?: ConsumerFilter,
+  ): Promise<ConsumerMembership> {
     if (!isStreamName(consumer)) {
       const message = 'The name of a consumer has 1 to 128 letters, digits, ".", "_" and "-".';
       throw new NodeError('CONSUMER_NAME_INVALID', message, { field: 'consumer' });
@@ -86,7 +96,7 @@ export class ConsumerCoordinator {
     const { now, signal, newName, sessionTimeoutMs } = this.options;
     const heartbeat = (request: ConsumerHeartbeat, ms: number): Promise<HeartbeatResponse> =>
       this.heartbeat(request, ms);
-    const memberOptions = { consumer, stream, name: newName(), heartbeat, now, signal, sessionTimeoutMs };
+    const memberOptions = { consumer, stream, filter, name: newName(), heartbeat, now, signal, sessionTimeoutMs };
     const member = await ConsumerMember.join(memberOptions, timeoutMs);
     this.localMemberReports();
     this.members.add(member);
@@ -96,6 +106,19 @@ export class ConsumerCoordinator {
   /** Answers a peer's request for the consumer members on this node (PEER_CALLS.consumerMembers). */
   serveMembers(): Buffer {
     return encodeJson({ beats: this.localMemberReports() });
+  }
+
+  /** The members whose clients are connected to this node. Each member of the cluster is served by exactly one node. */
+  localMembers(): readonly ServedMember[] {
+    return this.localMemberReports().map((beat) => servedMember(this.options.replica.id, beat));
+  }
+
+  /** The members on all nodes that answer. A node that is cut off is about to lose the partitions of its members. */
+  async allMembers(): Promise<readonly ServedMember[]> {
+    const ask = async (node: NodeId): Promise<ServedMember[]> =>
+      ((await this.membersOn(node)) ?? []).map((beat) => servedMember(node, beat));
+    const others = await Promise.all(this.options.others().map(ask));
+    return [...this.localMembers(), ...others.flat()];
   }
 
   private localMemberReports(): readonly ConsumerHeartbeat[] {
@@ -108,21 +131,21 @@ export class ConsumerCoordinator {
    * discover them.
    */
   private async collectMembers(): Promise<KnownMembers> {
-    const { others, call, hasEnded } = this.options;
-    const queryNode = async (node: NodeId): Promise<readonly ConsumerHeartbeat[] | undefined> => {
-      try {
-        return decodeBody(
-          MEMBERS_SCHEMA,
-          await call(node, PEER_CALLS.consumerMembers, encodeJson({}), QUERY_TIMEOUT_MS),
-        ).beats;
-      } catch (error) {
-        if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
-        return hasEnded(node) ? [] : undefined;
-      }
-    };
-    const responses = await Promise.all(others().map(queryNode));
+    const responses = await Promise.all(this.options.others().map((node) => this.membersOn(node)));
     const beats = [this.localMemberReports(), ...responses].flatMap((response) => response ?? []);
     return { beats, isComplete: responses.every((response) => response !== undefined) };
+  }
+
+  /** Resolves to undefined if the node does not answer, but may still be running. */
+  private async membersOn(node: NodeId): Promise<readonly ConsumerHeartbeat[] | undefined> {
+    const { call, hasEnded } = this.options;
+    try {
+      const response = await call(node, PEER_CALLS.consumerMembers, encodeJson({}), QUERY_TIMEOUT_MS);
+      return decodeBody(MEMBERS_SCHEMA, response).beats;
+    } catch (error) {
+      if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
+      return hasEnded(node) ? [] : undefined;
+    }
   }
 
   /** Handles a member's heartbeat from another node (PEER_CALLS.consumerHeartbeat). */
@@ -167,11 +190,22 @@ export class ConsumerCoordinator {
   }
 }
 
+function servedMember(nodeId: NodeId, { consumer, stream, member, holds }: ConsumerHeartbeat): ServedMember {
+  return {
+    consumer,
+    stream,
+    id: member,
+    nodeId,
+    partitions: holds.map(({ partition }) => partition).sort((a, b) => a - b),
+  };
+}
+
 /** Reasons for which the leader refuses a request outright. After any other error, the next heartbeat may succeed. */
 const REFUSAL_REASONS: readonly Reason[] = [
   'STREAM_NOT_FOUND',
   'CONSUMER_NOT_FOUND',
   'CONSUMER_ACTIVE',
+  'CONSUMER_FILTER_MISMATCH',
   'TOO_MANY_CONSUMERS',
   'RULES_TOO_OLD',
 ];

@@ -1,7 +1,7 @@
 import { type ChangeSignal } from '../platform/change-signal';
 import { NodeError } from '../errors/node-error';
 import { type AssignedPartition, type ConsumerMembership } from '../group/node-port';
-import { type PartitionPosition } from '../ledger/commands/commands';
+import { type ConsumerFilter, type PartitionPosition } from '../ledger/commands/commands';
 import { asError } from '../platform/error-text';
 import { type HeartbeatResponse } from './consumer-sessions';
 import { type ConsumerHeartbeat } from './partition-assignor';
@@ -9,6 +9,7 @@ import { type ConsumerHeartbeat } from './partition-assignor';
 export interface ConsumerMemberOptions {
   readonly consumer: string;
   readonly stream: string;
+  readonly filter?: ConsumerFilter | undefined;
   /** A random name that is unique to this member. */
   readonly name: string;
   /** Sends a heartbeat to the leader of group 0. Rejects with a NodeError. */
@@ -86,13 +87,14 @@ export class ConsumerMember implements ConsumerMembership {
 
   /** Returns the member's current state, so that a new leader of group 0 can restore the member. */
   report(): ConsumerHeartbeat {
-    const { consumer, stream, name: member } = this.options;
+    const { consumer, stream, name: member, filter } = this.options;
     const { createdAt, round } = this;
     return {
       consumer,
       stream,
       createdAt,
       member,
+      filter,
       round,
       holds: this.positionsOf([...this.heldPartitions, ...this.revoked]),
       gaveBack: [],

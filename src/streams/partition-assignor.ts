@@ -1,4 +1,4 @@
-import { type PartitionPosition } from '../ledger/commands/commands';
+import { type ConsumerFilter, type PartitionPosition } from '../ledger/commands/commands';
 
 /** Maximum number of members of one consumer. */
 export const MAX_CONSUMER_MEMBERS = 1_000;
@@ -15,6 +15,8 @@ export interface ConsumerHeartbeat {
   readonly createdAt: number;
   /** A random name that is unique to this member. */
   readonly member: string;
+  /** What the member reads. It is undefined for a webhook, and for a member on a node of release 0.8.0. */
+  readonly filter?: ConsumerFilter | undefined;
   /** Sequence number of the heartbeat, so that the leader can ignore a delayed heartbeat. */
   readonly round: number;
   /** The partitions that the member is reading, with its position in each. */
@@ -26,6 +28,7 @@ export interface ConsumerHeartbeat {
 
 interface Member {
   readonly name: string;
+  readonly filter: ConsumerFilter | undefined;
   round: number;
   seenAt: number;
   /** Number of partitions that the member owns. */
@@ -98,10 +101,23 @@ export class PartitionAssignor {
     return this.members.size < MAX_CONSUMER_MEMBERS || this.members.has(name);
   }
 
+  /** Returns the filter of the oldest member that has reported one. */
+  filterOfMembers(now: number): ConsumerFilter | undefined {
+    this.expire(now);
+    return this.members.values().find(({ filter }) => filter !== undefined)?.filter;
+  }
+
+  /** Frees the partitions of a member that has been refused, so that others need not wait for its session to end. */
+  dismiss(name: string): void {
+    const member = this.members.get(name);
+    if (member) this.remove(member);
+  }
+
   /** Handles a heartbeat. The caller must commit the returned changes. */
   handleHeartbeat(heartbeat: ConsumerHeartbeat, now: number): Changes {
     this.expire(now);
-    const member = this.members.get(heartbeat.member) ?? { name: heartbeat.member, round: 0, seenAt: now, slots: 0 };
+    const { member: name, filter } = heartbeat;
+    const member = this.members.get(name) ?? { name, filter, round: 0, seenAt: now, slots: 0 };
     if (heartbeat.round <= member.round) return { done: [], claims: [] };
     member.round = heartbeat.round;
     member.seenAt = now;
@@ -144,8 +160,8 @@ export class PartitionAssignor {
    * Restores a member that joined under an earlier leader. The member's most recent heartbeat may still arrive, and
    * must be accepted.
    */
-  restoreMember({ member: name, round, holds }: ConsumerHeartbeat, now: number): void {
-    const member = this.members.get(name) ?? { name, round: round - 1, seenAt: now, slots: 0 };
+  restoreMember({ member: name, filter, round, holds }: ConsumerHeartbeat, now: number): void {
+    const member = this.members.get(name) ?? { name, filter, round: round - 1, seenAt: now, slots: 0 };
     this.members.set(name, member);
     this.adopt(holds, member);
   }

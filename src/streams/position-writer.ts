@@ -1,4 +1,5 @@
 import { type CommitPositionsCommand, type DeleteConsumerCommand, encodeCommand } from '../ledger/codecs/command-codec';
+import { type UpdateConsumerCommand } from '../ledger/commands/commands';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../ledger/records/outcome-row';
 import { type ResultCode } from '../ledger/commands/result-codes';
 import { encodeValues, RecordType } from '../log/chunk';
@@ -17,7 +18,7 @@ interface PositionWriterOptions {
 }
 
 interface PendingWrite {
-  readonly command: CommitPositionsCommand | DeleteConsumerCommand;
+  readonly command: CommitPositionsCommand | UpdateConsumerCommand | DeleteConsumerCommand;
   readonly term: number;
   readonly resolve: (result: ResultCode) => void;
   readonly reject: (error: unknown) => void;

@@ -118,6 +118,15 @@ describe('commands in the log', () => {
     { kind: 'rotate_webhook_secret', name: 'shop', secret: Buffer.alloc(32, 8), overlapMs: 2_592_000_000 },
     { kind: 'delete_consumer', consumer: 'billing', stream: 'orders' },
     {
+      kind: 'update_consumer',
+      consumer: 'billing',
+      stream: 'orders',
+      filter: { events: true, eventTypes: ['transfer.*'], accounts: ['a', 'b'], ledgers: ['USD'] },
+      isAdoption: true,
+      replacesMaxAge: true,
+      maxAgeMs: 60_000,
+    },
+    {
       kind: 'update_webhook',
       name: 'shop',
       url: 'https://new.example/',

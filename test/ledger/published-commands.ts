@@ -74,6 +74,11 @@ export function published(command: Command): object {
     }));
     return { commit_positions: { consumer, stream, positions } };
   }
+  if (command.kind === 'update_consumer') {
+    const { consumer, stream, isAdoption: is_adoption, replacesMaxAge: replaces_max_age, maxAgeMs = -1 } = command;
+    const filter = command.filter && { ...command.filter, event_types: command.filter.eventTypes };
+    return { update_consumer: { consumer, stream, filter, is_adoption, replaces_max_age, max_age_ms: maxAgeMs + 1 } };
+  }
   if (command.kind === 'create_access_key') {
     const { name, hash, createdBy: created_by } = command;
     return { create_access_key: { name, hash, created_by } };

@@ -75,6 +75,7 @@ class World {
   private desk(id: string): ConsumerCoordinator {
     return new ConsumerCoordinator({
       replica: new OneReplica(this, id),
+      rulesVersion: () => this.ledger.state.rulesVersion,
       catalog: () => this.ledger.state.reader.catalog,
       others: () => ['a', 'b'].filter((other) => other !== id),
       hasEnded: (node) => this.ended.has(node),

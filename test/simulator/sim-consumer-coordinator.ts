@@ -15,6 +15,7 @@ export function simConsumerCoordinator(
 ): ConsumerCoordinator {
   const coordinator = new ConsumerCoordinator({
     replica,
+    rulesVersion: () => state.reader.rulesVersion(),
     catalog: () => state.reader.catalog,
     call: (to, method, body, timeoutMs) => transport.call(to, group, method, body, { timeoutMs }),
     others: () => replica.status().configuration.servers.flatMap(({ id }) => (id === machine.id ? [] : [id])),

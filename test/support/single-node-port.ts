@@ -27,12 +27,14 @@ import {
   type RecordPage,
   type DryRun,
   type DryRunStart,
+  type ServedMember,
   type SubmitRequest,
   type GroupPort,
   type RunningBackup,
 } from '../../src/group/node-port';
 import { type Readiness, type StatusView } from '../../src/group/status-views';
 import { type TargetRules } from '../../src/security/allowed-targets';
+import { type ConsumerFilter } from '../../src/ledger/commands/commands';
 import { ConsumerCoordinator } from '../../src/streams/consumer-coordinator';
 import { ChangeSignal } from '../../src/platform/change-signal';
 import { DryRunManager, type DryRunOptions } from '../../src/group/dry-run/dry-run-manager';
@@ -118,6 +120,7 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
       linearizable: async () => undefined,
       submit: async (_kind, chunk, count) => this.commit({ type: 1, kind: 'system', chunk, count, subject: '' }),
     },
+    rulesVersion: () => this.state.rulesVersion,
     catalog: () => this.ledger.catalog,
     call: () => Promise.reject(new Error('There is no other node.')),
     now: () => performance.now() + this.ahead,
@@ -149,8 +152,17 @@ export class SingleNodePort implements GroupPort, Streams, Cluster {
     return group;
   }
 
-  joinConsumer(consumer: string, stream: string, timeoutMs: number): Promise<ConsumerMembership> {
-    return this.consumers.join(consumer, stream, timeoutMs);
+  joinConsumer(
+    consumer: string,
+    stream: string,
+    timeoutMs: number,
+    filter?: ConsumerFilter,
+  ): Promise<ConsumerMembership> {
+    return this.consumers.join(consumer, stream, timeoutMs, filter);
+  }
+
+  consumerMembers(): Promise<readonly ServedMember[]> {
+    return this.consumers.allMembers();
   }
 
   changeConsumer(change: ConsumerChange, timeoutMs: number): Promise<void> {

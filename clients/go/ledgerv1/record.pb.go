@@ -423,6 +423,7 @@ type LogRecord struct {
 	//	*LogRecord_ApplyRound
 	//	*LogRecord_UsePlacementKeys
 	//	*LogRecord_SetReplication
+	//	*LogRecord_UpdateConsumer
 	Command isLogRecord_Command `protobuf_oneof:"command"`
 	Outcome *Outcome            `protobuf:"bytes,15,opt,name=outcome,proto3" json:"outcome,omitempty"`
 	// Set on the steps of cross-partition transfers: how far the sender had read each partition's log. Backups use this
@@ -811,6 +812,15 @@ func (x *LogRecord) GetSetReplication() *SetReplication {
 	return nil
 }
 
+func (x *LogRecord) GetUpdateConsumer() *UpdateConsumer {
+	if x != nil {
+		if x, ok := x.Command.(*LogRecord_UpdateConsumer); ok {
+			return x.UpdateConsumer
+		}
+	}
+	return nil
+}
+
 func (x *LogRecord) GetOutcome() *Outcome {
 	if x != nil {
 		return x.Outcome
@@ -982,6 +992,10 @@ type LogRecord_SetReplication struct {
 	SetReplication *SetReplication `protobuf:"bytes,110,opt,name=set_replication,json=setReplication,proto3,oneof"`
 }
 
+type LogRecord_UpdateConsumer struct {
+	UpdateConsumer *UpdateConsumer `protobuf:"bytes,111,opt,name=update_consumer,json=updateConsumer,proto3,oneof"`
+}
+
 func (*LogRecord_CreateLedger) isLogRecord_Command() {}
 
 func (*LogRecord_OpenAccount) isLogRecord_Command() {}
@@ -1057,6 +1071,8 @@ func (*LogRecord_ApplyRound) isLogRecord_Command() {}
 func (*LogRecord_UsePlacementKeys) isLogRecord_Command() {}
 
 func (*LogRecord_SetReplication) isLogRecord_Command() {}
+
+func (*LogRecord_UpdateConsumer) isLogRecord_Command() {}
 
 type SeenOffset struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -2576,6 +2592,174 @@ func (x *DeleteConsumer) GetGuard() *ChangeGuard {
 	return nil
 }
 
+// Changes the settings of a named consumer. It belongs to rules version 10.
+type UpdateConsumer struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Consumer string                 `protobuf:"bytes,1,opt,name=consumer,proto3" json:"consumer,omitempty"`
+	// Name of the stream, or empty for the default stream.
+	Stream string `protobuf:"bytes,2,opt,name=stream,proto3" json:"stream,omitempty"`
+	// If not set, the filter stays as it is.
+	Filter *ConsumerFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
+	// True if a member has brought the filter. It then creates the consumer if necessary, and replaces no other filter.
+	IsAdoption bool `protobuf:"varint,4,opt,name=is_adoption,json=isAdoption,proto3" json:"is_adoption,omitempty"`
+	// If true, `max_age_ms` replaces the consumer's threshold, even if it is 0.
+	ReplacesMaxAge bool `protobuf:"varint,5,opt,name=replaces_max_age,json=replacesMaxAge,proto3" json:"replaces_max_age,omitempty"`
+	// The threshold for the age of the oldest unprocessed record, plus 1. So 0 is the default of the nodes, and 1 is none.
+	MaxAgeMs      uint64       `protobuf:"varint,6,opt,name=max_age_ms,json=maxAgeMs,proto3" json:"max_age_ms,omitempty"`
+	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateConsumer) Reset() {
+	*x = UpdateConsumer{}
+	mi := &file_ledger_v1_record_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateConsumer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateConsumer) ProtoMessage() {}
+
+func (x *UpdateConsumer) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateConsumer.ProtoReflect.Descriptor instead.
+func (*UpdateConsumer) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *UpdateConsumer) GetConsumer() string {
+	if x != nil {
+		return x.Consumer
+	}
+	return ""
+}
+
+func (x *UpdateConsumer) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *UpdateConsumer) GetFilter() *ConsumerFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *UpdateConsumer) GetIsAdoption() bool {
+	if x != nil {
+		return x.IsAdoption
+	}
+	return false
+}
+
+func (x *UpdateConsumer) GetReplacesMaxAge() bool {
+	if x != nil {
+		return x.ReplacesMaxAge
+	}
+	return false
+}
+
+func (x *UpdateConsumer) GetMaxAgeMs() uint64 {
+	if x != nil {
+		return x.MaxAgeMs
+	}
+	return 0
+}
+
+func (x *UpdateConsumer) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
+}
+
+// What the members of a named consumer read. The lists are sorted, and have no repeats.
+type ConsumerFilter struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// False for all records, in which case the lists are empty.
+	Events        bool     `protobuf:"varint,1,opt,name=events,proto3" json:"events,omitempty"`
+	EventTypes    []string `protobuf:"bytes,2,rep,name=event_types,json=eventTypes,proto3" json:"event_types,omitempty"`
+	Accounts      []string `protobuf:"bytes,3,rep,name=accounts,proto3" json:"accounts,omitempty"`
+	Ledgers       []string `protobuf:"bytes,4,rep,name=ledgers,proto3" json:"ledgers,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConsumerFilter) Reset() {
+	*x = ConsumerFilter{}
+	mi := &file_ledger_v1_record_proto_msgTypes[24]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConsumerFilter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConsumerFilter) ProtoMessage() {}
+
+func (x *ConsumerFilter) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[24]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConsumerFilter.ProtoReflect.Descriptor instead.
+func (*ConsumerFilter) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{24}
+}
+
+func (x *ConsumerFilter) GetEvents() bool {
+	if x != nil {
+		return x.Events
+	}
+	return false
+}
+
+func (x *ConsumerFilter) GetEventTypes() []string {
+	if x != nil {
+		return x.EventTypes
+	}
+	return nil
+}
+
+func (x *ConsumerFilter) GetAccounts() []string {
+	if x != nil {
+		return x.Accounts
+	}
+	return nil
+}
+
+func (x *ConsumerFilter) GetLedgers() []string {
+	if x != nil {
+		return x.Ledgers
+	}
+	return nil
+}
+
 // Adds a webhook. Webhook commands are system records, which log consumers never receive.
 type CreateWebhook struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -2598,7 +2782,7 @@ type CreateWebhook struct {
 
 func (x *CreateWebhook) Reset() {
 	*x = CreateWebhook{}
-	mi := &file_ledger_v1_record_proto_msgTypes[23]
+	mi := &file_ledger_v1_record_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2610,7 +2794,7 @@ func (x *CreateWebhook) String() string {
 func (*CreateWebhook) ProtoMessage() {}
 
 func (x *CreateWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[23]
+	mi := &file_ledger_v1_record_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2623,7 +2807,7 @@ func (x *CreateWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateWebhook.ProtoReflect.Descriptor instead.
 func (*CreateWebhook) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{23}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *CreateWebhook) GetName() string {
@@ -2700,7 +2884,7 @@ type UpdateWebhook struct {
 
 func (x *UpdateWebhook) Reset() {
 	*x = UpdateWebhook{}
-	mi := &file_ledger_v1_record_proto_msgTypes[24]
+	mi := &file_ledger_v1_record_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2712,7 +2896,7 @@ func (x *UpdateWebhook) String() string {
 func (*UpdateWebhook) ProtoMessage() {}
 
 func (x *UpdateWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[24]
+	mi := &file_ledger_v1_record_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2725,7 +2909,7 @@ func (x *UpdateWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateWebhook.ProtoReflect.Descriptor instead.
 func (*UpdateWebhook) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{24}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *UpdateWebhook) GetName() string {
@@ -2787,7 +2971,7 @@ type DeleteWebhook struct {
 
 func (x *DeleteWebhook) Reset() {
 	*x = DeleteWebhook{}
-	mi := &file_ledger_v1_record_proto_msgTypes[25]
+	mi := &file_ledger_v1_record_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2799,7 +2983,7 @@ func (x *DeleteWebhook) String() string {
 func (*DeleteWebhook) ProtoMessage() {}
 
 func (x *DeleteWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[25]
+	mi := &file_ledger_v1_record_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2812,7 +2996,7 @@ func (x *DeleteWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteWebhook.ProtoReflect.Descriptor instead.
 func (*DeleteWebhook) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{25}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DeleteWebhook) GetName() string {
@@ -2842,7 +3026,7 @@ type ReportWebhook struct {
 
 func (x *ReportWebhook) Reset() {
 	*x = ReportWebhook{}
-	mi := &file_ledger_v1_record_proto_msgTypes[26]
+	mi := &file_ledger_v1_record_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2854,7 +3038,7 @@ func (x *ReportWebhook) String() string {
 func (*ReportWebhook) ProtoMessage() {}
 
 func (x *ReportWebhook) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[26]
+	mi := &file_ledger_v1_record_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2867,7 +3051,7 @@ func (x *ReportWebhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportWebhook.ProtoReflect.Descriptor instead.
 func (*ReportWebhook) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{26}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ReportWebhook) GetName() string {
@@ -2912,7 +3096,7 @@ type RotateWebhookSecret struct {
 
 func (x *RotateWebhookSecret) Reset() {
 	*x = RotateWebhookSecret{}
-	mi := &file_ledger_v1_record_proto_msgTypes[27]
+	mi := &file_ledger_v1_record_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2924,7 +3108,7 @@ func (x *RotateWebhookSecret) String() string {
 func (*RotateWebhookSecret) ProtoMessage() {}
 
 func (x *RotateWebhookSecret) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[27]
+	mi := &file_ledger_v1_record_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2937,7 +3121,7 @@ func (x *RotateWebhookSecret) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateWebhookSecret.ProtoReflect.Descriptor instead.
 func (*RotateWebhookSecret) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{27}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *RotateWebhookSecret) GetName() string {
@@ -3027,7 +3211,7 @@ type StartCrossing struct {
 
 func (x *StartCrossing) Reset() {
 	*x = StartCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[28]
+	mi := &file_ledger_v1_record_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3039,7 +3223,7 @@ func (x *StartCrossing) String() string {
 func (*StartCrossing) ProtoMessage() {}
 
 func (x *StartCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[28]
+	mi := &file_ledger_v1_record_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3052,7 +3236,7 @@ func (x *StartCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartCrossing.ProtoReflect.Descriptor instead.
 func (*StartCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{28}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *StartCrossing) GetTransfer() *TransferCommand {
@@ -3222,7 +3406,7 @@ type CheckCrossing struct {
 
 func (x *CheckCrossing) Reset() {
 	*x = CheckCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[29]
+	mi := &file_ledger_v1_record_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3234,7 +3418,7 @@ func (x *CheckCrossing) String() string {
 func (*CheckCrossing) ProtoMessage() {}
 
 func (x *CheckCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[29]
+	mi := &file_ledger_v1_record_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3247,7 +3431,7 @@ func (x *CheckCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CheckCrossing.ProtoReflect.Descriptor instead.
 func (*CheckCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{29}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *CheckCrossing) GetCondition() *Conditions {
@@ -3311,7 +3495,7 @@ type ClaimId struct {
 
 func (x *ClaimId) Reset() {
 	*x = ClaimId{}
-	mi := &file_ledger_v1_record_proto_msgTypes[30]
+	mi := &file_ledger_v1_record_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3323,7 +3507,7 @@ func (x *ClaimId) String() string {
 func (*ClaimId) ProtoMessage() {}
 
 func (x *ClaimId) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[30]
+	mi := &file_ledger_v1_record_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3336,7 +3520,7 @@ func (x *ClaimId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClaimId.ProtoReflect.Descriptor instead.
 func (*ClaimId) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{30}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ClaimId) GetId() []byte {
@@ -3397,7 +3581,7 @@ type Proposal struct {
 
 func (x *Proposal) Reset() {
 	*x = Proposal{}
-	mi := &file_ledger_v1_record_proto_msgTypes[31]
+	mi := &file_ledger_v1_record_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3409,7 +3593,7 @@ func (x *Proposal) String() string {
 func (*Proposal) ProtoMessage() {}
 
 func (x *Proposal) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[31]
+	mi := &file_ledger_v1_record_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3422,7 +3606,7 @@ func (x *Proposal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Proposal.ProtoReflect.Descriptor instead.
 func (*Proposal) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{31}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Proposal) GetPartition() uint32 {
@@ -3482,7 +3666,7 @@ type ReserveCrossing struct {
 
 func (x *ReserveCrossing) Reset() {
 	*x = ReserveCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[32]
+	mi := &file_ledger_v1_record_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3494,7 +3678,7 @@ func (x *ReserveCrossing) String() string {
 func (*ReserveCrossing) ProtoMessage() {}
 
 func (x *ReserveCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[32]
+	mi := &file_ledger_v1_record_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3507,7 +3691,7 @@ func (x *ReserveCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveCrossing.ProtoReflect.Descriptor instead.
 func (*ReserveCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{32}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReserveCrossing) GetFrom() uint32 {
@@ -3617,7 +3801,7 @@ type DecideCrossing struct {
 
 func (x *DecideCrossing) Reset() {
 	*x = DecideCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[33]
+	mi := &file_ledger_v1_record_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3629,7 +3813,7 @@ func (x *DecideCrossing) String() string {
 func (*DecideCrossing) ProtoMessage() {}
 
 func (x *DecideCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[33]
+	mi := &file_ledger_v1_record_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3642,7 +3826,7 @@ func (x *DecideCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DecideCrossing.ProtoReflect.Descriptor instead.
 func (*DecideCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{33}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *DecideCrossing) GetStart() uint64 {
@@ -3712,7 +3896,7 @@ type SettleCrossing struct {
 
 func (x *SettleCrossing) Reset() {
 	*x = SettleCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[34]
+	mi := &file_ledger_v1_record_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3724,7 +3908,7 @@ func (x *SettleCrossing) String() string {
 func (*SettleCrossing) ProtoMessage() {}
 
 func (x *SettleCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[34]
+	mi := &file_ledger_v1_record_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3737,7 +3921,7 @@ func (x *SettleCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SettleCrossing.ProtoReflect.Descriptor instead.
 func (*SettleCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{34}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *SettleCrossing) GetFrom() uint32 {
@@ -3804,7 +3988,7 @@ type ResolveCrossing struct {
 
 func (x *ResolveCrossing) Reset() {
 	*x = ResolveCrossing{}
-	mi := &file_ledger_v1_record_proto_msgTypes[35]
+	mi := &file_ledger_v1_record_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3816,7 +4000,7 @@ func (x *ResolveCrossing) String() string {
 func (*ResolveCrossing) ProtoMessage() {}
 
 func (x *ResolveCrossing) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[35]
+	mi := &file_ledger_v1_record_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3829,7 +4013,7 @@ func (x *ResolveCrossing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResolveCrossing.ProtoReflect.Descriptor instead.
 func (*ResolveCrossing) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{35}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ResolveCrossing) GetFrom() uint32 {
@@ -3898,7 +4082,7 @@ type FinishCrossings struct {
 
 func (x *FinishCrossings) Reset() {
 	*x = FinishCrossings{}
-	mi := &file_ledger_v1_record_proto_msgTypes[36]
+	mi := &file_ledger_v1_record_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3910,7 +4094,7 @@ func (x *FinishCrossings) String() string {
 func (*FinishCrossings) ProtoMessage() {}
 
 func (x *FinishCrossings) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[36]
+	mi := &file_ledger_v1_record_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3923,7 +4107,7 @@ func (x *FinishCrossings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FinishCrossings.ProtoReflect.Descriptor instead.
 func (*FinishCrossings) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{36}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *FinishCrossings) GetStarts() []uint64 {
@@ -3993,7 +4177,7 @@ type TransferCommand struct {
 
 func (x *TransferCommand) Reset() {
 	*x = TransferCommand{}
-	mi := &file_ledger_v1_record_proto_msgTypes[37]
+	mi := &file_ledger_v1_record_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4005,7 +4189,7 @@ func (x *TransferCommand) String() string {
 func (*TransferCommand) ProtoMessage() {}
 
 func (x *TransferCommand) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[37]
+	mi := &file_ledger_v1_record_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4018,7 +4202,7 @@ func (x *TransferCommand) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferCommand.ProtoReflect.Descriptor instead.
 func (*TransferCommand) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{37}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *TransferCommand) GetId() []byte {
@@ -4235,7 +4419,7 @@ type Label struct {
 
 func (x *Label) Reset() {
 	*x = Label{}
-	mi := &file_ledger_v1_record_proto_msgTypes[38]
+	mi := &file_ledger_v1_record_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4247,7 +4431,7 @@ func (x *Label) String() string {
 func (*Label) ProtoMessage() {}
 
 func (x *Label) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[38]
+	mi := &file_ledger_v1_record_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4260,7 +4444,7 @@ func (x *Label) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Label.ProtoReflect.Descriptor instead.
 func (*Label) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{38}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Label) GetKey() string {
@@ -4289,7 +4473,7 @@ type Labels struct {
 
 func (x *Labels) Reset() {
 	*x = Labels{}
-	mi := &file_ledger_v1_record_proto_msgTypes[39]
+	mi := &file_ledger_v1_record_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4301,7 +4485,7 @@ func (x *Labels) String() string {
 func (*Labels) ProtoMessage() {}
 
 func (x *Labels) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[39]
+	mi := &file_ledger_v1_record_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4314,7 +4498,7 @@ func (x *Labels) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Labels.ProtoReflect.Descriptor instead.
 func (*Labels) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{39}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Labels) GetOwn() []*Label {
@@ -4342,7 +4526,7 @@ type LabelChange struct {
 
 func (x *LabelChange) Reset() {
 	*x = LabelChange{}
-	mi := &file_ledger_v1_record_proto_msgTypes[40]
+	mi := &file_ledger_v1_record_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4354,7 +4538,7 @@ func (x *LabelChange) String() string {
 func (*LabelChange) ProtoMessage() {}
 
 func (x *LabelChange) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[40]
+	mi := &file_ledger_v1_record_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4367,7 +4551,7 @@ func (x *LabelChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabelChange.ProtoReflect.Descriptor instead.
 func (*LabelChange) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{40}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *LabelChange) GetSet() []*Label {
@@ -4408,7 +4592,7 @@ type LabelTransfer struct {
 
 func (x *LabelTransfer) Reset() {
 	*x = LabelTransfer{}
-	mi := &file_ledger_v1_record_proto_msgTypes[41]
+	mi := &file_ledger_v1_record_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4420,7 +4604,7 @@ func (x *LabelTransfer) String() string {
 func (*LabelTransfer) ProtoMessage() {}
 
 func (x *LabelTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[41]
+	mi := &file_ledger_v1_record_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4433,7 +4617,7 @@ func (x *LabelTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LabelTransfer.ProtoReflect.Descriptor instead.
 func (*LabelTransfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{41}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *LabelTransfer) GetId() string {
@@ -4522,7 +4706,7 @@ type Conditions struct {
 
 func (x *Conditions) Reset() {
 	*x = Conditions{}
-	mi := &file_ledger_v1_record_proto_msgTypes[42]
+	mi := &file_ledger_v1_record_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4534,7 +4718,7 @@ func (x *Conditions) String() string {
 func (*Conditions) ProtoMessage() {}
 
 func (x *Conditions) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[42]
+	mi := &file_ledger_v1_record_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4547,7 +4731,7 @@ func (x *Conditions) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conditions.ProtoReflect.Descriptor instead.
 func (*Conditions) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{42}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *Conditions) GetConditions() []*LoggedCondition {
@@ -4574,7 +4758,7 @@ type LoggedCondition struct {
 
 func (x *LoggedCondition) Reset() {
 	*x = LoggedCondition{}
-	mi := &file_ledger_v1_record_proto_msgTypes[43]
+	mi := &file_ledger_v1_record_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4586,7 +4770,7 @@ func (x *LoggedCondition) String() string {
 func (*LoggedCondition) ProtoMessage() {}
 
 func (x *LoggedCondition) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[43]
+	mi := &file_ledger_v1_record_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4599,7 +4783,7 @@ func (x *LoggedCondition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoggedCondition.ProtoReflect.Descriptor instead.
 func (*LoggedCondition) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{43}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *LoggedCondition) GetAccount() string {
@@ -4654,7 +4838,7 @@ type Split struct {
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_ledger_v1_record_proto_msgTypes[44]
+	mi := &file_ledger_v1_record_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4666,7 +4850,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[44]
+	mi := &file_ledger_v1_record_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4679,7 +4863,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{44}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *Split) GetId() []byte {
@@ -4781,7 +4965,7 @@ type SplitRequest struct {
 
 func (x *SplitRequest) Reset() {
 	*x = SplitRequest{}
-	mi := &file_ledger_v1_record_proto_msgTypes[45]
+	mi := &file_ledger_v1_record_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4793,7 +4977,7 @@ func (x *SplitRequest) String() string {
 func (*SplitRequest) ProtoMessage() {}
 
 func (x *SplitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[45]
+	mi := &file_ledger_v1_record_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4806,7 +4990,7 @@ func (x *SplitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitRequest.ProtoReflect.Descriptor instead.
 func (*SplitRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{45}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SplitRequest) GetId() string {
@@ -5057,7 +5241,7 @@ type SplitCover struct {
 
 func (x *SplitCover) Reset() {
 	*x = SplitCover{}
-	mi := &file_ledger_v1_record_proto_msgTypes[46]
+	mi := &file_ledger_v1_record_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5069,7 +5253,7 @@ func (x *SplitCover) String() string {
 func (*SplitCover) ProtoMessage() {}
 
 func (x *SplitCover) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[46]
+	mi := &file_ledger_v1_record_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5082,7 +5266,7 @@ func (x *SplitCover) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitCover.ProtoReflect.Descriptor instead.
 func (*SplitCover) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{46}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SplitCover) GetGrant() string {
@@ -5114,7 +5298,7 @@ type SplitSettlement struct {
 
 func (x *SplitSettlement) Reset() {
 	*x = SplitSettlement{}
-	mi := &file_ledger_v1_record_proto_msgTypes[47]
+	mi := &file_ledger_v1_record_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5126,7 +5310,7 @@ func (x *SplitSettlement) String() string {
 func (*SplitSettlement) ProtoMessage() {}
 
 func (x *SplitSettlement) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[47]
+	mi := &file_ledger_v1_record_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5139,7 +5323,7 @@ func (x *SplitSettlement) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitSettlement.ProtoReflect.Descriptor instead.
 func (*SplitSettlement) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{47}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *SplitSettlement) GetReservedAt() uint64 {
@@ -5174,7 +5358,7 @@ type SplitOpenHold struct {
 
 func (x *SplitOpenHold) Reset() {
 	*x = SplitOpenHold{}
-	mi := &file_ledger_v1_record_proto_msgTypes[48]
+	mi := &file_ledger_v1_record_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5186,7 +5370,7 @@ func (x *SplitOpenHold) String() string {
 func (*SplitOpenHold) ProtoMessage() {}
 
 func (x *SplitOpenHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[48]
+	mi := &file_ledger_v1_record_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5199,7 +5383,7 @@ func (x *SplitOpenHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitOpenHold.ProtoReflect.Descriptor instead.
 func (*SplitOpenHold) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{48}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *SplitOpenHold) GetId() string {
@@ -5230,7 +5414,7 @@ type SplitListedHold struct {
 
 func (x *SplitListedHold) Reset() {
 	*x = SplitListedHold{}
-	mi := &file_ledger_v1_record_proto_msgTypes[49]
+	mi := &file_ledger_v1_record_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5242,7 +5426,7 @@ func (x *SplitListedHold) String() string {
 func (*SplitListedHold) ProtoMessage() {}
 
 func (x *SplitListedHold) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[49]
+	mi := &file_ledger_v1_record_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5255,7 +5439,7 @@ func (x *SplitListedHold) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitListedHold.ProtoReflect.Descriptor instead.
 func (*SplitListedHold) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{49}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *SplitListedHold) GetId() string {
@@ -5300,7 +5484,7 @@ type SplitSource struct {
 
 func (x *SplitSource) Reset() {
 	*x = SplitSource{}
-	mi := &file_ledger_v1_record_proto_msgTypes[50]
+	mi := &file_ledger_v1_record_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5312,7 +5496,7 @@ func (x *SplitSource) String() string {
 func (*SplitSource) ProtoMessage() {}
 
 func (x *SplitSource) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[50]
+	mi := &file_ledger_v1_record_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5325,7 +5509,7 @@ func (x *SplitSource) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitSource.ProtoReflect.Descriptor instead.
 func (*SplitSource) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{50}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *SplitSource) GetAccount() string {
@@ -5372,7 +5556,7 @@ type SplitDestination struct {
 
 func (x *SplitDestination) Reset() {
 	*x = SplitDestination{}
-	mi := &file_ledger_v1_record_proto_msgTypes[51]
+	mi := &file_ledger_v1_record_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5384,7 +5568,7 @@ func (x *SplitDestination) String() string {
 func (*SplitDestination) ProtoMessage() {}
 
 func (x *SplitDestination) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[51]
+	mi := &file_ledger_v1_record_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5397,7 +5581,7 @@ func (x *SplitDestination) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitDestination.ProtoReflect.Descriptor instead.
 func (*SplitDestination) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{51}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *SplitDestination) GetAccount() string {
@@ -5451,7 +5635,7 @@ type SplitTarget struct {
 
 func (x *SplitTarget) Reset() {
 	*x = SplitTarget{}
-	mi := &file_ledger_v1_record_proto_msgTypes[52]
+	mi := &file_ledger_v1_record_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5463,7 +5647,7 @@ func (x *SplitTarget) String() string {
 func (*SplitTarget) ProtoMessage() {}
 
 func (x *SplitTarget) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[52]
+	mi := &file_ledger_v1_record_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5476,7 +5660,7 @@ func (x *SplitTarget) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SplitTarget.ProtoReflect.Descriptor instead.
 func (*SplitTarget) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{52}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *SplitTarget) GetId() string {
@@ -5559,7 +5743,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_ledger_v1_record_proto_msgTypes[53]
+	mi := &file_ledger_v1_record_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5571,7 +5755,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[53]
+	mi := &file_ledger_v1_record_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5584,7 +5768,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{53}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Outcome) GetResult() ResultCode {
@@ -5735,7 +5919,7 @@ type SetChart struct {
 
 func (x *SetChart) Reset() {
 	*x = SetChart{}
-	mi := &file_ledger_v1_record_proto_msgTypes[54]
+	mi := &file_ledger_v1_record_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5747,7 +5931,7 @@ func (x *SetChart) String() string {
 func (*SetChart) ProtoMessage() {}
 
 func (x *SetChart) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[54]
+	mi := &file_ledger_v1_record_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5760,7 +5944,7 @@ func (x *SetChart) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChart.ProtoReflect.Descriptor instead.
 func (*SetChart) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{54}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *SetChart) GetLedger() string {
@@ -5814,7 +5998,7 @@ type ChartEntry struct {
 
 func (x *ChartEntry) Reset() {
 	*x = ChartEntry{}
-	mi := &file_ledger_v1_record_proto_msgTypes[55]
+	mi := &file_ledger_v1_record_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5826,7 +6010,7 @@ func (x *ChartEntry) String() string {
 func (*ChartEntry) ProtoMessage() {}
 
 func (x *ChartEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[55]
+	mi := &file_ledger_v1_record_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5839,7 +6023,7 @@ func (x *ChartEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChartEntry.ProtoReflect.Descriptor instead.
 func (*ChartEntry) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{55}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ChartEntry) GetPattern() string {
@@ -5905,7 +6089,7 @@ type ClosePeriod struct {
 
 func (x *ClosePeriod) Reset() {
 	*x = ClosePeriod{}
-	mi := &file_ledger_v1_record_proto_msgTypes[56]
+	mi := &file_ledger_v1_record_proto_msgTypes[58]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5917,7 +6101,7 @@ func (x *ClosePeriod) String() string {
 func (*ClosePeriod) ProtoMessage() {}
 
 func (x *ClosePeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[56]
+	mi := &file_ledger_v1_record_proto_msgTypes[58]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5930,7 +6114,7 @@ func (x *ClosePeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePeriod.ProtoReflect.Descriptor instead.
 func (*ClosePeriod) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{56}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{58}
 }
 
 func (x *ClosePeriod) GetLedger() string {
@@ -5969,7 +6153,7 @@ type SealPeriod struct {
 
 func (x *SealPeriod) Reset() {
 	*x = SealPeriod{}
-	mi := &file_ledger_v1_record_proto_msgTypes[57]
+	mi := &file_ledger_v1_record_proto_msgTypes[59]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5981,7 +6165,7 @@ func (x *SealPeriod) String() string {
 func (*SealPeriod) ProtoMessage() {}
 
 func (x *SealPeriod) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[57]
+	mi := &file_ledger_v1_record_proto_msgTypes[59]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5994,7 +6178,7 @@ func (x *SealPeriod) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SealPeriod.ProtoReflect.Descriptor instead.
 func (*SealPeriod) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{57}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{59}
 }
 
 func (x *SealPeriod) GetLedger() string {
@@ -6047,7 +6231,7 @@ type LockRows struct {
 
 func (x *LockRows) Reset() {
 	*x = LockRows{}
-	mi := &file_ledger_v1_record_proto_msgTypes[58]
+	mi := &file_ledger_v1_record_proto_msgTypes[60]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6059,7 +6243,7 @@ func (x *LockRows) String() string {
 func (*LockRows) ProtoMessage() {}
 
 func (x *LockRows) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[58]
+	mi := &file_ledger_v1_record_proto_msgTypes[60]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6072,7 +6256,7 @@ func (x *LockRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LockRows.ProtoReflect.Descriptor instead.
 func (*LockRows) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{58}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{60}
 }
 
 func (x *LockRows) GetEpoch() uint64 {
@@ -6114,7 +6298,7 @@ type CommitRound struct {
 
 func (x *CommitRound) Reset() {
 	*x = CommitRound{}
-	mi := &file_ledger_v1_record_proto_msgTypes[59]
+	mi := &file_ledger_v1_record_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6126,7 +6310,7 @@ func (x *CommitRound) String() string {
 func (*CommitRound) ProtoMessage() {}
 
 func (x *CommitRound) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[59]
+	mi := &file_ledger_v1_record_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6139,7 +6323,7 @@ func (x *CommitRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRound.ProtoReflect.Descriptor instead.
 func (*CommitRound) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{59}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *CommitRound) GetEpoch() uint64 {
@@ -6169,7 +6353,7 @@ type RoundDelivery struct {
 
 func (x *RoundDelivery) Reset() {
 	*x = RoundDelivery{}
-	mi := &file_ledger_v1_record_proto_msgTypes[60]
+	mi := &file_ledger_v1_record_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6181,7 +6365,7 @@ func (x *RoundDelivery) String() string {
 func (*RoundDelivery) ProtoMessage() {}
 
 func (x *RoundDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[60]
+	mi := &file_ledger_v1_record_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6194,7 +6378,7 @@ func (x *RoundDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundDelivery.ProtoReflect.Descriptor instead.
 func (*RoundDelivery) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{60}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *RoundDelivery) GetPartition() uint32 {
@@ -6241,7 +6425,7 @@ type ApplyRound struct {
 
 func (x *ApplyRound) Reset() {
 	*x = ApplyRound{}
-	mi := &file_ledger_v1_record_proto_msgTypes[61]
+	mi := &file_ledger_v1_record_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6253,7 +6437,7 @@ func (x *ApplyRound) String() string {
 func (*ApplyRound) ProtoMessage() {}
 
 func (x *ApplyRound) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[61]
+	mi := &file_ledger_v1_record_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6266,7 +6450,7 @@ func (x *ApplyRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRound.ProtoReflect.Descriptor instead.
 func (*ApplyRound) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{61}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *ApplyRound) GetNumber() uint64 {
@@ -6327,7 +6511,7 @@ type RoundEffect struct {
 
 func (x *RoundEffect) Reset() {
 	*x = RoundEffect{}
-	mi := &file_ledger_v1_record_proto_msgTypes[62]
+	mi := &file_ledger_v1_record_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6339,7 +6523,7 @@ func (x *RoundEffect) String() string {
 func (*RoundEffect) ProtoMessage() {}
 
 func (x *RoundEffect) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[62]
+	mi := &file_ledger_v1_record_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6352,7 +6536,7 @@ func (x *RoundEffect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundEffect.ProtoReflect.Descriptor instead.
 func (*RoundEffect) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{62}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *RoundEffect) GetResult() ResultCode {
@@ -6451,7 +6635,7 @@ type MovedId struct {
 
 func (x *MovedId) Reset() {
 	*x = MovedId{}
-	mi := &file_ledger_v1_record_proto_msgTypes[63]
+	mi := &file_ledger_v1_record_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6463,7 +6647,7 @@ func (x *MovedId) String() string {
 func (*MovedId) ProtoMessage() {}
 
 func (x *MovedId) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[63]
+	mi := &file_ledger_v1_record_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6476,7 +6660,7 @@ func (x *MovedId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovedId.ProtoReflect.Descriptor instead.
 func (*MovedId) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{63}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *MovedId) GetId() string {
@@ -6513,7 +6697,7 @@ type ChangeGuard struct {
 
 func (x *ChangeGuard) Reset() {
 	*x = ChangeGuard{}
-	mi := &file_ledger_v1_record_proto_msgTypes[64]
+	mi := &file_ledger_v1_record_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6525,7 +6709,7 @@ func (x *ChangeGuard) String() string {
 func (*ChangeGuard) ProtoMessage() {}
 
 func (x *ChangeGuard) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[64]
+	mi := &file_ledger_v1_record_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6538,7 +6722,7 @@ func (x *ChangeGuard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeGuard.ProtoReflect.Descriptor instead.
 func (*ChangeGuard) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{64}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *ChangeGuard) GetKey() []byte {
@@ -6559,7 +6743,7 @@ var File_ledger_v1_record_proto protoreflect.FileDescriptor
 
 const file_ledger_v1_record_proto_rawDesc = "" +
 	"\n" +
-	"\x16ledger/v1/record.proto\x12\tledger.v1\"\x82\x14\n" +
+	"\x16ledger/v1/record.proto\x12\tledger.v1\"\xc8\x14\n" +
 	"\tLogRecord\x12>\n" +
 	"\rcreate_ledger\x18\x01 \x01(\v2\x17.ledger.v1.CreateLedgerH\x00R\fcreateLedger\x12;\n" +
 	"\fopen_account\x18\x02 \x01(\v2\x16.ledger.v1.OpenAccountH\x00R\vopenAccount\x128\n" +
@@ -6603,7 +6787,8 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\vapply_round\x184 \x01(\v2\x15.ledger.v1.ApplyRoundH\x00R\n" +
 	"applyRound\x12K\n" +
 	"\x12use_placement_keys\x18F \x01(\v2\x1b.ledger.v1.UsePlacementKeysH\x00R\x10usePlacementKeys\x12D\n" +
-	"\x0fset_replication\x18n \x01(\v2\x19.ledger.v1.SetReplicationH\x00R\x0esetReplication\x12,\n" +
+	"\x0fset_replication\x18n \x01(\v2\x19.ledger.v1.SetReplicationH\x00R\x0esetReplication\x12D\n" +
+	"\x0fupdate_consumer\x18o \x01(\v2\x19.ledger.v1.UpdateConsumerH\x00R\x0eupdateConsumer\x12,\n" +
 	"\aoutcome\x18\x0f \x01(\v2\x12.ledger.v1.OutcomeR\aoutcome\x12)\n" +
 	"\x04seen\x18\x10 \x03(\v2\x15.ledger.v1.SeenOffsetR\x04seenB\t\n" +
 	"\acommand\"K\n" +
@@ -6732,7 +6917,23 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x0eDeleteConsumer\x12\x1a\n" +
 	"\bconsumer\x18\x01 \x01(\tR\bconsumer\x12\x16\n" +
 	"\x06stream\x18\x02 \x01(\tR\x06stream\x12,\n" +
-	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\xde\x01\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\x8e\x02\n" +
+	"\x0eUpdateConsumer\x12\x1a\n" +
+	"\bconsumer\x18\x01 \x01(\tR\bconsumer\x12\x16\n" +
+	"\x06stream\x18\x02 \x01(\tR\x06stream\x121\n" +
+	"\x06filter\x18\x03 \x01(\v2\x19.ledger.v1.ConsumerFilterR\x06filter\x12\x1f\n" +
+	"\vis_adoption\x18\x04 \x01(\bR\n" +
+	"isAdoption\x12(\n" +
+	"\x10replaces_max_age\x18\x05 \x01(\bR\x0ereplacesMaxAge\x12\x1c\n" +
+	"\n" +
+	"max_age_ms\x18\x06 \x01(\x04R\bmaxAgeMs\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\x7f\n" +
+	"\x0eConsumerFilter\x12\x16\n" +
+	"\x06events\x18\x01 \x01(\bR\x06events\x12\x1f\n" +
+	"\vevent_types\x18\x02 \x03(\tR\n" +
+	"eventTypes\x12\x1a\n" +
+	"\baccounts\x18\x03 \x03(\tR\baccounts\x12\x18\n" +
+	"\aledgers\x18\x04 \x03(\tR\aledgers\"\xde\x01\n" +
 	"\rCreateWebhook\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12\x16\n" +
@@ -7221,7 +7422,7 @@ func file_ledger_v1_record_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_record_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 65)
+var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
 var file_ledger_v1_record_proto_goTypes = []any{
 	(ResultCode)(0),              // 0: ledger.v1.ResultCode
 	(AccountType)(0),             // 1: ledger.v1.AccountType
@@ -7248,154 +7449,159 @@ var file_ledger_v1_record_proto_goTypes = []any{
 	(*CommitPositions)(nil),      // 22: ledger.v1.CommitPositions
 	(*ConsumerPosition)(nil),     // 23: ledger.v1.ConsumerPosition
 	(*DeleteConsumer)(nil),       // 24: ledger.v1.DeleteConsumer
-	(*CreateWebhook)(nil),        // 25: ledger.v1.CreateWebhook
-	(*UpdateWebhook)(nil),        // 26: ledger.v1.UpdateWebhook
-	(*DeleteWebhook)(nil),        // 27: ledger.v1.DeleteWebhook
-	(*ReportWebhook)(nil),        // 28: ledger.v1.ReportWebhook
-	(*RotateWebhookSecret)(nil),  // 29: ledger.v1.RotateWebhookSecret
-	(*StartCrossing)(nil),        // 30: ledger.v1.StartCrossing
-	(*CheckCrossing)(nil),        // 31: ledger.v1.CheckCrossing
-	(*ClaimId)(nil),              // 32: ledger.v1.ClaimId
-	(*Proposal)(nil),             // 33: ledger.v1.Proposal
-	(*ReserveCrossing)(nil),      // 34: ledger.v1.ReserveCrossing
-	(*DecideCrossing)(nil),       // 35: ledger.v1.DecideCrossing
-	(*SettleCrossing)(nil),       // 36: ledger.v1.SettleCrossing
-	(*ResolveCrossing)(nil),      // 37: ledger.v1.ResolveCrossing
-	(*FinishCrossings)(nil),      // 38: ledger.v1.FinishCrossings
-	(*TransferCommand)(nil),      // 39: ledger.v1.TransferCommand
-	(*Label)(nil),                // 40: ledger.v1.Label
-	(*Labels)(nil),               // 41: ledger.v1.Labels
-	(*LabelChange)(nil),          // 42: ledger.v1.LabelChange
-	(*LabelTransfer)(nil),        // 43: ledger.v1.LabelTransfer
-	(*Conditions)(nil),           // 44: ledger.v1.Conditions
-	(*LoggedCondition)(nil),      // 45: ledger.v1.LoggedCondition
-	(*Split)(nil),                // 46: ledger.v1.Split
-	(*SplitRequest)(nil),         // 47: ledger.v1.SplitRequest
-	(*SplitCover)(nil),           // 48: ledger.v1.SplitCover
-	(*SplitSettlement)(nil),      // 49: ledger.v1.SplitSettlement
-	(*SplitOpenHold)(nil),        // 50: ledger.v1.SplitOpenHold
-	(*SplitListedHold)(nil),      // 51: ledger.v1.SplitListedHold
-	(*SplitSource)(nil),          // 52: ledger.v1.SplitSource
-	(*SplitDestination)(nil),     // 53: ledger.v1.SplitDestination
-	(*SplitTarget)(nil),          // 54: ledger.v1.SplitTarget
-	(*Outcome)(nil),              // 55: ledger.v1.Outcome
-	(*SetChart)(nil),             // 56: ledger.v1.SetChart
-	(*ChartEntry)(nil),           // 57: ledger.v1.ChartEntry
-	(*ClosePeriod)(nil),          // 58: ledger.v1.ClosePeriod
-	(*SealPeriod)(nil),           // 59: ledger.v1.SealPeriod
-	(*LockRows)(nil),             // 60: ledger.v1.LockRows
-	(*CommitRound)(nil),          // 61: ledger.v1.CommitRound
-	(*RoundDelivery)(nil),        // 62: ledger.v1.RoundDelivery
-	(*ApplyRound)(nil),           // 63: ledger.v1.ApplyRound
-	(*RoundEffect)(nil),          // 64: ledger.v1.RoundEffect
-	(*MovedId)(nil),              // 65: ledger.v1.MovedId
-	(*ChangeGuard)(nil),          // 66: ledger.v1.ChangeGuard
+	(*UpdateConsumer)(nil),       // 25: ledger.v1.UpdateConsumer
+	(*ConsumerFilter)(nil),       // 26: ledger.v1.ConsumerFilter
+	(*CreateWebhook)(nil),        // 27: ledger.v1.CreateWebhook
+	(*UpdateWebhook)(nil),        // 28: ledger.v1.UpdateWebhook
+	(*DeleteWebhook)(nil),        // 29: ledger.v1.DeleteWebhook
+	(*ReportWebhook)(nil),        // 30: ledger.v1.ReportWebhook
+	(*RotateWebhookSecret)(nil),  // 31: ledger.v1.RotateWebhookSecret
+	(*StartCrossing)(nil),        // 32: ledger.v1.StartCrossing
+	(*CheckCrossing)(nil),        // 33: ledger.v1.CheckCrossing
+	(*ClaimId)(nil),              // 34: ledger.v1.ClaimId
+	(*Proposal)(nil),             // 35: ledger.v1.Proposal
+	(*ReserveCrossing)(nil),      // 36: ledger.v1.ReserveCrossing
+	(*DecideCrossing)(nil),       // 37: ledger.v1.DecideCrossing
+	(*SettleCrossing)(nil),       // 38: ledger.v1.SettleCrossing
+	(*ResolveCrossing)(nil),      // 39: ledger.v1.ResolveCrossing
+	(*FinishCrossings)(nil),      // 40: ledger.v1.FinishCrossings
+	(*TransferCommand)(nil),      // 41: ledger.v1.TransferCommand
+	(*Label)(nil),                // 42: ledger.v1.Label
+	(*Labels)(nil),               // 43: ledger.v1.Labels
+	(*LabelChange)(nil),          // 44: ledger.v1.LabelChange
+	(*LabelTransfer)(nil),        // 45: ledger.v1.LabelTransfer
+	(*Conditions)(nil),           // 46: ledger.v1.Conditions
+	(*LoggedCondition)(nil),      // 47: ledger.v1.LoggedCondition
+	(*Split)(nil),                // 48: ledger.v1.Split
+	(*SplitRequest)(nil),         // 49: ledger.v1.SplitRequest
+	(*SplitCover)(nil),           // 50: ledger.v1.SplitCover
+	(*SplitSettlement)(nil),      // 51: ledger.v1.SplitSettlement
+	(*SplitOpenHold)(nil),        // 52: ledger.v1.SplitOpenHold
+	(*SplitListedHold)(nil),      // 53: ledger.v1.SplitListedHold
+	(*SplitSource)(nil),          // 54: ledger.v1.SplitSource
+	(*SplitDestination)(nil),     // 55: ledger.v1.SplitDestination
+	(*SplitTarget)(nil),          // 56: ledger.v1.SplitTarget
+	(*Outcome)(nil),              // 57: ledger.v1.Outcome
+	(*SetChart)(nil),             // 58: ledger.v1.SetChart
+	(*ChartEntry)(nil),           // 59: ledger.v1.ChartEntry
+	(*ClosePeriod)(nil),          // 60: ledger.v1.ClosePeriod
+	(*SealPeriod)(nil),           // 61: ledger.v1.SealPeriod
+	(*LockRows)(nil),             // 62: ledger.v1.LockRows
+	(*CommitRound)(nil),          // 63: ledger.v1.CommitRound
+	(*RoundDelivery)(nil),        // 64: ledger.v1.RoundDelivery
+	(*ApplyRound)(nil),           // 65: ledger.v1.ApplyRound
+	(*RoundEffect)(nil),          // 66: ledger.v1.RoundEffect
+	(*MovedId)(nil),              // 67: ledger.v1.MovedId
+	(*ChangeGuard)(nil),          // 68: ledger.v1.ChangeGuard
 }
 var file_ledger_v1_record_proto_depIdxs = []int32{
-	4,  // 0: ledger.v1.LogRecord.create_ledger:type_name -> ledger.v1.CreateLedger
-	5,  // 1: ledger.v1.LogRecord.open_account:type_name -> ledger.v1.OpenAccount
-	39, // 2: ledger.v1.LogRecord.transfer:type_name -> ledger.v1.TransferCommand
-	12, // 3: ledger.v1.LogRecord.expire_hold:type_name -> ledger.v1.ExpireHold
-	7,  // 4: ledger.v1.LogRecord.update_account:type_name -> ledger.v1.UpdateAccount
-	15, // 5: ledger.v1.LogRecord.set_dedup_age:type_name -> ledger.v1.SetDedupAge
-	16, // 6: ledger.v1.LogRecord.create_access_key:type_name -> ledger.v1.CreateAccessKey
-	17, // 7: ledger.v1.LogRecord.revoke_access_key:type_name -> ledger.v1.RevokeAccessKey
-	18, // 8: ledger.v1.LogRecord.set_access_policy:type_name -> ledger.v1.SetAccessPolicy
-	19, // 9: ledger.v1.LogRecord.create_stream:type_name -> ledger.v1.CreateStream
-	20, // 10: ledger.v1.LogRecord.delete_stream:type_name -> ledger.v1.DeleteStream
-	21, // 11: ledger.v1.LogRecord.place_group:type_name -> ledger.v1.PlaceGroup
-	22, // 12: ledger.v1.LogRecord.commit_positions:type_name -> ledger.v1.CommitPositions
-	25, // 13: ledger.v1.LogRecord.create_webhook:type_name -> ledger.v1.CreateWebhook
-	27, // 14: ledger.v1.LogRecord.delete_webhook:type_name -> ledger.v1.DeleteWebhook
-	28, // 15: ledger.v1.LogRecord.report_webhook:type_name -> ledger.v1.ReportWebhook
-	29, // 16: ledger.v1.LogRecord.rotate_webhook_secret:type_name -> ledger.v1.RotateWebhookSecret
-	24, // 17: ledger.v1.LogRecord.delete_consumer:type_name -> ledger.v1.DeleteConsumer
-	26, // 18: ledger.v1.LogRecord.update_webhook:type_name -> ledger.v1.UpdateWebhook
-	30, // 19: ledger.v1.LogRecord.start_crossing:type_name -> ledger.v1.StartCrossing
-	34, // 20: ledger.v1.LogRecord.reserve_crossing:type_name -> ledger.v1.ReserveCrossing
-	35, // 21: ledger.v1.LogRecord.decide_crossing:type_name -> ledger.v1.DecideCrossing
-	36, // 22: ledger.v1.LogRecord.settle_crossing:type_name -> ledger.v1.SettleCrossing
-	38, // 23: ledger.v1.LogRecord.finish_crossings:type_name -> ledger.v1.FinishCrossings
-	37, // 24: ledger.v1.LogRecord.resolve_crossing:type_name -> ledger.v1.ResolveCrossing
-	56, // 25: ledger.v1.LogRecord.set_chart:type_name -> ledger.v1.SetChart
-	58, // 26: ledger.v1.LogRecord.close_period:type_name -> ledger.v1.ClosePeriod
-	59, // 27: ledger.v1.LogRecord.seal_period:type_name -> ledger.v1.SealPeriod
-	32, // 28: ledger.v1.LogRecord.claim_id:type_name -> ledger.v1.ClaimId
-	31, // 29: ledger.v1.LogRecord.check_crossing:type_name -> ledger.v1.CheckCrossing
-	46, // 30: ledger.v1.LogRecord.split:type_name -> ledger.v1.Split
-	43, // 31: ledger.v1.LogRecord.label_transfer:type_name -> ledger.v1.LabelTransfer
-	60, // 32: ledger.v1.LogRecord.lock_rows:type_name -> ledger.v1.LockRows
-	61, // 33: ledger.v1.LogRecord.commit_round:type_name -> ledger.v1.CommitRound
-	63, // 34: ledger.v1.LogRecord.apply_round:type_name -> ledger.v1.ApplyRound
-	13, // 35: ledger.v1.LogRecord.use_placement_keys:type_name -> ledger.v1.UsePlacementKeys
-	14, // 36: ledger.v1.LogRecord.set_replication:type_name -> ledger.v1.SetReplication
-	55, // 37: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
-	3,  // 38: ledger.v1.LogRecord.seen:type_name -> ledger.v1.SeenOffset
-	8,  // 39: ledger.v1.OpenAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
-	6,  // 40: ledger.v1.OpenAccount.grant:type_name -> ledger.v1.LoggedGrant
-	41, // 41: ledger.v1.OpenAccount.labels:type_name -> ledger.v1.Labels
-	66, // 42: ledger.v1.OpenAccount.guard:type_name -> ledger.v1.ChangeGuard
-	8,  // 43: ledger.v1.UpdateAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
-	42, // 44: ledger.v1.UpdateAccount.labels:type_name -> ledger.v1.LabelChange
-	66, // 45: ledger.v1.UpdateAccount.guard:type_name -> ledger.v1.ChangeGuard
-	9,  // 46: ledger.v1.LoggedSpendingLimits.limits:type_name -> ledger.v1.LoggedSpendingLimit
-	10, // 47: ledger.v1.LoggedSpendingLimit.zone:type_name -> ledger.v1.LoggedTimeZone
-	11, // 48: ledger.v1.LoggedTimeZone.changes:type_name -> ledger.v1.LoggedOffsetChange
-	66, // 49: ledger.v1.SetReplication.guard:type_name -> ledger.v1.ChangeGuard
-	66, // 50: ledger.v1.CreateAccessKey.guard:type_name -> ledger.v1.ChangeGuard
-	66, // 51: ledger.v1.RevokeAccessKey.guard:type_name -> ledger.v1.ChangeGuard
-	66, // 52: ledger.v1.SetAccessPolicy.guard:type_name -> ledger.v1.ChangeGuard
-	66, // 53: ledger.v1.CreateStream.guard:type_name -> ledger.v1.ChangeGuard
-	66, // 54: ledger.v1.DeleteStream.guard:type_name -> ledger.v1.ChangeGuard
-	23, // 55: ledger.v1.CommitPositions.positions:type_name -> ledger.v1.ConsumerPosition
-	66, // 56: ledger.v1.CommitPositions.guard:type_name -> ledger.v1.ChangeGuard
-	66, // 57: ledger.v1.DeleteConsumer.guard:type_name -> ledger.v1.ChangeGuard
-	66, // 58: ledger.v1.CreateWebhook.guard:type_name -> ledger.v1.ChangeGuard
-	66, // 59: ledger.v1.UpdateWebhook.guard:type_name -> ledger.v1.ChangeGuard
-	66, // 60: ledger.v1.DeleteWebhook.guard:type_name -> ledger.v1.ChangeGuard
-	66, // 61: ledger.v1.ReportWebhook.guard:type_name -> ledger.v1.ChangeGuard
-	66, // 62: ledger.v1.RotateWebhookSecret.guard:type_name -> ledger.v1.ChangeGuard
-	39, // 63: ledger.v1.StartCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	33, // 64: ledger.v1.StartCrossing.proposal:type_name -> ledger.v1.Proposal
-	0,  // 65: ledger.v1.StartCrossing.payee_refusal:type_name -> ledger.v1.ResultCode
-	44, // 66: ledger.v1.CheckCrossing.condition:type_name -> ledger.v1.Conditions
-	39, // 67: ledger.v1.ReserveCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	0,  // 68: ledger.v1.DecideCrossing.result:type_name -> ledger.v1.ResultCode
-	39, // 69: ledger.v1.ResolveCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	41, // 70: ledger.v1.TransferCommand.labels:type_name -> ledger.v1.Labels
-	44, // 71: ledger.v1.TransferCommand.conditions:type_name -> ledger.v1.Conditions
-	40, // 72: ledger.v1.Labels.own:type_name -> ledger.v1.Label
-	40, // 73: ledger.v1.Labels.inherited:type_name -> ledger.v1.Label
-	40, // 74: ledger.v1.LabelChange.set:type_name -> ledger.v1.Label
-	40, // 75: ledger.v1.LabelChange.deleted:type_name -> ledger.v1.Label
-	42, // 76: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
-	41, // 77: ledger.v1.LabelTransfer.seen:type_name -> ledger.v1.Labels
-	66, // 78: ledger.v1.LabelTransfer.guard:type_name -> ledger.v1.ChangeGuard
-	45, // 79: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
-	47, // 80: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
-	52, // 81: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
-	53, // 82: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
-	54, // 83: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
-	41, // 84: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
-	44, // 85: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
-	50, // 86: ledger.v1.SplitRequest.open_holds:type_name -> ledger.v1.SplitOpenHold
-	51, // 87: ledger.v1.SplitRequest.listed_holds:type_name -> ledger.v1.SplitListedHold
-	48, // 88: ledger.v1.SplitRequest.covers:type_name -> ledger.v1.SplitCover
-	49, // 89: ledger.v1.SplitRequest.settlement:type_name -> ledger.v1.SplitSettlement
-	0,  // 90: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
-	57, // 91: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
-	66, // 92: ledger.v1.SetChart.guard:type_name -> ledger.v1.ChangeGuard
-	1,  // 93: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
-	9,  // 94: ledger.v1.ChartEntry.spending_limits:type_name -> ledger.v1.LoggedSpendingLimit
-	62, // 95: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
-	64, // 96: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
-	65, // 97: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
-	0,  // 98: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
-	99, // [99:99] is the sub-list for method output_type
-	99, // [99:99] is the sub-list for method input_type
-	99, // [99:99] is the sub-list for extension type_name
-	99, // [99:99] is the sub-list for extension extendee
-	0,  // [0:99] is the sub-list for field type_name
+	4,   // 0: ledger.v1.LogRecord.create_ledger:type_name -> ledger.v1.CreateLedger
+	5,   // 1: ledger.v1.LogRecord.open_account:type_name -> ledger.v1.OpenAccount
+	41,  // 2: ledger.v1.LogRecord.transfer:type_name -> ledger.v1.TransferCommand
+	12,  // 3: ledger.v1.LogRecord.expire_hold:type_name -> ledger.v1.ExpireHold
+	7,   // 4: ledger.v1.LogRecord.update_account:type_name -> ledger.v1.UpdateAccount
+	15,  // 5: ledger.v1.LogRecord.set_dedup_age:type_name -> ledger.v1.SetDedupAge
+	16,  // 6: ledger.v1.LogRecord.create_access_key:type_name -> ledger.v1.CreateAccessKey
+	17,  // 7: ledger.v1.LogRecord.revoke_access_key:type_name -> ledger.v1.RevokeAccessKey
+	18,  // 8: ledger.v1.LogRecord.set_access_policy:type_name -> ledger.v1.SetAccessPolicy
+	19,  // 9: ledger.v1.LogRecord.create_stream:type_name -> ledger.v1.CreateStream
+	20,  // 10: ledger.v1.LogRecord.delete_stream:type_name -> ledger.v1.DeleteStream
+	21,  // 11: ledger.v1.LogRecord.place_group:type_name -> ledger.v1.PlaceGroup
+	22,  // 12: ledger.v1.LogRecord.commit_positions:type_name -> ledger.v1.CommitPositions
+	27,  // 13: ledger.v1.LogRecord.create_webhook:type_name -> ledger.v1.CreateWebhook
+	29,  // 14: ledger.v1.LogRecord.delete_webhook:type_name -> ledger.v1.DeleteWebhook
+	30,  // 15: ledger.v1.LogRecord.report_webhook:type_name -> ledger.v1.ReportWebhook
+	31,  // 16: ledger.v1.LogRecord.rotate_webhook_secret:type_name -> ledger.v1.RotateWebhookSecret
+	24,  // 17: ledger.v1.LogRecord.delete_consumer:type_name -> ledger.v1.DeleteConsumer
+	28,  // 18: ledger.v1.LogRecord.update_webhook:type_name -> ledger.v1.UpdateWebhook
+	32,  // 19: ledger.v1.LogRecord.start_crossing:type_name -> ledger.v1.StartCrossing
+	36,  // 20: ledger.v1.LogRecord.reserve_crossing:type_name -> ledger.v1.ReserveCrossing
+	37,  // 21: ledger.v1.LogRecord.decide_crossing:type_name -> ledger.v1.DecideCrossing
+	38,  // 22: ledger.v1.LogRecord.settle_crossing:type_name -> ledger.v1.SettleCrossing
+	40,  // 23: ledger.v1.LogRecord.finish_crossings:type_name -> ledger.v1.FinishCrossings
+	39,  // 24: ledger.v1.LogRecord.resolve_crossing:type_name -> ledger.v1.ResolveCrossing
+	58,  // 25: ledger.v1.LogRecord.set_chart:type_name -> ledger.v1.SetChart
+	60,  // 26: ledger.v1.LogRecord.close_period:type_name -> ledger.v1.ClosePeriod
+	61,  // 27: ledger.v1.LogRecord.seal_period:type_name -> ledger.v1.SealPeriod
+	34,  // 28: ledger.v1.LogRecord.claim_id:type_name -> ledger.v1.ClaimId
+	33,  // 29: ledger.v1.LogRecord.check_crossing:type_name -> ledger.v1.CheckCrossing
+	48,  // 30: ledger.v1.LogRecord.split:type_name -> ledger.v1.Split
+	45,  // 31: ledger.v1.LogRecord.label_transfer:type_name -> ledger.v1.LabelTransfer
+	62,  // 32: ledger.v1.LogRecord.lock_rows:type_name -> ledger.v1.LockRows
+	63,  // 33: ledger.v1.LogRecord.commit_round:type_name -> ledger.v1.CommitRound
+	65,  // 34: ledger.v1.LogRecord.apply_round:type_name -> ledger.v1.ApplyRound
+	13,  // 35: ledger.v1.LogRecord.use_placement_keys:type_name -> ledger.v1.UsePlacementKeys
+	14,  // 36: ledger.v1.LogRecord.set_replication:type_name -> ledger.v1.SetReplication
+	25,  // 37: ledger.v1.LogRecord.update_consumer:type_name -> ledger.v1.UpdateConsumer
+	57,  // 38: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
+	3,   // 39: ledger.v1.LogRecord.seen:type_name -> ledger.v1.SeenOffset
+	8,   // 40: ledger.v1.OpenAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
+	6,   // 41: ledger.v1.OpenAccount.grant:type_name -> ledger.v1.LoggedGrant
+	43,  // 42: ledger.v1.OpenAccount.labels:type_name -> ledger.v1.Labels
+	68,  // 43: ledger.v1.OpenAccount.guard:type_name -> ledger.v1.ChangeGuard
+	8,   // 44: ledger.v1.UpdateAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
+	44,  // 45: ledger.v1.UpdateAccount.labels:type_name -> ledger.v1.LabelChange
+	68,  // 46: ledger.v1.UpdateAccount.guard:type_name -> ledger.v1.ChangeGuard
+	9,   // 47: ledger.v1.LoggedSpendingLimits.limits:type_name -> ledger.v1.LoggedSpendingLimit
+	10,  // 48: ledger.v1.LoggedSpendingLimit.zone:type_name -> ledger.v1.LoggedTimeZone
+	11,  // 49: ledger.v1.LoggedTimeZone.changes:type_name -> ledger.v1.LoggedOffsetChange
+	68,  // 50: ledger.v1.SetReplication.guard:type_name -> ledger.v1.ChangeGuard
+	68,  // 51: ledger.v1.CreateAccessKey.guard:type_name -> ledger.v1.ChangeGuard
+	68,  // 52: ledger.v1.RevokeAccessKey.guard:type_name -> ledger.v1.ChangeGuard
+	68,  // 53: ledger.v1.SetAccessPolicy.guard:type_name -> ledger.v1.ChangeGuard
+	68,  // 54: ledger.v1.CreateStream.guard:type_name -> ledger.v1.ChangeGuard
+	68,  // 55: ledger.v1.DeleteStream.guard:type_name -> ledger.v1.ChangeGuard
+	23,  // 56: ledger.v1.CommitPositions.positions:type_name -> ledger.v1.ConsumerPosition
+	68,  // 57: ledger.v1.CommitPositions.guard:type_name -> ledger.v1.ChangeGuard
+	68,  // 58: ledger.v1.DeleteConsumer.guard:type_name -> ledger.v1.ChangeGuard
+	26,  // 59: ledger.v1.UpdateConsumer.filter:type_name -> ledger.v1.ConsumerFilter
+	68,  // 60: ledger.v1.UpdateConsumer.guard:type_name -> ledger.v1.ChangeGuard
+	68,  // 61: ledger.v1.CreateWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	68,  // 62: ledger.v1.UpdateWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	68,  // 63: ledger.v1.DeleteWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	68,  // 64: ledger.v1.ReportWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	68,  // 65: ledger.v1.RotateWebhookSecret.guard:type_name -> ledger.v1.ChangeGuard
+	41,  // 66: ledger.v1.StartCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	35,  // 67: ledger.v1.StartCrossing.proposal:type_name -> ledger.v1.Proposal
+	0,   // 68: ledger.v1.StartCrossing.payee_refusal:type_name -> ledger.v1.ResultCode
+	46,  // 69: ledger.v1.CheckCrossing.condition:type_name -> ledger.v1.Conditions
+	41,  // 70: ledger.v1.ReserveCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	0,   // 71: ledger.v1.DecideCrossing.result:type_name -> ledger.v1.ResultCode
+	41,  // 72: ledger.v1.ResolveCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	43,  // 73: ledger.v1.TransferCommand.labels:type_name -> ledger.v1.Labels
+	46,  // 74: ledger.v1.TransferCommand.conditions:type_name -> ledger.v1.Conditions
+	42,  // 75: ledger.v1.Labels.own:type_name -> ledger.v1.Label
+	42,  // 76: ledger.v1.Labels.inherited:type_name -> ledger.v1.Label
+	42,  // 77: ledger.v1.LabelChange.set:type_name -> ledger.v1.Label
+	42,  // 78: ledger.v1.LabelChange.deleted:type_name -> ledger.v1.Label
+	44,  // 79: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
+	43,  // 80: ledger.v1.LabelTransfer.seen:type_name -> ledger.v1.Labels
+	68,  // 81: ledger.v1.LabelTransfer.guard:type_name -> ledger.v1.ChangeGuard
+	47,  // 82: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
+	49,  // 83: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
+	54,  // 84: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
+	55,  // 85: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
+	56,  // 86: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
+	43,  // 87: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
+	46,  // 88: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
+	52,  // 89: ledger.v1.SplitRequest.open_holds:type_name -> ledger.v1.SplitOpenHold
+	53,  // 90: ledger.v1.SplitRequest.listed_holds:type_name -> ledger.v1.SplitListedHold
+	50,  // 91: ledger.v1.SplitRequest.covers:type_name -> ledger.v1.SplitCover
+	51,  // 92: ledger.v1.SplitRequest.settlement:type_name -> ledger.v1.SplitSettlement
+	0,   // 93: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
+	59,  // 94: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
+	68,  // 95: ledger.v1.SetChart.guard:type_name -> ledger.v1.ChangeGuard
+	1,   // 96: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
+	9,   // 97: ledger.v1.ChartEntry.spending_limits:type_name -> ledger.v1.LoggedSpendingLimit
+	64,  // 98: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
+	66,  // 99: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
+	67,  // 100: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
+	0,   // 101: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
+	102, // [102:102] is the sub-list for method output_type
+	102, // [102:102] is the sub-list for method input_type
+	102, // [102:102] is the sub-list for extension type_name
+	102, // [102:102] is the sub-list for extension extendee
+	0,   // [0:102] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_record_proto_init() }
@@ -7442,22 +7648,23 @@ func file_ledger_v1_record_proto_init() {
 		(*LogRecord_ApplyRound)(nil),
 		(*LogRecord_UsePlacementKeys)(nil),
 		(*LogRecord_SetReplication)(nil),
+		(*LogRecord_UpdateConsumer)(nil),
 	}
 	file_ledger_v1_record_proto_msgTypes[3].OneofWrappers = []any{}
-	file_ledger_v1_record_proto_msgTypes[37].OneofWrappers = []any{}
-	file_ledger_v1_record_proto_msgTypes[45].OneofWrappers = []any{}
-	file_ledger_v1_record_proto_msgTypes[49].OneofWrappers = []any{}
-	file_ledger_v1_record_proto_msgTypes[50].OneofWrappers = []any{}
+	file_ledger_v1_record_proto_msgTypes[39].OneofWrappers = []any{}
+	file_ledger_v1_record_proto_msgTypes[47].OneofWrappers = []any{}
 	file_ledger_v1_record_proto_msgTypes[51].OneofWrappers = []any{}
 	file_ledger_v1_record_proto_msgTypes[52].OneofWrappers = []any{}
 	file_ledger_v1_record_proto_msgTypes[53].OneofWrappers = []any{}
+	file_ledger_v1_record_proto_msgTypes[54].OneofWrappers = []any{}
+	file_ledger_v1_record_proto_msgTypes[55].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_record_proto_rawDesc), len(file_ledger_v1_record_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   65,
+			NumMessages:   67,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1190,10 +1190,12 @@ func (x *DescribeStreamRequest) GetName() string {
 }
 
 type DescribeStreamResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Stream        *Stream                `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
-	Partitions    []*StreamPartition     `protobuf:"bytes,2,rep,name=partitions,proto3" json:"partitions,omitempty"`
-	Positions     []*ConsumerPosition    `protobuf:"bytes,3,rep,name=positions,proto3" json:"positions,omitempty"`
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Stream     *Stream                `protobuf:"bytes,1,opt,name=stream,proto3" json:"stream,omitempty"`
+	Partitions []*StreamPartition     `protobuf:"bytes,2,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	Positions  []*ConsumerPosition    `protobuf:"bytes,3,rep,name=positions,proto3" json:"positions,omitempty"`
+	// Sorted by name. A server before version 0.9 leaves the list empty.
+	Consumers     []*Consumer `protobuf:"bytes,4,rep,name=consumers,proto3" json:"consumers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1249,6 +1251,158 @@ func (x *DescribeStreamResponse) GetPositions() []*ConsumerPosition {
 	return nil
 }
 
+func (x *DescribeStreamResponse) GetConsumers() []*Consumer {
+	if x != nil {
+		return x.Consumers
+	}
+	return nil
+}
+
+type Consumer struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	// What the members read, as in JoinConsumerRequest, or an empty filter for all records. It is not set if the consumer
+	// has stored none yet, or if the caller may only produce.
+	Filter *RecordFilter `protobuf:"bytes,2,opt,name=filter,proto3" json:"filter,omitempty"`
+	// The health of the cluster reports the consumer once `oldest_unprocessed_age_ms` is above this threshold, or never if
+	// it is 0. If it is not set, the default of the nodes applies.
+	MaxAgeMs *uint64 `protobuf:"varint,3,opt,name=max_age_ms,json=maxAgeMs,proto3,oneof" json:"max_age_ms,omitempty"`
+	// How long the oldest record that the consumer has not processed has been waiting, or 0 if there is none.
+	OldestUnprocessedAgeMs uint64 `protobuf:"varint,4,opt,name=oldest_unprocessed_age_ms,json=oldestUnprocessedAgeMs,proto3" json:"oldest_unprocessed_age_ms,omitempty"`
+	// The members on the nodes that have answered.
+	Members       []*ConsumerMember `protobuf:"bytes,5,rep,name=members,proto3" json:"members,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Consumer) Reset() {
+	*x = Consumer{}
+	mi := &file_log_v1_log_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Consumer) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Consumer) ProtoMessage() {}
+
+func (x *Consumer) ProtoReflect() protoreflect.Message {
+	mi := &file_log_v1_log_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Consumer.ProtoReflect.Descriptor instead.
+func (*Consumer) Descriptor() ([]byte, []int) {
+	return file_log_v1_log_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *Consumer) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *Consumer) GetFilter() *RecordFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *Consumer) GetMaxAgeMs() uint64 {
+	if x != nil && x.MaxAgeMs != nil {
+		return *x.MaxAgeMs
+	}
+	return 0
+}
+
+func (x *Consumer) GetOldestUnprocessedAgeMs() uint64 {
+	if x != nil {
+		return x.OldestUnprocessedAgeMs
+	}
+	return 0
+}
+
+func (x *Consumer) GetMembers() []*ConsumerMember {
+	if x != nil {
+		return x.Members
+	}
+	return nil
+}
+
+type ConsumerMember struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A random id, which lasts as long as the member's call.
+	Id string `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	// Name of the node to which the member is connected.
+	Node string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
+	// The partitions that the member reads.
+	Partitions    []uint32 `protobuf:"varint,3,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ConsumerMember) Reset() {
+	*x = ConsumerMember{}
+	mi := &file_log_v1_log_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ConsumerMember) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ConsumerMember) ProtoMessage() {}
+
+func (x *ConsumerMember) ProtoReflect() protoreflect.Message {
+	mi := &file_log_v1_log_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ConsumerMember.ProtoReflect.Descriptor instead.
+func (*ConsumerMember) Descriptor() ([]byte, []int) {
+	return file_log_v1_log_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *ConsumerMember) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ConsumerMember) GetNode() string {
+	if x != nil {
+		return x.Node
+	}
+	return ""
+}
+
+func (x *ConsumerMember) GetPartitions() []uint32 {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
 type StreamPartition struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Partition uint32                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
@@ -1268,7 +1422,7 @@ type StreamPartition struct {
 
 func (x *StreamPartition) Reset() {
 	*x = StreamPartition{}
-	mi := &file_log_v1_log_proto_msgTypes[18]
+	mi := &file_log_v1_log_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1280,7 +1434,7 @@ func (x *StreamPartition) String() string {
 func (*StreamPartition) ProtoMessage() {}
 
 func (x *StreamPartition) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[18]
+	mi := &file_log_v1_log_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1293,7 +1447,7 @@ func (x *StreamPartition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StreamPartition.ProtoReflect.Descriptor instead.
 func (*StreamPartition) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{18}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *StreamPartition) GetPartition() uint32 {
@@ -1353,7 +1507,7 @@ type ConsumerPosition struct {
 
 func (x *ConsumerPosition) Reset() {
 	*x = ConsumerPosition{}
-	mi := &file_log_v1_log_proto_msgTypes[19]
+	mi := &file_log_v1_log_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1365,7 +1519,7 @@ func (x *ConsumerPosition) String() string {
 func (*ConsumerPosition) ProtoMessage() {}
 
 func (x *ConsumerPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[19]
+	mi := &file_log_v1_log_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1378,7 +1532,7 @@ func (x *ConsumerPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConsumerPosition.ProtoReflect.Descriptor instead.
 func (*ConsumerPosition) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{19}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ConsumerPosition) GetConsumer() string {
@@ -1418,7 +1572,7 @@ type DeleteStreamRequest struct {
 
 func (x *DeleteStreamRequest) Reset() {
 	*x = DeleteStreamRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[20]
+	mi := &file_log_v1_log_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1430,7 +1584,7 @@ func (x *DeleteStreamRequest) String() string {
 func (*DeleteStreamRequest) ProtoMessage() {}
 
 func (x *DeleteStreamRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[20]
+	mi := &file_log_v1_log_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1443,7 +1597,7 @@ func (x *DeleteStreamRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteStreamRequest.ProtoReflect.Descriptor instead.
 func (*DeleteStreamRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{20}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DeleteStreamRequest) GetName() string {
@@ -1461,7 +1615,7 @@ type DeleteStreamResponse struct {
 
 func (x *DeleteStreamResponse) Reset() {
 	*x = DeleteStreamResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[21]
+	mi := &file_log_v1_log_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1473,7 +1627,7 @@ func (x *DeleteStreamResponse) String() string {
 func (*DeleteStreamResponse) ProtoMessage() {}
 
 func (x *DeleteStreamResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[21]
+	mi := &file_log_v1_log_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1486,7 +1640,7 @@ func (x *DeleteStreamResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteStreamResponse.ProtoReflect.Descriptor instead.
 func (*DeleteStreamResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{21}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{23}
 }
 
 type JoinConsumerRequest struct {
@@ -1518,6 +1672,8 @@ type JoinConsumerRequest struct {
 	StartTime *uint64 `protobuf:"varint,8,opt,name=start_time,json=startTime,proto3,oneof" json:"start_time,omitempty"`
 	// Set in the first message to get the ledger's events; `types` must be [2]. Report each record in `done` as usual,
 	// although the offsets have gaps. An older server ignores this field, so end the call if a record has another type.
+	// The consumer stores the filter of its first member, or that it had none. A member with another filter fails with
+	// CONSUMER_FILTER_MISMATCH. The order of the items and repeats do not matter.
 	Filter        *RecordFilter `protobuf:"bytes,9,opt,name=filter,proto3" json:"filter,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1525,7 +1681,7 @@ type JoinConsumerRequest struct {
 
 func (x *JoinConsumerRequest) Reset() {
 	*x = JoinConsumerRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[22]
+	mi := &file_log_v1_log_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1537,7 +1693,7 @@ func (x *JoinConsumerRequest) String() string {
 func (*JoinConsumerRequest) ProtoMessage() {}
 
 func (x *JoinConsumerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[22]
+	mi := &file_log_v1_log_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1550,7 +1706,7 @@ func (x *JoinConsumerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinConsumerRequest.ProtoReflect.Descriptor instead.
 func (*JoinConsumerRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{22}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JoinConsumerRequest) GetConsumer() string {
@@ -1627,7 +1783,7 @@ type PartitionPosition struct {
 
 func (x *PartitionPosition) Reset() {
 	*x = PartitionPosition{}
-	mi := &file_log_v1_log_proto_msgTypes[23]
+	mi := &file_log_v1_log_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1639,7 +1795,7 @@ func (x *PartitionPosition) String() string {
 func (*PartitionPosition) ProtoMessage() {}
 
 func (x *PartitionPosition) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[23]
+	mi := &file_log_v1_log_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1652,7 +1808,7 @@ func (x *PartitionPosition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionPosition.ProtoReflect.Descriptor instead.
 func (*PartitionPosition) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{23}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PartitionPosition) GetPartition() uint32 {
@@ -1688,7 +1844,7 @@ type JoinConsumerResponse struct {
 
 func (x *JoinConsumerResponse) Reset() {
 	*x = JoinConsumerResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[24]
+	mi := &file_log_v1_log_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1700,7 +1856,7 @@ func (x *JoinConsumerResponse) String() string {
 func (*JoinConsumerResponse) ProtoMessage() {}
 
 func (x *JoinConsumerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[24]
+	mi := &file_log_v1_log_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1713,7 +1869,7 @@ func (x *JoinConsumerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinConsumerResponse.ProtoReflect.Descriptor instead.
 func (*JoinConsumerResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{24}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JoinConsumerResponse) GetRecord() *Record {
@@ -1771,7 +1927,7 @@ type ResetConsumerRequest struct {
 
 func (x *ResetConsumerRequest) Reset() {
 	*x = ResetConsumerRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[25]
+	mi := &file_log_v1_log_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1783,7 +1939,7 @@ func (x *ResetConsumerRequest) String() string {
 func (*ResetConsumerRequest) ProtoMessage() {}
 
 func (x *ResetConsumerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[25]
+	mi := &file_log_v1_log_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1796,7 +1952,7 @@ func (x *ResetConsumerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetConsumerRequest.ProtoReflect.Descriptor instead.
 func (*ResetConsumerRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{25}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ResetConsumerRequest) GetConsumer() string {
@@ -1851,7 +2007,7 @@ type ResetConsumerResponse struct {
 
 func (x *ResetConsumerResponse) Reset() {
 	*x = ResetConsumerResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[26]
+	mi := &file_log_v1_log_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1863,7 +2019,7 @@ func (x *ResetConsumerResponse) String() string {
 func (*ResetConsumerResponse) ProtoMessage() {}
 
 func (x *ResetConsumerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[26]
+	mi := &file_log_v1_log_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1876,7 +2032,7 @@ func (x *ResetConsumerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResetConsumerResponse.ProtoReflect.Descriptor instead.
 func (*ResetConsumerResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{26}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ResetConsumerResponse) GetPositions() []*ConsumerPosition {
@@ -1884,6 +2040,123 @@ func (x *ResetConsumerResponse) GetPositions() []*ConsumerPosition {
 		return x.Positions
 	}
 	return nil
+}
+
+// A field that is not set leaves its setting as it is. At least one must be set.
+type UpdateConsumerRequest struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Consumer string                 `protobuf:"bytes,1,opt,name=consumer,proto3" json:"consumer,omitempty"`
+	// Name of the stream, or empty for the default stream.
+	Stream string `protobuf:"bytes,2,opt,name=stream,proto3" json:"stream,omitempty"`
+	// Replaces the whole filter. It is as in JoinConsumerRequest, or empty for all records.
+	Filter *RecordFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
+	// See Consumer. The range is one second to 365 days, and 0 switches the report off.
+	MaxAgeMs *uint64 `protobuf:"varint,4,opt,name=max_age_ms,json=maxAgeMs,proto3,oneof" json:"max_age_ms,omitempty"`
+	// Instead of `max_age_ms`: follow the default of the nodes again.
+	DefaultMaxAge bool `protobuf:"varint,5,opt,name=default_max_age,json=defaultMaxAge,proto3" json:"default_max_age,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateConsumerRequest) Reset() {
+	*x = UpdateConsumerRequest{}
+	mi := &file_log_v1_log_proto_msgTypes[29]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateConsumerRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateConsumerRequest) ProtoMessage() {}
+
+func (x *UpdateConsumerRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_log_v1_log_proto_msgTypes[29]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateConsumerRequest.ProtoReflect.Descriptor instead.
+func (*UpdateConsumerRequest) Descriptor() ([]byte, []int) {
+	return file_log_v1_log_proto_rawDescGZIP(), []int{29}
+}
+
+func (x *UpdateConsumerRequest) GetConsumer() string {
+	if x != nil {
+		return x.Consumer
+	}
+	return ""
+}
+
+func (x *UpdateConsumerRequest) GetStream() string {
+	if x != nil {
+		return x.Stream
+	}
+	return ""
+}
+
+func (x *UpdateConsumerRequest) GetFilter() *RecordFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+func (x *UpdateConsumerRequest) GetMaxAgeMs() uint64 {
+	if x != nil && x.MaxAgeMs != nil {
+		return *x.MaxAgeMs
+	}
+	return 0
+}
+
+func (x *UpdateConsumerRequest) GetDefaultMaxAge() bool {
+	if x != nil {
+		return x.DefaultMaxAge
+	}
+	return false
+}
+
+type UpdateConsumerResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *UpdateConsumerResponse) Reset() {
+	*x = UpdateConsumerResponse{}
+	mi := &file_log_v1_log_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *UpdateConsumerResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*UpdateConsumerResponse) ProtoMessage() {}
+
+func (x *UpdateConsumerResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_log_v1_log_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use UpdateConsumerResponse.ProtoReflect.Descriptor instead.
+func (*UpdateConsumerResponse) Descriptor() ([]byte, []int) {
+	return file_log_v1_log_proto_rawDescGZIP(), []int{30}
 }
 
 type DeleteConsumerRequest struct {
@@ -1897,7 +2170,7 @@ type DeleteConsumerRequest struct {
 
 func (x *DeleteConsumerRequest) Reset() {
 	*x = DeleteConsumerRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[27]
+	mi := &file_log_v1_log_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1909,7 +2182,7 @@ func (x *DeleteConsumerRequest) String() string {
 func (*DeleteConsumerRequest) ProtoMessage() {}
 
 func (x *DeleteConsumerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[27]
+	mi := &file_log_v1_log_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1922,7 +2195,7 @@ func (x *DeleteConsumerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteConsumerRequest.ProtoReflect.Descriptor instead.
 func (*DeleteConsumerRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{27}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *DeleteConsumerRequest) GetConsumer() string {
@@ -1947,7 +2220,7 @@ type DeleteConsumerResponse struct {
 
 func (x *DeleteConsumerResponse) Reset() {
 	*x = DeleteConsumerResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[28]
+	mi := &file_log_v1_log_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1959,7 +2232,7 @@ func (x *DeleteConsumerResponse) String() string {
 func (*DeleteConsumerResponse) ProtoMessage() {}
 
 func (x *DeleteConsumerResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[28]
+	mi := &file_log_v1_log_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1972,7 +2245,7 @@ func (x *DeleteConsumerResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteConsumerResponse.ProtoReflect.Descriptor instead.
 func (*DeleteConsumerResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{28}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{32}
 }
 
 type CreateWebhookRequest struct {
@@ -1996,7 +2269,7 @@ type CreateWebhookRequest struct {
 
 func (x *CreateWebhookRequest) Reset() {
 	*x = CreateWebhookRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[29]
+	mi := &file_log_v1_log_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2008,7 +2281,7 @@ func (x *CreateWebhookRequest) String() string {
 func (*CreateWebhookRequest) ProtoMessage() {}
 
 func (x *CreateWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[29]
+	mi := &file_log_v1_log_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2021,7 +2294,7 @@ func (x *CreateWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateWebhookRequest.ProtoReflect.Descriptor instead.
 func (*CreateWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{29}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *CreateWebhookRequest) GetName() string {
@@ -2076,7 +2349,7 @@ type CreateWebhookResponse struct {
 
 func (x *CreateWebhookResponse) Reset() {
 	*x = CreateWebhookResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[30]
+	mi := &file_log_v1_log_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2088,7 +2361,7 @@ func (x *CreateWebhookResponse) String() string {
 func (*CreateWebhookResponse) ProtoMessage() {}
 
 func (x *CreateWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[30]
+	mi := &file_log_v1_log_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2101,7 +2374,7 @@ func (x *CreateWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateWebhookResponse.ProtoReflect.Descriptor instead.
 func (*CreateWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{30}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *CreateWebhookResponse) GetSecret() string {
@@ -2121,7 +2394,7 @@ type ListWebhooksRequest struct {
 
 func (x *ListWebhooksRequest) Reset() {
 	*x = ListWebhooksRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[31]
+	mi := &file_log_v1_log_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2133,7 +2406,7 @@ func (x *ListWebhooksRequest) String() string {
 func (*ListWebhooksRequest) ProtoMessage() {}
 
 func (x *ListWebhooksRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[31]
+	mi := &file_log_v1_log_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2146,7 +2419,7 @@ func (x *ListWebhooksRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWebhooksRequest.ProtoReflect.Descriptor instead.
 func (*ListWebhooksRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{31}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ListWebhooksRequest) GetFullUrls() bool {
@@ -2166,7 +2439,7 @@ type ListWebhooksResponse struct {
 
 func (x *ListWebhooksResponse) Reset() {
 	*x = ListWebhooksResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[32]
+	mi := &file_log_v1_log_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2178,7 +2451,7 @@ func (x *ListWebhooksResponse) String() string {
 func (*ListWebhooksResponse) ProtoMessage() {}
 
 func (x *ListWebhooksResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[32]
+	mi := &file_log_v1_log_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2191,7 +2464,7 @@ func (x *ListWebhooksResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListWebhooksResponse.ProtoReflect.Descriptor instead.
 func (*ListWebhooksResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{32}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ListWebhooksResponse) GetWebhooks() []*Webhook {
@@ -2231,7 +2504,7 @@ type Webhook struct {
 
 func (x *Webhook) Reset() {
 	*x = Webhook{}
-	mi := &file_log_v1_log_proto_msgTypes[33]
+	mi := &file_log_v1_log_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2243,7 +2516,7 @@ func (x *Webhook) String() string {
 func (*Webhook) ProtoMessage() {}
 
 func (x *Webhook) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[33]
+	mi := &file_log_v1_log_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2256,7 +2529,7 @@ func (x *Webhook) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Webhook.ProtoReflect.Descriptor instead.
 func (*Webhook) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{33}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Webhook) GetName() string {
@@ -2366,7 +2639,7 @@ type UpdateWebhookRequest struct {
 
 func (x *UpdateWebhookRequest) Reset() {
 	*x = UpdateWebhookRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[34]
+	mi := &file_log_v1_log_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2378,7 +2651,7 @@ func (x *UpdateWebhookRequest) String() string {
 func (*UpdateWebhookRequest) ProtoMessage() {}
 
 func (x *UpdateWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[34]
+	mi := &file_log_v1_log_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2391,7 +2664,7 @@ func (x *UpdateWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateWebhookRequest.ProtoReflect.Descriptor instead.
 func (*UpdateWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{34}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *UpdateWebhookRequest) GetName() string {
@@ -2437,7 +2710,7 @@ type UpdateWebhookResponse struct {
 
 func (x *UpdateWebhookResponse) Reset() {
 	*x = UpdateWebhookResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[35]
+	mi := &file_log_v1_log_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2449,7 +2722,7 @@ func (x *UpdateWebhookResponse) String() string {
 func (*UpdateWebhookResponse) ProtoMessage() {}
 
 func (x *UpdateWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[35]
+	mi := &file_log_v1_log_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2462,7 +2735,7 @@ func (x *UpdateWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UpdateWebhookResponse.ProtoReflect.Descriptor instead.
 func (*UpdateWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{35}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{39}
 }
 
 type DeleteWebhookRequest struct {
@@ -2474,7 +2747,7 @@ type DeleteWebhookRequest struct {
 
 func (x *DeleteWebhookRequest) Reset() {
 	*x = DeleteWebhookRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[36]
+	mi := &file_log_v1_log_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2486,7 +2759,7 @@ func (x *DeleteWebhookRequest) String() string {
 func (*DeleteWebhookRequest) ProtoMessage() {}
 
 func (x *DeleteWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[36]
+	mi := &file_log_v1_log_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2499,7 +2772,7 @@ func (x *DeleteWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteWebhookRequest.ProtoReflect.Descriptor instead.
 func (*DeleteWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{36}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *DeleteWebhookRequest) GetName() string {
@@ -2521,7 +2794,7 @@ type DeleteWebhookResponse struct {
 
 func (x *DeleteWebhookResponse) Reset() {
 	*x = DeleteWebhookResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[37]
+	mi := &file_log_v1_log_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2533,7 +2806,7 @@ func (x *DeleteWebhookResponse) String() string {
 func (*DeleteWebhookResponse) ProtoMessage() {}
 
 func (x *DeleteWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[37]
+	mi := &file_log_v1_log_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2546,7 +2819,7 @@ func (x *DeleteWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteWebhookResponse.ProtoReflect.Descriptor instead.
 func (*DeleteWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{37}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *DeleteWebhookResponse) GetDropped() uint64 {
@@ -2572,7 +2845,7 @@ type PauseWebhookRequest struct {
 
 func (x *PauseWebhookRequest) Reset() {
 	*x = PauseWebhookRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[38]
+	mi := &file_log_v1_log_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2584,7 +2857,7 @@ func (x *PauseWebhookRequest) String() string {
 func (*PauseWebhookRequest) ProtoMessage() {}
 
 func (x *PauseWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[38]
+	mi := &file_log_v1_log_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2597,7 +2870,7 @@ func (x *PauseWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseWebhookRequest.ProtoReflect.Descriptor instead.
 func (*PauseWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{38}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PauseWebhookRequest) GetName() string {
@@ -2615,7 +2888,7 @@ type PauseWebhookResponse struct {
 
 func (x *PauseWebhookResponse) Reset() {
 	*x = PauseWebhookResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[39]
+	mi := &file_log_v1_log_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2627,7 +2900,7 @@ func (x *PauseWebhookResponse) String() string {
 func (*PauseWebhookResponse) ProtoMessage() {}
 
 func (x *PauseWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[39]
+	mi := &file_log_v1_log_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2640,7 +2913,7 @@ func (x *PauseWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PauseWebhookResponse.ProtoReflect.Descriptor instead.
 func (*PauseWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{39}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{43}
 }
 
 type ResumeWebhookRequest struct {
@@ -2652,7 +2925,7 @@ type ResumeWebhookRequest struct {
 
 func (x *ResumeWebhookRequest) Reset() {
 	*x = ResumeWebhookRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[40]
+	mi := &file_log_v1_log_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2664,7 +2937,7 @@ func (x *ResumeWebhookRequest) String() string {
 func (*ResumeWebhookRequest) ProtoMessage() {}
 
 func (x *ResumeWebhookRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[40]
+	mi := &file_log_v1_log_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2677,7 +2950,7 @@ func (x *ResumeWebhookRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeWebhookRequest.ProtoReflect.Descriptor instead.
 func (*ResumeWebhookRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{40}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ResumeWebhookRequest) GetName() string {
@@ -2695,7 +2968,7 @@ type ResumeWebhookResponse struct {
 
 func (x *ResumeWebhookResponse) Reset() {
 	*x = ResumeWebhookResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[41]
+	mi := &file_log_v1_log_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2707,7 +2980,7 @@ func (x *ResumeWebhookResponse) String() string {
 func (*ResumeWebhookResponse) ProtoMessage() {}
 
 func (x *ResumeWebhookResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[41]
+	mi := &file_log_v1_log_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2720,7 +2993,7 @@ func (x *ResumeWebhookResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResumeWebhookResponse.ProtoReflect.Descriptor instead.
 func (*ResumeWebhookResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{41}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{45}
 }
 
 type RotateWebhookSecretRequest struct {
@@ -2735,7 +3008,7 @@ type RotateWebhookSecretRequest struct {
 
 func (x *RotateWebhookSecretRequest) Reset() {
 	*x = RotateWebhookSecretRequest{}
-	mi := &file_log_v1_log_proto_msgTypes[42]
+	mi := &file_log_v1_log_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2747,7 +3020,7 @@ func (x *RotateWebhookSecretRequest) String() string {
 func (*RotateWebhookSecretRequest) ProtoMessage() {}
 
 func (x *RotateWebhookSecretRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[42]
+	mi := &file_log_v1_log_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2760,7 +3033,7 @@ func (x *RotateWebhookSecretRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateWebhookSecretRequest.ProtoReflect.Descriptor instead.
 func (*RotateWebhookSecretRequest) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{42}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RotateWebhookSecretRequest) GetName() string {
@@ -2787,7 +3060,7 @@ type RotateWebhookSecretResponse struct {
 
 func (x *RotateWebhookSecretResponse) Reset() {
 	*x = RotateWebhookSecretResponse{}
-	mi := &file_log_v1_log_proto_msgTypes[43]
+	mi := &file_log_v1_log_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2799,7 +3072,7 @@ func (x *RotateWebhookSecretResponse) String() string {
 func (*RotateWebhookSecretResponse) ProtoMessage() {}
 
 func (x *RotateWebhookSecretResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_log_v1_log_proto_msgTypes[43]
+	mi := &file_log_v1_log_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2812,7 +3085,7 @@ func (x *RotateWebhookSecretResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateWebhookSecretResponse.ProtoReflect.Descriptor instead.
 func (*RotateWebhookSecretResponse) Descriptor() ([]byte, []int) {
-	return file_log_v1_log_proto_rawDescGZIP(), []int{43}
+	return file_log_v1_log_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RotateWebhookSecretResponse) GetSecret() string {
@@ -2919,13 +3192,28 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\x13ListStreamsResponse\x12(\n" +
 	"\astreams\x18\x01 \x03(\v2\x0e.log.v1.StreamR\astreams\"+\n" +
 	"\x15DescribeStreamRequest\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\"\xb1\x01\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\"\xe1\x01\n" +
 	"\x16DescribeStreamResponse\x12&\n" +
 	"\x06stream\x18\x01 \x01(\v2\x0e.log.v1.StreamR\x06stream\x127\n" +
 	"\n" +
 	"partitions\x18\x02 \x03(\v2\x17.log.v1.StreamPartitionR\n" +
 	"partitions\x126\n" +
-	"\tpositions\x18\x03 \x03(\v2\x18.log.v1.ConsumerPositionR\tpositions\"\xbb\x01\n" +
+	"\tpositions\x18\x03 \x03(\v2\x18.log.v1.ConsumerPositionR\tpositions\x12.\n" +
+	"\tconsumers\x18\x04 \x03(\v2\x10.log.v1.ConsumerR\tconsumers\"\xeb\x01\n" +
+	"\bConsumer\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +
+	"\x06filter\x18\x02 \x01(\v2\x14.log.v1.RecordFilterR\x06filter\x12!\n" +
+	"\n" +
+	"max_age_ms\x18\x03 \x01(\x04H\x00R\bmaxAgeMs\x88\x01\x01\x129\n" +
+	"\x19oldest_unprocessed_age_ms\x18\x04 \x01(\x04R\x16oldestUnprocessedAgeMs\x120\n" +
+	"\amembers\x18\x05 \x03(\v2\x16.log.v1.ConsumerMemberR\amembersB\r\n" +
+	"\v_max_age_ms\"T\n" +
+	"\x0eConsumerMember\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
+	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\x03 \x03(\rR\n" +
+	"partitions\"\xbb\x01\n" +
 	"\x0fStreamPartition\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\rR\x05group\x12\x16\n" +
@@ -2977,7 +3265,16 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\a_offsetB\a\n" +
 	"\x05_time\"O\n" +
 	"\x15ResetConsumerResponse\x126\n" +
-	"\tpositions\x18\x01 \x03(\v2\x18.log.v1.ConsumerPositionR\tpositions\"K\n" +
+	"\tpositions\x18\x01 \x03(\v2\x18.log.v1.ConsumerPositionR\tpositions\"\xd3\x01\n" +
+	"\x15UpdateConsumerRequest\x12\x1a\n" +
+	"\bconsumer\x18\x01 \x01(\tR\bconsumer\x12\x16\n" +
+	"\x06stream\x18\x02 \x01(\tR\x06stream\x12,\n" +
+	"\x06filter\x18\x03 \x01(\v2\x14.log.v1.RecordFilterR\x06filter\x12!\n" +
+	"\n" +
+	"max_age_ms\x18\x04 \x01(\x04H\x00R\bmaxAgeMs\x88\x01\x01\x12&\n" +
+	"\x0fdefault_max_age\x18\x05 \x01(\bR\rdefaultMaxAgeB\r\n" +
+	"\v_max_age_ms\"\x18\n" +
+	"\x16UpdateConsumerResponse\"K\n" +
 	"\x15DeleteConsumerRequest\x12\x1a\n" +
 	"\bconsumer\x18\x01 \x01(\tR\bconsumer\x12\x16\n" +
 	"\x06stream\x18\x02 \x01(\tR\x06stream\"\x18\n" +
@@ -3048,7 +3345,7 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"overlap_ms\x18\x02 \x01(\x04H\x00R\toverlapMs\x88\x01\x01B\r\n" +
 	"\v_overlap_ms\"5\n" +
 	"\x1bRotateWebhookSecretResponse\x12\x16\n" +
-	"\x06secret\x18\x01 \x01(\tR\x06secret2\xf4\v\n" +
+	"\x06secret\x18\x01 \x01(\tR\x06secret2\xc5\f\n" +
 	"\x03Log\x12:\n" +
 	"\aProduce\x12\x16.log.v1.ProduceRequest\x1a\x17.log.v1.ProduceResponse\x12:\n" +
 	"\aConsume\x12\x16.log.v1.ConsumeRequest\x1a\x17.log.v1.ConsumeResponse\x12D\n" +
@@ -3063,6 +3360,7 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\fDeleteStream\x12\x1b.log.v1.DeleteStreamRequest\x1a\x1c.log.v1.DeleteStreamResponse\x12M\n" +
 	"\fJoinConsumer\x12\x1b.log.v1.JoinConsumerRequest\x1a\x1c.log.v1.JoinConsumerResponse(\x010\x01\x12L\n" +
 	"\rResetConsumer\x12\x1c.log.v1.ResetConsumerRequest\x1a\x1d.log.v1.ResetConsumerResponse\x12O\n" +
+	"\x0eUpdateConsumer\x12\x1d.log.v1.UpdateConsumerRequest\x1a\x1e.log.v1.UpdateConsumerResponse\x12O\n" +
 	"\x0eDeleteConsumer\x12\x1d.log.v1.DeleteConsumerRequest\x1a\x1e.log.v1.DeleteConsumerResponse\x12L\n" +
 	"\rCreateWebhook\x12\x1c.log.v1.CreateWebhookRequest\x1a\x1d.log.v1.CreateWebhookResponse\x12I\n" +
 	"\fListWebhooks\x12\x1b.log.v1.ListWebhooksRequest\x1a\x1c.log.v1.ListWebhooksResponse\x12L\n" +
@@ -3085,7 +3383,7 @@ func file_log_v1_log_proto_rawDescGZIP() []byte {
 	return file_log_v1_log_proto_rawDescData
 }
 
-var file_log_v1_log_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
+var file_log_v1_log_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
 var file_log_v1_log_proto_goTypes = []any{
 	(*Record)(nil),                      // 0: log.v1.Record
 	(*ProduceRequest)(nil),              // 1: log.v1.ProduceRequest
@@ -3105,32 +3403,36 @@ var file_log_v1_log_proto_goTypes = []any{
 	(*ListStreamsResponse)(nil),         // 15: log.v1.ListStreamsResponse
 	(*DescribeStreamRequest)(nil),       // 16: log.v1.DescribeStreamRequest
 	(*DescribeStreamResponse)(nil),      // 17: log.v1.DescribeStreamResponse
-	(*StreamPartition)(nil),             // 18: log.v1.StreamPartition
-	(*ConsumerPosition)(nil),            // 19: log.v1.ConsumerPosition
-	(*DeleteStreamRequest)(nil),         // 20: log.v1.DeleteStreamRequest
-	(*DeleteStreamResponse)(nil),        // 21: log.v1.DeleteStreamResponse
-	(*JoinConsumerRequest)(nil),         // 22: log.v1.JoinConsumerRequest
-	(*PartitionPosition)(nil),           // 23: log.v1.PartitionPosition
-	(*JoinConsumerResponse)(nil),        // 24: log.v1.JoinConsumerResponse
-	(*ResetConsumerRequest)(nil),        // 25: log.v1.ResetConsumerRequest
-	(*ResetConsumerResponse)(nil),       // 26: log.v1.ResetConsumerResponse
-	(*DeleteConsumerRequest)(nil),       // 27: log.v1.DeleteConsumerRequest
-	(*DeleteConsumerResponse)(nil),      // 28: log.v1.DeleteConsumerResponse
-	(*CreateWebhookRequest)(nil),        // 29: log.v1.CreateWebhookRequest
-	(*CreateWebhookResponse)(nil),       // 30: log.v1.CreateWebhookResponse
-	(*ListWebhooksRequest)(nil),         // 31: log.v1.ListWebhooksRequest
-	(*ListWebhooksResponse)(nil),        // 32: log.v1.ListWebhooksResponse
-	(*Webhook)(nil),                     // 33: log.v1.Webhook
-	(*UpdateWebhookRequest)(nil),        // 34: log.v1.UpdateWebhookRequest
-	(*UpdateWebhookResponse)(nil),       // 35: log.v1.UpdateWebhookResponse
-	(*DeleteWebhookRequest)(nil),        // 36: log.v1.DeleteWebhookRequest
-	(*DeleteWebhookResponse)(nil),       // 37: log.v1.DeleteWebhookResponse
-	(*PauseWebhookRequest)(nil),         // 38: log.v1.PauseWebhookRequest
-	(*PauseWebhookResponse)(nil),        // 39: log.v1.PauseWebhookResponse
-	(*ResumeWebhookRequest)(nil),        // 40: log.v1.ResumeWebhookRequest
-	(*ResumeWebhookResponse)(nil),       // 41: log.v1.ResumeWebhookResponse
-	(*RotateWebhookSecretRequest)(nil),  // 42: log.v1.RotateWebhookSecretRequest
-	(*RotateWebhookSecretResponse)(nil), // 43: log.v1.RotateWebhookSecretResponse
+	(*Consumer)(nil),                    // 18: log.v1.Consumer
+	(*ConsumerMember)(nil),              // 19: log.v1.ConsumerMember
+	(*StreamPartition)(nil),             // 20: log.v1.StreamPartition
+	(*ConsumerPosition)(nil),            // 21: log.v1.ConsumerPosition
+	(*DeleteStreamRequest)(nil),         // 22: log.v1.DeleteStreamRequest
+	(*DeleteStreamResponse)(nil),        // 23: log.v1.DeleteStreamResponse
+	(*JoinConsumerRequest)(nil),         // 24: log.v1.JoinConsumerRequest
+	(*PartitionPosition)(nil),           // 25: log.v1.PartitionPosition
+	(*JoinConsumerResponse)(nil),        // 26: log.v1.JoinConsumerResponse
+	(*ResetConsumerRequest)(nil),        // 27: log.v1.ResetConsumerRequest
+	(*ResetConsumerResponse)(nil),       // 28: log.v1.ResetConsumerResponse
+	(*UpdateConsumerRequest)(nil),       // 29: log.v1.UpdateConsumerRequest
+	(*UpdateConsumerResponse)(nil),      // 30: log.v1.UpdateConsumerResponse
+	(*DeleteConsumerRequest)(nil),       // 31: log.v1.DeleteConsumerRequest
+	(*DeleteConsumerResponse)(nil),      // 32: log.v1.DeleteConsumerResponse
+	(*CreateWebhookRequest)(nil),        // 33: log.v1.CreateWebhookRequest
+	(*CreateWebhookResponse)(nil),       // 34: log.v1.CreateWebhookResponse
+	(*ListWebhooksRequest)(nil),         // 35: log.v1.ListWebhooksRequest
+	(*ListWebhooksResponse)(nil),        // 36: log.v1.ListWebhooksResponse
+	(*Webhook)(nil),                     // 37: log.v1.Webhook
+	(*UpdateWebhookRequest)(nil),        // 38: log.v1.UpdateWebhookRequest
+	(*UpdateWebhookResponse)(nil),       // 39: log.v1.UpdateWebhookResponse
+	(*DeleteWebhookRequest)(nil),        // 40: log.v1.DeleteWebhookRequest
+	(*DeleteWebhookResponse)(nil),       // 41: log.v1.DeleteWebhookResponse
+	(*PauseWebhookRequest)(nil),         // 42: log.v1.PauseWebhookRequest
+	(*PauseWebhookResponse)(nil),        // 43: log.v1.PauseWebhookResponse
+	(*ResumeWebhookRequest)(nil),        // 44: log.v1.ResumeWebhookRequest
+	(*ResumeWebhookResponse)(nil),       // 45: log.v1.ResumeWebhookResponse
+	(*RotateWebhookSecretRequest)(nil),  // 46: log.v1.RotateWebhookSecretRequest
+	(*RotateWebhookSecretResponse)(nil), // 47: log.v1.RotateWebhookSecretResponse
 }
 var file_log_v1_log_proto_depIdxs = []int32{
 	0,  // 0: log.v1.ProduceRequest.record:type_name -> log.v1.Record
@@ -3142,62 +3444,68 @@ var file_log_v1_log_proto_depIdxs = []int32{
 	9,  // 6: log.v1.SetStreamRetentionResponse.stream:type_name -> log.v1.Stream
 	9,  // 7: log.v1.ListStreamsResponse.streams:type_name -> log.v1.Stream
 	9,  // 8: log.v1.DescribeStreamResponse.stream:type_name -> log.v1.Stream
-	18, // 9: log.v1.DescribeStreamResponse.partitions:type_name -> log.v1.StreamPartition
-	19, // 10: log.v1.DescribeStreamResponse.positions:type_name -> log.v1.ConsumerPosition
-	23, // 11: log.v1.JoinConsumerRequest.done:type_name -> log.v1.PartitionPosition
-	4,  // 12: log.v1.JoinConsumerRequest.filter:type_name -> log.v1.RecordFilter
-	0,  // 13: log.v1.JoinConsumerResponse.record:type_name -> log.v1.Record
-	23, // 14: log.v1.JoinConsumerResponse.assigned:type_name -> log.v1.PartitionPosition
-	19, // 15: log.v1.ResetConsumerResponse.positions:type_name -> log.v1.ConsumerPosition
-	4,  // 16: log.v1.CreateWebhookRequest.filter:type_name -> log.v1.RecordFilter
-	33, // 17: log.v1.ListWebhooksResponse.webhooks:type_name -> log.v1.Webhook
-	4,  // 18: log.v1.Webhook.filter:type_name -> log.v1.RecordFilter
-	4,  // 19: log.v1.UpdateWebhookRequest.filter:type_name -> log.v1.RecordFilter
-	1,  // 20: log.v1.Log.Produce:input_type -> log.v1.ProduceRequest
-	3,  // 21: log.v1.Log.Consume:input_type -> log.v1.ConsumeRequest
-	1,  // 22: log.v1.Log.ProduceStream:input_type -> log.v1.ProduceRequest
-	3,  // 23: log.v1.Log.ConsumeStream:input_type -> log.v1.ConsumeRequest
-	6,  // 24: log.v1.Log.GetServers:input_type -> log.v1.GetServersRequest
-	10, // 25: log.v1.Log.CreateStream:input_type -> log.v1.CreateStreamRequest
-	12, // 26: log.v1.Log.SetStreamRetention:input_type -> log.v1.SetStreamRetentionRequest
-	14, // 27: log.v1.Log.ListStreams:input_type -> log.v1.ListStreamsRequest
-	16, // 28: log.v1.Log.DescribeStream:input_type -> log.v1.DescribeStreamRequest
-	20, // 29: log.v1.Log.DeleteStream:input_type -> log.v1.DeleteStreamRequest
-	22, // 30: log.v1.Log.JoinConsumer:input_type -> log.v1.JoinConsumerRequest
-	25, // 31: log.v1.Log.ResetConsumer:input_type -> log.v1.ResetConsumerRequest
-	27, // 32: log.v1.Log.DeleteConsumer:input_type -> log.v1.DeleteConsumerRequest
-	29, // 33: log.v1.Log.CreateWebhook:input_type -> log.v1.CreateWebhookRequest
-	31, // 34: log.v1.Log.ListWebhooks:input_type -> log.v1.ListWebhooksRequest
-	34, // 35: log.v1.Log.UpdateWebhook:input_type -> log.v1.UpdateWebhookRequest
-	36, // 36: log.v1.Log.DeleteWebhook:input_type -> log.v1.DeleteWebhookRequest
-	38, // 37: log.v1.Log.PauseWebhook:input_type -> log.v1.PauseWebhookRequest
-	40, // 38: log.v1.Log.ResumeWebhook:input_type -> log.v1.ResumeWebhookRequest
-	42, // 39: log.v1.Log.RotateWebhookSecret:input_type -> log.v1.RotateWebhookSecretRequest
-	2,  // 40: log.v1.Log.Produce:output_type -> log.v1.ProduceResponse
-	5,  // 41: log.v1.Log.Consume:output_type -> log.v1.ConsumeResponse
-	2,  // 42: log.v1.Log.ProduceStream:output_type -> log.v1.ProduceResponse
-	5,  // 43: log.v1.Log.ConsumeStream:output_type -> log.v1.ConsumeResponse
-	7,  // 44: log.v1.Log.GetServers:output_type -> log.v1.GetServersResponse
-	11, // 45: log.v1.Log.CreateStream:output_type -> log.v1.CreateStreamResponse
-	13, // 46: log.v1.Log.SetStreamRetention:output_type -> log.v1.SetStreamRetentionResponse
-	15, // 47: log.v1.Log.ListStreams:output_type -> log.v1.ListStreamsResponse
-	17, // 48: log.v1.Log.DescribeStream:output_type -> log.v1.DescribeStreamResponse
-	21, // 49: log.v1.Log.DeleteStream:output_type -> log.v1.DeleteStreamResponse
-	24, // 50: log.v1.Log.JoinConsumer:output_type -> log.v1.JoinConsumerResponse
-	26, // 51: log.v1.Log.ResetConsumer:output_type -> log.v1.ResetConsumerResponse
-	28, // 52: log.v1.Log.DeleteConsumer:output_type -> log.v1.DeleteConsumerResponse
-	30, // 53: log.v1.Log.CreateWebhook:output_type -> log.v1.CreateWebhookResponse
-	32, // 54: log.v1.Log.ListWebhooks:output_type -> log.v1.ListWebhooksResponse
-	35, // 55: log.v1.Log.UpdateWebhook:output_type -> log.v1.UpdateWebhookResponse
-	37, // 56: log.v1.Log.DeleteWebhook:output_type -> log.v1.DeleteWebhookResponse
-	39, // 57: log.v1.Log.PauseWebhook:output_type -> log.v1.PauseWebhookResponse
-	41, // 58: log.v1.Log.ResumeWebhook:output_type -> log.v1.ResumeWebhookResponse
-	43, // 59: log.v1.Log.RotateWebhookSecret:output_type -> log.v1.RotateWebhookSecretResponse
-	40, // [40:60] is the sub-list for method output_type
-	20, // [20:40] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	20, // 9: log.v1.DescribeStreamResponse.partitions:type_name -> log.v1.StreamPartition
+	21, // 10: log.v1.DescribeStreamResponse.positions:type_name -> log.v1.ConsumerPosition
+	18, // 11: log.v1.DescribeStreamResponse.consumers:type_name -> log.v1.Consumer
+	4,  // 12: log.v1.Consumer.filter:type_name -> log.v1.RecordFilter
+	19, // 13: log.v1.Consumer.members:type_name -> log.v1.ConsumerMember
+	25, // 14: log.v1.JoinConsumerRequest.done:type_name -> log.v1.PartitionPosition
+	4,  // 15: log.v1.JoinConsumerRequest.filter:type_name -> log.v1.RecordFilter
+	0,  // 16: log.v1.JoinConsumerResponse.record:type_name -> log.v1.Record
+	25, // 17: log.v1.JoinConsumerResponse.assigned:type_name -> log.v1.PartitionPosition
+	21, // 18: log.v1.ResetConsumerResponse.positions:type_name -> log.v1.ConsumerPosition
+	4,  // 19: log.v1.UpdateConsumerRequest.filter:type_name -> log.v1.RecordFilter
+	4,  // 20: log.v1.CreateWebhookRequest.filter:type_name -> log.v1.RecordFilter
+	37, // 21: log.v1.ListWebhooksResponse.webhooks:type_name -> log.v1.Webhook
+	4,  // 22: log.v1.Webhook.filter:type_name -> log.v1.RecordFilter
+	4,  // 23: log.v1.UpdateWebhookRequest.filter:type_name -> log.v1.RecordFilter
+	1,  // 24: log.v1.Log.Produce:input_type -> log.v1.ProduceRequest
+	3,  // 25: log.v1.Log.Consume:input_type -> log.v1.ConsumeRequest
+	1,  // 26: log.v1.Log.ProduceStream:input_type -> log.v1.ProduceRequest
+	3,  // 27: log.v1.Log.ConsumeStream:input_type -> log.v1.ConsumeRequest
+	6,  // 28: log.v1.Log.GetServers:input_type -> log.v1.GetServersRequest
+	10, // 29: log.v1.Log.CreateStream:input_type -> log.v1.CreateStreamRequest
+	12, // 30: log.v1.Log.SetStreamRetention:input_type -> log.v1.SetStreamRetentionRequest
+	14, // 31: log.v1.Log.ListStreams:input_type -> log.v1.ListStreamsRequest
+	16, // 32: log.v1.Log.DescribeStream:input_type -> log.v1.DescribeStreamRequest
+	22, // 33: log.v1.Log.DeleteStream:input_type -> log.v1.DeleteStreamRequest
+	24, // 34: log.v1.Log.JoinConsumer:input_type -> log.v1.JoinConsumerRequest
+	27, // 35: log.v1.Log.ResetConsumer:input_type -> log.v1.ResetConsumerRequest
+	29, // 36: log.v1.Log.UpdateConsumer:input_type -> log.v1.UpdateConsumerRequest
+	31, // 37: log.v1.Log.DeleteConsumer:input_type -> log.v1.DeleteConsumerRequest
+	33, // 38: log.v1.Log.CreateWebhook:input_type -> log.v1.CreateWebhookRequest
+	35, // 39: log.v1.Log.ListWebhooks:input_type -> log.v1.ListWebhooksRequest
+	38, // 40: log.v1.Log.UpdateWebhook:input_type -> log.v1.UpdateWebhookRequest
+	40, // 41: log.v1.Log.DeleteWebhook:input_type -> log.v1.DeleteWebhookRequest
+	42, // 42: log.v1.Log.PauseWebhook:input_type -> log.v1.PauseWebhookRequest
+	44, // 43: log.v1.Log.ResumeWebhook:input_type -> log.v1.ResumeWebhookRequest
+	46, // 44: log.v1.Log.RotateWebhookSecret:input_type -> log.v1.RotateWebhookSecretRequest
+	2,  // 45: log.v1.Log.Produce:output_type -> log.v1.ProduceResponse
+	5,  // 46: log.v1.Log.Consume:output_type -> log.v1.ConsumeResponse
+	2,  // 47: log.v1.Log.ProduceStream:output_type -> log.v1.ProduceResponse
+	5,  // 48: log.v1.Log.ConsumeStream:output_type -> log.v1.ConsumeResponse
+	7,  // 49: log.v1.Log.GetServers:output_type -> log.v1.GetServersResponse
+	11, // 50: log.v1.Log.CreateStream:output_type -> log.v1.CreateStreamResponse
+	13, // 51: log.v1.Log.SetStreamRetention:output_type -> log.v1.SetStreamRetentionResponse
+	15, // 52: log.v1.Log.ListStreams:output_type -> log.v1.ListStreamsResponse
+	17, // 53: log.v1.Log.DescribeStream:output_type -> log.v1.DescribeStreamResponse
+	23, // 54: log.v1.Log.DeleteStream:output_type -> log.v1.DeleteStreamResponse
+	26, // 55: log.v1.Log.JoinConsumer:output_type -> log.v1.JoinConsumerResponse
+	28, // 56: log.v1.Log.ResetConsumer:output_type -> log.v1.ResetConsumerResponse
+	30, // 57: log.v1.Log.UpdateConsumer:output_type -> log.v1.UpdateConsumerResponse
+	32, // 58: log.v1.Log.DeleteConsumer:output_type -> log.v1.DeleteConsumerResponse
+	34, // 59: log.v1.Log.CreateWebhook:output_type -> log.v1.CreateWebhookResponse
+	36, // 60: log.v1.Log.ListWebhooks:output_type -> log.v1.ListWebhooksResponse
+	39, // 61: log.v1.Log.UpdateWebhook:output_type -> log.v1.UpdateWebhookResponse
+	41, // 62: log.v1.Log.DeleteWebhook:output_type -> log.v1.DeleteWebhookResponse
+	43, // 63: log.v1.Log.PauseWebhook:output_type -> log.v1.PauseWebhookResponse
+	45, // 64: log.v1.Log.ResumeWebhook:output_type -> log.v1.ResumeWebhookResponse
+	47, // 65: log.v1.Log.RotateWebhookSecret:output_type -> log.v1.RotateWebhookSecretResponse
+	45, // [45:66] is the sub-list for method output_type
+	24, // [24:45] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_log_v1_log_proto_init() }
@@ -3207,19 +3515,21 @@ func file_log_v1_log_proto_init() {
 	}
 	file_log_v1_log_proto_msgTypes[1].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[3].OneofWrappers = []any{}
-	file_log_v1_log_proto_msgTypes[22].OneofWrappers = []any{}
-	file_log_v1_log_proto_msgTypes[25].OneofWrappers = []any{}
+	file_log_v1_log_proto_msgTypes[18].OneofWrappers = []any{}
+	file_log_v1_log_proto_msgTypes[24].OneofWrappers = []any{}
+	file_log_v1_log_proto_msgTypes[27].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[29].OneofWrappers = []any{}
 	file_log_v1_log_proto_msgTypes[33].OneofWrappers = []any{}
-	file_log_v1_log_proto_msgTypes[34].OneofWrappers = []any{}
-	file_log_v1_log_proto_msgTypes[42].OneofWrappers = []any{}
+	file_log_v1_log_proto_msgTypes[37].OneofWrappers = []any{}
+	file_log_v1_log_proto_msgTypes[38].OneofWrappers = []any{}
+	file_log_v1_log_proto_msgTypes[46].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_log_v1_log_proto_rawDesc), len(file_log_v1_log_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   44,
+			NumMessages:   48,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

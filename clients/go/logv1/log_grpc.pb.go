@@ -33,6 +33,7 @@ const (
 	Log_DeleteStream_FullMethodName        = "/log.v1.Log/DeleteStream"
 	Log_JoinConsumer_FullMethodName        = "/log.v1.Log/JoinConsumer"
 	Log_ResetConsumer_FullMethodName       = "/log.v1.Log/ResetConsumer"
+	Log_UpdateConsumer_FullMethodName      = "/log.v1.Log/UpdateConsumer"
 	Log_DeleteConsumer_FullMethodName      = "/log.v1.Log/DeleteConsumer"
 	Log_CreateWebhook_FullMethodName       = "/log.v1.Log/CreateWebhook"
 	Log_ListWebhooks_FullMethodName        = "/log.v1.Log/ListWebhooks"
@@ -65,8 +66,8 @@ type LogClient interface {
 	SetStreamRetention(ctx context.Context, in *SetStreamRetentionRequest, opts ...grpc.CallOption) (*SetStreamRetentionResponse, error)
 	// Lists the streams, sorted by name. The default stream is not included.
 	ListStreams(ctx context.Context, in *ListStreamsRequest, opts ...grpc.CallOption) (*ListStreamsResponse, error)
-	// Returns the nodes and the offset range of each partition of a stream, and the positions of the stream's named
-	// consumers.
+	// Returns the nodes and the offset range of each partition of a stream, and the positions, members and settings of the
+	// stream's named consumers.
 	DescribeStream(ctx context.Context, in *DescribeStreamRequest, opts ...grpc.CallOption) (*DescribeStreamResponse, error)
 	// Deletes a stream with all its records and the positions of its consumers.
 	DeleteStream(ctx context.Context, in *DeleteStreamRequest, opts ...grpc.CallOption) (*DeleteStreamResponse, error)
@@ -76,7 +77,10 @@ type LogClient interface {
 	JoinConsumer(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[JoinConsumerRequest, JoinConsumerResponse], error)
 	// Moves the positions of a named consumer. Fails with FAILED_PRECONDITION while the consumer has members.
 	ResetConsumer(ctx context.Context, in *ResetConsumerRequest, opts ...grpc.CallOption) (*ResetConsumerResponse, error)
-	// Removes the positions of a named consumer. Fails with FAILED_PRECONDITION while the consumer has members.
+	// Changes the settings of a named consumer, which keeps its positions. Members with another filter than the new one
+	// are ended. It needs rules version 10.
+	UpdateConsumer(ctx context.Context, in *UpdateConsumerRequest, opts ...grpc.CallOption) (*UpdateConsumerResponse, error)
+	// Removes the positions and settings of a named consumer. Fails with FAILED_PRECONDITION while the consumer has members.
 	DeleteConsumer(ctx context.Context, in *DeleteConsumerRequest, opts ...grpc.CallOption) (*DeleteConsumerResponse, error)
 	// Creates a webhook, which sends new ledger records to a URL in HTTP POST requests.
 	CreateWebhook(ctx context.Context, in *CreateWebhookRequest, opts ...grpc.CallOption) (*CreateWebhookResponse, error)
@@ -236,6 +240,16 @@ func (c *logClient) ResetConsumer(ctx context.Context, in *ResetConsumerRequest,
 	return out, nil
 }
 
+func (c *logClient) UpdateConsumer(ctx context.Context, in *UpdateConsumerRequest, opts ...grpc.CallOption) (*UpdateConsumerResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(UpdateConsumerResponse)
+	err := c.cc.Invoke(ctx, Log_UpdateConsumer_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 func (c *logClient) DeleteConsumer(ctx context.Context, in *DeleteConsumerRequest, opts ...grpc.CallOption) (*DeleteConsumerResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(DeleteConsumerResponse)
@@ -338,8 +352,8 @@ type LogServer interface {
 	SetStreamRetention(context.Context, *SetStreamRetentionRequest) (*SetStreamRetentionResponse, error)
 	// Lists the streams, sorted by name. The default stream is not included.
 	ListStreams(context.Context, *ListStreamsRequest) (*ListStreamsResponse, error)
-	// Returns the nodes and the offset range of each partition of a stream, and the positions of the stream's named
-	// consumers.
+	// Returns the nodes and the offset range of each partition of a stream, and the positions, members and settings of the
+	// stream's named consumers.
 	DescribeStream(context.Context, *DescribeStreamRequest) (*DescribeStreamResponse, error)
 	// Deletes a stream with all its records and the positions of its consumers.
 	DeleteStream(context.Context, *DeleteStreamRequest) (*DeleteStreamResponse, error)
@@ -349,7 +363,10 @@ type LogServer interface {
 	JoinConsumer(grpc.BidiStreamingServer[JoinConsumerRequest, JoinConsumerResponse]) error
 	// Moves the positions of a named consumer. Fails with FAILED_PRECONDITION while the consumer has members.
 	ResetConsumer(context.Context, *ResetConsumerRequest) (*ResetConsumerResponse, error)
-	// Removes the positions of a named consumer. Fails with FAILED_PRECONDITION while the consumer has members.
+	// Changes the settings of a named consumer, which keeps its positions. Members with another filter than the new one
+	// are ended. It needs rules version 10.
+	UpdateConsumer(context.Context, *UpdateConsumerRequest) (*UpdateConsumerResponse, error)
+	// Removes the positions and settings of a named consumer. Fails with FAILED_PRECONDITION while the consumer has members.
 	DeleteConsumer(context.Context, *DeleteConsumerRequest) (*DeleteConsumerResponse, error)
 	// Creates a webhook, which sends new ledger records to a URL in HTTP POST requests.
 	CreateWebhook(context.Context, *CreateWebhookRequest) (*CreateWebhookResponse, error)
@@ -409,6 +426,9 @@ func (UnimplementedLogServer) JoinConsumer(grpc.BidiStreamingServer[JoinConsumer
 }
 func (UnimplementedLogServer) ResetConsumer(context.Context, *ResetConsumerRequest) (*ResetConsumerResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ResetConsumer not implemented")
+}
+func (UnimplementedLogServer) UpdateConsumer(context.Context, *UpdateConsumerRequest) (*UpdateConsumerResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method UpdateConsumer not implemented")
 }
 func (UnimplementedLogServer) DeleteConsumer(context.Context, *DeleteConsumerRequest) (*DeleteConsumerResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method DeleteConsumer not implemented")
@@ -642,6 +662,24 @@ func _Log_ResetConsumer_Handler(srv interface{}, ctx context.Context, dec func(i
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Log_UpdateConsumer_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(UpdateConsumerRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(LogServer).UpdateConsumer(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Log_UpdateConsumer_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(LogServer).UpdateConsumer(ctx, req.(*UpdateConsumerRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 func _Log_DeleteConsumer_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(DeleteConsumerRequest)
 	if err := dec(in); err != nil {
@@ -828,6 +866,10 @@ var Log_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ResetConsumer",
 			Handler:    _Log_ResetConsumer_Handler,
+		},
+		{
+			MethodName: "UpdateConsumer",
+			Handler:    _Log_UpdateConsumer_Handler,
 		},
 		{
 			MethodName: "DeleteConsumer",

@@ -1,15 +1,26 @@
 /** The methods of `log.v1.Log` that manage streams and their consumers. */
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
+import { type ConsumerFilter } from '../../ledger/commands/commands';
 import { type CatalogStream } from '../../ledger/metadata/catalog-table';
 import { type StreamRetention } from '../../ledger/metadata/stream-retention';
+import { EVENT_RECORD_TYPE } from '../../proto/event-types';
 import {
+  type Consumer,
+  type RecordFilter,
   type ConsumerPosition as PositionMessage,
   type DescribeStreamResponse,
   type Int64,
   type SetStreamRetentionRequest,
   type Stream,
 } from '../../proto/generated/log-v1';
-import { deleteConsumer, resetConsumer } from '../../service/streams/consumers';
+import {
+  type ConsumerView,
+  deleteConsumer,
+  describeConsumers,
+  resetConsumer,
+  updateConsumer,
+  updatedFilterOf,
+} from '../../service/streams/consumers';
 import {
   type ConsumerPosition,
   createStream,
@@ -33,8 +44,10 @@ export function streamCalls(api: GrpcApi): UntypedServiceImplementation {
       stream: streamToWire(await setStreamRetention(node, request.name, retentionOf(request), context)),
     }),
     ListStreams: async (_request, context) => ({ streams: (await listStreams(node, context)).map(streamToWire) }),
-    DescribeStream: async ({ name }, context) =>
-      describeStreamResponse(await describeStream(node, partitions, name, context)),
+    async DescribeStream({ name }, context) {
+      const view = await describeStream(node, partitions, name, context);
+      return describeStreamResponse(view, await describeConsumers(node, view, context));
+    },
     DeleteStream: ({ name }, context) => deleteStream(node, name, context).then(() => ({})),
     async ResetConsumer({ consumer, stream, partition, to, offset, time }, context) {
       const reset = {
@@ -46,6 +59,15 @@ export function streamCalls(api: GrpcApi): UntypedServiceImplementation {
         time: time === undefined ? undefined : Number(time),
       };
       return { positions: (await resetConsumer(node, partitions, reset, context)).map(positionToWire) };
+    },
+    async UpdateConsumer({ consumer, stream, filter, max_age_ms, default_max_age }, context) {
+      const settings = {
+        filter: filter ? updatedFilterOf(filter, stream, api.limits) : undefined,
+        maxAgeMs: max_age_ms === undefined ? undefined : Number(max_age_ms),
+        defaultMaxAge: default_max_age,
+      };
+      await updateConsumer(node, { consumer, stream, ...settings }, context);
+      return {};
     },
     DeleteConsumer: (request, context) => deleteConsumer(node, request, context).then(() => ({})),
   } satisfies UnaryHandlers);
@@ -71,7 +93,10 @@ function streamToWire({
   };
 }
 
-function describeStreamResponse({ stream, partitions, positions }: StreamView): DescribeStreamResponse<Int64> {
+function describeStreamResponse(
+  { stream, partitions, positions }: StreamView,
+  consumers: readonly ConsumerView[],
+): DescribeStreamResponse<Int64> {
   return {
     stream: streamToWire(stream),
     partitions: partitions.map(({ partition, group, leader, members, firstOffset, nextOffset }) => ({
@@ -83,6 +108,29 @@ function describeStreamResponse({ stream, partitions, positions }: StreamView): 
       next_offset: nextOffset,
     })),
     positions: positions.map(positionToWire),
+    consumers: consumers.map(consumerToWire),
+  };
+}
+
+function consumerToWire({ name, filter, maxAgeMs, oldestUnprocessedAgeMs, members }: ConsumerView): Consumer<Int64> {
+  return {
+    name,
+    filter: filter ? filterToWire(filter) : null,
+    ...(maxAgeMs !== undefined && { max_age_ms: maxAgeMs }),
+    oldest_unprocessed_age_ms: oldestUnprocessedAgeMs,
+    members: members.map((member) => ({ ...member, partitions: [...member.partitions] })),
+  };
+}
+
+function filterToWire({ events, eventTypes, accounts, ledgers }: ConsumerFilter): RecordFilter<Int64> {
+  return {
+    types: events ? [EVENT_RECORD_TYPE] : [],
+    event_types: [...eventTypes],
+    accounts: [...accounts],
+    ledgers: [...ledgers],
+    commands: [],
+    handles: [],
+    results: [],
   };
 }
 

@@ -44,6 +44,7 @@ const COMMANDS = Object.keys({
   delete_webhook: true,
   report_webhook: true,
   rotate_webhook_secret: true,
+  update_consumer: true,
   delete_consumer: true,
   set_chart: true,
   close_period: true,

@@ -1,4 +1,7 @@
+import { EVENT_RECORD_TYPE, type EventTypePattern } from '../../proto/event-types';
 import {
+  type Consumer,
+  type RecordFilter,
   type ConsumerPosition as PositionMessage,
   type DescribeStreamResponse,
   type Stream,
@@ -17,8 +20,11 @@ import { checked, type ObjectShape } from '../shape';
 import {
   type CallOptions,
   type ConsumedRecord,
+  type ConsumerFilter,
   type ConsumerPosition,
   type ConsumerStart,
+  type ConsumerUpdate,
+  type ConsumerView,
   type JoinOptions,
   type LogRange,
   type RecordPlace,
@@ -159,6 +165,25 @@ export class LogStream {
   }
 
   /**
+   * Changes the filter of a named consumer, or the age of an unprocessed record above which health reports it. The
+   * consumer keeps its positions. It needs rules version 10.
+   *
+   * @example
+   * await client.stream('orders').updateConsumer('billing', { maxAgeMs: 26 * 3_600_000 });
+   */
+  async updateConsumer(consumer: string, update: ConsumerUpdate, options: CallOptions = {}): Promise<void> {
+    const { filter, maxAgeMs } = checked(args.consumerUpdate, update, 'update');
+    const plan = { ...this.client.timed(args.callOptions, options), target: 'leader', kind: 'idempotent' } as const;
+    const request = {
+      consumer: checked(args.name, consumer, 'consumer'),
+      stream: this.name,
+      ...(filter !== undefined && { filter: filterMessage(filter) }),
+      ...(maxAgeMs === 'default' ? { default_max_age: true } : maxAgeMs !== undefined && { max_age_ms: maxAgeMs }),
+    };
+    await this.client.caller.unary(plan, LOG_SERVICE.UpdateConsumer, request);
+  }
+
+  /**
    * Replaces both retention limits of the stream. With `{}`, the retention flags of the nodes apply again.
    *
    * @example
@@ -172,7 +197,7 @@ export class LogStream {
   }
 
   /**
-   * Deletes the stored positions of a named consumer. Rejects with CONSUMER_ACTIVE while the consumer has members.
+   * Deletes the positions and settings of a named consumer. Rejects with CONSUMER_ACTIVE while the consumer has members.
    *
    * @example
    * await client.stream('orders').deleteConsumer('billing');
@@ -207,6 +232,7 @@ export function streamDescription(response: DescribeStreamResponse): StreamDescr
       nextOffset: Number(next_offset),
     })),
     positions: response.positions.map(positionView),
+    consumers: response.consumers.map(consumerView),
   };
 }
 
@@ -223,4 +249,31 @@ export function streamView({ name, partitions, created_at, retention_bytes, rete
 
 function positionView({ consumer, partition, next_offset, lag }: PositionMessage): ConsumerPosition {
   return { consumer, partition, nextOffset: Number(next_offset), lag: Number(lag) };
+}
+
+function consumerView({ name, filter, max_age_ms, oldest_unprocessed_age_ms, members }: Consumer): ConsumerView {
+  return {
+    name,
+    ...(filter && { filter: filterView(filter) }),
+    ...(max_age_ms !== undefined && { maxAgeMs: Number(max_age_ms) }),
+    oldestUnprocessedAgeMs: Number(oldest_unprocessed_age_ms),
+    members: members.map(({ id, node, partitions }) => ({ id, node, partitions })),
+  };
+}
+
+function filterView({ types, event_types, accounts, ledgers }: RecordFilter): ConsumerFilter {
+  return types.length === 0 ? 'records' : { types: event_types as EventTypePattern[], accounts, ledgers };
+}
+
+export function filterMessage(filter: ConsumerFilter): RecordFilter {
+  const { types = [], accounts = [], ledgers = [] } = filter === 'records' ? {} : filter;
+  return {
+    types: filter === 'records' ? [] : [EVENT_RECORD_TYPE],
+    event_types: [...types],
+    accounts: [...accounts],
+    ledgers: [...ledgers],
+    commands: [],
+    handles: [],
+    results: [],
+  };
 }

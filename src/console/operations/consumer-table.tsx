@@ -28,7 +28,7 @@ const COLUMNS: readonly Column<Consumer>[] = [
 ];
 
 /** Lists each consumer once, beginning with the one that is furthest behind. */
-export function ConsumerTable({ positions }: Consumers) {
+export function ConsumerTable({ positions }: Pick<Consumers, 'positions'>) {
   const consumers = new Map<string, Consumer>();
   for (const position of positions) {
     const { consumer: name } = position;

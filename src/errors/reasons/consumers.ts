@@ -22,6 +22,16 @@ export const CONSUMER_REASONS = {
     'A consumer cannot be reset or deleted while it has members.',
     'Stop the members, or pause the webhook that uses the consumer, and try again.',
   ],
+  CONSUMER_FILTER_MISMATCH: [
+    'FAILED_PRECONDITION',
+    'The member has another filter than its consumer, whose position would pass records that one of them needs.',
+    'Give the member a consumer of its own, or change the filter with `ledger stream update-consumer`.',
+  ],
+  CONSUMER_UPDATE_INVALID: [
+    'INVALID_ARGUMENT',
+    'An update of a consumer needs a filter, or a maximum age from one second to 365 days, or 0.',
+    FIX_REQUEST_ADVICE,
+  ],
   CONSUMER_STALLED: [
     'UNAVAILABLE',
     'The member exceeded its processing timeout and lost its partitions.',
@@ -40,7 +50,7 @@ export const CONSUMER_REASONS = {
   ],
   TOO_MANY_CONSUMERS: [
     'RESOURCE_EXHAUSTED',
-    'A consumer can have at most 1,000 members, and all consumers together can have at most 100,000 saved positions, half of them in one stream.',
+    'A consumer can have at most 1,000 members, and all consumers together can have at most 100,000 saved positions, half of them in one stream, and 32 MiB of filters.',
     'Use fewer consumer names, or delete unused streams.',
   ],
 } satisfies Reasons;

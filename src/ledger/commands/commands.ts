@@ -274,6 +274,31 @@ export interface DeleteConsumerCommand extends Guarded {
   readonly stream: string;
 }
 
+/** What the members of a named consumer read. The lists are sorted, and have no repeats. */
+export interface ConsumerFilter {
+  /** False for all records, in which case the lists are empty. */
+  readonly events: boolean;
+  readonly eventTypes: readonly string[];
+  readonly accounts: readonly string[];
+  readonly ledgers: readonly string[];
+}
+
+/** Changes the settings of a named consumer. Requires rules version 10. */
+export interface UpdateConsumerCommand extends Guarded {
+  readonly kind: 'update_consumer';
+  readonly consumer: string;
+  /** Empty for the default stream. */
+  readonly stream: string;
+  /** Undefined to keep the filter. */
+  readonly filter: ConsumerFilter | undefined;
+  /** True if a member has brought the filter. It then creates the consumer if necessary, and replaces no other filter. */
+  readonly isAdoption: boolean;
+  /** Whether `maxAgeMs` replaces the threshold, even if it is undefined. */
+  readonly replacesMaxAge: boolean;
+  /** See `ConsumerSettings.maxAgeMs`. */
+  readonly maxAgeMs: number | undefined;
+}
+
 /** Sets the number of nodes that hold each ledger partition other than partition 0. */
 export interface SetReplicationCommand {
   readonly kind: 'set_replication';
@@ -289,6 +314,7 @@ export type CatalogCommand =
   | DeleteStreamCommand
   | PlaceGroupCommand
   | CommitPositionsCommand
+  | UpdateConsumerCommand
   | DeleteConsumerCommand;
 
 /** Adds a webhook. Webhook commands are system records of group 0, and require rules version 3. */

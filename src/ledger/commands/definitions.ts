@@ -212,6 +212,7 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
   delete_webhook: define(guarded(generic(METADATA_CODECS.delete_webhook)), 3, 'system'),
   report_webhook: define(guarded(generic(METADATA_CODECS.report_webhook)), 3, 'system'),
   rotate_webhook_secret: define(guarded(generic(METADATA_CODECS.rotate_webhook_secret)), 4, 'system'),
+  update_consumer: define(guarded(generic(METADATA_CODECS.update_consumer)), 10, 'system'),
   delete_consumer: define(guarded(generic(METADATA_CODECS.delete_consumer)), 4, 'system'),
   set_replication: define(guarded(generic(METADATA_CODECS.set_replication)), 4, 'system'),
 };

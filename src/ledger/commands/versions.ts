@@ -117,3 +117,6 @@ export const BOUNDED_CONDITIONS_VERSION = 9;
 export const IMPORT_TURNS_VERSION = 9;
 /** A node can no longer go back to 0.7.0, so it may store rows and indexes in formats which that release cannot read. */
 export const LOCAL_FORMATS_VERSION = 9;
+
+/** A named consumer stores its filter, and its threshold for the age of unprocessed records. */
+export const CONSUMER_SETTINGS_VERSION = 10;

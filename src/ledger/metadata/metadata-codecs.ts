@@ -1,6 +1,6 @@
 /** The log format of the commands for access control, streams and webhooks (proto/ledger/v1/record.proto). */
-import { ConsumerPositionField } from '../../proto/generated/fields-v1';
-import type { PartitionPosition } from '../commands/commands';
+import { ConsumerFilterField, ConsumerPositionField } from '../../proto/generated/fields-v1';
+import type { ConsumerFilter, PartitionPosition } from '../commands/commands';
 import {
   blob,
   bool,
@@ -11,6 +11,7 @@ import {
   recordCodec,
   messageListField,
   optional,
+  optionalMessage,
   plusOne,
   safeUint,
   text,
@@ -23,6 +24,15 @@ const POSITION_CODEC = recordCodec<PartitionPosition>(ConsumerPositionField, {
   epoch: uint,
   nextOffset: uint,
 });
+
+export const consumerFilter = optionalMessage(
+  recordCodec<ConsumerFilter>(ConsumerFilterField, {
+    events: bool,
+    eventTypes: texts,
+    accounts: texts,
+    ledgers: texts,
+  }),
+);
 
 /** A retention limit, which is stored as 0 if there is none. */
 export const retentionLimit = optional(safeUint, 0);
@@ -70,6 +80,14 @@ export const METADATA_CODECS = {
     name: text,
     secret: blob,
     overlapMs: safeUint,
+  }),
+  update_consumer: commandCodec('update_consumer', {
+    consumer: text,
+    stream: text,
+    filter: consumerFilter,
+    isAdoption: bool,
+    replacesMaxAge: bool,
+    maxAgeMs: plusOne(safeUint),
   }),
   delete_consumer: commandCodec('delete_consumer', { consumer: text, stream: text }),
   set_replication: commandCodec('set_replication', { replicas: uint, clusterId: optional(text, '') }),

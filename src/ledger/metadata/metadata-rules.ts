@@ -6,7 +6,7 @@ import type { Tables } from '../tables/tables';
 import { createAccessKey, revokeAccessKey, setAccessPolicy } from './access-rules';
 import { createStream, deleteStream, placeGroup } from './catalog-rules';
 import { type MetadataDecision, MetadataResult } from './metadata-result';
-import { commitPositions, deleteConsumer } from './position-rules';
+import { commitPositions, deleteConsumer, updateConsumer } from './position-rules';
 import { setReplication } from './replication';
 import { createWebhook, deleteWebhook, reportWebhook, rotateWebhookSecret, updateWebhook } from './webhook-rules';
 
@@ -22,6 +22,7 @@ const RULES: { readonly [C in MetadataCommand as C['kind']]: Rule<C> } = {
   place_group: placeGroup,
   set_replication: setReplication,
   commit_positions: commitPositions,
+  update_consumer: updateConsumer,
   delete_consumer: deleteConsumer,
   create_webhook: createWebhook,
   update_webhook: updateWebhook,

@@ -1,8 +1,14 @@
-import { type CommitPositionsCommand, type DeleteConsumerCommand, type PartitionPosition } from '../commands/commands';
+import {
+  type CommitPositionsCommand,
+  type DeleteConsumerCommand,
+  type PartitionPosition,
+  type UpdateConsumerCommand,
+} from '../commands/commands';
 import { isStreamName } from '../commands/identifiers';
 import { type ResultCode } from '../commands/result-codes';
 import { type Tables } from '../tables/tables';
 import { type MetadataDecision, MetadataResult } from './metadata-result';
+import { sizeOfFilter } from './position-table';
 
 /** Maximum number of stored positions (one per consumer and partition), across all streams. */
 export const MAX_POSITIONS = 100_000;
@@ -11,6 +17,8 @@ export const MAX_POSITIONS = 100_000;
  * number of partitions.
  */
 export const MAX_LEDGER_PARTITIONS = 64;
+/** Maximum size of the filters of all consumers together, as `sizeOfFilter` counts it. */
+export const MAX_FILTER_SIZE = 32 << 20;
 const MAX_EPOCH = 0xffff_ffff;
 
 /**
@@ -38,6 +46,24 @@ export function commitPositions(
     else offsets[partition] = nextOffset;
   }
   return result;
+}
+
+/** Of several adoptions, the first in the log wins. The others succeed without an effect, and their members are refused. */
+export function updateConsumer(command: UpdateConsumerCommand, tables: Tables): MetadataDecision {
+  const { consumer, stream, isAdoption } = command;
+  const { positions: table } = tables;
+  const existing = table.find(consumer, stream);
+  if (!existing && !isAdoption) return MetadataResult.UNKNOWN_NAME;
+  const filter = isAdoption ? (existing?.filter ?? command.filter) : (command.filter ?? existing?.filter);
+  if (table.filterSize + sizeOfFilter(filter) - sizeOfFilter(existing?.filter) > MAX_FILTER_SIZE)
+    return MetadataResult.TOO_MANY;
+  if (!existing) {
+    const result = commitPositions({ kind: 'commit_positions', consumer, stream, positions: [] }, tables);
+    if (result !== MetadataResult.OK) return result;
+  }
+  const maxAgeMs = command.replacesMaxAge ? command.maxAgeMs : existing?.maxAgeMs;
+  table.restore({ ...table.find(consumer, stream)!, filter, maxAgeMs });
+  return MetadataResult.OK;
 }
 
 export function deleteConsumer({ consumer, stream }: DeleteConsumerCommand, { positions }: Tables): MetadataDecision {

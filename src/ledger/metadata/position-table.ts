@@ -1,5 +1,17 @@
-/** A named consumer's positions in the partitions of one stream. */
-export interface ConsumerPositions {
+import { type ConsumerFilter } from '../commands/commands';
+
+export interface ConsumerSettings {
+  /** Undefined until a member or an operator has brought one under rules version 10, and for a webhook. */
+  readonly filter?: ConsumerFilter | undefined;
+  /**
+   * Health reports the consumer once its oldest unprocessed record is older than this, or never if it is 0. Undefined
+   * for the default of the nodes.
+   */
+  readonly maxAgeMs?: number | undefined;
+}
+
+/** A named consumer's positions in the partitions of one stream, and its settings. */
+export interface ConsumerPositions extends ConsumerSettings {
   readonly consumer: string;
   /** Empty for the default stream. */
   readonly stream: string;
@@ -25,11 +37,19 @@ export function firstUnprocessed(
   return offset === 0 && !epochs[partition] ? firstOffset : offset;
 }
 
-/** The positions of consumers. This table is empty in every group except group 0. */
+/** Counts the length of each item and one more, so that empty items are not free. */
+export function sizeOfFilter(filter: ConsumerFilter | undefined): number {
+  if (!filter) return 0;
+  return [...filter.eventTypes, ...filter.accounts, ...filter.ledgers].reduce((sum, item) => sum + item.length + 1, 0);
+}
+
+/** The positions and settings of consumers. This table is empty in every group except group 0. */
 export class PositionTable {
   private readonly byStream = new Map<string, Map<string, ConsumerPositions>>();
   /** Total number of positions, summed over all consumers. */
   partitions = 0;
+  /** The sum of `sizeOfFilter` over all consumers. */
+  filterSize = 0;
 
   find(consumer: string, stream: string): ConsumerPositions | undefined {
     return this.byStream.get(stream)?.get(consumer);
@@ -51,6 +71,7 @@ export class PositionTable {
     const existing = this.find(consumer, stream);
     if (existing && existing.epochs.length >= partitions) return existing;
     const extendedPositions = {
+      ...existing,
       consumer,
       stream,
       epochs: new Uint32Array(partitions),
@@ -58,21 +79,23 @@ export class PositionTable {
     };
     extendedPositions.epochs.set(existing?.epochs ?? []);
     extendedPositions.offsets.set(existing?.offsets ?? []);
-    this.partitions -= existing?.epochs.length ?? 0;
     this.restore(extendedPositions);
     return extendedPositions;
   }
 
+  /** Adds the consumer, or replaces the one with the same name without changing the order. */
   restore(positions: ConsumerPositions): void {
-    const { consumer, stream, epochs } = positions;
+    const { consumer, stream, epochs, filter } = positions;
+    this.subtract(this.find(consumer, stream));
     let consumers = this.byStream.get(stream);
     if (!consumers) this.byStream.set(stream, (consumers = new Map<string, ConsumerPositions>()));
     consumers.set(consumer, positions);
     this.partitions += epochs.length;
+    this.filterSize += sizeOfFilter(filter);
   }
 
   delete(consumer: string, stream: string): void {
-    this.partitions -= this.find(consumer, stream)?.epochs.length ?? 0;
+    this.subtract(this.find(consumer, stream));
     const consumers = this.byStream.get(stream);
     consumers?.delete(consumer);
     // Remove the empty stream entry, because the state hash depends on the order of the entries. A state restored from
@@ -81,7 +104,12 @@ export class PositionTable {
   }
 
   deleteStream(stream: string): void {
-    for (const { epochs } of this.ofStream(stream)) this.partitions -= epochs.length;
+    for (const positions of this.ofStream(stream)) this.subtract(positions);
     this.byStream.delete(stream);
+  }
+
+  private subtract(positions: ConsumerPositions | undefined): void {
+    this.partitions -= positions?.epochs.length ?? 0;
+    this.filterSize -= sizeOfFilter(positions?.filter);
   }
 }

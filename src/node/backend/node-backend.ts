@@ -41,6 +41,7 @@ export class NodeBackend implements Backend {
       webhookTargets: options.webhookTargets,
       group: (number) => state.port(number),
       joinConsumer: async (...member) => state.running().consumers.join(...member),
+      consumerMembers: async () => state.running().consumers.allMembers(),
       changeConsumer: async (...change) => state.running().consumers.change(...change),
     };
     this.ledger = new PartitionedLedger({

@@ -31,7 +31,7 @@ export interface MemberParts {
   readonly reconciliationLocks?: Cluster['reconciliationLocks'];
   readonly hasPeerSeenCertificate?: (name: string) => Promise<boolean>;
   readonly cluster: ClusterView;
-  readonly consumers: Pick<ConsumerCoordinator, 'join' | 'change'>;
+  readonly consumers: Pick<ConsumerCoordinator, 'join' | 'change' | 'localMembers' | 'allMembers'>;
 }
 
 export interface ServingStateOptions {

@@ -303,6 +303,11 @@ export class LedgerReplay {
       case 'rotate_webhook_secret':
         this.webhooks.replay(command, subject);
         break;
+      case 'update_consumer':
+        // The consumer is missing so far if it has read only partitions that the new ledger does not have.
+        add(first, { kind: 'commit_positions', consumer: command.consumer, stream: command.stream, positions: [] }, '');
+        add(first, command, subject);
+        break;
       case 'delete_consumer':
         if (!this.webhooks.omitsConsumer(command)) add(first, command, subject);
         break;

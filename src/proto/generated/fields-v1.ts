@@ -81,6 +81,7 @@ export const LogRecordField = {
   SEAL_PERIOD: 62,
   USE_PLACEMENT_KEYS: 70,
   SET_REPLICATION: 110,
+  UPDATE_CONSUMER: 111,
 } as const;
 
 export const SeenOffsetField = {
@@ -221,6 +222,22 @@ export const ConsumerPositionField = {
 export const DeleteConsumerField = {
   CONSUMER: 1,
   STREAM: 2,
+} as const;
+
+export const UpdateConsumerField = {
+  CONSUMER: 1,
+  STREAM: 2,
+  FILTER: 3,
+  IS_ADOPTION: 4,
+  REPLACES_MAX_AGE: 5,
+  MAX_AGE_MS: 6,
+} as const;
+
+export const ConsumerFilterField = {
+  EVENTS: 1,
+  EVENT_TYPES: 2,
+  ACCOUNTS: 3,
+  LEDGERS: 4,
 } as const;
 
 export const CreateWebhookField = {
@@ -663,13 +680,14 @@ export const COMMAND_FIELDS = {
   apply_round: [52, ApplyRoundField],
   use_placement_keys: [70, UsePlacementKeysField],
   set_replication: [110, SetReplicationField],
+  update_consumer: [111, UpdateConsumerField],
 } as const;
 
 /** One letter per field number, as `MessageFields.read` takes them: `b` for bytes, `n` for a varint, `-` if unused. */
 export const WIRE_TYPES = {
   Transfer: 'bbbbbnnbnnnbnnbnnb---------------------bbnbnnn',
   Condition: 'bnbbbb',
-  LogRecord: 'bbbbbbbbbb----bb---bbbbbbbbbbbbbbbbbb--bb--------bbb-------bbb-------b---------------------------------------b',
+  LogRecord: 'bbbbbbbbbb----bb---bbbbbbbbbbbbbbbbbb--bb--------bbb-------bbb-------b---------------------------------------bb',
   SeenOffset: 'nn',
   CreateLedger: 'bnnnbb',
   OpenAccount: 'bbnnbbnbnbb----------------------------b',
@@ -692,6 +710,8 @@ export const WIRE_TYPES = {
   CommitPositions: 'bbb',
   ConsumerPosition: 'nnn',
   DeleteConsumer: 'bb',
+  UpdateConsumer: 'bbbnnn',
+  ConsumerFilter: 'nbbb',
   CreateWebhook: 'bbbbnbb',
   UpdateWebhook: 'bbnbnn',
   DeleteWebhook: 'b',

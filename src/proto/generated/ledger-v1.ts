@@ -611,6 +611,20 @@ export interface ConsistencyOut {
   max_staleness_ms?: Int64;
 }
 
+export interface ConsumerFilter {
+  events: boolean;
+  event_types: string[];
+  accounts: string[];
+  ledgers: string[];
+}
+
+export interface ConsumerFilterOut {
+  events?: boolean;
+  event_types?: string[];
+  accounts?: string[];
+  ledgers?: string[];
+}
+
 export interface ConsumerPosition<N = string> {
   partition: number;
   epoch: number;
@@ -2196,6 +2210,7 @@ export interface LogRecord<N = string> {
   seal_period?: SealPeriod<N> | null;
   use_placement_keys?: UsePlacementKeys | null;
   set_replication?: SetReplication | null;
+  update_consumer?: UpdateConsumer<N> | null;
 }
 
 export interface LogRecordOut {
@@ -2239,6 +2254,7 @@ export interface LogRecordOut {
   seal_period?: SealPeriodOut | null;
   use_placement_keys?: UsePlacementKeysOut | null;
   set_replication?: SetReplicationOut | null;
+  update_consumer?: UpdateConsumerOut | null;
 }
 
 export interface LoggedCondition {
@@ -3839,6 +3855,26 @@ export interface UpdateAccountsResponseOut {
   position?: ReadPositionOut | null;
 }
 
+export interface UpdateConsumer<N = string> {
+  consumer: string;
+  stream: string;
+  filter: ConsumerFilter | null;
+  is_adoption: boolean;
+  replaces_max_age: boolean;
+  max_age_ms: N;
+  guard: ChangeGuard | null;
+}
+
+export interface UpdateConsumerOut {
+  consumer?: string;
+  stream?: string;
+  filter?: ConsumerFilterOut | null;
+  is_adoption?: boolean;
+  replaces_max_age?: boolean;
+  max_age_ms?: Int64;
+  guard?: ChangeGuardOut | null;
+}
+
 export interface UpdateWebhook {
   name: string;
   url: string;
@@ -3972,6 +4008,7 @@ export interface Messages {
   'ledger.v1.Condition': MessageTypeDefinition<ConditionOut, Condition>;
   'ledger.v1.Conditions': MessageTypeDefinition<ConditionsOut, Conditions>;
   'ledger.v1.Consistency': MessageTypeDefinition<ConsistencyOut, Consistency>;
+  'ledger.v1.ConsumerFilter': MessageTypeDefinition<ConsumerFilterOut, ConsumerFilter>;
   'ledger.v1.ConsumerPosition': MessageTypeDefinition<ConsumerPositionOut, ConsumerPosition>;
   'ledger.v1.Conversion': MessageTypeDefinition<ConversionOut, Conversion>;
   'ledger.v1.CreateAccessKey': MessageTypeDefinition<CreateAccessKeyOut, CreateAccessKey>;
@@ -4154,6 +4191,7 @@ export interface Messages {
   'ledger.v1.UpdateAccount': MessageTypeDefinition<UpdateAccountOut, UpdateAccount>;
   'ledger.v1.UpdateAccountsRequest': MessageTypeDefinition<UpdateAccountsRequestOut, UpdateAccountsRequest>;
   'ledger.v1.UpdateAccountsResponse': MessageTypeDefinition<UpdateAccountsResponseOut, UpdateAccountsResponse>;
+  'ledger.v1.UpdateConsumer': MessageTypeDefinition<UpdateConsumerOut, UpdateConsumer>;
   'ledger.v1.UpdateWebhook': MessageTypeDefinition<UpdateWebhookOut, UpdateWebhook>;
   'ledger.v1.UsePlacementKeys': MessageTypeDefinition<UsePlacementKeysOut, UsePlacementKeys>;
   'ledger.v1.WatchBalancesRequest': MessageTypeDefinition<WatchBalancesRequestOut, WatchBalancesRequest>;

@@ -41,6 +41,34 @@ export interface ConsumeResponseOut {
   stream_created_at?: Int64;
 }
 
+export interface Consumer<N = string> {
+  name: string;
+  filter: RecordFilter<N> | null;
+  max_age_ms?: N;
+  oldest_unprocessed_age_ms: N;
+  members: ConsumerMember[];
+}
+
+export interface ConsumerOut {
+  name?: string;
+  filter?: RecordFilterOut | null;
+  max_age_ms?: Int64;
+  oldest_unprocessed_age_ms?: Int64;
+  members?: ConsumerMemberOut[];
+}
+
+export interface ConsumerMember {
+  id: string;
+  node: string;
+  partitions: number[];
+}
+
+export interface ConsumerMemberOut {
+  id?: string;
+  node?: string;
+  partitions?: number[];
+}
+
 export interface ConsumerPosition<N = string> {
   consumer: string;
   partition: number;
@@ -159,12 +187,14 @@ export interface DescribeStreamResponse<N = string> {
   stream: Stream<N> | null;
   partitions: StreamPartition<N>[];
   positions: ConsumerPosition<N>[];
+  consumers: Consumer<N>[];
 }
 
 export interface DescribeStreamResponseOut {
   stream?: StreamOut | null;
   partitions?: StreamPartitionOut[];
   positions?: ConsumerPositionOut[];
+  consumers?: ConsumerOut[];
 }
 
 export interface GetServersRequest {
@@ -479,6 +509,26 @@ export interface StreamPartitionOut {
   next_offset?: Int64;
 }
 
+export interface UpdateConsumerRequest<N = string> {
+  consumer: string;
+  stream: string;
+  filter: RecordFilter<N> | null;
+  max_age_ms?: N;
+  default_max_age: boolean;
+}
+
+export interface UpdateConsumerRequestOut {
+  consumer?: string;
+  stream?: string;
+  filter?: RecordFilterOut | null;
+  max_age_ms?: Int64;
+  default_max_age?: boolean;
+}
+
+export type UpdateConsumerResponse = object;
+
+export type UpdateConsumerResponseOut = object;
+
 export interface UpdateWebhookRequest<N = string> {
   name: string;
   url?: string;
@@ -551,12 +601,15 @@ export interface LogDefinition extends ServiceDefinition {
   ResumeWebhook: MethodDefinition<ResumeWebhookRequestOut, ResumeWebhookResponse>;
   RotateWebhookSecret: MethodDefinition<RotateWebhookSecretRequestOut, RotateWebhookSecretResponse>;
   SetStreamRetention: MethodDefinition<SetStreamRetentionRequestOut, SetStreamRetentionResponse>;
+  UpdateConsumer: MethodDefinition<UpdateConsumerRequestOut, UpdateConsumerResponse>;
   UpdateWebhook: MethodDefinition<UpdateWebhookRequestOut, UpdateWebhookResponse>;
 }
 
 export interface Messages {
   'log.v1.ConsumeRequest': MessageTypeDefinition<ConsumeRequestOut, ConsumeRequest>;
   'log.v1.ConsumeResponse': MessageTypeDefinition<ConsumeResponseOut, ConsumeResponse>;
+  'log.v1.Consumer': MessageTypeDefinition<ConsumerOut, Consumer>;
+  'log.v1.ConsumerMember': MessageTypeDefinition<ConsumerMemberOut, ConsumerMember>;
   'log.v1.ConsumerPosition': MessageTypeDefinition<ConsumerPositionOut, ConsumerPosition>;
   'log.v1.CreateStreamRequest': MessageTypeDefinition<CreateStreamRequestOut, CreateStreamRequest>;
   'log.v1.CreateStreamResponse': MessageTypeDefinition<CreateStreamResponseOut, CreateStreamResponse>;
@@ -596,6 +649,8 @@ export interface Messages {
   'log.v1.SetStreamRetentionResponse': MessageTypeDefinition<SetStreamRetentionResponseOut, SetStreamRetentionResponse>;
   'log.v1.Stream': MessageTypeDefinition<StreamOut, Stream>;
   'log.v1.StreamPartition': MessageTypeDefinition<StreamPartitionOut, StreamPartition>;
+  'log.v1.UpdateConsumerRequest': MessageTypeDefinition<UpdateConsumerRequestOut, UpdateConsumerRequest>;
+  'log.v1.UpdateConsumerResponse': MessageTypeDefinition<UpdateConsumerResponseOut, UpdateConsumerResponse>;
   'log.v1.UpdateWebhookRequest': MessageTypeDefinition<UpdateWebhookRequestOut, UpdateWebhookRequest>;
   'log.v1.UpdateWebhookResponse': MessageTypeDefinition<UpdateWebhookResponseOut, UpdateWebhookResponse>;
   'log.v1.Webhook': MessageTypeDefinition<WebhookOut, Webhook>;

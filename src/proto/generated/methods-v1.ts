@@ -76,5 +76,6 @@ export interface UnaryMethods {
   ResumeWebhook: { request: log.ResumeWebhookRequest; complete: log.ResumeWebhookResponse; partial: log.ResumeWebhookResponseOut };
   RotateWebhookSecret: { request: log.RotateWebhookSecretRequest; complete: log.RotateWebhookSecretResponse; partial: log.RotateWebhookSecretResponseOut };
   SetStreamRetention: { request: log.SetStreamRetentionRequest; complete: log.SetStreamRetentionResponse<log.Int64>; partial: log.SetStreamRetentionResponseOut };
+  UpdateConsumer: { request: log.UpdateConsumerRequest; complete: log.UpdateConsumerResponse; partial: log.UpdateConsumerResponseOut };
   UpdateWebhook: { request: log.UpdateWebhookRequest; complete: log.UpdateWebhookResponse; partial: log.UpdateWebhookResponseOut };
 }

@@ -22,6 +22,7 @@ export const SCHEMA: object = {
                 DeleteStream: {"requestType":"DeleteStreamRequest","responseType":"DeleteStreamResponse"},
                 JoinConsumer: {"requestType":"JoinConsumerRequest","requestStream":true,"responseType":"JoinConsumerResponse","responseStream":true},
                 ResetConsumer: {"requestType":"ResetConsumerRequest","responseType":"ResetConsumerResponse"},
+                UpdateConsumer: {"requestType":"UpdateConsumerRequest","responseType":"UpdateConsumerResponse"},
                 DeleteConsumer: {"requestType":"DeleteConsumerRequest","responseType":"DeleteConsumerResponse"},
                 CreateWebhook: {"requestType":"CreateWebhookRequest","responseType":"CreateWebhookResponse"},
                 ListWebhooks: {"requestType":"ListWebhooksRequest","responseType":"ListWebhooksResponse"},
@@ -180,6 +181,28 @@ export const SCHEMA: object = {
                 stream: {"type":"Stream","id":1},
                 partitions: {"rule":"repeated","type":"StreamPartition","id":2},
                 positions: {"rule":"repeated","type":"ConsumerPosition","id":3},
+                consumers: {"rule":"repeated","type":"Consumer","id":4},
+              },
+            },
+            Consumer: {
+              oneofs: {
+                _max_age_ms: {
+                  oneof: ["max_age_ms"],
+                },
+              },
+              fields: {
+                name: {"type":"string","id":1},
+                filter: {"type":"RecordFilter","id":2},
+                max_age_ms: {"type":"uint64","id":3,"options":{"proto3_optional":true}},
+                oldest_unprocessed_age_ms: {"type":"uint64","id":4},
+                members: {"rule":"repeated","type":"ConsumerMember","id":5},
+              },
+            },
+            ConsumerMember: {
+              fields: {
+                id: {"type":"string","id":1},
+                node: {"type":"string","id":2},
+                partitions: {"rule":"repeated","type":"uint32","id":3},
               },
             },
             StreamPartition: {
@@ -266,6 +289,24 @@ export const SCHEMA: object = {
             ResetConsumerResponse: {
               fields: {
                 positions: {"rule":"repeated","type":"ConsumerPosition","id":1},
+              },
+            },
+            UpdateConsumerRequest: {
+              oneofs: {
+                _max_age_ms: {
+                  oneof: ["max_age_ms"],
+                },
+              },
+              fields: {
+                consumer: {"type":"string","id":1},
+                stream: {"type":"string","id":2},
+                filter: {"type":"RecordFilter","id":3},
+                max_age_ms: {"type":"uint64","id":4,"options":{"proto3_optional":true}},
+                default_max_age: {"type":"bool","id":5},
+              },
+            },
+            UpdateConsumerResponse: {
+              fields: {
               },
             },
             DeleteConsumerRequest: {
@@ -1637,7 +1678,7 @@ export const SCHEMA: object = {
             LogRecord: {
               oneofs: {
                 command: {
-                  oneof: ["create_ledger","open_account","transfer","undecodable","expire_hold","update_account","set_dedup_age","create_access_key","revoke_access_key","set_access_policy","create_stream","delete_stream","place_group","commit_positions","create_webhook","delete_webhook","report_webhook","rotate_webhook_secret","delete_consumer","update_webhook","start_crossing","reserve_crossing","decide_crossing","settle_crossing","finish_crossings","resolve_crossing","set_chart","close_period","seal_period","claim_id","check_crossing","split","label_transfer","lock_rows","commit_round","apply_round","use_placement_keys","set_replication"],
+                  oneof: ["create_ledger","open_account","transfer","undecodable","expire_hold","update_account","set_dedup_age","create_access_key","revoke_access_key","set_access_policy","create_stream","delete_stream","place_group","commit_positions","create_webhook","delete_webhook","report_webhook","rotate_webhook_secret","delete_consumer","update_webhook","start_crossing","reserve_crossing","decide_crossing","settle_crossing","finish_crossings","resolve_crossing","set_chart","close_period","seal_period","claim_id","check_crossing","split","label_transfer","lock_rows","commit_round","apply_round","use_placement_keys","set_replication","update_consumer"],
                 },
               },
               fields: {
@@ -1679,6 +1720,7 @@ export const SCHEMA: object = {
                 apply_round: {"type":"ApplyRound","id":52},
                 use_placement_keys: {"type":"UsePlacementKeys","id":70},
                 set_replication: {"type":"SetReplication","id":110},
+                update_consumer: {"type":"UpdateConsumer","id":111},
                 outcome: {"type":"Outcome","id":15},
                 seen: {"rule":"repeated","type":"SeenOffset","id":16},
               },
@@ -1858,6 +1900,25 @@ export const SCHEMA: object = {
                 consumer: {"type":"string","id":1},
                 stream: {"type":"string","id":2},
                 guard: {"type":"ChangeGuard","id":99},
+              },
+            },
+            UpdateConsumer: {
+              fields: {
+                consumer: {"type":"string","id":1},
+                stream: {"type":"string","id":2},
+                filter: {"type":"ConsumerFilter","id":3},
+                is_adoption: {"type":"bool","id":4},
+                replaces_max_age: {"type":"bool","id":5},
+                max_age_ms: {"type":"uint64","id":6},
+                guard: {"type":"ChangeGuard","id":99},
+              },
+            },
+            ConsumerFilter: {
+              fields: {
+                events: {"type":"bool","id":1},
+                event_types: {"rule":"repeated","type":"string","id":2},
+                accounts: {"rule":"repeated","type":"string","id":3},
+                ledgers: {"rule":"repeated","type":"string","id":4},
               },
             },
             CreateWebhook: {
@@ -3562,6 +3623,8 @@ export const FILES = [
       "ListStreamsResponse",
       "DescribeStreamRequest",
       "DescribeStreamResponse",
+      "Consumer",
+      "ConsumerMember",
       "StreamPartition",
       "ConsumerPosition",
       "DeleteStreamRequest",
@@ -3571,6 +3634,8 @@ export const FILES = [
       "JoinConsumerResponse",
       "ResetConsumerRequest",
       "ResetConsumerResponse",
+      "UpdateConsumerRequest",
+      "UpdateConsumerResponse",
       "DeleteConsumerRequest",
       "DeleteConsumerResponse",
       "CreateWebhookRequest",
@@ -3858,6 +3923,8 @@ export const FILES = [
       "CommitPositions",
       "ConsumerPosition",
       "DeleteConsumer",
+      "UpdateConsumer",
+      "ConsumerFilter",
       "CreateWebhook",
       "UpdateWebhook",
       "DeleteWebhook",

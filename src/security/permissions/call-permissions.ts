@@ -65,6 +65,7 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'log.v1.Log/DescribeStream': LIST_STREAMS,
   'log.v1.Log/DeleteStream': CHANGE_STREAM,
   'log.v1.Log/ResetConsumer': CHANGE_STREAM,
+  'log.v1.Log/UpdateConsumer': CHANGE_STREAM,
   'log.v1.Log/DeleteConsumer': CHANGE_STREAM,
   'log.v1.Log/JoinConsumer': needsOnListedObjects('the stream', 'consume'),
 

@@ -113,6 +113,7 @@ const WITH_PERMISSIONS: Readonly<Record<string, string>> = {
   'stream describe': 'orders',
   'stream list': '',
   'stream reset-consumer': 'billing --to earliest',
+  'stream update-consumer': 'billing --max-age off',
   'stream set-retention': 'orders --retention-age 1d',
   'token create': 'till',
   'token list': '',

@@ -48,7 +48,7 @@ test('consumers with the same name resume at their position, and their lag is sh
   await run('produce - --stream orders', { stdin: 'a\nb\n' });
   expect((await run('consume --stream orders --group billing')).stdout).toBe('a\nb\n');
   await run('produce c --stream orders');
-  expect((await run('stream describe orders')).stdout).toMatch(/\nbilling +1 +1\n/);
+  expect((await run('stream describe orders')).stdout).toMatch(/\nbilling +1 +1 .* default +none +records\n/);
   cluster.shared.ahead += 10_000;
   expect((await run('consume --stream orders --group billing')).stdout).toBe('c\n');
   expect((await run('consume --stream orders --group billing')).stdout).toBe('');
@@ -102,7 +102,7 @@ test('the log of the ledger has consumers, too', async () => {
   await run('produce b');
   const { stdout } = await run('stream describe');
   expect(stdout).toMatch(/\n0 .* 2\n/);
-  expect(stdout).toMatch(/\nbilling +1 +1\n/);
+  expect(stdout).toMatch(/\nbilling +1 +1 .* default +none +records\n/);
 });
 
 test.each([

@@ -31,6 +31,7 @@ import { type History, type LogEntry } from './recording';
 import { FLAWS, RequestDrawer, START_TIME } from './request-drawer';
 import {
   ACCESS_CONTROL_VERSION,
+  CONSUMER_SETTINGS_VERSION,
   CONTROLS_VERSION,
   GRANTS_VERSION,
   WEBHOOK_UPDATES_VERSION,
@@ -212,6 +213,32 @@ function webhooks(version: number, seed: number): History {
   return historyOf('webhooks that are updated', ledger);
 }
 
+function consumers(version: number, seed: number): History {
+  const [random, ledger] = [new SeededRandom(seed), new LedgerUnderTest(undefined, version)];
+  const pick = <T>(...choices: T[]): T => choices[random.below(choices.length)]!;
+  const records = { events: false, eventTypes: [], accounts: [], ledgers: [] };
+  const refunds = { events: true, eventTypes: ['transfer.reversed'], accounts: ['a', 'b:*'], ledgers: ['USD'] };
+  for (let i = 0; i < BATCHES; i++, ledger.wait(1_000)) {
+    const name = { consumer: pick('billing', 'mail', 'no name'), stream: pick('', 'orders') };
+    const update: Command = {
+      kind: 'update_consumer',
+      ...name,
+      filter: pick<typeof refunds | undefined>(undefined, records, refunds),
+      isAdoption: random.chance(0.5),
+      replacesMaxAge: random.chance(0.5),
+      maxAgeMs: pick(undefined, 0, 60_000),
+    };
+    const other = pick<Command>(
+      { kind: 'create_stream', name: 'orders', partitions: 2 },
+      { kind: 'delete_stream', name: pick('orders', 'unknown') },
+      { kind: 'commit_positions', ...name, positions: [{ partition: random.below(2), epoch: 1, nextOffset: i }] },
+      { kind: 'delete_consumer', ...name },
+    );
+    ledger.apply(encodeValues(RecordType.Ledger, [encodeCommand(pick(update, other))]), 'system');
+  }
+  return historyOf('consumers that are updated', ledger);
+}
+
 /** Sends with `up_to` and grants, and follow-ups with an amount in one ledger, on one partition and on four. */
 async function credits(version: number, seed: number): Promise<History[]> {
   const [exact, spread] = [new CreditHistory(seed, false), new CreditHistory(seed + 1)];
@@ -264,5 +291,6 @@ export async function historiesOf(version: number): Promise<History[]> {
     ...(hasPartitions ? [silentPayee(version), await races(version, seed), await races(version, seed + 1)] : []),
     ...(version >= GRANTS_VERSION ? await credits(version, seed) : []),
     ...(version >= WIDE_SENDS_VERSION ? [oversizedSend(version)] : []),
+    ...(version >= CONSUMER_SETTINGS_VERSION ? [consumers(version, seed)] : []),
   ];
 }

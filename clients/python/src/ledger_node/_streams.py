@@ -61,7 +61,7 @@ class StreamCalls:
         return (await self._caller.call(method, request, pb.SetStreamRetentionResponse, "idempotent", timeout)).stream
 
     async def describe_stream(self, name: str = "", *, timeout: float | None = None) -> pb.DescribeStreamResponse:
-        """Returns the partitions of a stream and the positions of its consumers."""
+        """Returns the partitions of a stream and the positions, members and settings of its consumers."""
         request = pb.DescribeStreamRequest(name=name)
         return await self._caller.call(LOG + "DescribeStream", request, pb.DescribeStreamResponse, "read", timeout)
 

@@ -18,11 +18,12 @@ import { eventFeed } from '../../../service/events/event-feed';
 import type { EventFilter } from '../../../service/events/event-filter';
 import { recordFeed } from '../../../service/follow/record-feed';
 import { catchUp } from '../../../service/ledger/reads';
-import { startConsumer } from '../../../service/streams/consumers';
+import { checkedEventFilter, startConsumer } from '../../../service/streams/consumers';
 import { lostRecordsError } from '../../../service/streams/lost-records';
+import { ALL_RECORDS } from '../../../streams/consumer-filter';
 import { MemberProgress } from '../../../streams/member-progress';
 import { serveStream } from '../calls/subscription-stream';
-import { asEventRecords, consumerEventFilter } from './consumer-events';
+import { asEventRecords } from './consumer-events';
 import { requireDecoded, type GrpcApi } from '../grpc-api';
 import { offsetOf, recordToWire } from '../record-codec';
 import { waitForDrain, StreamEnded } from '../calls/stream-writer';
@@ -105,11 +106,17 @@ class ConsumerCall {
         );
       }
       const timeoutMs = processingTimeoutOf(request);
-      this.eventFilter = consumerEventFilter(api, request);
+      const filter = request.filter ? checkedEventFilter(request.filter, stream, api.limits) : undefined;
+      this.eventFilter = filter?.selector;
       const time = request.start_time === undefined ? undefined : Number(request.start_time);
       const context = { access: api.accessOf(call), budget: api.stepBudget(call) };
       await startConsumer(api.node, api.partitions, { consumer, stream, start: request.start, time }, context);
-      member = await api.node.streams.joinConsumer(consumer, stream, api.stepBudget(call).stepMs);
+      member = await api.node.streams.joinConsumer(
+        consumer,
+        stream,
+        api.stepBudget(call).stepMs,
+        filter?.stored ?? ALL_RECORDS,
+      );
       // A node that lags could still have a deleted stream of this name, whose offsets would skip records of the new one.
       if (stream !== '') await catchUp(api.node.ledger, api.stepBudget(call));
       const joined = { member, progress: new MemberProgress({ confirmsAssignments, now: () => api.time.now() }) };

@@ -1,8 +1,16 @@
-/** `/api/v1/streams`: creates, shows and deletes streams, and resets and deletes their consumers. */
+/** `/api/v1/streams`: creates, shows and deletes streams, and resets, updates and deletes their consumers. */
 import { z } from 'zod';
 import { type CatalogStream } from '../../../ledger/metadata/catalog-table';
 import { CHANGE_STREAM, LIST_STREAMS } from '../../../security/permissions/call-permissions';
-import { deleteConsumer, resetConsumer } from '../../../service/streams/consumers';
+import { EVENT_RECORD_TYPE } from '../../../proto/event-types';
+import {
+  type ConsumerView,
+  deleteConsumer,
+  describeConsumers,
+  resetConsumer,
+  updateConsumer,
+  updatedFilterOf,
+} from '../../../service/streams/consumers';
 import {
   type ConsumerPosition,
   createStream,
@@ -12,6 +20,8 @@ import {
   type PartitionView,
   setStreamRetention,
 } from '../../../service/streams/streams';
+import { invalid } from '../../../service/errors';
+import { type FilterRequest } from '../../../service/follow/record-filter';
 import * as field from '../fields';
 import { parseTime } from '../history-query';
 import { ok } from '../reply';
@@ -50,6 +60,34 @@ const ResetRequest = requestBody(
   { example: { to: 'earliest' } },
 );
 
+const textList = (example: string) => z.array(field.text(example), 'must be a list').default([]);
+
+const FilterBody = requestBody(
+  'ConsumerFilterRequest',
+  {
+    format: field.oneOf(['records', 'events']).describe('Only `events` takes the lists.'),
+    types: textList('transfer.posted'),
+    accounts: textList('wallets:*'),
+    ledgers: textList('USD'),
+  },
+  { required: ['format'], example: { format: 'events', types: ['transfer.posted'] } },
+);
+
+const UpdateRequest = requestBody(
+  'ConsumerUpdateRequest',
+  {
+    filter: field
+      .objectOf(FilterBody, 'in filter')
+      .optional()
+      .describe('Replaces the whole filter. Members with another one are ended.'),
+    max_age_ms: field.wholeNumber
+      .optional()
+      .describe('Health reports an unprocessed record that is older: one second to 365 days, or 0 for never.'),
+    default_max_age: field.flag.default(false).describe('Instead of `max_age_ms`: follow the default of the nodes.'),
+  },
+  { example: { max_age_ms: 93_600_000 } },
+);
+
 const STREAM_VIEW = view<CatalogStream>()({
   name: [Text, (stream) => stream.name],
   partitions: [Integer.describe('Number of partitions, which count from 0.'), (stream) => stream.partitions.length],
@@ -74,15 +112,44 @@ const CONSUMER_POSITION_VIEW = view<ConsumerPosition>()({
   next_offset: [Integer.describe('All records before it have been processed.'), ({ nextOffset }) => nextOffset],
 });
 
+const Texts = z.array(Text);
+const CONSUMER_VIEW = view<ConsumerView>()({
+  name: [Text, ({ name }) => name],
+  filter: [
+    z
+      .object({ format: z.enum(['records', 'events']), types: Texts, accounts: Texts, ledgers: Texts })
+      .optional()
+      .describe('Missing if the consumer has stored none yet, or if the caller may only produce.'),
+    ({ filter }) =>
+      filter && {
+        format: filter.events ? ('events' as const) : ('records' as const),
+        types: filter.eventTypes,
+        accounts: filter.accounts,
+        ledgers: filter.ledgers,
+      },
+  ],
+  max_age_ms: [
+    Integer.optional().describe('0 if health never reports the age. Missing if the default of the nodes applies.'),
+    ({ maxAgeMs }) => maxAgeMs,
+  ],
+  oldest_unprocessed_age_ms: [
+    Integer.describe('0 if all records have been processed.'),
+    ({ oldestUnprocessedAgeMs }) => oldestUnprocessedAgeMs,
+  ],
+  members: [z.array(z.object({ id: Text, node: Text, partitions: z.array(Integer) })), ({ members }) => members],
+});
+
 const StreamSchema = namedSchema('Stream', z.object(STREAM_VIEW.shape));
 export const StreamsSchema = namedSchema('Streams', z.object({ streams: z.array(z.object(STREAM_VIEW.shape)) }));
 const PositionsSchema = z.array(z.object(CONSUMER_POSITION_VIEW.shape));
+const CONSUMER_LISTS = { positions: PositionsSchema, consumers: z.array(z.object(CONSUMER_VIEW.shape)) };
 export const StreamDescriptionSchema = namedSchema(
   'StreamDescription',
-  z.object({ ...STREAM_VIEW.shape, partitions: z.array(z.object(PARTITION_VIEW.shape)), positions: PositionsSchema }),
+  z.object({ ...STREAM_VIEW.shape, partitions: z.array(z.object(PARTITION_VIEW.shape)), ...CONSUMER_LISTS }),
 );
-export const ConsumersSchema = namedSchema('Consumers', z.object({ positions: PositionsSchema }));
+export const ConsumersSchema = namedSchema('Consumers', z.object(CONSUMER_LISTS));
 const ResetPositionsSchema = namedSchema('ResetPositions', z.object({ positions: PositionsSchema }));
+const UpdatedConsumerSchema = namedSchema('UpdatedConsumer', z.object({ updated: Text }));
 const DeletedConsumerSchema = namedSchema('DeletedConsumer', z.object({ deleted: Text }));
 
 export const STREAM_ROUTES = [
@@ -134,6 +201,7 @@ export const STREAM_ROUTES = [
         ...STREAM_VIEW.json(streamView.stream),
         partitions: streamView.partitions.map(PARTITION_VIEW.json),
         positions,
+        consumers: (await describeConsumers(node, streamView, request)).map(CONSUMER_VIEW.json),
       });
     },
   }),
@@ -153,19 +221,22 @@ export const STREAM_ROUTES = [
   }),
   route('GET /api/v1/consumers', {
     id: 'listConsumers',
-    summary: "Get the positions of the named consumers of the ledger's log",
+    summary: "Get the positions, members and settings of the named consumers of the ledger's log",
     permission: LIST_STREAMS,
-    responses: { 200: ['The positions.', ConsumersSchema] },
+    responses: { 200: ['The consumers.', ConsumersSchema] },
     async handle(request, { node, partitions }) {
-      const { positions } = await describeStream(node, partitions, '', request);
-      return ok({ positions: positions.map(CONSUMER_POSITION_VIEW.json) });
+      const streamView = await describeStream(node, partitions, '', request);
+      return ok({
+        positions: streamView.positions.map(CONSUMER_POSITION_VIEW.json),
+        consumers: (await describeConsumers(node, streamView, request)).map(CONSUMER_VIEW.json),
+      });
     },
   }),
   ...consumerRoutes('/api/v1/consumers/{consumer}', 'Consumer'),
   ...consumerRoutes('/api/v1/streams/{name}/consumers/{consumer}', 'StreamConsumer'),
 ];
 
-/** Returns the routes that reset and delete a consumer. A path without a stream refers to the ledger's log. */
+/** Returns the routes that reset, update and delete a consumer. A path without a stream refers to the ledger's log. */
 function consumerRoutes(
   path: '/api/v1/consumers/{consumer}' | '/api/v1/streams/{name}/consumers/{consumer}',
   noun: string,
@@ -192,6 +263,21 @@ function consumerRoutes(
         });
       },
     }),
+    route(`PATCH ${path}`, {
+      id: `update${noun}`,
+      isChange: true,
+      summary: 'Change the filter or the maximum age of a named consumer; what is left out stays as it is',
+      permission: CHANGE_STREAM,
+      body: UpdateRequest,
+      responses: { 200: ['The consumer was updated.', UpdatedConsumerSchema], 404: errors[404] },
+      async handle(request, { node, limits }) {
+        const name = consumerAndStreamOf(request.params);
+        const { filter: given, max_age_ms: maxAgeMs, default_max_age: defaultMaxAge } = request.body;
+        const filter = given && updatedFilterOf(filterRequestOf(given), name.stream, limits);
+        await updateConsumer(node, { ...name, filter, maxAgeMs, defaultMaxAge }, request);
+        return ok({ updated: name.consumer });
+      },
+    }),
     route(`DELETE ${path}`, {
       id: `delete${noun}`,
       isChange: true,
@@ -204,4 +290,15 @@ function consumerRoutes(
       },
     }),
   ];
+}
+
+function filterRequestOf({ format, types, accounts, ledgers }: ReturnType<typeof FilterBody.parse>): FilterRequest {
+  if (format === 'records' && types.length + accounts.length + ledgers.length > 0)
+    throw invalid(
+      'filter',
+      'FILTER_INVALID',
+      'A consumer of records reads all of them. For a selection, set "format" to "events".',
+    );
+  const recordTypes = format === 'events' ? [EVENT_RECORD_TYPE] : [];
+  return { types: recordTypes, event_types: types, accounts, ledgers, commands: [], handles: [], results: [] };
 }

@@ -1,9 +1,17 @@
-/** The `stream` subcommands: create, list, describe, set-retention, delete, reset-consumer and delete-consumer. */
+/** The `stream` subcommands, which manage streams and their named consumers. */
 import { type Command } from 'commander';
-import { type ConsumerStart, type StreamDescription, type StreamRetention, type StreamView } from '../../../client';
+import {
+  type ConsumerFilter,
+  type ConsumerStart,
+  type ConsumerUpdate,
+  type EventTypePattern,
+  type StreamDescription,
+  type StreamRetention,
+  type StreamView,
+} from '../../../client';
 import { parseSize } from '../../../node/config/units';
 import { definedFields } from '../../../platform/values';
-import { durationMs, wholeNumberParser } from '../arguments';
+import { collectRepeated, durationMs, wholeNumberParser } from '../arguments';
 import { addZoneOfStart, readStart } from '../consumer-start';
 import { type Output, timeText } from '../output';
 import { type Session } from '../session';
@@ -25,6 +33,15 @@ interface CreateFlags extends RetentionFlags {
 interface ResetFlags extends ConsumerFlags {
   readonly to: ConsumerStart | number;
   readonly partition?: number;
+}
+
+interface UpdateFlags extends ConsumerFlags {
+  readonly records: boolean;
+  readonly events: boolean;
+  readonly type?: readonly EventTypePattern[];
+  readonly account?: readonly string[];
+  readonly ledger?: readonly string[];
+  readonly maxAge?: ConsumerUpdate['maxAgeMs'];
 }
 
 export function addStreamCommands(program: Command, session: () => Session): void {
@@ -54,7 +71,7 @@ export function addStreamCommands(program: Command, session: () => Session): voi
     .action(() => list(session()));
   stream
     .command('describe')
-    .description('show the nodes and offsets of each partition of a stream, and the lag of its consumers')
+    .description('show the nodes and offsets of each partition of a stream, and the state of its consumers')
     .argument('[name]', 'stream name (default: the ledger log)')
     .action((name: string | undefined) => describe(session(), name));
   stream
@@ -62,6 +79,10 @@ export function addStreamCommands(program: Command, session: () => Session): voi
     .description('delete a stream with all its records')
     .argument('<name>', 'stream name')
     .action((name: string) => remove(session(), name));
+  addConsumerCommands(stream, session);
+}
+
+function addConsumerCommands(stream: Command, session: () => Session): void {
   const consumerCommand = (name: string, description: string): Command =>
     stream
       .command(name)
@@ -82,6 +103,18 @@ export function addStreamCommands(program: Command, session: () => Session): voi
     )
     .option('--partition <number>', 'only in this partition', wholeNumberParser('--partition', 0, 2 ** 32 - 1))
     .action((consumer: string, flags: ResetFlags) => resetConsumer(session(), consumer, flags));
+  consumerCommand('update-consumer', 'change the filter of a consumer, or how long its records may wait')
+    .option('--records', 'replace the filter: the members read all records, as consume --group does', false)
+    .option('--events', 'replace the filter: the members read events; those with another filter are ended', false)
+    .option('--type <type>', 'with --events: only this type, such as transfer.posted; can be repeated', collectRepeated)
+    .option('--account <name>', 'with --events: only this account or pattern; can be repeated', collectRepeated)
+    .option('--ledger <code>', 'with --events: only this ledger; can be repeated', collectRepeated)
+    .option(
+      '--max-age <duration>',
+      'health reports the consumer once a record has waited for this long: such as 26h, off or default',
+      maxAgeOf,
+    )
+    .action((consumer: string, flags: UpdateFlags) => updateConsumer(session(), consumer, flags));
   consumerCommand('delete-consumer', 'delete a consumer that has no members').action(
     (consumer: string, flags: ConsumerFlags) => deleteConsumer(session(), consumer, flags),
   );
@@ -121,6 +154,26 @@ async function resetConsumer(session: Session, consumer: string, { stream, to, p
     ['partition', 'next offset', 'lag'],
     positions.map((position) => [position.partition, position.nextOffset, position.lag]),
   );
+}
+
+function maxAgeOf(value: string): UpdateFlags['maxAge'] {
+  if (value === 'default') return value;
+  return value === 'off' ? 0 : durationMs('--max-age', value, Infinity);
+}
+
+function filterOf({ records, events, type, account, ledger }: UpdateFlags): ConsumerFilter | undefined {
+  if (records && events) throw new UsageError('give either --records or --events');
+  if (events) return { types: type, accounts: account, ledgers: ledger };
+  if (type ?? account ?? ledger)
+    throw new UsageError('--type, --account and --ledger replace the whole filter of events: add --events');
+  return records ? 'records' : undefined;
+}
+
+async function updateConsumer(session: Session, consumer: string, flags: UpdateFlags): Promise<void> {
+  const update = { filter: filterOf(flags), maxAgeMs: flags.maxAge };
+  if ((update.filter ?? update.maxAgeMs) === undefined) throw new UsageError('give --records, --events or --max-age');
+  await session.withClient((client) => client.stream(flags.stream).updateConsumer(consumer, update));
+  session.output.record({ updated: consumer }, [['updated', consumer]]);
 }
 
 async function deleteConsumer(session: Session, consumer: string, { stream }: ConsumerFlags): Promise<void> {
@@ -182,18 +235,46 @@ async function describe(session: Session, name: string | undefined): Promise<voi
 }
 
 /** Prints one line for each consumer of the stream. */
-function printConsumers(output: Output, { positions }: StreamDescription): void {
-  const consumers = [...new Set(positions.map(({ consumer }) => consumer))];
-  if (consumers.length === 0) return;
+function printConsumers(output: Output, { positions, consumers }: StreamDescription): void {
+  if (positions.length === 0) return;
+  const views = new Map(consumers.map((view) => [view.name, view]));
   output.line('');
   output.list(
     {},
-    ['consumer', 'lag', 'by partition'],
-    consumers.map((consumer) => {
-      const lags = positions.filter((position) => position.consumer === consumer).map(({ lag }) => lag);
-      return [consumer, lags.reduce((sum, lag) => sum + lag, 0), lags.join(', ')];
+    ['consumer', 'lag', 'by partition', 'oldest unprocessed', 'max age', 'members', 'filter'],
+    [...Map.groupBy(positions, ({ consumer }) => consumer)].map(([consumer, own]) => {
+      const lags = own.map(({ lag }) => lag);
+      const start = [consumer, lags.reduce((sum, lag) => sum + lag, 0), lags.join(', ')];
+      // A server before version 0.9 describes only the positions.
+      const view = views.get(consumer);
+      if (!view) return [...start, undefined, undefined, undefined, undefined];
+      const { oldestUnprocessedAgeMs: ageMs, maxAgeMs, members, filter } = view;
+      const nodes = [...new Set(members.map(({ node }) => node))].sort();
+      return [
+        ...start,
+        ageMs === 0 ? undefined : ageText(ageMs),
+        maxAgeMs === undefined ? 'default' : maxAgeMs === 0 ? 'off' : ageText(maxAgeMs),
+        members.length === 0 ? 'none' : `${members.length} on ${nodes.join(', ')}`,
+        filter && filterText(filter),
+      ];
     }),
   );
+}
+
+/** Returns the two largest units, as in `3d 2h`. */
+function ageText(ms: number): string {
+  const seconds = Math.floor(ms / 1_000);
+  const counts = [seconds / 86_400, (seconds / 3_600) % 24, (seconds / 60) % 60, seconds % 60].map(Math.floor);
+  const parts = counts.flatMap((count, i) => (count > 0 ? [`${count}${'dhms'[i]}`] : []));
+  return parts.slice(0, 2).join(' ') || `${ms}ms`;
+}
+
+function filterText(filter: ConsumerFilter): string {
+  if (filter === 'records') return filter;
+  const lists = Object.entries(filter).flatMap(([name, items]) =>
+    items?.length ? [`${name} ${items.join(', ')}`] : [],
+  );
+  return ['events', ...lists].join('; ');
 }
 
 async function remove(session: Session, name: string): Promise<void> {

@@ -197,14 +197,40 @@ class DescribeStreamRequest(_message.Message):
     def __init__(self, name: _Optional[str] = ...) -> None: ...
 
 class DescribeStreamResponse(_message.Message):
-    __slots__ = ("stream", "partitions", "positions")
+    __slots__ = ("stream", "partitions", "positions", "consumers")
     STREAM_FIELD_NUMBER: _ClassVar[int]
     PARTITIONS_FIELD_NUMBER: _ClassVar[int]
     POSITIONS_FIELD_NUMBER: _ClassVar[int]
+    CONSUMERS_FIELD_NUMBER: _ClassVar[int]
     stream: Stream
     partitions: _containers.RepeatedCompositeFieldContainer[StreamPartition]
     positions: _containers.RepeatedCompositeFieldContainer[ConsumerPosition]
-    def __init__(self, stream: _Optional[_Union[Stream, _Mapping]] = ..., partitions: _Optional[_Iterable[_Union[StreamPartition, _Mapping]]] = ..., positions: _Optional[_Iterable[_Union[ConsumerPosition, _Mapping]]] = ...) -> None: ...
+    consumers: _containers.RepeatedCompositeFieldContainer[Consumer]
+    def __init__(self, stream: _Optional[_Union[Stream, _Mapping]] = ..., partitions: _Optional[_Iterable[_Union[StreamPartition, _Mapping]]] = ..., positions: _Optional[_Iterable[_Union[ConsumerPosition, _Mapping]]] = ..., consumers: _Optional[_Iterable[_Union[Consumer, _Mapping]]] = ...) -> None: ...
+
+class Consumer(_message.Message):
+    __slots__ = ("name", "filter", "max_age_ms", "oldest_unprocessed_age_ms", "members")
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    MAX_AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    OLDEST_UNPROCESSED_AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    MEMBERS_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    filter: RecordFilter
+    max_age_ms: int
+    oldest_unprocessed_age_ms: int
+    members: _containers.RepeatedCompositeFieldContainer[ConsumerMember]
+    def __init__(self, name: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., max_age_ms: _Optional[int] = ..., oldest_unprocessed_age_ms: _Optional[int] = ..., members: _Optional[_Iterable[_Union[ConsumerMember, _Mapping]]] = ...) -> None: ...
+
+class ConsumerMember(_message.Message):
+    __slots__ = ("id", "node", "partitions")
+    ID_FIELD_NUMBER: _ClassVar[int]
+    NODE_FIELD_NUMBER: _ClassVar[int]
+    PARTITIONS_FIELD_NUMBER: _ClassVar[int]
+    id: str
+    node: str
+    partitions: _containers.RepeatedScalarFieldContainer[int]
+    def __init__(self, id: _Optional[str] = ..., node: _Optional[str] = ..., partitions: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class StreamPartition(_message.Message):
     __slots__ = ("partition", "group", "leader", "members", "first_offset", "next_offset")
@@ -309,6 +335,24 @@ class ResetConsumerResponse(_message.Message):
     POSITIONS_FIELD_NUMBER: _ClassVar[int]
     positions: _containers.RepeatedCompositeFieldContainer[ConsumerPosition]
     def __init__(self, positions: _Optional[_Iterable[_Union[ConsumerPosition, _Mapping]]] = ...) -> None: ...
+
+class UpdateConsumerRequest(_message.Message):
+    __slots__ = ("consumer", "stream", "filter", "max_age_ms", "default_max_age")
+    CONSUMER_FIELD_NUMBER: _ClassVar[int]
+    STREAM_FIELD_NUMBER: _ClassVar[int]
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    MAX_AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    DEFAULT_MAX_AGE_FIELD_NUMBER: _ClassVar[int]
+    consumer: str
+    stream: str
+    filter: RecordFilter
+    max_age_ms: int
+    default_max_age: bool
+    def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., max_age_ms: _Optional[int] = ..., default_max_age: _Optional[bool] = ...) -> None: ...
+
+class UpdateConsumerResponse(_message.Message):
+    __slots__ = ()
+    def __init__(self) -> None: ...
 
 class DeleteConsumerRequest(_message.Message):
     __slots__ = ("consumer", "stream")

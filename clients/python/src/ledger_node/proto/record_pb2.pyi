@@ -176,7 +176,7 @@ INCOME: AccountType
 EXPENSE: AccountType
 
 class LogRecord(_message.Message):
-    __slots__ = ("create_ledger", "open_account", "transfer", "undecodable", "expire_hold", "update_account", "set_dedup_age", "create_access_key", "revoke_access_key", "set_access_policy", "create_stream", "delete_stream", "place_group", "commit_positions", "create_webhook", "delete_webhook", "report_webhook", "rotate_webhook_secret", "delete_consumer", "update_webhook", "start_crossing", "reserve_crossing", "decide_crossing", "settle_crossing", "finish_crossings", "resolve_crossing", "set_chart", "close_period", "seal_period", "claim_id", "check_crossing", "split", "label_transfer", "lock_rows", "commit_round", "apply_round", "use_placement_keys", "set_replication", "outcome", "seen")
+    __slots__ = ("create_ledger", "open_account", "transfer", "undecodable", "expire_hold", "update_account", "set_dedup_age", "create_access_key", "revoke_access_key", "set_access_policy", "create_stream", "delete_stream", "place_group", "commit_positions", "create_webhook", "delete_webhook", "report_webhook", "rotate_webhook_secret", "delete_consumer", "update_webhook", "start_crossing", "reserve_crossing", "decide_crossing", "settle_crossing", "finish_crossings", "resolve_crossing", "set_chart", "close_period", "seal_period", "claim_id", "check_crossing", "split", "label_transfer", "lock_rows", "commit_round", "apply_round", "use_placement_keys", "set_replication", "update_consumer", "outcome", "seen")
     CREATE_LEDGER_FIELD_NUMBER: _ClassVar[int]
     OPEN_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     TRANSFER_FIELD_NUMBER: _ClassVar[int]
@@ -215,6 +215,7 @@ class LogRecord(_message.Message):
     APPLY_ROUND_FIELD_NUMBER: _ClassVar[int]
     USE_PLACEMENT_KEYS_FIELD_NUMBER: _ClassVar[int]
     SET_REPLICATION_FIELD_NUMBER: _ClassVar[int]
+    UPDATE_CONSUMER_FIELD_NUMBER: _ClassVar[int]
     OUTCOME_FIELD_NUMBER: _ClassVar[int]
     SEEN_FIELD_NUMBER: _ClassVar[int]
     create_ledger: CreateLedger
@@ -255,9 +256,10 @@ class LogRecord(_message.Message):
     apply_round: ApplyRound
     use_placement_keys: UsePlacementKeys
     set_replication: SetReplication
+    update_consumer: UpdateConsumer
     outcome: Outcome
     seen: _containers.RepeatedCompositeFieldContainer[SeenOffset]
-    def __init__(self, create_ledger: _Optional[_Union[CreateLedger, _Mapping]] = ..., open_account: _Optional[_Union[OpenAccount, _Mapping]] = ..., transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., undecodable: _Optional[bytes] = ..., expire_hold: _Optional[_Union[ExpireHold, _Mapping]] = ..., update_account: _Optional[_Union[UpdateAccount, _Mapping]] = ..., set_dedup_age: _Optional[_Union[SetDedupAge, _Mapping]] = ..., create_access_key: _Optional[_Union[CreateAccessKey, _Mapping]] = ..., revoke_access_key: _Optional[_Union[RevokeAccessKey, _Mapping]] = ..., set_access_policy: _Optional[_Union[SetAccessPolicy, _Mapping]] = ..., create_stream: _Optional[_Union[CreateStream, _Mapping]] = ..., delete_stream: _Optional[_Union[DeleteStream, _Mapping]] = ..., place_group: _Optional[_Union[PlaceGroup, _Mapping]] = ..., commit_positions: _Optional[_Union[CommitPositions, _Mapping]] = ..., create_webhook: _Optional[_Union[CreateWebhook, _Mapping]] = ..., delete_webhook: _Optional[_Union[DeleteWebhook, _Mapping]] = ..., report_webhook: _Optional[_Union[ReportWebhook, _Mapping]] = ..., rotate_webhook_secret: _Optional[_Union[RotateWebhookSecret, _Mapping]] = ..., delete_consumer: _Optional[_Union[DeleteConsumer, _Mapping]] = ..., update_webhook: _Optional[_Union[UpdateWebhook, _Mapping]] = ..., start_crossing: _Optional[_Union[StartCrossing, _Mapping]] = ..., reserve_crossing: _Optional[_Union[ReserveCrossing, _Mapping]] = ..., decide_crossing: _Optional[_Union[DecideCrossing, _Mapping]] = ..., settle_crossing: _Optional[_Union[SettleCrossing, _Mapping]] = ..., finish_crossings: _Optional[_Union[FinishCrossings, _Mapping]] = ..., resolve_crossing: _Optional[_Union[ResolveCrossing, _Mapping]] = ..., set_chart: _Optional[_Union[SetChart, _Mapping]] = ..., close_period: _Optional[_Union[ClosePeriod, _Mapping]] = ..., seal_period: _Optional[_Union[SealPeriod, _Mapping]] = ..., claim_id: _Optional[_Union[ClaimId, _Mapping]] = ..., check_crossing: _Optional[_Union[CheckCrossing, _Mapping]] = ..., split: _Optional[_Union[Split, _Mapping]] = ..., label_transfer: _Optional[_Union[LabelTransfer, _Mapping]] = ..., lock_rows: _Optional[_Union[LockRows, _Mapping]] = ..., commit_round: _Optional[_Union[CommitRound, _Mapping]] = ..., apply_round: _Optional[_Union[ApplyRound, _Mapping]] = ..., use_placement_keys: _Optional[_Union[UsePlacementKeys, _Mapping]] = ..., set_replication: _Optional[_Union[SetReplication, _Mapping]] = ..., outcome: _Optional[_Union[Outcome, _Mapping]] = ..., seen: _Optional[_Iterable[_Union[SeenOffset, _Mapping]]] = ...) -> None: ...
+    def __init__(self, create_ledger: _Optional[_Union[CreateLedger, _Mapping]] = ..., open_account: _Optional[_Union[OpenAccount, _Mapping]] = ..., transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., undecodable: _Optional[bytes] = ..., expire_hold: _Optional[_Union[ExpireHold, _Mapping]] = ..., update_account: _Optional[_Union[UpdateAccount, _Mapping]] = ..., set_dedup_age: _Optional[_Union[SetDedupAge, _Mapping]] = ..., create_access_key: _Optional[_Union[CreateAccessKey, _Mapping]] = ..., revoke_access_key: _Optional[_Union[RevokeAccessKey, _Mapping]] = ..., set_access_policy: _Optional[_Union[SetAccessPolicy, _Mapping]] = ..., create_stream: _Optional[_Union[CreateStream, _Mapping]] = ..., delete_stream: _Optional[_Union[DeleteStream, _Mapping]] = ..., place_group: _Optional[_Union[PlaceGroup, _Mapping]] = ..., commit_positions: _Optional[_Union[CommitPositions, _Mapping]] = ..., create_webhook: _Optional[_Union[CreateWebhook, _Mapping]] = ..., delete_webhook: _Optional[_Union[DeleteWebhook, _Mapping]] = ..., report_webhook: _Optional[_Union[ReportWebhook, _Mapping]] = ..., rotate_webhook_secret: _Optional[_Union[RotateWebhookSecret, _Mapping]] = ..., delete_consumer: _Optional[_Union[DeleteConsumer, _Mapping]] = ..., update_webhook: _Optional[_Union[UpdateWebhook, _Mapping]] = ..., start_crossing: _Optional[_Union[StartCrossing, _Mapping]] = ..., reserve_crossing: _Optional[_Union[ReserveCrossing, _Mapping]] = ..., decide_crossing: _Optional[_Union[DecideCrossing, _Mapping]] = ..., settle_crossing: _Optional[_Union[SettleCrossing, _Mapping]] = ..., finish_crossings: _Optional[_Union[FinishCrossings, _Mapping]] = ..., resolve_crossing: _Optional[_Union[ResolveCrossing, _Mapping]] = ..., set_chart: _Optional[_Union[SetChart, _Mapping]] = ..., close_period: _Optional[_Union[ClosePeriod, _Mapping]] = ..., seal_period: _Optional[_Union[SealPeriod, _Mapping]] = ..., claim_id: _Optional[_Union[ClaimId, _Mapping]] = ..., check_crossing: _Optional[_Union[CheckCrossing, _Mapping]] = ..., split: _Optional[_Union[Split, _Mapping]] = ..., label_transfer: _Optional[_Union[LabelTransfer, _Mapping]] = ..., lock_rows: _Optional[_Union[LockRows, _Mapping]] = ..., commit_round: _Optional[_Union[CommitRound, _Mapping]] = ..., apply_round: _Optional[_Union[ApplyRound, _Mapping]] = ..., use_placement_keys: _Optional[_Union[UsePlacementKeys, _Mapping]] = ..., set_replication: _Optional[_Union[SetReplication, _Mapping]] = ..., update_consumer: _Optional[_Union[UpdateConsumer, _Mapping]] = ..., outcome: _Optional[_Union[Outcome, _Mapping]] = ..., seen: _Optional[_Iterable[_Union[SeenOffset, _Mapping]]] = ...) -> None: ...
 
 class SeenOffset(_message.Message):
     __slots__ = ("partition", "next_offset")
@@ -514,6 +516,36 @@ class DeleteConsumer(_message.Message):
     stream: str
     guard: ChangeGuard
     def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
+
+class UpdateConsumer(_message.Message):
+    __slots__ = ("consumer", "stream", "filter", "is_adoption", "replaces_max_age", "max_age_ms", "guard")
+    CONSUMER_FIELD_NUMBER: _ClassVar[int]
+    STREAM_FIELD_NUMBER: _ClassVar[int]
+    FILTER_FIELD_NUMBER: _ClassVar[int]
+    IS_ADOPTION_FIELD_NUMBER: _ClassVar[int]
+    REPLACES_MAX_AGE_FIELD_NUMBER: _ClassVar[int]
+    MAX_AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
+    consumer: str
+    stream: str
+    filter: ConsumerFilter
+    is_adoption: bool
+    replaces_max_age: bool
+    max_age_ms: int
+    guard: ChangeGuard
+    def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ..., filter: _Optional[_Union[ConsumerFilter, _Mapping]] = ..., is_adoption: _Optional[bool] = ..., replaces_max_age: _Optional[bool] = ..., max_age_ms: _Optional[int] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
+
+class ConsumerFilter(_message.Message):
+    __slots__ = ("events", "event_types", "accounts", "ledgers")
+    EVENTS_FIELD_NUMBER: _ClassVar[int]
+    EVENT_TYPES_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    LEDGERS_FIELD_NUMBER: _ClassVar[int]
+    events: bool
+    event_types: _containers.RepeatedScalarFieldContainer[str]
+    accounts: _containers.RepeatedScalarFieldContainer[str]
+    ledgers: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, events: _Optional[bool] = ..., event_types: _Optional[_Iterable[str]] = ..., accounts: _Optional[_Iterable[str]] = ..., ledgers: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class CreateWebhook(_message.Message):
     __slots__ = ("name", "url", "secret", "filter", "created_by", "others", "guard")

@@ -1,3 +1,3 @@
 import { describeRecordings } from './recorded-versions';
 
-describeRecordings(7);
+describeRecordings(10);

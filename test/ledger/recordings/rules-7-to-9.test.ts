@@ -1,0 +1,3 @@
+import { describeRecordings } from './recorded-versions';
+
+describeRecordings(7, 9);
