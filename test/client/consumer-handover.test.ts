@@ -83,6 +83,7 @@ test('a relay whose broker is down leaves its batch to another member, and then 
     join: (onStalled) => orders.joinInBatches('out', { signal: end.signal, processingTimeoutMs: 1_000, onStalled }),
     broker: {
       send: () => (isDown ? Promise.reject(new Error('down')) : Promise.resolve()),
+      hasStored: () => !isDown,
       close: () => Promise.resolve(),
     },
     stream: 'orders',

@@ -123,8 +123,16 @@ function userTests(): void {
     expect(await countsOf('open')).toMatchObject({ [subject]: 3 });
   });
 
+  test('a user who may only publish sends ahead to a single server', async () => {
+    const settings = { ...parseBrokerAddress(`nats://writer:pw@${server.address}`)!, sasl: 'plain' as const };
+    const broker = await openNats(settings, { subject: 'open.ahead', group: 'g' });
+    // A deadline that has passed allows one round trip.
+    await broker.send(relayedMessages(50), AbortSignal.abort()).finally(() => broker.close());
+    expect(await countsOf('open')).toMatchObject({ 'open.ahead': 50 });
+  });
+
   test('missing permissions and wrong passwords are named', async () => {
-    const forbidden = send('other', relayedMessages(1), { login: 'writer:pw' });
+    const forbidden = send('other', relayedMessages(3), { login: 'writer:pw' });
     await expect(forbidden).rejects.toThrow(RefusedMessage);
     await expect(forbidden).rejects.toThrow('Allow this user to publish to "other"');
     await expect(send('open.a', relayedMessages(1), { login: 'deaf:pw' })).rejects.toThrow('subscribe to "_INBOX.>"');

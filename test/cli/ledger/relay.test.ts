@@ -8,6 +8,12 @@ test.each([
   ['kafka://me:p%40ss%3A@a:1', { kind: 'kafka', servers: ['a:1'], user: 'me', password: 'p@ss:' }],
   ['nats://me:5%@a:1', { kind: 'nats', servers: ['a:1'], user: 'me', password: '5%' }],
   ['nats://me:%ff@a:1', { kind: 'nats', servers: ['a:1'], user: 'me', password: '%ff' }],
+  ...['aB/9+x/==', 'Endpoint=sb://a.example/;SharedAccessKey=x/y=', 'p@s?s#: w', '1/'].flatMap((password) =>
+    (['kafka', 'nats'] as const).map(
+      (kind) => [`${kind}://$me@x:${password}@a:1\n`, { kind, servers: ['a:1'], user: '$me@x', password }] as const,
+    ),
+  ),
+  ['nats://to/ken=@a:1', { kind: 'nats', servers: ['a:1'], user: 'to/ken=' }],
   ...['', 'a:1', 'http://a', 'kafka://', 'kafka://a b', 'kafka://a:1,', 'nats://a/b'].map(
     (text) => [text, undefined] as const,
   ),
@@ -27,9 +33,11 @@ test.each([
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining(says)]);
 });
 
-test('a password is not repeated in an error', async () => {
-  const { stderr } = await ledger(['relay', '--group', 'g'], {
-    environment: { LEDGER_RELAY_TO: 'kafka://me:secret@a b' },
-  });
-  expect(stderr).not.toContain('secret');
-});
+test.each(['kafka://me:secret@a b', 'nats://me:secret/secret', 'nats://secret/secret@', 'me:secret@a'])(
+  'the password in %s is not repeated in an error',
+  async (address) => {
+    const { stderr } = await ledger(['relay', '--group', 'g'], { environment: { LEDGER_RELAY_TO: address } });
+    expect(stderr).toContain('user:password@');
+    expect(stderr).not.toContain('secret');
+  },
+);

@@ -80,11 +80,15 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
     throw new UsageError('--format events: only the ledger has events; leave out --stream');
   const connectToBroker = brokerConnectorFor(flags, flags.to ?? terminal.environment[DESTINATION_ENV_VARIABLE]);
   const { progress } = session;
+  const warn = (message: string): void => {
+    progress.clear();
+    output.printError(message);
+  };
   let sentCount = 0;
   await session.connected(async (client) => {
     // Before connecting to the broker, check that the stream exists and that the caller may read it.
     await client.stream(stream).range();
-    const broker = await connectToBroker();
+    const broker = await connectToBroker(warn);
     try {
       await relay({
         join: (onStalled) => {
@@ -100,10 +104,7 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
           sentCount += records;
           progress.showText(`${sentCount} records sent`);
         },
-        onRetry: (message) => {
-          progress.clear();
-          output.printError(message);
-        },
+        onRetry: warn,
       });
     } finally {
       progress.clear();
@@ -114,11 +115,17 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
 }
 
 /** Returns a function that connects to the broker. Throws a UsageError if the options are inconsistent. */
-function brokerConnectorFor(flags: RelayFlags, to: string | undefined): () => Promise<Broker> {
+function brokerConnectorFor(
+  flags: RelayFlags,
+  to: string | undefined,
+): (onSlow: (message: string) => void) => Promise<Broker> {
   const { topic, subject, toCa, toCert, toKey, toCredentials } = flags;
   const address = to === undefined ? undefined : parseBrokerAddress(to);
   // The URL may contain a password, so the message does not quote it.
-  if (!address) throw new UsageError('--to: give kafka://host:port or nats://host:port, with commas between several');
+  if (!address)
+    throw new UsageError(
+      '--to: give kafka://host:port or nats://host:port, with commas between several servers, and any user:password@ before the first',
+    );
   const [name, other] = address.kind === 'kafka' ? (['--topic', subject] as const) : (['--subject', topic] as const);
   const target = address.kind === 'kafka' ? topic : subject;
   if (target === undefined || other !== undefined)
@@ -139,7 +146,8 @@ function brokerConnectorFor(flags: RelayFlags, to: string | undefined): () => Pr
   assertPackagesInstalled(`a relay to ${address.kind}://`, BROKER_PACKAGES[address.kind]);
   // The broker clients are loaded on demand, so that they don't slow down the startup of other commands.
   if (address.kind === 'kafka') return async () => (await import('../relay/kafka.js')).openKafka(settings, target);
-  return async () => (await import('../relay/nats.js')).openNats(settings, { subject: target, group: flags.group });
+  return async (onSlow) =>
+    (await import('../relay/nats.js')).openNats(settings, { subject: target, group: flags.group, onSlow });
 }
 
 function readCaCertificates(file: string): string {

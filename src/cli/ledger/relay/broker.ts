@@ -4,11 +4,14 @@ import { type RelayedMessage } from './relayed-message';
 /** A message broker that the relay forwards records to. */
 export interface Broker {
   /**
-   * Resolves when the broker has stored all messages. Order is preserved among messages with the same key, and among
-   * keyless messages from the same partition. Rejects with RefusedMessage if a retry would fail too. After any other
-   * error, some messages may have been stored, and the caller retries with the same objects.
+   * Resolves when the broker has stored all messages, or when it has answered a request after the deadline. Order is
+   * preserved among messages with the same key, and among keyless messages from the same partition. Rejects with
+   * RefusedMessage if a retry would fail too. After any other error, some messages may have been stored, and the caller
+   * retries with the same objects.
    */
-  send(messages: readonly RelayedMessage[]): Promise<void>;
+  send(messages: readonly RelayedMessage[], deadline?: AbortSignal): Promise<void>;
+  /** Returns whether the broker has acknowledged this object. */
+  hasStored(message: RelayedMessage): boolean;
   close(): Promise<void>;
 }
 
@@ -40,11 +43,12 @@ const DEFAULT_PORTS = { kafka: 9092, nats: 4222 } as const;
 const SERVER_PATTERN = /^(?:[A-Za-z0-9._-]+|\[[0-9A-Fa-f:.]+\])(?::\d{1,5})?$/;
 
 /**
- * Parses `kafka://user:password@host:port,host:port`, which is not a valid URL because of the server list. Returns
+ * Parses `kafka://user:password@host:port,host:port`, which is not a valid URL because of the server list. The
+ * password ends at the last `@`, so it needs no escapes for the `/` in a base64 secret or a connection string. Returns
  * undefined if the text has another form.
  */
 export function parseBrokerAddress(text: string): BrokerAddress | undefined {
-  const match = /^(kafka|nats):\/\/(?:([^:@/]*)(?::([^@/]*))?@)?([^@/?#]+)\/?$/.exec(text);
+  const match = /^(kafka|nats):\/\/(?:([^:]*)(?::(.*))?@)?([^@/?#]+)\/?$/.exec(text.trim());
   if (!match) return undefined;
   const kind = match[1] as BrokerAddress['kind'];
   const [user, password] = [percentDecode(match[2]), percentDecode(match[3])];

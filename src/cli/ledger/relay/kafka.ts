@@ -4,6 +4,7 @@ import type { MessageToProduce, Producer, ProducerOptions } from '@platformatic/
 import { definedFields } from '../../../platform/values';
 import { type Broker, type BrokerSettings, RefusedMessage } from './broker';
 import { type Batch, BatchSizes } from './kafka-batches';
+import { createProducer } from './kafka-producer';
 import { adviceFor, isLeaderChange, partitionResultsOf, reasonsOf } from './kafka-results';
 import { type RelayedMessage } from './relayed-message';
 
@@ -23,15 +24,17 @@ const CLIENT_RETRY_DELAY_MS = 100;
 const SASL_MECHANISMS = { plain: 'PLAIN', 'scram-sha-256': 'SCRAM-SHA-256', 'scram-sha-512': 'SCRAM-SHA-512' } as const;
 
 type KafkaMessage = MessageToProduce<Buffer, Buffer, Buffer, Buffer>;
+/** The messages that wait for each partition of the topic. */
+type Queues = Map<number, RelayedMessage[]>;
 
 /** Connects to Kafka. Rejects if no broker can be reached, the user is refused or the topic does not exist. */
 export async function openKafka(settings: BrokerSettings, topic: string): Promise<Broker> {
   const kafka = await import('@platformatic/kafka');
-  const producer = new kafka.Producer(producerOptionsOf(settings));
+  const producer = createProducer(kafka, producerOptionsOf(settings));
   try {
     await producer.metadata({ topics: [topic] });
   } catch (error) {
-    // A partition without a leader only delays the first batch.
+    // A topic that has no leaders yet only delays the first batch.
     if (!isLeaderChange(error)) {
       await producer.close();
       throw refusalOf(error, topic) ?? new Error(startFailureText(error, topic), { cause: error });
@@ -77,7 +80,8 @@ function refusalOf(error: unknown, topic: string): RefusedMessage | undefined {
 
 /**
  * Sends one request at a time, with at most one batch for each partition. A partition's next batch follows only after
- * the previous one was acknowledged, so a retry cannot change the order.
+ * the previous one was acknowledged, so a retry cannot change the order. A partition that fails is left for the retry,
+ * while the others continue.
  */
 class KafkaBroker implements Broker {
   private readonly sizes = new BatchSizes();
@@ -90,14 +94,18 @@ class KafkaBroker implements Broker {
     private readonly hashOf: (key: Buffer) => number,
   ) {}
 
-  async send(messages: readonly RelayedMessage[]): Promise<void> {
+  async send(messages: readonly RelayedMessage[], deadline?: AbortSignal): Promise<void> {
     try {
-      const queues = await this.groupByPartition(messages.filter((message) => !this.storedMessages.has(message)));
-      for (;;) {
-        const batches = this.sizes.nextRequest(queues);
-        if (batches.length === 0) return;
-        await this.sendRequest(batches, queues);
+      const { queues, leaderless } = await this.groupByPartition(
+        messages.filter((message) => !this.hasStored(message)),
+      );
+      const failures = leaderless.length > 0 ? [new Error(`no leader for partition ${leaderless.join(', ')}`)] : [];
+      for (let batches = this.sizes.nextRequest(queues); batches.length > 0; batches = this.sizes.nextRequest(queues)) {
+        const failure = await this.sendRequest(batches, queues);
+        if (failure) failures.push(failure);
+        if (deadline?.aborted) break;
       }
+      if (failures.length > 0) throw new AggregateError(failures);
     } catch (error) {
       if (error instanceof RefusedMessage) throw error;
       // The next attempt looks up the leaders again.
@@ -106,15 +114,19 @@ class KafkaBroker implements Broker {
     }
   }
 
+  hasStored(message: RelayedMessage): boolean {
+    return this.storedMessages.has(message);
+  }
+
   async close(): Promise<void> {
     await this.producer.close();
   }
 
   /**
    * Removes the acknowledged batches from their queues. A batch that was too large stays there, and is split by the
-   * next request. Rejects if any other batch was not acknowledged.
+   * next request. If any other batch was not acknowledged, its whole queue is removed, and the result says why.
    */
-  private async sendRequest(batches: readonly Batch[], queues: ReadonlyMap<number, RelayedMessage[]>): Promise<void> {
+  private async sendRequest(batches: readonly Batch[], queues: Queues): Promise<Error | undefined> {
     const messages = batches.flatMap((batch) => kafkaMessages(this.topic, batch));
     const { acknowledged, tooLarge, error } = await partitionResultsOf(this.producer.send({ messages }));
     const missing: number[] = [];
@@ -125,16 +137,24 @@ class KafkaBroker implements Broker {
       } else if (!tooLarge.has(partition)) missing.push(partition);
       else if (!this.sizes.shrink(batch)) throw tooLargeRefusal(batch.messages[0]!);
     }
-    if (missing.length > 0) throw new Error(`no acknowledgement for partition ${missing.join(', ')}`, { cause: error });
+    if (missing.length === 0) return undefined;
+    for (const partition of missing) queues.delete(partition);
+    return new Error(`no acknowledgement for partition ${missing.join(', ')}`, { cause: error });
   }
 
-  private async groupByPartition(messages: readonly RelayedMessage[]): Promise<Map<number, RelayedMessage[]>> {
-    const { topics } = await this.producer.metadata({ topics: [this.topic] });
-    const { partitionsCount } = topics.get(this.topic)!;
-    return Map.groupBy(
+  /** Returns the queues of the partitions that have a leader, and the other partitions for which there are messages. */
+  private async groupByPartition(
+    messages: readonly RelayedMessage[],
+  ): Promise<{ queues: Queues; leaderless: number[] }> {
+    const { topics, brokers } = await this.producer.metadata({ topics: [this.topic] });
+    const { partitions, partitionsCount } = topics.get(this.topic)!;
+    const queues = Map.groupBy(
       messages,
       ({ key, partition }) => (key.length > 0 ? this.hashOf(key) : partition) % partitionsCount,
     );
+    const leaderless = [...queues.keys()].filter((partition) => !brokers.has(partitions[partition]!.leader));
+    for (const partition of leaderless) queues.delete(partition);
+    return { queues, leaderless };
   }
 }
 

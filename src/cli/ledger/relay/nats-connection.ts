@@ -43,6 +43,8 @@ function optionsOf({ servers, ca, cert, key, credentials }: BrokerSettings): Nod
     name: 'ledger-relay',
     servers: [...servers],
     timeout: CONNECT_TIMEOUT_MS,
+    // Otherwise the client records two stack traces for every message.
+    noAsyncTraces: true,
     maxReconnectAttempts: -1,
     reconnectTimeWait: RECONNECT_DELAY_MS,
     ...(credentials !== undefined && { authenticator: credsAuthenticator(Buffer.from(credentials)) }),
