@@ -138,11 +138,23 @@ test('revoking a permission also ends open streams', async () => {
   expect(await member.ending()).toMatchObject(wanted);
 });
 
-test('resetting and deleting a consumer needs the permission admin on its stream', async () => {
+test('a caller who only produces does not see the filters of consumers', async () => {
+  const member = openStream(of('billing'), LOG.JoinConsumer);
+  member.call.write({ consumer: 'b', stream: 'orders' });
+  await member.first(1);
+  const described = async (who: Subject) => (await call(of(who), LOG.DescribeStream, { name: 'orders' })).response;
+  expect(await described('billing')).toMatchObject({ consumers: [{ name: 'b', filter: { types: [] } }] });
+  expect(await described('shop')).toMatchObject({ consumers: [{ name: 'b', filter: null }] });
+  member.call.end();
+  await member.ending();
+});
+
+test('resetting, updating and deleting a consumer needs the permission admin on its stream', async () => {
   const name = { consumer: 'b', stream: 'orders.old' };
   const denied = { code: status.PERMISSION_DENIED };
   expect(await failureOf(call(of('billing'), LOG.ResetConsumer, { ...name, to: 'latest' }))).toMatchObject(denied);
   expect(await failureOf(call(of('billing'), LOG.DeleteConsumer, name))).toMatchObject(denied);
+  expect(await failureOf(call(of('billing'), LOG.UpdateConsumer, { ...name, max_age_ms: 0 }))).toMatchObject(denied);
   for (const stream of ['', 'salaries']) {
     expect(await failureOf(call(of('owner'), LOG.DeleteConsumer, { ...name, stream }))).toMatchObject(denied);
   }

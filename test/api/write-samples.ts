@@ -89,6 +89,8 @@ export function samplesFor({ name: call, fields, grpc }: WriteMethod, run: numbe
     { url },
     { consumer: old, to: 'earliest' },
     { consumer: old },
+    { consumer: old, max_age_ms: 0 },
+    { max_age_ms: 0 },
     { to: 'earliest' },
     { policy: `p, ${id}, *, admin` },
     { replicas: 3 },

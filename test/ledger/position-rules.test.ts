@@ -1,6 +1,7 @@
 import { type Command, encodeCommand, type PartitionPosition } from '../../src/ledger/codecs/command-codec';
+import { type ConsumerFilter, type UpdateConsumerCommand } from '../../src/ledger/commands/commands';
 import { resultName } from '../../src/ledger/commands/result-codes';
-import { MAX_POSITIONS } from '../../src/ledger/metadata/position-rules';
+import { MAX_FILTER_SIZE, MAX_POSITIONS } from '../../src/ledger/metadata/position-rules';
 import { LedgerState } from '../../src/ledger/state';
 import { encodeValues } from '../../src/log/chunk';
 import { LedgerUnderTest } from './ledger-under-test';
@@ -92,4 +93,65 @@ test('positions are in snapshots and in the hash', () => {
   results(other, commit('a', 'orders', at(1, 7, 0)), commit('b', '', at(0, 0, 9)));
   expect(other.state.hash()).not.toBe(hash);
   expect(other.state.sliceHash(0)).not.toEqual(slice);
+});
+
+describe('the settings of a consumer', () => {
+  const about = (...accounts: string[]): ConsumerFilter => ({ events: true, eventTypes: [], accounts, ledgers: [] });
+  const RECORDS = { ...about(), events: false };
+  const update = (settings: Partial<UpdateConsumerCommand>): Command => ({
+    kind: 'update_consumer',
+    consumer: 'billing',
+    stream: '',
+    filter: undefined,
+    isAdoption: false,
+    replacesMaxAge: false,
+    maxAgeMs: undefined,
+    ...settings,
+  });
+  const settingsOf = ({ state }: LedgerUnderTest, stream = ''): unknown[] => {
+    const found = LedgerState.restore(state.snapshot()).reader.catalog.consumer('billing', stream);
+    return [found?.filter, found?.maxAgeMs];
+  };
+
+  test('change only as far as an update names them, and are in snapshots', () => {
+    const ledger = new LedgerUnderTest();
+    expect(results(ledger, update({ filter: RECORDS }))).toEqual(['account_not_found']);
+    results(ledger, update({ filter: RECORDS, isAdoption: true }), update({ filter: about('a'), isAdoption: true }));
+    expect(settingsOf(ledger)).toEqual([RECORDS, undefined]);
+    results(ledger, update({ replacesMaxAge: true, maxAgeMs: 0 }), commit('billing', '', at(3, 1, 0)));
+    expect(settingsOf(ledger)).toEqual([RECORDS, 0]);
+    results(ledger, update({ filter: about('zoë') }));
+    expect(settingsOf(ledger)).toEqual([about('zoë'), 0]);
+    results(ledger, update({ replacesMaxAge: true }));
+    expect(settingsOf(ledger)).toEqual([about('zoë'), undefined]);
+  });
+
+  test('go with the consumer or its stream', () => {
+    const ledger = new LedgerUnderTest();
+    const settings = { filter: RECORDS, isAdoption: true, replacesMaxAge: true, maxAgeMs: 5_000 };
+    results(ledger, create('orders', 1), update(settings), update({ ...settings, stream: 'orders' }));
+    results(
+      ledger,
+      { kind: 'delete_consumer', consumer: 'billing', stream: '' },
+      { kind: 'delete_stream', name: 'orders' },
+    );
+    results(ledger, create('orders', 1), commit('billing', ''), commit('billing', 'orders'));
+    for (const stream of ['', 'orders']) expect(settingsOf(ledger, stream)).toEqual([undefined, undefined]);
+  });
+
+  test('have a limit for all filters together', () => {
+    const ledger = new LedgerUnderTest();
+    const filter = about('a'.repeat(MAX_FILTER_SIZE / 64 - 1));
+    const adopt = (consumer: number): string[] =>
+      results(ledger, update({ consumer: `c${consumer}`, filter, isAdoption: true }));
+    for (let i = 0; i < 64; i++) expect(adopt(i)).toEqual(['ok']);
+    expect(adopt(64)).toEqual(['limit_violated']);
+    results(ledger, { kind: 'delete_consumer', consumer: 'c0', stream: '' });
+    expect(adopt(64)).toEqual(['ok']);
+  });
+
+  test('are refused under rules version 9', () => {
+    const ledger = new LedgerUnderTest(undefined, 9);
+    expect(results(ledger, update({ filter: RECORDS, isAdoption: true }))).toEqual(['malformed_record']);
+  });
 });

@@ -2,8 +2,10 @@ import { ChangeSignal } from '../../src/platform/change-signal';
 import { type AssignedPartition, type ConsumerChange, type ConsumerMembership } from '../../src/group/node-port';
 import { PEER_CALLS } from '../../src/group/peers/peer-calls';
 import { type Command, encodeCommand } from '../../src/ledger/codecs/command-codec';
+import { type ConsumerFilter } from '../../src/ledger/commands/commands';
 import { encodeValues } from '../../src/log/chunk';
 import { ConsumerCoordinator } from '../../src/streams/consumer-coordinator';
+import { ALL_RECORDS, eventsFilter } from '../../src/streams/consumer-filter';
 import { type GroupZeroReplica } from '../../src/streams/consumer-sessions';
 import { PartitionAssignor } from '../../src/streams/partition-assignor';
 import { EntryKind } from '../../src/raft/core';
@@ -19,7 +21,7 @@ const { signal } = new AbortController();
 /** Nodes that share one log, with a leader that the test chooses. */
 class World {
   readonly time = new VirtualTime();
-  readonly ledger = new LedgerUnderTest();
+  readonly ledger: LedgerUnderTest;
   readonly desks = ['a', 'b'].map((id) => this.desk(id));
   leader = 'a';
   term = 1;
@@ -33,7 +35,8 @@ class World {
   readonly caughtUp: string[] = [];
   private names = 0;
 
-  constructor() {
+  constructor(rulesVersion?: number) {
+    this.ledger = new LedgerUnderTest(undefined, rulesVersion);
     this.system({ kind: 'create_stream', name: 'orders', partitions: PARTITIONS });
   }
 
@@ -393,4 +396,76 @@ test('a heartbeat that arrives after its member has left does not move the posit
     return assignor.handleHeartbeat(heartbeat, 0).done.map((position) => position.nextOffset);
   };
   expect([report(8, 265, true), report(8, 265, true), report(7, 245, false)]).toEqual([[265], [265], []]);
+});
+
+describe('the filter of a consumer', () => {
+  const of = (...eventTypes: string[]): ConsumerFilter => eventsFilter({ eventTypes, accounts: [], ledgers: [] });
+  const [POSTED, REVERSED] = [of('transfer.posted'), of('transfer.reversed')];
+  const MISMATCH = { reason: 'CONSUMER_FILTER_MISMATCH', code: 'FAILED_PRECONDITION' };
+  const start = (world: World, at: number, filter?: ConsumerFilter) =>
+    world.desks[at]!.join('mailer', '', 2_000, filter);
+  const join = (world: World, at: number, filter?: ConsumerFilter) => world.finish(start(world, at, filter));
+  const stored = (world: World) => world.ledger.state.reader.catalog.consumer('mailer', '');
+
+  test('is that of its first member, also after the member has left and under a new leader', async () => {
+    const world = new World();
+    await world.finish((await join(world, 0, of('b', 'a'))).leave());
+    [world.leader, world.term] = ['b', 2];
+    for (const other of [of('a'), of('a', 'b', 'c'), of(), ALL_RECORDS])
+      for (const at of [0, 1]) await expect(join(world, at, other)).rejects.toMatchObject(MISMATCH);
+    expect(await world.shares(await join(world, 0, of('a', 'b', 'a')))).toEqual([[0]]);
+  });
+
+  test('is that of only one of two members that join at once', async () => {
+    const world = new World();
+    const joined = await world.finish(Promise.allSettled([start(world, 0, POSTED), start(world, 1, REVERSED)]));
+    expect(joined).toMatchObject([{ status: 'fulfilled' }, { reason: MISMATCH }]);
+    expect(stored(world)?.filter).toEqual(POSTED);
+  });
+
+  test('ends the old members when it is replaced, and their later progress is not stored', async () => {
+    const world = new World();
+    const old = await join(world, 1, POSTED);
+    old.done(0, 5);
+    await world.pass(2);
+    const settings = { filter: REVERSED, isAdoption: false, replacesMaxAge: false, maxAgeMs: undefined };
+    world.system({ kind: 'update_consumer', consumer: 'mailer', stream: '', ...settings });
+    old.done(0, 9);
+    const next = await join(world, 0, REVERSED);
+    await world.pass(2);
+    await expect(old.assigned(await old.assigned(undefined, signal), signal)).rejects.toMatchObject(MISMATCH);
+    expect(await next.assigned(undefined, signal)).toMatchObject([{ partition: 0, nextOffset: 5 }]);
+  });
+
+  test('is that of the present members under rules version 9, and is stored after the switch', async () => {
+    const world = new World(9);
+    await world.finish((await join(world, 0, REVERSED)).leave());
+    // A member on a node of the previous release reports no filter.
+    await join(world, 1);
+    await join(world, 1, POSTED);
+    await expect(join(world, 0, REVERSED)).rejects.toThrow(/stop the other members first/);
+    [world.leader, world.term] = ['b', 2];
+    await expect(join(world, 0, REVERSED)).rejects.toMatchObject(MISMATCH);
+    expect(stored(world)?.filter).toBeUndefined();
+    world.ledger.state.switchRules(10);
+    await expect(join(world, 1, REVERSED)).rejects.toMatchObject(MISMATCH);
+    await world.pass(2);
+    expect(stored(world)?.filter).toEqual(POSTED);
+  });
+});
+
+test('the members of all nodes that answer are listed', async () => {
+  const world = new World();
+  await world.join(0);
+  const second = await world.join(1);
+  await world.pass(3);
+  const listed = () => world.finish(world.desks[0]!.allMembers());
+  expect(await listed()).toMatchObject([
+    { consumer: 'billing', stream: 'orders', nodeId: 'a', partitions: [0, 1, 2] },
+    { nodeId: 'b', partitions: [3, 4] },
+  ]);
+  world.cut.add('b');
+  expect(await listed()).toMatchObject([{ nodeId: 'a' }]);
+  await world.finish(second.leave());
+  expect(world.desks[1]!.localMembers()).toEqual([]);
 });

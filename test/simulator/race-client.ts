@@ -1,4 +1,5 @@
 import { GRANTS_VERSION } from '../../src/ledger/commands/versions';
+import { UNBORROWED_ALL_VERSION } from '../../src/ledger/commands/versions';
 import { NEWEST_RULES_VERSION } from '../../src/ledger/rules-versions';
 import { ALL_KINDS } from '../partitions/races/control-kinds';
 import { addGrants } from '../partitions/races/credit-kinds';
@@ -88,7 +89,7 @@ export class RaceClient {
 
   private async runRaces(stopped: () => boolean): Promise<void> {
     while (!stopped()) {
-      const [plan, isOld] = [this.newPlan(), !this.caller.hasRules(NEWEST_RULES_VERSION)];
+      const [plan, isOld] = [this.newPlan(), !this.caller.hasRules(UNBORROWED_ALL_VERSION)];
       if (isOld) plan.scene.allowOverdrafts(plan.racers.map(({ call }) => call));
       for (const call of plan.scene.setup.slice(1)) if (!(await this.caller.answer(call, stopped))) return;
       const race = { plan, isOld, attempts: new Map(), startTimes: new Map() };
@@ -125,7 +126,7 @@ export class RaceClient {
         return findMismatch(plan, { setup: [], attempts, afterwards, hasLag: true }, newReference, []);
       };
       let mismatch = await mismatchUnder(NEWEST_RULES_VERSION);
-      if (mismatch && isOld) mismatch = await mismatchUnder(NEWEST_RULES_VERSION - 1);
+      if (mismatch && isOld) mismatch = await mismatchUnder(UNBORROWED_ALL_VERSION - 1);
       const calls = [...plan.scene.setup, ...plan.racers.map(({ call }) => call)];
       if (mismatch) violated('serial order', [...calls.map(show), mismatch.text].join('\n'));
       // The serial order has the same answers as the cluster, so this also compares the cluster with the model.

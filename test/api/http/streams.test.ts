@@ -1,4 +1,5 @@
 import { partitionOfKey } from '../../../src/placement/key-partition';
+import { ALL_RECORDS } from '../../../src/streams/consumer-filter';
 import { HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { fetch } from './documented-fetch';
@@ -31,9 +32,45 @@ test('streams are created, shown and deleted', async () => {
   expect(await ask('GET', '')).toEqual([200, { streams: [created] }]);
   const place = { leader: 'node-1', members: [], first_offset: 0, next_offset: 0 };
   const partitions = [0, 1].map((partition) => ({ ...place, partition, group: 65_536 + partition }));
-  expect(await ask('GET', '/orders')).toEqual([200, { ...created, partitions, positions: [] }]);
+  expect(await ask('GET', '/orders')).toEqual([200, { ...created, partitions, positions: [], consumers: [] }]);
   expect(await ask('DELETE', '/orders')).toEqual([200, { deleted: 'orders' }]);
   expect(await ask('GET', '')).toEqual([200, { streams: [] }]);
+});
+
+test('a consumer shows its members and settings, and an update changes only what it names', async () => {
+  const consumers = async (method: string, path = '', body?: object): Promise<[number, unknown]> => {
+    const answer = await fetch(`${server.url}/api/v1/consumers${path}`, {
+      method,
+      ...(body && { body: JSON.stringify(body) }),
+    });
+    return [answer.status, await answer.json()];
+  };
+  expect(await consumers('PATCH', '/mailer', { max_age_ms: 0 })).toMatchObject([404, { code: 'consumer_not_found' }]);
+  const member = await port.joinConsumer('mailer', '', 5_000, ALL_RECORDS);
+  const joined = {
+    name: 'mailer',
+    filter: { format: 'records' },
+    members: [{ partitions: [0] }],
+    oldest_unprocessed_age_ms: 0,
+  };
+  expect(await consumers('GET')).toMatchObject([200, { consumers: [joined] }]);
+  await member.leave();
+  const filter = { format: 'events', types: ['transfer.posted'], accounts: ['b', 'a', 'b'] };
+  expect(await consumers('PATCH', '/mailer', { filter })).toEqual([200, { updated: 'mailer' }]);
+  await consumers('PATCH', '/mailer', { max_age_ms: 60_000 });
+  const updated = { filter: { ...filter, accounts: ['a', 'b'], ledgers: [] }, max_age_ms: 60_000, members: [] };
+  for (const [body, code] of [
+    [{}, 'consumer_update_invalid'],
+    [{ max_age_ms: 5 }, 'consumer_update_invalid'],
+    [{ max_age_ms: 0, default_max_age: true }, 'consumer_update_invalid'],
+    [{ filter: { format: 'records', accounts: ['a'] } }, 'filter_invalid'],
+    [{ filter: { format: 'events', types: ['transfer.eaten'] } }, 'filter_invalid'],
+  ] as const)
+    expect(await consumers('PATCH', '/mailer', body)).toMatchObject([400, { code }]);
+  expect(await consumers('GET')).toMatchObject([200, { consumers: [updated] }]);
+  await ask('POST', '', { name: 'orders' });
+  expect(await ask('PATCH', '/orders/consumers/mailer', { filter })).toMatchObject([400, { code: 'filter_invalid' }]);
+  expect(await consumers('PATCH', '/webhook.shop', { filter })).toMatchObject([400, { code: 'consumer_name_invalid' }]);
 });
 
 test('records are appended, each key in its partition', async () => {

@@ -105,7 +105,35 @@ test('the log of the ledger has consumers, too', async () => {
   expect(stdout).toMatch(/\nbilling +1 +1 .* default +none +records\n/);
 });
 
+test('a member with another filter is told the command that changes it', async () => {
+  await run('produce a');
+  await run('consume --group billing');
+  const refused = await run('events --group billing --type transfer.posted --account wallets:*');
+  expect(refused).toMatchObject({ exitCode: 1, stderr: matching('has the filter "--records"') });
+  const [, command] = /"ledger (stream update-consumer [^"]+)"/.exec(refused.stderr)!;
+  expect(command).toBe("stream update-consumer billing --events --type transfer.posted --account 'wallets:*'");
+  expect(await run(command!.replaceAll("'", ''))).toMatchObject({ exitCode: 0 });
+  expect(await run('consume --group billing')).toMatchObject({ exitCode: 1, stderr: matching('billing --records"') });
+  for (const [flag, shown] of [
+    ['26h', '1d 2h'],
+    ['off', 'off'],
+    ['default', 'default'],
+  ]) {
+    await run(`stream update-consumer billing --max-age ${flag}`);
+    expect((await run('stream describe')).stdout).toMatch(
+      new RegExp(` ${shown} +none +events; types transfer.posted; accounts wallets:`),
+    );
+  }
+  await run('stream update-consumer billing --records');
+  await run('produce b');
+  expect((await run('consume --group billing')).stdout).toBe('b\n');
+});
+
 test.each([
+  ['stream update-consumer billing', 'give --records, --events or --max-age'],
+  ['stream update-consumer billing --records --events', 'either --records or --events'],
+  ['stream update-consumer billing --account a', 'add --events'],
+  ['stream update-consumer billing --max-age 30', 'has no unit'],
   ['produce - --id x', 'all lines would get the same id'],
   ['consume --group billing --from 3', 'leave out --from'],
   ['consume --processing-timeout 5s', 'name a --group too'],

@@ -105,6 +105,10 @@ function testLateCopies(): void {
     await must('POST /streams/s/consumers/c/reset', { to: 'earliest' }, 'rewind');
     expect(latest).not.toEqual(rewound);
     expect(await positions()).toEqual(latest);
+    await must('PATCH /streams/s/consumers/c', { max_age_ms: 0 }, 'off');
+    await must('PATCH /streams/s/consumers/c', { max_age_ms: 60_000 });
+    await must('PATCH /streams/s/consumers/c', { max_age_ms: 0 }, 'off');
+    expect(await must('GET /streams/s')).toMatchObject({ consumers: [{ max_age_ms: 60_000 }] });
     await must('DELETE /streams/s', undefined, 'delete');
     await must('POST /streams', { name: 's' });
     await must('DELETE /streams/s', undefined, 'delete');

@@ -167,7 +167,7 @@ class EventCalls(StreamCalls):
         start: Literal["earliest", "latest"] | Time = "earliest",
         processing_timeout: timedelta | None = None,
     ) -> AsyncGenerator[Event]:
-        """Like `join`, for the ledger's events. All members of the consumer must use the same filter."""
+        """Like `join`, for the ledger's events. A member with another filter than the consumer's is refused."""
         wanted = RecordFilter(
             types=[_EVENT_RECORD_TYPE], event_types=names(types), accounts=names(accounts), ledgers=names(ledgers)
         )
