@@ -6,11 +6,16 @@ groups:
   - name: ledger-node
     rules:
       - alert: LedgerHasNoLeader
-        expr: sum by (cluster, namespace, job, group) (ledger_raft_is_leader) < 1
+        expr: >-
+          sum by (cluster, namespace, job, group, stream, partition) (ledger_raft_is_leader) < 1
+          unless on (cluster, namespace, job, group) ledger_raft_is_leader == 1
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: No node of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} leads group {{ $labels.group }}, so writes stop.
+          summary: >-
+            No node of {{ with $labels.namespace }}{{ . }}/{{ end }}{{ $labels.job }} leads
+            {{ if $labels.stream }}partition {{ $labels.partition }} of the stream {{ $labels.stream }}{{ else }}group {{ $labels.group }}{{ end }},
+            so writes stop.
           runbook: 'docs/recovery.md#when-something-fails'
 
       # Without metrics, no other critical alert can fire. This also covers targets that have disappeared, as pods do.
@@ -168,11 +173,20 @@ groups:
           runbook: 'docs/monitoring.md#check-health'
 
       - alert: LedgerAuditHasFailed
-        expr: ledger_health_problems{check="audit"} > 0 or ledger_health_problems{cause=~"delivery_refused|assertion_failed"} > 0
+        expr: ledger_health_problems{check="audit", cause!="audit_pending"} > 0 or ledger_health_problems{cause=~"delivery_refused|assertion_failed"} > 0
         labels: { severity: critical }
         annotations:
           summary: '{{ $labels.instance }} reports {{ $labels.cause }}, so the books may not balance. Run "ledger audit".'
           runbook: 'docs/recovery.md#the-audit-fails'
+
+      # Change the hour if --audit-interval is longer than a few minutes, or off.
+      - alert: LedgerAuditIsOverdue
+        expr: ledger_health_problems{cause="audit_pending"} > 0 or time() - ledger_audit_passed_timestamp_seconds > 3600
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} reports that no audit has passed for a long time. "ledger audit" says what cannot be checked.'
+          runbook: 'docs/audit.md'
 
       - alert: LedgerCrossPartitionIsStuck
         expr: ledger_health_problems{cause="cross_partition_stuck"} > 0
@@ -182,13 +196,22 @@ groups:
           summary: 'Cross-partition requests make no progress on {{ $labels.instance }}. "ledger health" names the partitions.'
           runbook: 'docs/monitoring.md#check-health'
 
+      # Health has already waited for the consumer's own threshold, so that a nightly job raises nothing.
       - alert: LedgerConsumerIsStuck
-        expr: ledger_health_problems{check="consumers"} > 0
-        for: 5m
+        expr: ledger_health_problems{check="consumers", cause!="records_expiring"} > 0
+        for: 2m
         labels: { severity: warning }
         annotations:
           summary: '{{ $labels.instance }} reports {{ $labels.cause }} for a consumer or a webhook. "ledger health" says what to do.'
-          runbook: 'docs/monitoring.md#check-health'
+          runbook: 'docs/monitoring.md#consumers-and-webhooks'
+
+      - alert: LedgerUnreadRecordsExpire
+        expr: ledger_health_problems{cause="records_expiring"} > 0
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: Retention on {{ $labels.instance }} will delete records that a consumer or a webhook has not processed. "ledger health" names it.
+          runbook: 'docs/monitoring.md#consumers-and-webhooks'
 
       - alert: LedgerReplicaIsUnhealthy
         expr: ledger_health_problems{check="replicas", cause!="state_diverged"} > 0

@@ -21,7 +21,14 @@ const HEAD_SCHEMA = z.object({
   snapshotIndex: COUNT_SCHEMA.default(0),
   /** The streams in the catalog. Only group 0 has a catalog. The groups of a stream have consecutive numbers. */
   streams: z
-    .array(z.object({ firstGroup: COUNT_SCHEMA, partitions: COUNT_SCHEMA, createdAt: COUNT_SCHEMA }))
+    .array(
+      z.object({
+        name: z.string().optional(),
+        firstGroup: COUNT_SCHEMA,
+        partitions: COUNT_SCHEMA,
+        createdAt: COUNT_SCHEMA,
+      }),
+    )
     .default([]),
   /** Whether a `HistoryCheck` covers the archived entries. An older release drops this field. */
   isHistoryChecked: z.boolean().optional(),

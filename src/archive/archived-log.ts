@@ -1,3 +1,4 @@
+import { type NamedGroup } from '../ledger/metadata/partition-names';
 import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { type LogBoundary } from '../log/log-store';
 import { errorText } from '../platform/error-text';
@@ -32,6 +33,15 @@ export function streamGroupsOf({ streams }: Extent, before = Infinity): number[]
   return streams
     .filter(({ createdAt }) => createdAt < before)
     .flatMap(({ firstGroup, partitions }) => Array.from({ length: partitions }, (_, i) => firstGroup + i));
+}
+
+/** Returns the partitions of the streams that the head lists. The head of an older release has no names. */
+export function namedGroupsOf({ streams }: Extent): NamedGroup[] {
+  return streams.flatMap(({ name: stream, firstGroup, partitions }) =>
+    stream === undefined
+      ? []
+      : Array.from({ length: partitions }, (_, partition) => ({ group: firstGroup + partition, stream, partition })),
+  );
 }
 
 /**

@@ -67,7 +67,8 @@ export class GroupArchiver {
     const read = (fromIndex: number, maxBytes: number) => group.storedEntries(fromIndex, maxBytes);
     const firstAvailableIndex = (): Promise<number> => group.firstAvailableIndex();
     const streams = (): Head['streams'] =>
-      group.machine.reader.catalog.streams().map(({ partitions, createdAt }) => ({
+      group.machine.reader.catalog.streams().map(({ name, partitions, createdAt }) => ({
+        name,
         firstGroup: partitions[0]?.group ?? 0,
         partitions: partitions.length,
         createdAt,

@@ -2,6 +2,7 @@
  * Presents the archive as a backup, so that a restore from the archive uses the same code to write and verify the data.
  */
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
+import { type NamedGroup, partitionNames } from '../ledger/metadata/partition-names';
 import { INITIAL_BOUNDARY } from '../log/continuity';
 import { type PartitionEnd } from '../partitions/consistent-cut';
 import { StartupError } from '../platform/startup-error';
@@ -9,7 +10,7 @@ import { type BackedUpEntries, type BackupHeader, type BackupSource } from '../r
 import { EMPTY_CONFIGURATION } from '../raft/core';
 import { type Archive } from './archive';
 import { ArchiveError } from './archive-error';
-import { ArchivedLog, streamGroupsOf } from './archived-log';
+import { ArchivedLog, namedGroupsOf, streamGroupsOf } from './archived-log';
 import { ArchivedSnapshots, type SnapshotManifest } from './archived-snapshots';
 import { withOutcomes } from './log-object';
 import { findMixedHistories } from './mixed-histories';
@@ -106,7 +107,7 @@ export async function planRestore(
       plan.push(await planGroup({ log, head }, await findEndBeforeTime({ log, head }, limit)));
     }
   }
-  assertNoStreamIsLost(first.log, lostGroups, acceptedLoss);
+  assertNoStreamIsLost(first.log, lostGroups, acceptedLoss, namedGroupsOf(first.head));
   return Object.assign(plan, {
     earlierLimit: limit < requestedLimit ? limit : undefined,
     historyWarning: mixed?.description,
@@ -117,14 +118,25 @@ export async function planRestore(
  * Throws ArchiveError unless the operator has accepted the loss of every group in `lost`.
  * @param log any log of the cluster
  */
-export function assertNoStreamIsLost(log: ArchivedLog, lost: readonly number[], acceptedLoss: readonly number[]): void {
-  const [first, ...others] = lost.filter((group) => !acceptedLoss.includes(group));
+export function assertNoStreamIsLost(
+  log: ArchivedLog,
+  lost: readonly number[],
+  acceptedLoss: readonly number[],
+  names: readonly NamedGroup[],
+): void {
+  const refused = new Set(lost).difference(new Set(acceptedLoss));
+  const [first, ...others] = refused;
   if (first === undefined) return;
   const { archive, heads } = new ArchivedLog(log.archive, log.clusterId, first);
   const suffix = others.length === 0 ? '' : `, nor can ${others.length} more`;
+  const named = names.filter(({ group }) => refused.has(group));
+  const loss =
+    named.length === refused.size
+      ? `${partitionNames(named)} cannot be restored`
+      : `this partition of a stream cannot be restored${suffix}`;
   throw archive.error(
     heads.copyKey,
-    `is missing or begins after the restore point, so this partition of a stream cannot be restored${suffix}. ` +
+    `is missing or begins after the restore point, so ${loss}. ` +
       `To restore everything else, add --accept-loss ${[...acceptedLoss, first, ...others].join(',')}`,
   );
 }

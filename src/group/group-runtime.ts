@@ -16,7 +16,7 @@ import { type Scheduler, wallMs } from '../platform/environment';
 import { Replica } from '../raft/replica/replica';
 import type { ReplicaListener, ReplicaOptions, SharedQueue } from '../raft/replica/replica-options';
 import type { SnapshotTransfer } from '../raft/replica/snapshot-transfer';
-import type { UnreadLog } from '../raft/replica/unread-log';
+import type { RetentionLimits, UnreadLog } from '../raft/replica/unread-log';
 import type { CallHandler, IncomingCall, PeerTransport } from '../raft/transport';
 import { ChangeSignal } from '../platform/change-signal';
 import { RowMigration } from './row-migration';
@@ -240,6 +240,15 @@ export class GroupRuntime {
 
   get unread(): UnreadLog {
     return this.storage.unread;
+  }
+
+  /** The limits that apply to this group's log now. */
+  get retention(): RetentionLimits {
+    const { config, ownRetention } = this.options;
+    const own = ownRetention?.();
+    return own
+      ? { ageMs: own.retentionMs, bytes: own.retentionBytes, countsOpenSegment: false }
+      : { ageMs: config.retentionAge, bytes: config.retentionBytes, countsOpenSegment: true };
   }
 
   /** See Snapshotter.regularIndex. */

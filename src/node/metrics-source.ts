@@ -1,4 +1,5 @@
 import { ResultCode, resultName } from '../ledger/commands/result-codes';
+import type { CatalogPartition } from '../ledger/metadata/catalog-table';
 import type { Gossip } from '../discovery/gossip';
 import type { GroupRuntime } from '../group/group-runtime';
 import { consumerLags, partitionOf } from './consumer-lag';
@@ -41,7 +42,9 @@ export function metricsSource(parts: MetricsInputs): MetricsSource {
     gossipDropped: () => gossip()?.dropped() ?? new Map(),
     groups: () => {
       const first = group();
-      return first ? [first, ...(others()?.all() ?? [])].map(groupMetricsOf) : [];
+      if (!first) return [];
+      const { catalog } = first.machine.reader;
+      return [first, ...(others()?.all() ?? [])].map((runtime) => groupMetricsOf(runtime, catalog.group(runtime.id)));
     },
     transferResults: () =>
       transferResultsOf([group(), ...(others()?.all() ?? [])].filter((group) => group !== undefined)),
@@ -54,6 +57,7 @@ export function metricsSource(parts: MetricsInputs): MetricsSource {
       });
     },
     accounts: () => group()?.machine.reader.counts().accounts ?? 0,
+    voters: () => group()?.replica.status().configuration.voters.length,
     roundTrips: () =>
       new Map(
         group()
@@ -69,11 +73,12 @@ export function metricsSource(parts: MetricsInputs): MetricsSource {
   };
 }
 
-function groupMetricsOf(runtime: GroupRuntime): GroupMetrics {
+function groupMetricsOf(runtime: GroupRuntime, listed: CatalogPartition | undefined): GroupMetrics {
   const { id, replica, log, machine } = runtime;
   const raftStatus = replica.status();
   return {
     group: id,
+    of: listed?.stream ? listed : undefined,
     ...log.stats(),
     term: raftStatus.term,
     isLeader: replica.isLeader,

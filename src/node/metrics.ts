@@ -19,6 +19,8 @@ export interface MetricsSource {
   /** The number of requests that this node has routed, by path. */
   requestPaths?(): Readonly<Record<string, number>>;
   accounts(): number;
+  /** Undefined until the node has opened group 0. */
+  voters?(): number | undefined;
   projectionLagRecords(): number;
   writeTimes(): Pick<WriteTimes, 'bounds' | 'counts' | 'sum'>;
   /** Returns the disk's status, or undefined until the node has opened its storage. */
@@ -45,10 +47,25 @@ export interface MetricsSource {
   forecasts?(): readonly Pick<Forecast, 'resource' | 'seconds'>[];
   /** When the last audit that passed began, in microseconds since the Unix epoch. */
   auditPassedAt?(): number | undefined;
-  /** The problems that this node's health checks find. */
+  /** The problems of this node, and those of the cluster as a whole. */
   problems?(): readonly HealthProblem[];
   /** Number of dropped datagrams and messages, keyed by reason. */
   gossipDropped(): ReadonlyMap<string, number>;
+}
+
+interface ConsumerName {
+  readonly stream: string;
+  readonly consumer: string;
+}
+
+/** What differs from scrape to scrape, or has to be awaited before one. */
+export interface Scrape {
+  /** Whether to name streams, consumers and webhooks. */
+  readonly showsNames?: boolean;
+  /** The age of each consumer's oldest unprocessed record, in the partitions that this node leads. */
+  readonly waiting?: readonly (ConsumerName & { readonly ageMs: number })[];
+  /** The members of named consumers that are connected to this node. */
+  readonly members?: readonly ConsumerName[];
 }
 
 const MEMORY_METRICS: readonly (readonly [name: string, help: string, read: (use: RatedUse) => number])[] = [
@@ -73,6 +90,8 @@ const ID_METRICS: readonly (readonly [name: string, help: string, read: (ids: Id
 
 export interface GroupMetrics {
   readonly group: number;
+  /** Undefined for a partition of the ledger, whose number is that of its group. */
+  readonly of?: { readonly stream: string; readonly partition: number } | undefined;
   readonly fsyncs: number;
   readonly batches: number;
   readonly bytes: number;
@@ -96,7 +115,7 @@ export interface GroupMetrics {
   readonly extrasInMemory: number;
 }
 
-type GroupMetricName = Exclude<keyof GroupMetrics, 'group'>;
+type GroupMetricName = Exclude<keyof GroupMetrics, 'group' | 'of'>;
 
 const ARCHIVE_METRICS: readonly [name: string, help: string, read: (status: ArchiveStatus) => number][] = [
   [
@@ -164,11 +183,11 @@ type Sample = readonly [labels: Labels, value: number];
 export class NodeMetrics {
   readonly close: () => void;
   private readonly registry = new Registry();
-  /** The metrics whose labels name what belongs to tenants, with and without these names. */
-  private readonly named = new Registry();
-  private readonly nameless = new Registry();
   /** The metrics of the groups. They are read once per scrape, because there may be thousands of groups. */
   private groups: readonly GroupMetrics[] = [];
+  private scrape: Scrape = {};
+  /** Scrapes take turns, because they share the fields above, and one of them may not see the names. */
+  private lastScrape: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly source: MetricsSource) {
     collectDefaultMetrics({ register: this.registry, eventLoopMonitoringPrecision: NEVER_MS });
@@ -178,11 +197,10 @@ export class NodeMetrics {
     this.close = addEventLoopLag(this.registry);
     this.addStorageMetrics(source);
     this.addClusterMetrics(source);
-    this.addTenantMetrics(this.named, source);
-    this.addTenantMetrics(this.nameless, withoutNames(source));
+    this.addTenantMetrics(source);
     for (const [field, name, help] of GROUP_METRICS) {
-      this.add(name, help, ['group'], () =>
-        this.groups.map((group) => [{ group: `${group.group}` }, Number(group[field])]),
+      this.add(name, help, ['group', 'stream', 'partition'], () =>
+        this.groups.map((group) => [this.labelsOf(group), Number(group[field])]),
       );
     }
     this.addCounts(
@@ -197,8 +215,11 @@ export class NodeMetrics {
       'path',
       () => new Map(Object.entries(source.requestPaths?.() ?? {})),
     );
-    this.add('ledger_health_problems', 'Problems that this node reports to "ledger health".', ['check', 'cause'], () =>
-      (source.problems?.() ?? []).map(({ check, cause }) => [{ check, cause }, 1]),
+    this.add(
+      'ledger_health_problems',
+      'Problems that "ledger health" reports for this node or the whole cluster.',
+      ['check', 'cause'],
+      () => (source.problems?.() ?? []).map(({ check, cause }) => [{ check, cause }, 1]),
     );
     this.addValue(
       'ledger_audit_passed_timestamp_seconds',
@@ -214,12 +235,19 @@ export class NodeMetrics {
     );
   }
 
-  async text({ showsNames = false } = {}): Promise<string> {
+  text(scrape: Scrape = {}): Promise<string> {
+    const text = this.lastScrape.then(() => this.format(scrape));
+    this.lastScrape = Promise.allSettled([text]);
+    return text;
+  }
+
+  private async format(scrape: Scrape): Promise<string> {
+    this.scrape = scrape;
     this.groups = this.source.groups();
     const syncTimes = this.source.syncs?.()?.times;
     const calls = this.source.calls?.();
     return (
-      `${await this.registry.metrics()}\n${await (showsNames ? this.named : this.nameless).metrics()}` +
+      (await this.registry.metrics()) +
       histogramText(WRITE_DURATION, this.source.writeTimes()) +
       (calls ? histogramText(READ_DURATION, calls.readTimes) + histogramText(ROUND_DURATION, calls.roundTimes) : '') +
       (syncTimes ? histogramText(SYNC_DURATION, syncTimes) : '')
@@ -272,6 +300,9 @@ export class NodeMetrics {
         return cluster ? [[{ cluster: cluster.id, name: cluster.name }, 1]] : [];
       },
     );
+    this.addValue('ledger_voters', 'Voters of the cluster. It takes three to survive a failure.', () =>
+      source.voters?.(),
+    );
     this.add(
       'ledger_certificate_expiry_timestamp_seconds',
       'When the first certificate in a file expires, in seconds since the Unix epoch.',
@@ -300,24 +331,59 @@ export class NodeMetrics {
     );
   }
 
-  private addTenantMetrics(registry: Registry, source: TenantSource): void {
-    this.add(
+  private labelsOf({ group, of }: GroupMetrics): Labels {
+    return {
+      group: `${group}`,
+      ...(of && this.scrape.showsNames && { stream: of.stream, partition: `${of.partition}` }),
+    };
+  }
+
+  /** Without names, only the largest value and the total of the requests remain, so that alerts on them still fire. */
+  private addTenantMetrics(source: MetricsSource): void {
+    const addOfConsumers = (
+      name: string,
+      help: string,
+      read: () => readonly (readonly [ConsumerName, number])[],
+    ): void =>
+      this.add(name, help, ['stream', 'consumer'], () => {
+        const samples = read().map(([{ stream, consumer }, value]): Sample => [{ stream, consumer }, value]);
+        if (this.scrape.showsNames || samples.length === 0) return samples;
+        return [[{ stream: '', consumer: '' }, samples.reduce((largest, [, value]) => Math.max(largest, value), 0)]];
+      });
+    addOfConsumers(
       'ledger_consumer_lag_records',
       'Records that a named consumer has not processed, in the partitions that this node leads.',
-      ['stream', 'consumer'],
-      () => source.consumerLags().map(({ stream, consumer, records }) => [{ stream, consumer }, records]),
-      registry,
+      () => source.consumerLags().map((lag) => [lag, lag.records]),
     );
+    addOfConsumers(
+      'ledger_consumer_lag_seconds',
+      'Age of the oldest record that a named consumer has not processed, in the partitions that this node leads.',
+      () => {
+        const ages = new Map(this.scrape.waiting?.map((one) => [keyOf(one), Math.round(one.ageMs) / 1_000]));
+        return source.consumerLags().map((lag) => [lag, ages.get(keyOf(lag)) ?? 0]);
+      },
+    );
+    addOfConsumers('ledger_consumer_members', 'Members of a named consumer that are connected to this node.', () => {
+      const members = Map.groupBy(this.scrape.members ?? [], keyOf);
+      // The leaders of its partitions list a consumer in any case, so that the sum is 0 if it has no members.
+      const names = new Map(
+        [...source.consumerLags(), ...(this.scrape.members ?? [])].map((name) => [keyOf(name), name]),
+      );
+      return Array.from(names, ([key, name]) => [name, members.get(key)?.length ?? 0]);
+    });
     this.add(
       'ledger_webhook_posts_total',
       'Requests that this node has sent for a webhook.',
       ['webhook', 'result'],
       () =>
-        [...source.webhookPosts()].flatMap(([webhook, { done, failed }]): Sample[] => [
-          [{ webhook, result: 'ok' }, done],
-          [{ webhook, result: 'failed' }, failed],
-        ]),
-      registry,
+        // Samples with the same labels are added up.
+        [...source.webhookPosts()].flatMap(([name, { done, failed }]): Sample[] => {
+          const webhook = this.scrape.showsNames ? name : '';
+          return [
+            [{ webhook, result: 'ok' }, done],
+            [{ webhook, result: 'failed' }, failed],
+          ];
+        }),
     );
   }
 
@@ -340,13 +406,7 @@ export class NodeMetrics {
   /**
    * Adds a metric whose samples are read at each scrape. By Prometheus convention, a counter's name ends in `_total`.
    */
-  private add(
-    name: string,
-    help: string,
-    labelNames: readonly string[],
-    read: () => readonly Sample[],
-    registry = this.registry,
-  ): void {
+  private add(name: string, help: string, labelNames: readonly string[], read: () => readonly Sample[]): void {
     const collect = (): void => {
       // Drop the samples of the previous scrape. For a metric without labels, `reset` leaves a sample with the value
       // zero, so drop that sample too.
@@ -355,26 +415,12 @@ export class NodeMetrics {
       for (const [labels, value] of read()) metric.inc(labels, value);
     };
     const Metric = name.endsWith('_total') ? Counter : Gauge;
-    const metric: Counter | Gauge = new Metric({ name, help, labelNames, registers: [registry], collect });
+    const metric: Counter | Gauge = new Metric({ name, help, labelNames, registers: [this.registry], collect });
   }
 }
 
-type TenantSource = Pick<MetricsSource, 'consumerLags' | 'webhookPosts'>;
-
-/** Keeps only the largest lag and the total of the requests, so that alerts on them fire without naming anybody. */
-function withoutNames(source: TenantSource): TenantSource {
-  return {
-    consumerLags() {
-      const lags = source.consumerLags();
-      const records = lags.reduce((largest, lag) => Math.max(largest, lag.records), 0);
-      return lags.length === 0 ? [] : [{ stream: '', consumer: '', records }];
-    },
-    webhookPosts() {
-      const counts = [...source.webhookPosts().values()];
-      const total = (result: 'done' | 'failed'): number => counts.reduce((sum, count) => sum + count[result], 0);
-      return new Map(counts.length === 0 ? [] : [['', { done: total('done'), failed: total('failed') }]]);
-    },
-  };
+function keyOf({ stream, consumer }: ConsumerName): string {
+  return `${stream}/${consumer}`;
 }
 
 type Histogram = readonly [name: string, help: string];

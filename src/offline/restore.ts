@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Command } from '../ledger/commands/commands';
+import type { NamedGroup } from '../ledger/metadata/partition-names';
 import type { LedgerReader } from '../ledger/reader';
 import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
@@ -40,12 +41,14 @@ export interface RestoreOptions {
   /** Restores the embedded Postgres into this folder, once `source` has been read. */
   readonly restoreHistory?: (dir: string) => Promise<RestoredHistory | undefined>;
   /** Checks the restored directory. If this function throws, the directory is removed. */
-  readonly check?: (verified: VerifyReport) => void;
+  readonly check?: (verified: VerifyReport, streamGroups: readonly NamedGroup[]) => void;
 }
 
 export interface RestoreResult extends NewDirectory {
   readonly nodeName: string;
   readonly verified: VerifyReport;
+  /** The partitions of all streams, including those that were not restored. */
+  readonly streamGroups: readonly NamedGroup[];
   readonly webhooks: readonly RestoredWebhook[];
   readonly accessKeys: readonly RestoredKey[];
   /** Describes each seal that does not match the log. Omitted if there are none. */
@@ -95,17 +98,22 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
     const history = await options.restoreHistory?.(join(directory, PROJECTION_FOLDER));
     const deliveries = new RestoredDeliveries(options);
     const keys = new RestoredKeys();
+    let streamGroups: readonly NamedGroup[] = [];
     const { verified, wrongSeals } = await verifyOrThrow(directory, options, (reader) => {
       deliveries.read(reader.catalog);
       keys.read(reader);
+      streamGroups = reader.catalog
+        .groups()
+        .flatMap(({ group, stream, partition }) => (stream === '' ? [] : [{ group, stream, partition }]));
     });
-    options.check?.(verified);
+    options.check?.(verified, streamGroups);
     await keys.findRevoked(options.laterCommands ?? []);
     await appendSystemCommands({ dataDir: directory, files }, [...keys.commands(), ...deliveries.commands(verified)]);
     return {
       ...created,
       nodeName,
       verified,
+      streamGroups,
       webhooks: deliveries.webhooks,
       accessKeys: keys.keys,
       ...(history && { history }),

@@ -172,9 +172,10 @@ test(
     const restore = ['restore', '--from', url, '--data-dir', join(folder, 'partly')];
     expect(await runOffline(['verify', '--from', url])).toMatchObject({ code: 1, stdout: named });
     expect(await runOffline(restore)).toMatchObject({ code: 1, stderr: named });
+    expect((await runOffline(restore)).stderr).toMatch(/partition 0 of the stream "\w+" cannot be restored/);
     expect(await runOffline([...restore, '--accept-loss', '65536'])).toMatchObject({
       code: 0,
-      stdout: expect.stringMatching(/^LOST: .* 65536$/m) as string,
+      stdout: expect.stringMatching(/^LOST: .* 65536\nLOST: partition 0 of the stream "\w+"$/m) as string,
     });
   },
   TIMEOUT_MS,

@@ -77,6 +77,17 @@ describeWith('promtool', 'the alerts', () => {
     expectFiring(['LedgerWritesAreSlow'], PROD, [...seriesOf(PROD, HEALTHY), ...at(PROD, writes(10, 100)), ...others]);
   });
 
+  test.each([
+    ['consumers', 'consumer_behind', 'LedgerConsumerIsStuck'],
+    ['consumers', 'webhook_behind', 'LedgerConsumerIsStuck'],
+    ['consumers', 'records_expiring', 'LedgerUnreadRecordsExpire'],
+    ['audit', 'audit_pending', 'LedgerAuditIsOverdue'],
+    ['replicas', 'two_voters', 'LedgerReplicaIsUnhealthy'],
+  ])('turn the problem %s/%s into %s', (check, cause, alert) => {
+    const problem = { series: `ledger_health_problems{${PROD},check="${check}",cause="${cause}"}`, values: '1x20' };
+    expectFiring([alert], PROD, [...seriesOf(PROD, HEALTHY), problem]);
+  });
+
   test('need only a job, and ignore the jobs of other programs', () => {
     const series = [...seriesOf('job="books"', [LEADER, NEVER_ANSWERS]), ...seriesOf('job="web"', [NEVER_ANSWERS])];
     expectFiring(['LedgerNodeIsDown'], 'job="books"', series);

@@ -79,6 +79,25 @@ describe('NodeMetrics', () => {
     });
   });
 
+  test('names streams and their consumers only to the scrape that may see them', async () => {
+    const own = new Source();
+    own.now = [{ ...GROUP, group: 65_536, of: { stream: 'orders', partition: 0 } }];
+    const name = { stream: 'orders', consumer: 'billing' };
+    const figures = { waiting: [{ ...name, ageMs: 1_500 }], members: [name, name] };
+    const shared = new NodeMetrics(own);
+    const [nameless, named] = await Promise.all(
+      [false, true].map((showsNames) => shared.text({ ...figures, showsNames })),
+    );
+    expect(nameless).not.toMatch(/"(orders|billing)"/);
+    expect(Object.fromEntries(samplesOf(nameless! + named!))).toMatchObject({
+      'ledger_raft_term{group="65536"}': 3,
+      'ledger_raft_term{group="65536",stream="orders",partition="0"}': 3,
+      'ledger_consumer_lag_seconds{stream="",consumer=""}': 1.5,
+      'ledger_consumer_lag_seconds{stream="orders",consumer="billing"}': 1.5,
+      'ledger_consumer_members{stream="orders",consumer="billing"}': 2,
+    });
+  });
+
   test('has the names of the contract, each with its value', async () => {
     const samples = samplesOf(await metrics.text({ showsNames: true }));
     const expected: Record<string, number> = {

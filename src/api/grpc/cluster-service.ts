@@ -40,7 +40,7 @@ function clusterCalls(api: GrpcApi): UnaryHandlers {
       return onNamedNode(node, 'Status', request, budget);
     },
     CheckHealth: async (_request, context) => ({
-      problems: await clusterProblems(cluster, context),
+      problems: await clusterProblems(node, context),
       audit_passed_at: cluster.auditor?.passedAt ?? 0,
     }),
     Audit: (request, { budget }) => onNamedNode(node, 'Audit', request, budget),

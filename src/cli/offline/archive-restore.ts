@@ -9,6 +9,7 @@ import {
   RestoreSource,
 } from '../../archive/restore-source';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
+import { partitionName } from '../../ledger/metadata/partition-names';
 import { OptionError } from '../../node/config/units';
 import { restore, type RestoreResult } from '../../offline/restore';
 import { NodeFiles } from '../../platform/node-files';
@@ -74,14 +75,18 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
       files: new NodeFiles(),
       nodeName: options.nodeName ?? source.header.nodeName,
       onProgress: printer.progress,
-      check: ({ elsewhere = [] }) => assertNoStreamIsLost(plan[0].log, elsewhere, acceptedLoss),
+      check: ({ elsewhere = [] }, names) => assertNoStreamIsLost(plan[0].log, elsewhere, acceptedLoss, names),
     });
     await new KnownArchives(new NodeFiles(), options.dataDir).save({
       address: archive.address,
       restoredFrom: oldClusterId,
     });
     const groups = plan.map(restoredGroup);
-    const lines = [`restored cluster ${oldClusterId} from ${archive.url}`, ...groups.map(groupLine)];
+    const names = new Map(restored.streamGroups.map((named) => [named.group, partitionName(named)]));
+    const lines = [
+      `restored cluster ${oldClusterId} from ${archive.url}`,
+      ...groups.map((group) => groupLine(group, names)),
+    ];
     if (until !== undefined && 'time' in until) lines.push(`--until was read as ${timeText(until.time)}.`);
     const movedBackTo = plan.earlierLimit === undefined ? undefined : timeText(plan.earlierLimit);
     if (movedBackTo !== undefined)
@@ -125,15 +130,12 @@ function restoredGroup({ log, head, end, snapshot }: GroupPlan): RestoredGroup {
   };
 }
 
-function groupLine({
-  group,
-  snapshotIndex,
-  lastIndex,
-  nextOffset,
-  recordsLeftOut,
-  archivedUntil,
-}: RestoredGroup): string {
-  const name = group < FIRST_STREAM_GROUP ? `partition ${group}` : `stream group ${group}`;
+function groupLine(
+  { group, snapshotIndex, lastIndex, nextOffset, recordsLeftOut, archivedUntil }: RestoredGroup,
+  names: ReadonlyMap<number, string>,
+): string {
+  const name =
+    group < FIRST_STREAM_GROUP ? `partition ${group}` : (names.get(group) ?? `group ${group} of a deleted stream`);
   const startDescription = snapshotIndex === 0 ? 'the log' : `the snapshot at entry ${snapshotIndex} and the log`;
   return `${name}: ${startDescription} up to entry ${lastIndex}, next offset ${nextOffset}; ${recordsLeftOut} later records left out; archived until ${archivedUntil}`;
 }

@@ -85,7 +85,7 @@ async function withSource(
       files: new NodeFiles(),
       nodeName: options.nodeName ?? plan[0].head.nodeName,
       onProgress: printer.progress,
-      check: ({ elsewhere = [] }) => assertNoStreamIsLost(plan[0].log, elsewhere, []),
+      check: ({ elsewhere = [] }, names) => assertNoStreamIsLost(plan[0].log, elsewhere, [], names),
     });
   }).finally(() => printer.end());
 }

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { partitionNames } from '../../ledger/metadata/partition-names';
 import { NEWEST_RULES_VERSION, OLDEST_SERVED_VERSION } from '../../ledger/rules-versions';
 import { restore, type RestoreResult } from '../../offline/restore';
 import { OptionError } from '../../node/config/units';
@@ -132,7 +133,7 @@ export function newClusterLines(restored: RestoreResult, dataDir: string, flags 
   return [
     `new cluster ${clusterId}, of which "${nodeName}" is the only voter`,
     `entries ${verified.firstIndex} to ${verified.lastIndex}, next offset ${verified.replayed.nextOffset}, state ${verified.replayed.stateHash}`,
-    ...missingGroupLines(verified.elsewhere ?? []),
+    ...missingGroupLines(restored),
     ...wrongSeals.map((what) => `WRONG SEAL: ${what} It was kept; see "A wrong seal" in docs/offline.md.`),
     `start it with: ledger-node --node-name ${nodeName} --data-dir ${shellWord(dataDir)}${flags}`,
     ...olderRulesLines(verified.replayed.rulesVersion),
@@ -157,7 +158,15 @@ function shellWord(text: string): string {
 }
 
 /** Lists the groups that are missing from the backup. In a larger cluster, each node holds only some of the groups. */
-function missingGroupLines(groups: readonly number[]): string[] {
-  if (groups.length === 0) return [];
-  return [`LOST: ${groups.length} partitions of streams, which were not restored: groups ${groups.join(', ')}`];
+function missingGroupLines({ verified: { elsewhere = [] }, streamGroups }: RestoreResult): string[] {
+  if (elsewhere.length === 0) return [];
+  const missing = new Set(elsewhere);
+  const streams = Map.groupBy(
+    streamGroups.filter(({ group }) => missing.has(group)),
+    ({ stream }) => stream,
+  );
+  return [
+    `LOST: ${elsewhere.length} partitions of streams, which were not restored: groups ${elsewhere.join(', ')}`,
+    ...Array.from(streams.values(), (partitions) => `LOST: ${partitionNames(partitions)}`),
+  ];
 }

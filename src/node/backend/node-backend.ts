@@ -8,8 +8,9 @@ import type { Timeouts } from '../../platform/timers';
 import type { Ledger } from '../../partitions/ledger';
 import { PartitionedLedger } from '../../partitions/ledger-partitions';
 import type { TargetRules } from '../../security/allowed-targets';
-import type { Backend, Cluster, Streams } from '../../service/backend';
+import type { Backend, Streams } from '../../service/backend';
 import { type NodeProjection, readProjection } from '../projection';
+import { ConsumerWatch } from '../consumer-watch';
 import { NodeCluster, type NodeClusterOptions } from './node-cluster';
 import { ServingState, type ServingStateOptions, stoppingError } from './serving-state';
 
@@ -29,14 +30,14 @@ export class NodeBackend implements Backend {
   readonly state: ServingState;
   readonly ledger: PartitionedLedger;
   readonly streams: Streams;
-  readonly cluster: Cluster;
+  readonly cluster: NodeCluster;
   private readonly dryRuns: DryRunManager;
 
   constructor(options: NodeBackendOptions) {
     const state = new ServingState(options);
     this.state = state;
     this.dryRuns = new DryRunManager({ program: DRY_RUN_PROGRAM_PATH, ...options.dryRuns });
-    this.cluster = new NodeCluster(state, options);
+    this.cluster = new NodeCluster(state, options, new ConsumerWatch(this));
     this.streams = {
       webhookTargets: options.webhookTargets,
       group: (number) => state.port(number),

@@ -10,9 +10,11 @@ import type { GroupBackup } from '../../group/storage/group-backup';
 import { prepareRemoteBackup } from '../../group/storage/remote-backup';
 import type { Cluster, HealthProblem, NodeStatus } from '../../service/backend';
 import { waitAtMost } from '../../platform/waiting';
+import type { ConsumerWatch } from '../consumer-watch';
 import { backupOfNode } from '../groups/node-backup';
 import { hasReached, partitionTarget } from '../groups/partition-target';
 import type { ClusterHealth } from '../health/cluster-health';
+import type { Scrape } from '../metrics';
 import type { NodeProjection } from '../projection';
 import type { MemberParts, ServingState } from './serving-state';
 
@@ -22,7 +24,7 @@ export interface NodeClusterOptions {
   /** The history for a backup while there is no projection. */
   readonly idleHistory?: (isTrimmed: boolean) => Promise<RunningBackup | undefined>;
   readonly maxRulesVersion?: number | undefined;
-  readonly metricsText: Cluster['metricsText'];
+  readonly metricsText: (scrape: Scrape) => Promise<string>;
   /** Returns the node's signing key, or undefined until the key is loaded. */
   readonly signingKey: () => KeyObject | undefined;
   readonly projectionStatus: () => { readonly state: string; readonly lagRecords: number };
@@ -44,6 +46,7 @@ export class NodeCluster implements Cluster {
   constructor(
     private readonly state: ServingState,
     private readonly options: NodeClusterOptions,
+    readonly consumerWatch: ConsumerWatch,
   ) {}
 
   get info(): NodeInfo {
@@ -94,8 +97,12 @@ export class NodeCluster implements Cluster {
     return signSeal({ ...seal, clusterId: this.info.clusterId, nodeId: this.info.nodeId }, key);
   }
 
-  metricsText(options?: { readonly showsNames: boolean }): Promise<string> {
-    return this.options.metricsText(options);
+  async metricsText(options?: { readonly showsNames: boolean }): Promise<string> {
+    await this.options.health?.()?.prepareScrape();
+    const waiting = this.consumerWatch
+      .oldest()
+      .map(({ positions: { stream, consumer }, ageMs }) => ({ stream, consumer, ageMs }));
+    return this.options.metricsText({ ...options, waiting, members: this.state.parts?.consumers.localMembers() ?? [] });
   }
 
   status(options: StatusOptions = {}): NodeStatus {

@@ -7,7 +7,10 @@ export interface Finding extends Pick<HealthProblem, 'cause' | 'message' | 'advi
 
 const MAX_LISTED_GROUPS = 10;
 
-/** Names Raft groups in a message. Streams are not named, because any authenticated caller may read the message. */
+/**
+ * Names Raft groups in a message. Any authenticated caller may read it, so the groups of streams have only numbers, which
+ * `clusterProblems` replaces for admins.
+ */
 export function groupsText(groups: readonly number[], ledgerPartitions: number): string {
   const list = (noun: string, numbers: readonly number[], owner: string): string[] => {
     const rest = numbers.length > MAX_LISTED_GROUPS ? ` and ${numbers.length - MAX_LISTED_GROUPS} more` : '';

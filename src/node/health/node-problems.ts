@@ -5,13 +5,14 @@ import type { CertificateExpiry } from '../../security/live-certificates';
 import type { Cluster, HealthProblem } from '../../service/backend';
 import { HEALTH_CHECKS, type HealthCheck } from '../../service/cluster/health';
 import type { NodeConfig } from '../config/node-config';
+import type { ConsumerWatch } from '../consumer-watch';
 import { STUCK_AFTER_MS } from '../groups/stuck-partitions';
 import type { RatedUse } from '../memory/memory-monitor';
 import type { LagTrend } from '../../webhooks/lag-trend';
 import { checkAudit } from './audit-checks';
 import type { BrokenInvariants } from './broken-invariants';
 import { checkFiles } from './damage-checks';
-import { checkConsumers } from './consumer-checks';
+import { checkMeasuring, checkUnreadRecords, checkWaitingRecords, checkWebhooks } from './consumer-checks';
 import { type Finding, groupsText } from './finding';
 import { checkFitness } from './fitness-checks';
 import { checkLinks, checkZones } from './network-checks';
@@ -28,7 +29,7 @@ import { checkTimeLeft, type Forecast } from './time-left';
 
 export interface CheckedNode {
   readonly config: NodeConfig;
-  readonly cluster: Cluster;
+  readonly cluster: Cluster & { readonly consumerWatch: ConsumerWatch };
   readonly ledgerPartitions: number;
   /** The groups on this node, beginning with group 0. */
   readonly groups: () => readonly GroupRuntime[];
@@ -76,7 +77,12 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
     ],
     projection: checkProjection(status.projection, status.projectionLagRecords, node.projectionStalledMs()),
     archive: checkArchive(status.archive, config.archiveInterval),
-    consumers: checkConsumers(groups, node.webhookLags?.()),
+    consumers: [
+      ...checkWebhooks(groups[0]!, node.webhookLags?.()),
+      ...checkUnreadRecords(groups, (status.archive?.state ?? 'off') !== 'off'),
+      ...checkMeasuring(cluster.consumerWatch.failure),
+      ...checkWaitingRecords(cluster.consumerWatch.oldest(), groups[0]!.machine.reader.catalog.webhooks()),
+    ],
     certificates: checkCertificates(node.certificateExpiries(), Date.now()),
     audit: checkAudit(cluster.auditor?.differences ?? []),
   };

@@ -48,6 +48,14 @@ export function* checkReplicas(groups: readonly GroupRuntime[], ledgerPartitions
       advice: 'If it does not catch up, check its disk, its load and its connections to the other nodes.',
     };
   }
+  if (cluster.voters.length === 2 && statuses[0]!.role === 'leader') {
+    yield {
+      cause: 'two_voters',
+      node: '',
+      message: 'The cluster has two voters. A majority needs both, so the failure of either one stops the cluster.',
+      advice: 'Add a third node that may vote. Three voters survive the failure of any one.',
+    };
+  }
   const wanted = Math.min(REPLICAS, cluster.voters.length);
   const memberIds = new Set(cluster.servers.map(({ id }) => id));
   const lacking = statuses.filter(

@@ -1,3 +1,5 @@
+import type { SegmentView } from '../../log/segmented-log';
+
 /** How a reader can postpone retention. */
 export interface ReaderDelays {
   /** Whether the reader's unread entries would be lost for good. They are then kept, no matter how large the log grows. */
@@ -60,3 +62,30 @@ export class UnreadLog {
 
 /** Log entries that a reader still needs are kept until the log exceeds this multiple of the retention limit. */
 export const UNREAD_RETENTION_FACTOR = 4;
+
+export interface RetentionLimits {
+  readonly ageMs: number | undefined;
+  readonly bytes: number | undefined;
+  /** Whether the segment that is being written counts towards `bytes`. */
+  readonly countsOpenSegment: boolean;
+}
+
+/**
+ * Returns the first offset that is not close to being deleted. The segments before it have passed a limit and are kept
+ * only for their readers, or are so large that one more segment would end that grace.
+ * @param now the current log time
+ */
+export function firstSafeOffset(
+  segments: readonly Pick<SegmentView, 'firstOffset' | 'lastTime' | 'bytes'>[],
+  { ageMs = Infinity, bytes: maxBytes = Infinity, countsOpenSegment }: RetentionLimits,
+  now: number,
+): number {
+  let laterBytes = countsOpenSegment ? (segments.at(-1)?.bytes ?? 0) : 0;
+  for (let i = segments.length - 2; i >= 0; i--) {
+    const { lastTime, bytes } = segments[i]!;
+    const isTooLarge = laterBytes >= maxBytes || laterBytes + bytes >= UNREAD_RETENTION_FACTOR * maxBytes;
+    if (isTooLarge || lastTime < now - ageMs * 1_000) return segments[i + 1]!.firstOffset;
+    laterBytes += bytes;
+  }
+  return 0;
+}

@@ -12,6 +12,7 @@ import { eventFeed } from '../events/event-feed';
 import { EventFilter } from '../events/event-filter';
 import { contentOf } from '../follow/record-content';
 import { recordPages } from '../follow/record-feed';
+import { type RecordFilter } from '../follow/record-filter';
 import { storedFilterOf } from './webhook-settings';
 
 const MAX_COUNTING_MS = 3_000;
@@ -37,9 +38,19 @@ export function isDelivered(content: LogRecord | undefined, timestamp: number): 
 export async function countBacklog(node: Backend, webhook: Webhook, budget: Budget): Promise<WebhookBacklog> {
   const stop = new AbortController();
   let [count, completed] = [0, 0];
+  const offsets = node.ledger.reader.catalog.consumer(consumerOfWebhook(webhook.name), '')?.offsets;
   const scans = Array.from({ length: node.ledger.partitionCount }, async (_, partition) => {
     try {
-      for await (const items of backlogSteps(node, webhook, partition, budget, stop.signal)) count += items;
+      const from = offsets?.[partition] ?? 0;
+      const to = await node.streams.group(partition).leaderOffset(remainingWorkMs(budget));
+      for await (const step of backlogSteps(
+        node,
+        storedFilterOf(webhook),
+        { partition, from, to },
+        budget,
+        stop.signal,
+      ))
+        count += step.count;
       completed++;
     } catch (error) {
       // A webhook must be deletable while its records are lost or unreachable. The result says that some are uncounted.
@@ -54,30 +65,36 @@ export async function countBacklog(node: Backend, webhook: Webhook, budget: Budg
   return { count, isComplete: completed === scans.length };
 }
 
-/** Yields the number of items in each step through a partition, up to its current end. */
-async function* backlogSteps(
+export interface BacklogStep {
+  /** Number of records or events that would be delivered. */
+  readonly count: number;
+  /** Time of the first of them, in microseconds since the Unix epoch. */
+  readonly firstTime: number | undefined;
+  readonly nextOffset: number;
+}
+
+/** Steps through a partition of the ledger, at least up to the offset `to`. */
+export async function* backlogSteps(
   { ledger, streams }: Backend,
-  webhook: Webhook,
-  partition: number,
+  filter: RecordFilter | EventFilter | undefined,
+  { partition, from, to }: { readonly partition: number; readonly from: number; readonly to: number },
   budget: Budget,
   signal: AbortSignal,
-): AsyncGenerator<number, void, undefined> {
-  const nextOffset = ledger.reader.catalog.consumer(consumerOfWebhook(webhook.name), '')?.offsets[partition] ?? 0;
-  const port = streams.group(partition);
-  const end = await port.leaderOffset(remainingWorkMs(budget));
-  if (nextOffset >= end) return;
-  const filter = storedFilterOf(webhook);
+): AsyncGenerator<BacklogStep, void, undefined> {
+  if (from >= to) return;
   // The signal ends the feed, well before the deadline.
-  const options = { port, budget: () => withoutDeadline(budget), signal };
+  const options = { port: streams.group(partition), budget: () => withoutDeadline(budget), signal };
   if (filter instanceof EventFilter) {
-    for await (const { events, record } of eventFeed(ledger, { partition, nextOffset }, filter, options)) {
-      yield events.length;
-      if (record.offset + 1 >= end) return;
+    for await (const { events, record } of eventFeed(ledger, { partition, nextOffset: from }, filter, options)) {
+      const nextOffset = record.offset + 1;
+      yield { count: events.length, firstTime: events.length > 0 ? record.timestamp : undefined, nextOffset };
+      if (nextOffset >= to) return;
     }
   } else {
-    for await (const page of recordPages(nextOffset, { ...options, filter, progressIntervalMs: 0 })) {
-      yield page.records.filter((record) => isDelivered(contentOf(record), record.timestamp)).length;
-      if (page.nextOffset >= end) return;
+    for await (const { records, nextOffset } of recordPages(from, { ...options, filter, progressIntervalMs: 0 })) {
+      const delivered = records.filter((record) => isDelivered(contentOf(record), record.timestamp));
+      yield { count: delivered.length, firstTime: delivered[0]?.timestamp, nextOffset };
+      if (nextOffset >= to) return;
       await yieldToEventLoop();
     }
   }

@@ -89,7 +89,12 @@ failureTable('a node that trims its log', {
         expect(positions).toMatchObject([{ lag }]);
         expect(await cluster.node(0).metrics()).toContain(`{stream="orders",consumer="billing"} ${lag}\n`);
       },
-      repair: () => eventually(followAdvice),
+      async repair() {
+        await eventually(followAdvice);
+        // The oldest retained records are the next to go, so health warns until they are processed.
+        expect((await health(cluster)).problems).toMatchObject([{ cause: 'records_expiring' }]);
+        await client.stream('orders').resetConsumer('billing', 'latest');
+      },
     },
   ],
 });

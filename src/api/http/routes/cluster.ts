@@ -7,7 +7,7 @@ import { DIAGNOSTIC, MONITORING, needsOnAllObjects } from '../../../security/per
 import { accountObject, ACTIONS } from '../../../security/permissions/objects';
 import { followAudit } from '../../../service/cluster/audit';
 import { changeLeader, snapshotNow } from '../../../service/cluster/cluster-changes';
-import { clusterProblems, HEALTH_CHECKS } from '../../../service/cluster/health';
+import { clusterProblems, HEALTH_CHECKS, healthWarnings } from '../../../service/cluster/health';
 import * as field from '../fields';
 import { optionalText } from '../query';
 import { ok } from '../reply';
@@ -92,6 +92,7 @@ export const HealthSchema = namedSchema(
   z.object({
     healthy: z.boolean(),
     problems: z.array(ProblemSchema),
+    warnings: z.array(ProblemSchema).optional().describe('Risks that leave the cluster healthy, such as `one_voter`.'),
     audit_passed_at: Microseconds.optional().describe('When the last audit that passed on this node began.'),
   }),
 );
@@ -169,8 +170,13 @@ export const CLUSTER_ROUTES = [
     permission: DIAGNOSTIC,
     responses: { 200: ['The result of the checks, also if there are problems.', HealthSchema] },
     async handle(context, { node }) {
-      const problems = await clusterProblems(node.cluster, context);
-      return ok({ healthy: problems.length === 0, problems, audit_passed_at: node.cluster.auditor?.passedAt });
+      const problems = await clusterProblems(node, context);
+      return ok({
+        healthy: problems.length === 0,
+        problems,
+        warnings: healthWarnings(node.cluster.members()),
+        audit_passed_at: node.cluster.auditor?.passedAt,
+      });
     },
   }),
   route('POST /api/v1/cluster/audits', {

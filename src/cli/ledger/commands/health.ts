@@ -1,6 +1,7 @@
 /** The `health` command. */
 import { type Command } from 'commander';
-import { HEALTH_CHECKS } from '../../../service/cluster/health';
+import { type ClusterHealth, type HealthProblem, type LedgerClient } from '../../../client';
+import { HEALTH_CHECKS, healthWarnings } from '../../../service/cluster/health';
 import { printable } from '../printable';
 import { type Session } from '../session';
 import { CommandRefusedError } from '../terminal';
@@ -19,10 +20,19 @@ function auditText(passedAt: number | undefined): string {
   return `ok, last passed at ${new Date(passedAt / 1_000).toISOString()}`;
 }
 
+async function healthOf(
+  client: LedgerClient,
+): Promise<ClusterHealth & { readonly warnings: readonly HealthProblem[] }> {
+  const health = await client.health();
+  // The warnings concern the replicas. If those have a problem, a node may also leave the next call unanswered.
+  const hasNodeProblem = health.problems.some(({ check }) => check === 'quorum' || check === 'replicas');
+  return { ...health, warnings: hasNodeProblem ? [] : healthWarnings(await client.members()) };
+}
+
 async function printHealth(session: Session): Promise<void> {
   const { output } = session;
-  const health = await session.whileWaiting('checking all nodes', (client) => client.health());
-  const { problems } = health;
+  const health = await session.whileWaiting('checking all nodes', healthOf);
+  const { problems, warnings } = health;
   const line = (check: string, text: string): void => output.line(printable(check.padEnd(CHECK_COLUMN_WIDTH) + text));
   if (output.format === 'table') {
     for (const check of new Set([...HEALTH_CHECKS, ...problems.map((problem) => problem.check)])) {
@@ -30,6 +40,10 @@ async function printHealth(session: Session): Promise<void> {
       if (found.length === 0) line(check, check === 'audit' ? auditText(health.auditPassedAt) : 'ok');
       for (const { cause, node, message, advice } of found) {
         line(check, `${cause}${node === '' ? '' : ` on ${node}`}: ${message}`);
+        line('', advice);
+      }
+      for (const { cause, message, advice } of warnings.filter((warning) => warning.check === check)) {
+        line('', `warning ${cause}: ${message}`);
         line('', advice);
       }
     }
