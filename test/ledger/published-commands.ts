@@ -6,6 +6,7 @@ import {
   type Command,
   type CrossTransferCommand,
   type DeleteConsumerCommand,
+  type UpdateConsumerCommand,
   type WebhookCommand,
 } from '../../src/ledger/codecs/command-codec';
 import { type TransferId } from '../../src/ledger/commands/identifiers';
@@ -74,11 +75,6 @@ export function published(command: Command): object {
     }));
     return { commit_positions: { consumer, stream, positions } };
   }
-  if (command.kind === 'update_consumer') {
-    const { consumer, stream, isAdoption: is_adoption, replacesMaxAge: replaces_max_age, maxAgeMs = -1 } = command;
-    const filter = command.filter && { ...command.filter, event_types: command.filter.eventTypes };
-    return { update_consumer: { consumer, stream, filter, is_adoption, replaces_max_age, max_age_ms: maxAgeMs + 1 } };
-  }
   if (command.kind === 'create_access_key') {
     const { name, hash, createdBy: created_by } = command;
     return { create_access_key: { name, hash, created_by } };
@@ -109,7 +105,7 @@ function publishedAccounting(command: AccountingCommand): object {
 
 /** Converts the commands whose field names nearly match those in the .proto file. */
 function publishedByName(
-  command: CrossTransferCommand | WebhookCommand | DeleteConsumerCommand | AccountingCommand,
+  command: CrossTransferCommand | WebhookCommand | UpdateConsumerCommand | DeleteConsumerCommand | AccountingCommand,
 ): object {
   if (command.kind === 'set_chart' || command.kind === 'close_period' || command.kind === 'seal_period') {
     return publishedAccounting(command);
@@ -121,6 +117,11 @@ function publishedByName(
   if (command.kind === 'delete_webhook' || command.kind === 'report_webhook' || command.kind === 'delete_consumer') {
     const { kind, ...fields } = command;
     return { [kind]: fields };
+  }
+  if (command.kind === 'update_consumer') {
+    const { consumer, stream, isAdoption: is_adoption, replacesMaxAge: replaces_max_age, maxAgeMs = -1 } = command;
+    const filter = command.filter && { ...command.filter, event_types: command.filter.eventTypes };
+    return { update_consumer: { consumer, stream, filter, is_adoption, replaces_max_age, max_age_ms: maxAgeMs + 1 } };
   }
   if (command.kind === 'update_webhook') {
     const { kind, replacesFilter: replaces_filter, batchSize: batch_size, ...fields } = command;
