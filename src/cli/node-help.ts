@@ -7,6 +7,7 @@ export const NODE_HELP: HelpLayout = {
     'Try it out': ['--dev', '--demo'],
     'Start a node': [
       '--bootstrap',
+      'init',
       '--bootstrap-expect',
       '--start-join-addrs',
       '--node-name',

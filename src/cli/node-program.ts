@@ -18,6 +18,7 @@ const GOSSIP_KEY_BYTES = 32;
  * Subcommand loaders by command name. Each subcommand is loaded on demand, so that it does not slow down node startup.
  */
 const COMMANDS: Readonly<Record<string, () => Promise<(program: Command) => void>>> = {
+  init: async () => (await import('./offline/init-command.js')).addInitCommand,
   certs: async () => (await import('./offline/certs-command.js')).addCertsCommand,
   verify: async () => (await import('./offline/verify-command.js')).addVerifyCommand,
   dump: async () => (await import('./offline/dump-command.js')).addDumpCommand,

@@ -1,5 +1,6 @@
 import { type Clock, type EventLog, type Random } from '../platform/environment';
 import { exponentialDelay } from '../platform/exponential-delay';
+import { silentAddressesText } from './join-addresses';
 
 export interface ClusterContactOptions {
   readonly self: string;
@@ -14,6 +15,7 @@ export interface ClusterContactOptions {
   readonly sync: (hosts: readonly string[]) => void;
   /** Pings the join addresses; see JoinAddresses. */
   readonly pingJoinAddresses: () => void;
+  readonly silentJoinAddresses: () => readonly string[];
   readonly liveHosts: () => readonly string[];
   readonly failedHosts: () => readonly string[];
   readonly clock: Clock;
@@ -80,8 +82,9 @@ export class ClusterContact {
     const { retryMinMs, retryMaxMs, random, log } = this.options;
     const delayMs = exponentialDelay(retryMinMs, retryMaxMs, this.joinAttempts) * (0.75 + 0.5 * random.next());
     const fields = { seeds: this.seeds, attempt: this.joinAttempts + 1, retryInMs: Math.round(delayMs) };
+    const advice = silentAddressesText(this.options.silentJoinAddresses());
     if (this.joinAttempts === 0) log.info(fields, 'asking for the cluster');
-    else log.warn(fields, 'no member of a cluster has answered yet; asking again');
+    else log.warn(fields, `no member of a cluster has answered yet; asking again${advice ? `: ${advice}` : ''}`);
     this.joinAttempts += 1;
     this.nextJoinAt = now + delayMs;
     this.options.pingJoinAddresses();

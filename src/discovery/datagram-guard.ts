@@ -22,6 +22,8 @@ export interface DatagramGuardOptions {
    * the one that was given the wrong address.
    */
   readonly onClusterNameMismatch: (from: string) => void;
+  /** Called with the first message of a datagram from another cluster, which is then dropped. */
+  readonly onOtherCluster: (message: GossipMessage, envelope: OpenedEnvelope, from: string) => void;
   readonly keyring: Keyring | undefined;
   /** Maximum number of senders for which replayed datagrams are detected. */
   readonly senderLimit: number;
@@ -80,6 +82,8 @@ export class DatagramGuard {
     const conflict = clusterConflict(identity, opened);
     if (conflict === 'id') {
       drops.count('foreign_cluster', { from, sender, clusterId, ownClusterId: identity.clusterId });
+      const [message] = parseMessages(opened.message) ?? [];
+      if (message) this.options.onOtherCluster(message, opened, from);
       return false;
     }
     if (conflict === 'name') {

@@ -7,10 +7,10 @@ import { wallMs } from '../platform/environment';
 import { maintenanceTimers } from '../platform/maintenance-timers';
 import { DatagramGuard, type AcceptedDatagram } from './datagram-guard';
 import { DropCounter, type DropReason } from './drop-counter';
-import { EnvelopeSealer } from './envelope';
+import { EnvelopeSealer, type OpenedEnvelope } from './envelope';
 import { messageOf } from '../platform/error-text';
 import { HardenedSwim } from './hardened-swim';
-import { JoinAddresses, type AddressAnswer } from './join-addresses';
+import { isJoinPing, JoinAddresses, type AddressAnswer } from './join-addresses';
 import { isLive, mayGossip, type GossipMember, type MemberState, type Tags } from './member';
 import { MemberTable } from './member-table';
 import { encodeProbe, type GossipMessage, type MemberRecord } from './messages';
@@ -135,6 +135,7 @@ export class Gossip extends EventEmitter<GossipEvents> {
       retryMaxMs: this.intervals.joinRetryMaxMs,
       sync: (hosts) => this.swim.sync(hosts),
       pingJoinAddresses: () => this.addresses.pingAll(),
+      silentJoinAddresses: () => this.silentJoinAddresses(),
       liveHosts: () => this.table.hosts('alive', 'suspect'),
       failedHosts: () => this.table.hosts('failed'),
       clock,
@@ -160,6 +161,11 @@ export class Gossip extends EventEmitter<GossipEvents> {
    */
   joinAddresses(): readonly AddressAnswer[] {
     return this.addresses.answers();
+  }
+
+  /** Returns the join addresses of other nodes that have never answered. */
+  silentJoinAddresses(): string[] {
+    return this.addresses.silent().filter((address) => address !== this.gossipAddr);
   }
 
   /** All known members including this node, sorted by name and address. */
@@ -308,11 +314,19 @@ export class Gossip extends EventEmitter<GossipEvents> {
       clusterId: () => this.swim.tags.clusterId,
       clusterName,
       onClusterNameMismatch: (from) => this.send(encodeProbe('ack', 0), from),
+      onOtherCluster: (...received) => this.receiveFromOtherCluster(...received),
       keyring,
       senderLimit: 2 * this.maxMembers,
       monotonicMs: () => clock.monotonicMs(),
       drops: this.drops,
     });
+  }
+
+  /** Two clusters exchange nothing but their ids, and only if one has a join address of the other. */
+  private receiveFromOtherCluster(message: GossipMessage, { sender, clusterId }: OpenedEnvelope, from: string): void {
+    if (message.type === 'ack') this.addresses.handleAck(message.seq, sender, clusterId);
+    if (message.type === 'ping' && isJoinPing(message.seq) && this.options.answersOtherClusters?.())
+      this.socket.send(this.seal(encodeProbe('ack', message.seq), from), from);
   }
 
   private receive(datagram: Buffer, from: string): void {

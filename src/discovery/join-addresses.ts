@@ -19,6 +19,21 @@ export interface AddressAnswer {
 const MIN_SEQUENCE_NUMBER = 2 ** 49;
 const SEQUENCE_NUMBER_RANGE = 2 ** 47;
 
+/** Whether a ping with this number asks who is at a join address. */
+export function isJoinPing(number: number): boolean {
+  return number >= MIN_SEQUENCE_NUMBER;
+}
+
+/** Names the usual reasons why join addresses do not answer. Returns undefined if there are no such addresses. */
+export function silentAddressesText(addresses: readonly string[]): string | undefined {
+  if (addresses.length === 0) return undefined;
+  return (
+    `no gossip comes from ${addresses.join(', ')}. --start-join-addrs takes a node's gossip address (its --bind-addr, ` +
+    'with port 8301 by default), not its gRPC or HTTP port. Gossip needs UDP in both directions, and the same ' +
+    '--cluster-name and --encrypt-key-file on all nodes'
+  );
+}
+
 /**
  * Determines which node and cluster is at each join address. The sender address in a datagram does not prove who is at
  * a join address. So each address is pinged with a random sequence number, and only the node that received the ping can
@@ -49,6 +64,11 @@ export class JoinAddresses {
     if (address === undefined) return false;
     this.latestAnswers.set(address, { address, gossipAddr, clusterId });
     return true;
+  }
+
+  /** Returns the addresses that have never answered. */
+  silent(): string[] {
+    return [...this.addressBySequenceNumber.values()].filter((address) => !this.latestAnswers.has(address));
   }
 
   /** Returns the last answer from each address. Addresses that never answered are omitted. */

@@ -57,6 +57,8 @@ export interface GossipOptions {
   readonly joinAddrs: readonly string[];
   /** Gossip addresses from an earlier run. */
   readonly knownPeers?: readonly string[] | undefined;
+  /** Whether a node of another cluster is told which cluster it has found at a join address. By default, it is not. */
+  readonly answersOtherClusters?: () => boolean;
   /** Where peers were last heard from. Gossip adds to it, and sends to these addresses as well as to the names. */
   readonly observed?: Pick<ObservedAddresses, 'get' | 'observe'> | undefined;
   /**

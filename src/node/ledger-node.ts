@@ -28,10 +28,13 @@ import { gossipTags, loadKeyring } from './membership/gossip-setup';
 import type { DryRunOptions } from '../group/dry-run/dry-run-manager';
 import { GroupRuntime, type GroupOptions } from '../group/group-runtime';
 import { reachedLimit } from '../group/partition-limits';
+import { deleteConfirmation } from './data/confirmation-file';
 import { ClusterEntry } from './membership/cluster-entry';
+import type { AskOperator } from './membership/confirmation';
+import { StrayGuard } from './membership/stray-guard';
 import { DuplicateGuard } from './membership/duplicate-guard';
 import { TopologyWatch } from '../group/topology';
-import { memberDetails } from './membership/introduction';
+import { bootstrapMode, memberDetails } from './membership/introduction';
 import { JoinService } from './membership/join-service';
 import { LedgerGroups } from './groups/ledger-groups';
 import { NodeGroups } from './groups/node-groups';
@@ -98,6 +101,8 @@ export interface ProgramParts extends Pick<GroupOptions, 'rules' | 'ids' | 'scru
   readonly environment?: NodeJS.ProcessEnv;
   /** Returns how many lines the node's log has dropped. */
   readonly droppedLogLines?: () => number;
+  /** Asks at the node's terminal, if it has one. */
+  readonly askOperator?: AskOperator | undefined;
 }
 
 /** Maximum number of clusters that are remembered in `callers`. */
@@ -130,6 +135,7 @@ export class LedgerNode {
   private certificates: NodeCertificates | undefined;
   private gossip: Gossip | undefined;
   private clusterEntry: ClusterEntry | undefined;
+  private strayGuard: StrayGuard | undefined;
   /** Members of other clusters that connected to this node before it had a cluster. One member per cluster is kept. */
   private readonly callers = new Map<string, Identity>();
   private memberParts: MemberParts | undefined;
@@ -202,6 +208,7 @@ export class LedgerNode {
     this.metrics = new NodeMetrics(source);
     this.backend = new NodeBackend({
       parts: () => this.memberParts,
+      entryObstacle: () => (this.data?.clusterId === '' ? this.clusterEntry?.obstacle : undefined),
       info: () => ({
         clusterId: this.data?.clusterId ?? '',
         nodeName: config.nodeName,
@@ -278,6 +285,7 @@ export class LedgerNode {
     await this.unlessStopping(guard.checkOwnName());
     const gossip = await this.unlessStopping(this.startGossip(data));
     await this.unlessStopping(this.guardAgainstDuplicates(guard, gossip));
+    await this.unlessStopping(this.guardAgainstStraying(data, gossip));
     await this.unlessStopping(this.enterCluster(data, joinService, rpc, gossip));
     checkPartitions(config, data.partitions, events);
     gossip.setTags(gossipTags(config, data, this.rpcAddr, this.rules.newest));
@@ -380,6 +388,8 @@ export class LedgerNode {
       const cluster = data.clusterId;
       this.events.info({ cluster }, 'this data directory belongs to a cluster already: --bootstrap is ignored');
     }
+    if (data.clusterId !== '' && (await deleteConfirmation(data)))
+      this.events.warn({}, 'this data directory has a ledger, so the confirmation of a new one was discarded');
     return data;
   }
 
@@ -476,7 +486,7 @@ export class LedgerNode {
       onRemoved: () => this.notifyRemoved(),
       introductionDetails: (requester) =>
         data.clusterId === ''
-          ? { begins: this.clusterEntry?.begins }
+          ? { begins: bootstrapMode(this.config), isBeginning: this.clusterEntry?.isBeginning }
           : memberDetails(requester, configuration(), data.founding),
     }).serve(rpc.transport);
   }
@@ -497,6 +507,8 @@ export class LedgerNode {
         clusterName: config.clusterName,
         joinAddrs: config.startJoinAddrs,
         knownPeers: data.knownPeers,
+        // A cluster without a leader may be the remains of a recovered one, and must not make that one stop.
+        answersOtherClusters: () => (this.group?.replica.leaderId ?? '') !== '',
         observed: this.observed,
         keyring,
         clock: systemClock,
@@ -515,6 +527,11 @@ export class LedgerNode {
     this.lifecycle.started('check for duplicates', stop);
   }
 
+  private async guardAgainstStraying(data: DataDirectory, gossip: Gossip): Promise<void> {
+    this.strayGuard = new StrayGuard({ data, gossip, joinAddrs: this.config.startJoinAddrs, events: this.events });
+    await this.strayGuard.checkAtStart(this.stopRequest.signal);
+  }
+
   /** Bootstraps or joins a cluster. Resolves immediately if the node already belongs to a cluster. */
   private async enterCluster(
     data: DataDirectory,
@@ -531,6 +548,7 @@ export class LedgerNode {
       gossip,
       transport: rpc.transport,
       callers: () => [...this.callers.values()],
+      askOperator: this.parts.askOperator,
       rpcAddr: this.rpcAddr,
       rulesVersion: this.rules.newest,
       stopSignal: this.stopRequest.signal,
@@ -774,9 +792,15 @@ export class LedgerNode {
       partitions: data.partitions,
       topology: () => this.topology?.observe(),
       otherServers: () => this.groups?.servers ?? [],
+      keptPeers: () => this.strayGuard?.provenAddresses() ?? [],
     });
     loop.start();
     this.lifecycle.started('membership', () => loop.stop());
+    const stopWatch = this.strayGuard?.watch(
+      () => group.replica.status().configuration.servers.length === 1,
+      this.fatal,
+    );
+    if (stopWatch) this.lifecycle.started('check of the join addresses', stopWatch);
   }
 
   private repairOptions(group: number): Pick<GroupOptions, 'archivedRuns' | 'scrubScheduler' | 'onStartupDamage'> {

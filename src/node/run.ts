@@ -7,6 +7,7 @@ import { disablePretenuring, reduceFullCollections } from '../platform/tuning/he
 import type { NodeConfig } from './config/node-config';
 import { nodeLogger } from './event-log';
 import { LedgerNode } from './ledger-node';
+import { terminalOfProcess } from './membership/confirmation';
 import { type DemoFiles, type NodeHost, runUntilStopped } from './run-until-stopped';
 
 /** Writes the data of `--demo` to the node at a gRPC address, and a bank statement to the folder. */
@@ -45,7 +46,12 @@ export async function runNode(initialConfig: NodeConfig, fillDemo?: FillDemo): P
   process.on('uncaughtException', fatal);
   process.on('unhandledRejection', fatal);
   try {
-    const parts = { environment: process.env, isTemporary: config.dev, droppedLogLines: () => output.droppedLines };
+    const parts = {
+      environment: process.env,
+      isTemporary: config.dev,
+      droppedLogLines: () => output.droppedLines,
+      askOperator: terminalOfProcess(),
+    };
     const node = new LedgerNode(config, log, fatal, parts);
     const fill = fillDemo && (() => fillDemo(node.addresses.rpc, config.dataDir));
     return await runUntilStopped(node, log, thisProcess, fill);

@@ -8,7 +8,7 @@ import { IMAGE_USER_ID, ledgerImage } from './harness/image';
 import { CHECKOUT, missingForHarness, Platform } from './harness/platform';
 
 const BEGINS = 'a new cluster begins here';
-const WAITS = 'touch /volume/data/new-ledger';
+const WAITS = 'run: ledger-node init --data-dir /volume/data';
 const DATA_DIR = '--data-dir /volume/data';
 
 describeUnless(missingForHarness(), 'a node beyond loopback', () => {
@@ -41,15 +41,21 @@ describeUnless(missingForHarness(), 'a node beyond loopback', () => {
     return node.stderr;
   }
 
-  test.each([
-    [`--bootstrap --http-addr HOST:8000 ${DATA_DIR}`, /--bootstrap refused: .* --bootstrap-expect N/],
-    [`--bootstrap --bind-addr HOST:8301 --start-join-addrs HOST:8311 ${DATA_DIR}`, /--bootstrap refused/],
-    ['--bootstrap-expect 2 --rpc-addr HOST:8300 --start-join-addrs HOST:8311', /needs --data-dir/],
-  ])('begins no ledger with %s', async (flags, message) => {
-    const node = start(flags);
+  test('begins no ledger with --bootstrap-expect in the default data directory', async () => {
+    const node = start('--bootstrap-expect 2 --rpc-addr HOST:8300 --start-join-addrs HOST:8311');
     expect(await node.ended).toBe(2);
-    expect(node.stderr).toMatch(message);
-    expect(node.stderr).not.toContain(BEGINS);
+    expect(node.stderr).toMatch(/needs --data-dir/);
+  });
+
+  test('begins with --bootstrap after an earlier init, which a directory with a ledger refuses', async () => {
+    const flags = `--bootstrap --http-addr HOST:8000 ${DATA_DIR}`;
+    const init = ['ledger-node', 'init', ...DATA_DIR.split(' ')];
+    const waiting = start(flags);
+    expect(await runUntil(WAITS, waiting)).not.toContain(BEGINS);
+    await waiting.exec(init);
+    expect(await runUntil('"serving"', start(flags))).toContain(BEGINS);
+    await expect(waiting.exec(init)).rejects.toThrow(/status 2:\n.*already has a ledger/);
+    expect(existsSync(join(volume, 'data', 'new-ledger'))).toBe(false);
   });
 
   test('begins a ledger alone once for each confirmation, and opens it with --bootstrap too', async () => {
@@ -62,7 +68,9 @@ describeUnless(missingForHarness(), 'a node beyond loopback', () => {
     expect(await runUntil('"serving"', first)).toContain(BEGINS);
     expect(existsSync(confirmation)).toBe(false);
 
+    writeFileSync(confirmation, '');
     expect(await runUntil('"serving"', start(`--bootstrap ${flags}`))).not.toContain(BEGINS);
+    expect(existsSync(confirmation)).toBe(false);
 
     rmSync(join(volume, 'data'), { recursive: true });
     expect(await runUntil(WAITS, start(`--bootstrap-expect 1 ${flags}`))).not.toContain(BEGINS);

@@ -15,6 +15,19 @@ test('gossip from another cluster is dropped, and logged once in a while', async
   expect(stranger.joined).toBe(false);
 });
 
+test('a node learns which other cluster is at its join address, once that cluster is willing to say', async () => {
+  let isWilling = false;
+  const a = await startNode('a', { answersOtherClusters: () => isWilling });
+  const stranger = await startNode('stranger', { joinAddrs: [a.gossipAddr], tags: { clusterId: FOREIGN } });
+  await eventually(() => (a.dropped().get('foreign_cluster') ?? 0) >= 5, 'it was dropped again and again');
+  expect(stranger.silentJoinAddresses()).toEqual([a.gossipAddr]);
+  isWilling = true;
+  stranger.askJoinAddresses();
+  await eventually(() => stranger.joinAddresses().length === 1, 'the address answered');
+  expect(stranger.joinAddresses()[0]?.clusterId).toBe(member(a, 'a')?.tags.clusterId);
+  expect([a.members().length, stranger.members().length, stranger.joined]).toEqual([1, 1, false]);
+});
+
 test('a joiner that was given addresses of two clusters does not mix them, and belongs to one in the end', async () => {
   const [a, b] = await startCluster(['a', 'b']);
   const [x] = await startCluster(['x', 'y'], { tags: { clusterId: FOREIGN } });

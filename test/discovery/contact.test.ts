@@ -17,6 +17,7 @@ function contact(more: Partial<ClusterContactOptions>): { contact: ClusterContac
     pingJoinAddresses: () => undefined,
     liveHosts: () => [],
     failedHosts: () => [],
+    silentJoinAddresses: () => [],
     clock: { wallMicros: () => 0, monotonicMs: () => 0 },
     random: { next: () => 0.5 },
     log,

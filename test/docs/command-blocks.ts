@@ -67,7 +67,8 @@ export const READ_BY_TESTS: Record<string, string[]> = {
 
 /** The tests that run the programs of these blocks with their own folders, addresses and credentials. */
 export const REPEATED_BY_TESTS: Record<string, string[]> = {
-  'console/quickstart': ['README.md#ledger-node'],
+  'console/quickstart': ['README.md#ledger-node', 'README.md#Form a cluster'],
+  'deploy/three-machines': ['docs/deployment.md#systemd'],
   'clients/typescript/package': ['docs/client.md#Install', 'clients/typescript/README.md#ledger-node-client'],
   'clients/generated/marketplace': ['docs/api-http.md#Generated clients'],
   'languages/manual': [
@@ -98,7 +99,6 @@ export const NOT_RUN: Record<string, string[]> = {
     'docs/benchmarks.md',
     'examples/digital-wallet/README.md#Measure your own machines',
   ],
-  'It needs a running systemd, and changes the machine.': ['docs/deployment.md#systemd'],
   'They need Kubernetes.': of('docs/kubernetes.md', 'Certificates in one Secret', 'Certificates from cert-manager'),
   'They need a container engine.': numbered('docs/deployment.md#Containers', 2),
   'They need a public witness, a git host or AWS.': [

@@ -58,10 +58,10 @@ test('Recover from a lost majority', async () => {
 test('a node that returns with its old disk neither joins nor affects the new cluster', async () => {
   const earlierLines = operator.lines('node-2').length;
   operator.launchOutsider('node-2', 'node-2', ...operator.joinFlags('node-3'));
-  await operator.untilLogged('node-2', '"msg":"serving"');
+  expect(await operator.untilExit('node-2')).toBe(2);
+  await operator.untilLogged('node-2', 'start this node with an empty data directory');
   await operator.payThrough('node-4');
   expect([...(await operator.members('node-4')).keys()].sort()).toEqual(['node-1', 'node-3', 'node-4']);
-  expect(await operator.stop('node-2')).toBe(0);
   const lines = operator.lines('node-2').slice(earlierLines);
   expect(lines.filter(({ msg, leader }) => msg === 'leader' && leader !== 'none')).toEqual([]);
   await operator.expectWholeBooks();

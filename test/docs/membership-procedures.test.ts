@@ -58,25 +58,20 @@ test('a second node with the name of a live one is refused, with the reason', as
   expect(await voters()).toEqual(THREE);
 });
 
-test('--bootstrap with the address of an existing cluster is refused', async () => {
-  operator.launchOutsider('second', 'node-9', '--bootstrap', ...operator.joinFlags('node-3'));
-  expect(await operator.untilExit('second')).toBe(2);
-  expect(lastLineOf('second')).toMatch(/^ledger-node: --bootstrap refused: "[^"]+" at .* belongs to cluster/);
-  expect((await operator.members()).has('node-9')).toBe(false);
-});
-
-test('a node of another cluster that gossips here is ignored, and named in the log', async () => {
+test('a node of another cluster that is given an address of this one serves nothing, and names both', async () => {
   operator.launchOutsider('other', 'stranger', '--bootstrap');
   await operator.untilReady('other');
   await operator.stop('other');
   operator.launchOutsider('other', 'stranger', ...operator.joinFlags('node-1'));
-  await operator.untilReady('other');
+  expect(await operator.untilExit('other')).not.toBe(0);
   await operator.untilLogged(
     'node-1',
     'dropped gossip from a node of another cluster; remove its address from this cluster, or ours from it',
   );
+  expect(lastLineOf('other')).toMatch(
+    /belongs to cluster \w{32}, but .* to cluster \w{32}.* with an empty data directory/,
+  );
   expect((await operator.members()).has('stranger')).toBe(false);
-  expect(await operator.stop('other')).toBe(0);
   await operator.payThrough('node-1', ...THREE);
 });
 

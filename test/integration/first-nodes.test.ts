@@ -69,7 +69,7 @@ describe('nodes that are started with the same flags', () => {
   );
 
   test(
-    'with --bootstrap form at most one cluster, even if they are paused during discovery',
+    'with --bootstrap form one cluster, even if they are paused during discovery',
     async () => {
       for (let seed = SEED; seed < SEED + RUNS; seed += 1) {
         const random = new SeededRandom(seed);
@@ -88,9 +88,10 @@ describe('nodes that are started with the same flags', () => {
           await pause(random.below(5_000));
           for (const node of bootstrapMembers.nodes) node.resume();
           await bootstrapMembers.untilDecided();
-          const said = bootstrapMembers.nodes.map((node) => node.log(1 << 22));
-          expect(said.filter((log) => log.includes('a new cluster begins here'))).toHaveLength(1);
-          expect(said.filter((log) => log.includes('ledger-node: --bootstrap refused: '))).toHaveLength(count - 1);
+          // A node that was paused just as it began exits, and joins at its next start.
+          for (const node of bootstrapMembers.nodes) if (!node.isRunning) node.start();
+          await Promise.all(bootstrapMembers.nodes.map((node) => node.untilReady(READY)));
+          await bootstrapMembers.expectOneLedger();
         } catch (error) {
           throw new Error(`To repeat: ${repeat(seed)}\n${String(error)}`, { cause: error });
         } finally {

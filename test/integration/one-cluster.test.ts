@@ -126,7 +126,10 @@ describe('the members of a cluster never form a second one', () => {
   test(
     "a new node at a former member's address joins only the cluster that it was told to join",
     async () => {
-      const [former, first] = [cluster.node('node-3'), await cluster.start('other-1', { first: ['--bootstrap'] })];
+      const [former, first] = [
+        cluster.node('node-3'),
+        await cluster.start('other-1', { first: ['--bootstrap'], again: [] }),
+      ];
       await first.untilReady(READY);
       await first.stop();
       await former.stop();

@@ -48,8 +48,9 @@ describe('how nodes start', () => {
     await first.stop();
     for (const name of ['node-2', 'node-3']) await cluster.start(name, { again: [], flags: encrypted() });
     for (const name of ['node-2', 'node-3']) {
-      const waits = 'no member of a cluster has answered yet; asking again';
-      await cluster.node(name).until('its second attempt', READY, () => Promise.resolve(said(name, waits)));
+      const advice = /no gossip comes from .* port 8301 by default\), not its gRPC or HTTP port\. Gossip needs UDP/;
+      const hasAdvised = () => cluster.lines(name).some(({ msg }) => advice.test(String(msg)));
+      await cluster.node(name).until('its second attempt', READY, () => Promise.resolve(hasAdvised()));
     }
     first.start();
     await Promise.all(THREE.map((name) => cluster.node(name).untilReady(READY)));

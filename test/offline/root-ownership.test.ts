@@ -28,6 +28,7 @@ describeUnless(process.geteuid?.() === 0 ? undefined : 'only root can give files
       mkdirSync(at('node/projection'), { recursive: true });
       giveAway();
       for (const line of [
+        'init --data-dir fresh/data',
         'verify --data-dir node',
         'rebuild-projection --data-dir node',
         'backup --data-dir node --to backup',

@@ -15,7 +15,7 @@ import { OpenCalls } from './open-calls';
 import { checkPort } from './port-check';
 import { ClientReason, fromServiceError, LedgerError, mayHaveBeenApplied } from '../errors';
 
-const STATUS_METHOD = clientDefinition('cluster.v1.Cluster').Status;
+const { Status: STATUS_METHOD, CheckHealth: HEALTH_METHOD } = clientDefinition('cluster.v1.Cluster');
 /** Key of the response metadata that names the leader. */
 const LEADER_METADATA_KEY = 'ledger-leader';
 /** Time allowed for connecting and learning which cluster the server belongs to. */
@@ -348,10 +348,7 @@ class Link {
         const message = `${address}: the connection was lost right after it was made.`;
         throw new LedgerError('UNAVAILABLE', ClientReason.NOT_CONNECTED, message, { address });
       }
-      if (clusterId === '') {
-        const message = `${address}: the node does not belong to a cluster yet.`;
-        throw new LedgerError('UNAVAILABLE', 'NOT_READY', message, { address });
-      }
+      if (clusterId === '') throw await this.noClusterError(deadline);
       this.clusterId = clusterId;
       this.nodeName = nodeName;
       this.state = 'up';
@@ -361,6 +358,17 @@ class Link {
       // Only the handshake was sent, not the caller's request.
       throw new LedgerError('UNAVAILABLE', ClientReason.NOT_CONNECTED, error.message, { address, cause: error });
     }
+  }
+
+  /** A node without a cluster refuses the health check with what it waits for, such as an operator's confirmation. */
+  private async noClusterError(deadline: number): Promise<LedgerError> {
+    const { client, address, closeController } = this;
+    const limits = { deadline, signal: closeController.signal };
+    const [health] = await Promise.allSettled([unary(client, address, HEALTH_METHOD, {}, limits)]);
+    const refusal: unknown = health.status === 'rejected' ? health.reason : undefined;
+    const isExplained = refusal instanceof LedgerError && refusal.reason === 'NOT_READY';
+    const explanation = isExplained ? refusal.message : 'the node does not belong to a cluster yet.';
+    return new LedgerError('UNAVAILABLE', 'NOT_READY', `${address}: ${explanation}`, { address });
   }
 
   /**

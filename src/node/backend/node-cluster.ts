@@ -87,7 +87,11 @@ export class NodeCluster implements Cluster {
 
   async health(timeoutMs: number): Promise<readonly HealthProblem[]> {
     const health = this.options.health?.();
-    if (!health) throw new NodeError('NOT_READY', 'This node is starting or has no cluster yet; ask another one.');
+    if (!health)
+      throw new NodeError(
+        'NOT_READY',
+        `This node is starting or has no cluster yet; ask another one.${this.state.entryAdvice}`,
+      );
     return health.check(timeoutMs);
   }
 

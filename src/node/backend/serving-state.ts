@@ -41,6 +41,8 @@ export interface ServingStateOptions {
    * at that stage, and refuse calls with an explanation.
    */
   readonly parts: () => MemberParts | undefined;
+  /** What keeps a node without a cluster from getting one, if an operator can do something about it. */
+  readonly entryObstacle?: () => string | undefined;
   /** The state that readers see before a group is open. */
   readonly emptyReader: LedgerReader;
 }
@@ -68,6 +70,12 @@ export class ServingState implements PartitionSource {
 
   get parts(): MemberParts | undefined {
     return this.options.parts();
+  }
+
+  /** The text to append to the refusals of a node without a cluster. It is empty if the node only has to wait. */
+  get entryAdvice(): string {
+    const obstacle = this.options.entryObstacle?.();
+    return obstacle === undefined ? '' : ` It waits because ${obstacle}`;
   }
 
   get info(): NodeInfo {
@@ -140,7 +148,7 @@ export class ServingState implements PartitionSource {
     const { parts } = this;
     if (!parts || !this.isOpen) {
       const explanation = parts ? 'is starting' : 'does not belong to a cluster yet';
-      throw notReadyError(`This node ${explanation}; ask another one, or try again.`);
+      throw notReadyError(`This node ${explanation}; ask another one, or try again.${this.entryAdvice}`);
     }
     parts.first.quarantine.assertNotQuarantined();
     // A node that still leads has found no successor, so its callers have nowhere else to go. A node that has not caught
@@ -257,7 +265,8 @@ export class ServingState implements PartitionSource {
   private notReadyReason(): string | undefined {
     const { parts } = this;
     if (this.isStopping) return 'the node is stopping';
-    if (!parts) return 'the node does not belong to a cluster yet';
+    if (!parts)
+      return ['the node does not belong to a cluster yet', this.options.entryObstacle?.()].filter(Boolean).join(': ');
     if (!this.isOpen) return 'the node is starting';
     const { quarantine, replica } = parts.first;
     if (quarantine.reason !== undefined) return quarantine.reason;

@@ -26,7 +26,7 @@ const valueOption = (name: string, placeholder: string, help: string, rest: Part
 const switchOption = (name: string, help: string): OptionSpec => ({ name, kind: 'switch', help });
 
 export const OPTIONS: readonly OptionSpec[] = [
-  switchOption('bootstrap', 'start a new cluster on loopback; ignored if the data directory already belongs to one'),
+  switchOption('bootstrap', 'begin a new cluster if this node finds none; beyond loopback, confirm it with "init"'),
   valueOption(
     'bootstrap-expect',
     'N',

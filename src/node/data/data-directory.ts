@@ -19,6 +19,7 @@ import { type BootstrapPlan } from '../membership/bootstrap-plan';
 import type { VoteRecord } from '../membership/bootstrap-vote';
 import type { Adoption } from '../membership/join-service';
 import { loadVote, saveVote } from './bootstrap-vote-file';
+import { CONFIRMATION_FILE } from './confirmation-file';
 import { LOST_AND_FOUND, refuseInterruptedReplacement } from './replacement-marks';
 import { newNodeId, openStableStore } from './stable-directory';
 import { errorCode, reasonOf } from '../../platform/error-text';
@@ -247,7 +248,7 @@ function canBootstrapOrJoin(config: NodeConfig): boolean {
 
 async function isEmpty(dataDir: string, files: FileSystem): Promise<boolean> {
   try {
-    return (await files.list(dataDir)).every((name) => name === LOST_AND_FOUND);
+    return (await files.list(dataDir)).every((name) => name === LOST_AND_FOUND || name === CONFIRMATION_FILE);
   } catch (error) {
     if (isMissing(error)) return true;
     throw unusableDirectoryError(dataDir, error);

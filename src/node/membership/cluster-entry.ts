@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { Gossip } from '../../discovery/gossip';
-import type { AddressAnswer } from '../../discovery/join-addresses';
+import { type AddressAnswer, silentAddressesText } from '../../discovery/join-addresses';
 import type { EventLog, Random } from '../../platform/environment';
 import { StartupError } from '../../platform/startup-error';
 import type { Server } from '../../raft/core';
@@ -12,14 +12,9 @@ import { searchForCluster, MAX_PAUSE_MS, type SearchResult } from './cluster-sea
 import { firstConfiguration, type BootstrapPlan } from './bootstrap-plan';
 import { JointBootstrap } from './joint-bootstrap';
 import { BootstrapVote, NO_BALLOT } from './bootstrap-vote';
-import type { BootstrapMode } from './introduction';
+import { type AskOperator, Confirmation, listensBeyondLoopback } from './confirmation';
 import type { JoinService } from './join-service';
-import {
-  bootstrapBeyondLoopbackError,
-  confirmationCheck,
-  defaultDataDirError,
-  listensBeyondLoopback,
-} from './lone-bootstrap';
+import { LoneBootstrap } from './lone-bootstrap';
 import { Neighbours } from './neighbours';
 import { isLoopback } from '../../platform/loopback';
 
@@ -38,6 +33,8 @@ export interface ClusterEntryOptions {
   readonly transport: Pick<PeerTransport, 'handle' | 'callAddress'>;
   /** Members of clusters that have connected to this node. */
   readonly callers: () => readonly Identity[];
+  /** Undefined if the node has no terminal. */
+  readonly askOperator: AskOperator | undefined;
   readonly stopSignal: AbortSignal;
   readonly events: EventLog;
   readonly random: Random;
@@ -72,12 +69,14 @@ const REMINDER_INTERVAL_MS = 10_000;
 export class ClusterEntry {
   private readonly neighbours: Neighbours;
   private readonly self: Server;
+  private readonly confirmation: Confirmation;
+  private readonly lone: LoneBootstrap;
   private readonly startedAt: number;
   private readonly refusedClusters = new Set<string>();
   private hasBootstrapped = false;
 
   constructor(private readonly options: ClusterEntryOptions) {
-    const { config, data, gossip, rpcAddr, transport, events, now } = options;
+    const { config, data, gossip, rpcAddr, transport, callers, events, now } = options;
     this.startedAt = now();
     this.self = { id: data.nodeId, name: config.nodeName, rpcAddr };
     this.neighbours = new Neighbours({
@@ -87,15 +86,33 @@ export class ClusterEntry {
         (await transport.callAddress(address, method, body, { timeoutMs: CALL_TIMEOUT_MS })).body,
       events,
     });
+    this.confirmation = new Confirmation({ data, ask: options.askOperator, events });
+    this.lone = new LoneBootstrap({
+      self: this.self,
+      gossipAddr: gossip.gossipAddr,
+      config,
+      gossip,
+      neighbours: this.neighbours,
+      callers,
+      confirmation: this.confirmation,
+      onFound: (result) => this.prepareToJoin(result),
+      begin: (checkedAt) => this.bootstrapAlone(checkedAt),
+      events,
+      now,
+    });
   }
 
-  /**
-   * How this node may bootstrap a cluster, or undefined if it is not allowed to bootstrap. Other nodes query this
-   * value.
-   */
-  get begins(): BootstrapMode | undefined {
-    const { bootstrap, bootstrapExpect } = this.options.config;
-    return bootstrap ? 'alone' : bootstrapExpect;
+  /** Whether this node is about to begin a cluster alone. Other nodes query this value. */
+  get isBeginning(): boolean {
+    return this.lone.isBeginning;
+  }
+
+  /** What keeps this node from having a cluster, if an operator can do something about it. */
+  get obstacle(): string | undefined {
+    const { gossip } = this.options;
+    const request = this.lone.obstacle ?? this.confirmation.request;
+    if (request !== undefined || gossip.joined) return request;
+    return silentAddressesText(gossip.silentJoinAddresses());
   }
 
   /**
@@ -111,8 +128,10 @@ export class ClusterEntry {
     // When the node is stopped, the wait below never ends. Clear the timer in that case, so that the timer does not
     // keep the process alive.
     stopSignal.addEventListener('abort', stopLogging, { once: true });
+    signal.addEventListener('abort', () => this.confirmation.withdrawQuestion(), { once: true });
     try {
       const { clusterId } = await Promise.race([adoption, this.bootstrapOrSearch(signal).then(() => adoption)]);
+      await this.confirmation.end();
       if (!this.hasBootstrapped) events.info({ cluster: clusterId }, 'the cluster has taken this node in');
     } finally {
       stopLogging();
@@ -121,19 +140,20 @@ export class ClusterEntry {
   }
 
   private async bootstrapOrSearch(signal: AbortSignal): Promise<void> {
-    const { config, alone, data, events } = this.options;
+    const { config, alone, data, events, now } = this.options;
     const { bootstrap, bootstrapExpect, startJoinAddrs: joinAddrs } = config;
     if (bootstrap && data.vote?.accepted) throw bootstrapAfterVoteError(config.dataDir);
-    if (alone) return this.bootstrapAlone();
+    if (alone) return this.bootstrapAlone(now());
     const isExposed = listensBeyondLoopback(config);
     if (isExposed && bootstrapExpect !== undefined && config.hasDefaultDataDir)
       throw defaultDataDirError(config.dataDir);
     if (bootstrap || bootstrapExpect !== undefined) {
       const searchResult = await this.searchForCluster(signal);
-      if (searchResult.kind === 'former_cluster') this.logRejoin(searchResult.clusterId);
-      else if (bootstrap && searchResult.kind === 'cluster_at_address') throw this.clusterExistsError(searchResult);
-      else if (bootstrap && isExposed) throw bootstrapBeyondLoopbackError(config.dataDir);
-      else if (bootstrap) return this.bootstrapAlone();
+      // A node that waits for a confirmation can also wait for the doubt to end.
+      if (searchResult.kind === 'in_doubt' && !(bootstrap && isExposed))
+        throw new StartupError(`no cluster begins here: ${searchResult.reason}`, 2);
+      if (bootstrap) return this.lone.run(searchResult, signal);
+      if (searchResult.kind === 'former_cluster') await this.prepareToJoin(searchResult);
     }
     events.info({ joinAddrs }, 'looking for the cluster');
     if (bootstrapExpect !== undefined || data.vote) await this.bootstrapTogether(signal);
@@ -151,32 +171,19 @@ export class ClusterEntry {
       durationMs: isLocal && !hasAddresses ? LOCAL_SEARCH_MS : SEARCH_MS,
       signal,
       now,
-      ...(config.bootstrap && { onEachRound: () => this.failIfOthersBootstrap() }),
+      ...(config.bootstrap && { onEachRound: () => this.lone.checkRivals() }),
     });
   }
 
-  /** Fails the startup if other nodes were also started with `--bootstrap`, unless this node's name sorts first. */
-  private failIfOthersBootstrap(): void {
-    const { name, id } = this.self;
-    for (const { member, introduction } of this.neighbours.all()) {
-      const { begins, name: other = '', nodeId = '' } = introduction ?? {};
-      if (begins === undefined || (begins === 'alone' && (other === name ? nodeId > id : other > name))) continue;
-      const bootstrapFlag = begins === 'alone' ? '--bootstrap' : `--bootstrap-expect ${begins}`;
-      throw new StartupError(
-        `--bootstrap refused: "${other}" at ${member.gossipAddr} was started with ${bootstrapFlag}, and only one cluster may begin. ` +
-          'Start this node without --bootstrap to join that cluster, or start all nodes with the same --bootstrap-expect ' +
-          'and --start-join-addrs to begin one together',
-        2,
-      );
-    }
-  }
-
-  private clusterExistsError({ answer }: Extract<SearchResult, { kind: 'cluster_at_address' }>): StartupError {
-    const name = this.options.gossip.members().find(({ gossipAddr }) => gossipAddr === answer.gossipAddr)?.tags.name;
-    return new StartupError(
-      `--bootstrap refused: "${name ?? answer.address}" at ${answer.gossipAddr} belongs to cluster ${answer.clusterId} already. ` +
-        'Join it without --bootstrap, or bootstrap without --start-join-addrs',
-      2,
+  /** Discards a confirmation, which could otherwise begin a second ledger if the cluster went out of reach. */
+  private async prepareToJoin(result: SearchResult): Promise<void> {
+    await this.confirmation.end();
+    if (result.kind === 'former_cluster') this.logRejoin(result.clusterId);
+    if (result.kind !== 'cluster_at_address') return;
+    const { address, clusterId: cluster } = result.answer;
+    this.options.events.info(
+      { cluster },
+      `${address} has a cluster already, so this node joins it and begins no other`,
     );
   }
 
@@ -188,14 +195,15 @@ export class ClusterEntry {
     );
   }
 
-  private async bootstrapAlone(): Promise<void> {
+  /** @param checkedAt when this node last made sure that no other node begins a cluster */
+  private async bootstrapAlone(checkedAt: number): Promise<void> {
     const { config, data, joinService, now } = this.options;
     const clusterId = randomBytes(CLUSTER_ID_BYTES).toString('hex');
     const founding = { clusterId, partitions: config.partitions, configuration: firstConfiguration([this.self]) };
     await joinService.enter(founding, async () => {
-      const startedAt = now();
+      await this.confirmation.end();
       await data.beginCluster(founding);
-      if (config.startJoinAddrs.length > 0 && now() - startedAt > MAX_PAUSE_MS) await this.undoIfClusterExists();
+      if (config.startJoinAddrs.length > 0 && now() - checkedAt > MAX_PAUSE_MS) await this.undoIfClusterExists();
       this.logBootstrap(founding);
     });
   }
@@ -207,7 +215,10 @@ export class ClusterEntry {
     const [answer] = await this.clustersAtAddresses((clusters) => clusters.length > 0 || now() >= deadline);
     if (!answer) return;
     await data.leaveCluster();
-    throw this.clusterExistsError({ kind: 'cluster_at_address', answer });
+    throw new StartupError(
+      `cluster ${answer.clusterId} began at ${answer.address} while this node was paused. Start this node again to join it`,
+      1,
+    );
   }
 
   private async bootstrapTogether(signal: AbortSignal): Promise<void> {
@@ -219,7 +230,7 @@ export class ClusterEntry {
       // bootstrap member.
       expected: config.bootstrapExpect ?? Infinity,
       addresses: config.startJoinAddrs.length,
-      mayPropose: needsConfirmation ? confirmationCheck(data, events) : () => Promise.resolve(true),
+      mayPropose: async () => !needsConfirmation || this.confirmation.isGiven(),
       partitions: config.partitions,
       rulesVersion,
       vote: new BootstrapVote(data.vote ?? { promised: NO_BALLOT }, (record) => data.saveVote(record)),
@@ -229,6 +240,7 @@ export class ClusterEntry {
         (await transport.callAddress(address, method, body, { timeoutMs: CALL_TIMEOUT_MS })).body,
       enter: async (founding) => {
         await joinService.enter(founding, async () => {
+          await this.confirmation.end();
           await data.beginCluster(founding);
           this.logBootstrap(founding);
         });
@@ -257,7 +269,7 @@ export class ClusterEntry {
     const { config, now } = this.options;
     const mayBootstrap = config.bootstrap || config.bootstrapExpect !== undefined;
     if (mayBootstrap && this.neighbours.membershipIn(clusterId) === 'knows') return undefined;
-    if (config.bootstrap) return 'this node was started with --bootstrap and does not join a cluster';
+    if (config.startJoinAddrs.length === 0) return 'this node has no --start-join-addrs, so it joins no other cluster';
     const deadline = now() + RESPONSE_TIMEOUT_MS;
     const answers = await this.clustersAtAddresses((clusters, allResponded) => {
       const isAtJoinAddress = clusters.some((answer) => answer.clusterId === clusterId);
@@ -315,6 +327,14 @@ function twoClustersError(answer: AddressAnswer, other: AddressAnswer): StartupE
   return new StartupError(
     `--start-join-addrs leads to two clusters: ${answer.address} belongs to ${answer.clusterId}, ${other.address} to ${other.clusterId}. ` +
       'Remove the address of the wrong one',
+    2,
+  );
+}
+
+function defaultDataDirError(dataDir: string): StartupError {
+  return new StartupError(
+    `--bootstrap-expect needs --data-dir beyond loopback: the default, ${dataDir}, has no ledger, and depends on the working ` +
+      'directory, so a start in another one would begin a second ledger. Give the absolute path of the data directory',
     2,
   );
 }

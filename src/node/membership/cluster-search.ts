@@ -1,7 +1,6 @@
 import { setTimeout as pause } from 'node:timers/promises';
 import type { AddressAnswer } from '../../discovery/join-addresses';
 import type { Gossip } from '../../discovery/gossip';
-import { StartupError } from '../../platform/startup-error';
 import type { Identity } from '../../raft/transport';
 import type { Neighbours } from './neighbours';
 
@@ -11,13 +10,19 @@ export type SearchResult =
   /** A cluster has a member with this node's name, so this node is that member and has lost its disk. */
   | { readonly kind: 'former_cluster'; readonly clusterId: string }
   /** There is a cluster at a join address, and that cluster has no member with this node's name. */
-  | { readonly kind: 'cluster_at_address'; readonly answer: AddressAnswer };
+  | { readonly kind: 'cluster_at_address'; readonly answer: AddressAnswer }
+  /** A cluster has contacted this node, but has not said whether this node is its member. Beginning is not safe. */
+  | { readonly kind: 'in_doubt'; readonly reason: string };
 
-export interface ClusterSearchOptions {
+/** The ways in which a node learns of a cluster. */
+export interface ClusterSigns {
   readonly gossip: Pick<Gossip, 'members' | 'joinAddresses' | 'askJoinAddresses'>;
   readonly neighbours: Neighbours;
   /** Members of clusters that have connected to this node. */
   readonly callers: () => readonly Identity[];
+}
+
+export interface ClusterSearchOptions extends ClusterSigns {
   readonly durationMs: number;
   readonly signal: AbortSignal;
   /** Called in each polling round. It can throw to end the search. */
@@ -76,16 +81,17 @@ function isAwaitingResponses(options: ClusterSearchOptions): boolean {
   return hasSilentNeighbour || unconfirmedClusters(options).length > 0;
 }
 
-function unconfirmedClusters(options: ClusterSearchOptions): string[] {
+/** The clusters in contact with this node that have not said yet whether it is their member. */
+export function unconfirmedClusters(options: ClusterSigns): string[] {
   return contactedClusters(options).filter((clusterId) => options.neighbours.membershipIn(clusterId) === undefined);
 }
 
-function contactedClusters({ gossip, callers }: ClusterSearchOptions): string[] {
+function contactedClusters({ gossip, callers }: ClusterSigns): string[] {
   const members = gossip.members().map(({ tags }) => tags.clusterId);
   return [...new Set([...members, ...callers().map(({ clusterId }) => clusterId)])].filter((id) => id !== '');
 }
 
-function decisiveResult(options: ClusterSearchOptions): SearchResult | undefined {
+export function decisiveResult(options: ClusterSigns): SearchResult | undefined {
   const { neighbours, gossip } = options;
   const knownClusterId = contactedClusters(options).find((clusterId) => neighbours.membershipIn(clusterId) === 'knows');
   if (knownClusterId !== undefined) return { kind: 'former_cluster', clusterId: knownClusterId };
@@ -100,12 +106,15 @@ function decisiveResult(options: ClusterSearchOptions): SearchResult | undefined
 function resultForUnconfirmed(options: ClusterSearchOptions, clusterId: string): SearchResult {
   const answer = options.gossip.joinAddresses().find((item) => item.clusterId === clusterId);
   if (answer) return { kind: 'cluster_at_address', answer };
-  const caller = options.callers().find((item) => item.clusterId === clusterId)?.nodeName;
-  const member = options.gossip.members().find(({ tags }) => tags.clusterId === clusterId)?.tags.name;
-  throw new StartupError(
-    `no cluster begins here: "${caller ?? member ?? '?'}" of cluster ${clusterId} lists this node's address, and ` +
-      'it is not certain whether it means this node. If so, add --start-join-addrs with an address of that cluster; ' +
-      'if not, use other addresses for this node, or remove the old member there (ledger member remove)',
-    2,
+  return { kind: 'in_doubt', reason: doubtAbout(options, clusterId) };
+}
+
+export function doubtAbout({ callers, gossip }: ClusterSigns, clusterId: string): string {
+  const caller = callers().find((item) => item.clusterId === clusterId)?.nodeName;
+  const member = gossip.members().find(({ tags }) => tags.clusterId === clusterId)?.tags.name;
+  return (
+    `"${caller ?? member ?? '?'}" of cluster ${clusterId} lists this node's address, and ` +
+    'it is not certain whether it means this node. If so, add --start-join-addrs with an address of that cluster; ' +
+    'if not, use other addresses for this node, or remove the old member there (ledger member remove) and restart this node'
   );
 }

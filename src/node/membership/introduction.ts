@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { decodeBody, decodeJson, PEER_IDENTITY_SCHEMA } from '../../group/peers/peer-calls';
 import type { Configuration } from '../../raft/core';
+import type { NodeConfig } from '../config/node-config';
 import { BOOTSTRAP_PLAN_SCHEMA, type BootstrapPlan, isBootstrapMember } from './bootstrap-plan';
 
 /** The node that asks another node to identify itself. */
@@ -12,6 +13,11 @@ export interface Requester {
 /** How a node bootstraps a cluster: `alone` for `--bootstrap`, or the number of nodes for `--bootstrap-expect`. */
 export type BootstrapMode = 'alone' | number;
 
+/** Returns undefined for a node that only joins. */
+export function bootstrapMode({ bootstrap, bootstrapExpect }: NodeConfig): BootstrapMode | undefined {
+  return bootstrap ? 'alone' : bootstrapExpect;
+}
+
 /** The response to `PEER_CALLS.identify`. */
 export const INTRODUCTION_SCHEMA = PEER_IDENTITY_SCHEMA.extend({
   name: z.string(),
@@ -19,6 +25,8 @@ export const INTRODUCTION_SCHEMA = PEER_IDENTITY_SCHEMA.extend({
   clusterId: z.string(),
   /** How the node may bootstrap a cluster. Set only by a node that has no cluster yet. */
   begins: z.literal('alone').or(z.int()).optional(),
+  /** Whether the node is about to begin a cluster alone. See LoneBootstrap. */
+  isBeginning: z.boolean().optional(),
   /** Whether the cluster has a member with the requester's name. */
   knowsAsker: z.boolean().optional(),
   /** The cluster's bootstrap plan, if the requester is one of its bootstrap members. */

@@ -51,7 +51,9 @@ export interface JoinServiceOptions {
   /** Called when this node was removed from its cluster. */
   readonly onRemoved?: () => void;
   /** Returns additional fields for the introduction. */
-  readonly introductionDetails?: (requester: Requester) => Pick<Introduction, 'begins' | 'knowsAsker' | 'founding'>;
+  readonly introductionDetails?: (
+    requester: Requester,
+  ) => Pick<Introduction, 'begins' | 'isBeginning' | 'knowsAsker' | 'founding'>;
 }
 
 /**

@@ -18,6 +18,8 @@ export interface MembershipLoopOptions extends Pick<MembershipManagerOptions, 't
   readonly partitions: number;
   /** Members of the other groups, some of which may have left the cluster. */
   readonly otherServers?: () => readonly Server[];
+  /** Addresses that stay among the known peers even while no member is alive there. */
+  readonly keptPeers?: () => readonly string[];
   /** The system clock by default. */
   readonly clock?: Clock;
   readonly scheduler?: Pick<Scheduler, 'every'>;
@@ -77,17 +79,18 @@ export class MembershipLoop {
 
   /** Saves the addresses of live peers, so that the node finds its cluster after a restart. */
   private rememberPeers(): void {
-    const { data, gossip, events } = this.options;
+    const { data, gossip, keptPeers, events } = this.options;
     if (this.saving) return;
-    const peers = gossip
+    const livePeers = gossip
       .members()
       .filter(
         (member) =>
           member.state === 'alive' && member.tags.nodeId !== data.nodeId && member.tags.clusterId === data.clusterId,
       )
       .map((member) => member.gossipAddr);
+    const peers = [...new Set([...(keptPeers?.() ?? []), ...livePeers])];
     const key = peers.join(',');
-    if (peers.length === 0 || key === this.savedPeers) return;
+    if (livePeers.length === 0 || key === this.savedPeers) return;
     this.saving = true;
     data.saveKnownPeers(peers).then(
       () => {

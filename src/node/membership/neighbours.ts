@@ -77,21 +77,29 @@ export class Neighbours {
     return introduction?.clusterId === tags.clusterId ? introduction : undefined;
   }
 
-  private async requestIntroduction({ tags }: GossipMember): Promise<void> {
-    if (this.nodesBeingAsked.has(tags.nodeId)) return;
-    this.nodesBeingAsked.add(tags.nodeId);
+  private async requestIntroduction(member: GossipMember): Promise<void> {
+    const { nodeId } = member.tags;
+    if (this.nodesBeingAsked.has(nodeId)) return;
+    this.nodesBeingAsked.add(nodeId);
+    await this.askAgain(member);
+    this.nodesBeingAsked.delete(nodeId);
+  }
+
+  /** Resolves to an introduction that the node gives after this call, or to undefined if it does not answer. */
+  async askAgain({ tags }: GossipMember): Promise<Introduction | undefined> {
     try {
       const { self, callAddress } = this.options;
       const response = decodeBody(
         INTRODUCTION_SCHEMA,
         await callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeJson(self)),
       );
-      if (response.nodeId === tags.nodeId) this.introductions.set(tags.nodeId, response);
+      if (response.nodeId !== tags.nodeId) return undefined;
+      this.introductions.set(tags.nodeId, response);
+      return response;
     } catch (error) {
       // The node is paused, busy or gone. The next call of `requestIntroductions` retries.
       this.options.events.debug({ node: tags.name, err: error }, 'a neighbour did not introduce itself');
-    } finally {
-      this.nodesBeingAsked.delete(tags.nodeId);
+      return undefined;
     }
   }
 }

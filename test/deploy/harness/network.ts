@@ -12,6 +12,8 @@ export interface Host {
   readonly address: string;
   /** The path of its network namespace, for `nsenter`. */
   readonly namespace: string;
+  /** Pulls the host's cable, or plugs it in again. */
+  setConnected(isConnected: boolean): Promise<void>;
   /** Disconnects the host. Its address never answers again. */
   remove(): Promise<void>;
 }
@@ -95,7 +97,9 @@ export class Network {
       if (!this.holders.delete(holder)) return;
       await ip(bridge, [`link delete ${link}`]).finally(() => holder.kill());
     };
-    return { address, namespace, remove };
+    const setConnected = (isConnected: boolean): Promise<void> =>
+      ip(bridge, [`link set ${link} ${isConnected ? 'master bridge0' : 'nomaster'}`]);
+    return { address, namespace, setConnected, remove };
   }
 
   /** Opens a TCP connection from the bridge to a host. */

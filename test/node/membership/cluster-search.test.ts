@@ -87,11 +87,9 @@ describe('before a node bootstraps a cluster', () => {
 
   test('a call from a cluster that does not say which node it means prevents the bootstrap', async () => {
     around.callers = [{ clusterId: CLUSTER, nodeId: idOf(1), nodeName: nameOf(1) }];
-    await expect(around.look()).rejects.toMatchObject({
-      exitCode: 2,
-      message: expect.stringMatching(
-        /^no cluster begins here: "node-1" of cluster c{32} lists this node.s address/,
-      ) as string,
+    expect(await around.look()).toEqual({
+      kind: 'in_doubt',
+      reason: expect.stringMatching(/^"node-1" of cluster c{32} lists this node.s address/) as string,
     });
   }, 30_000);
 
