@@ -77,7 +77,7 @@ type member struct {
 	arrived, taken, progressed signal
 
 	mu                  sync.Mutex
-	records             []Record
+	records             waitingRecords
 	assigned, confirmed uint32
 	done                map[uint32]uint64
 	isLeaving           bool
@@ -86,7 +86,7 @@ type member struct {
 
 // process calls handle until it fails or the stream or the context ends, and then starts to leave.
 func (m *member) process(ctx context.Context, handle func(Record) error) (handlerErr, streamErr error) {
-	defer m.progress(func() { m.isLeaving, m.records = true, nil })
+	defer m.progress(func() { m.isLeaving, m.records = true, waitingRecords{} })
 	for ctx.Err() == nil {
 		record, err := m.take()
 		if err != nil {
@@ -117,18 +117,14 @@ func (m *member) progress(change func()) {
 }
 
 // take returns the next record, if there is one. No record is being processed now, so it also confirms the assignment.
-func (m *member) take() (record Record, err error) {
+func (m *member) take() (Record, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.confirmed != m.assigned {
 		m.confirmed = m.assigned
 		m.progressed.notify()
 	}
-	if len(m.records) > 0 {
-		record, m.records[0] = m.records[0], Record{}
-		m.records = m.records[1:]
-	}
-	return record, m.err
+	return m.records.take(), m.err
 }
 
 func (m *member) receive(ctx context.Context) {
@@ -151,7 +147,7 @@ func (m *member) receive(ctx context.Context) {
 func (m *member) isFull() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return len(m.records) >= maxWaitingRecords
+	return m.records.count >= maxWaitingRecords
 }
 
 func (m *member) store(response *logv1.JoinConsumerResponse, err error) {
@@ -162,14 +158,59 @@ func (m *member) store(response *logv1.JoinConsumerResponse, err error) {
 	case err != nil || m.isLeaving:
 		m.err = err
 	case response.Record != nil:
-		m.records = append(m.records, Record{response.Record, response.Partition})
+		m.records.add(Record{response.Record, response.Partition})
 	default:
 		m.assigned = response.AssignmentNumber
 		kept := map[uint32]bool{}
 		for _, position := range response.Assigned {
 			kept[position.Partition] = true
 		}
-		m.records = slices.DeleteFunc(m.records, func(r Record) bool { return !kept[r.Partition] })
+		m.records.keep(kept)
+	}
+}
+
+// waitingRecords lets the partitions take turns, so that the backlog of one does not delay the others.
+type waitingRecords struct {
+	queues map[uint32][]Record
+	// turns lists the partitions that have records.
+	turns []uint32
+	count int
+}
+
+func (w *waitingRecords) add(record Record) {
+	if w.queues == nil {
+		w.queues = map[uint32][]Record{}
+	}
+	if len(w.queues[record.Partition]) == 0 {
+		w.turns = append(w.turns, record.Partition)
+	}
+	w.queues[record.Partition] = append(w.queues[record.Partition], record)
+	w.count++
+}
+
+// take returns the zero value if no record is waiting.
+func (w *waitingRecords) take() (record Record) {
+	if w.count == 0 {
+		return record
+	}
+	partition := w.turns[0]
+	queue := w.queues[partition]
+	record, queue[0] = queue[0], Record{}
+	w.queues[partition], w.turns = queue[1:], w.turns[1:]
+	if len(queue) > 1 {
+		w.turns = append(w.turns, partition)
+	}
+	w.count--
+	return record
+}
+
+func (w *waitingRecords) keep(partitions map[uint32]bool) {
+	w.turns = slices.DeleteFunc(w.turns, func(partition uint32) bool { return !partitions[partition] })
+	for partition, queue := range w.queues {
+		if !partitions[partition] {
+			w.count -= len(queue)
+			delete(w.queues, partition)
+		}
 	}
 }
 

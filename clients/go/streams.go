@@ -65,18 +65,19 @@ func (c *Client) Produce(ctx context.Context, request *logv1.ProduceRequest) (*l
 
 // Consume yields the records of one partition, and waits for more at its end. If a node fails, it continues on another
 // without gaps or duplicates. If the stream is deleted, it fails with [ReasonStreamNotFound], even if the stream has been
-// created again. An error, including the end of the context, is the last item.
+// created again, and after a restore with [ReasonClusterReplaced]. Set Partition if a named stream has several. An error,
+// including the end of the context, is the last item.
 func (c *Client) Consume(ctx context.Context, request *logv1.ConsumeRequest) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
-		offset, createdAt := request.Offset, request.GetStreamCreatedAt()
+		offset, createdAt, clusterID := request.Offset, request.GetStreamCreatedAt(), request.GetClusterId()
 		open := func(ctx context.Context, l *link) (logv1.Log_ConsumeStreamClient, error) {
 			next := proto.CloneOf(request)
 			next.Offset, next.MaxRecords = offset, cmp.Or(request.MaxRecords, 1000)
-			next.StreamCreatedAt = new(createdAt)
+			next.StreamCreatedAt, next.ClusterId = new(createdAt), new(clusterID)
 			return logv1.NewLogClient(l).ConsumeStream(ctx, next)
 		}
 		err := follow(ctx, c, open, func(response *logv1.ConsumeResponse) bool {
-			createdAt = cmp.Or(createdAt, response.StreamCreatedAt)
+			createdAt, clusterID = cmp.Or(createdAt, response.StreamCreatedAt), cmp.Or(clusterID, response.ClusterId)
 			for _, record := range response.Records {
 				if record.Offset < offset || (request.Filter == nil && record.Offset != offset) {
 					yield(Record{}, malformedAnswer("The stream has offset %d where %d was expected.", record.Offset, offset))

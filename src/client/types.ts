@@ -997,6 +997,8 @@ export interface ConsumeOptions extends CallOptions {
   readonly until?: number;
   /** Called with the offset to resume from, even while no records match the filter. */
   readonly onProgress?: (nextOffset: number) => void;
+  /** The id of the cluster to which the first offset belongs. After a restore, the read fails with CLUSTER_REPLACED. */
+  readonly clusterId?: string;
 }
 
 export interface ProduceOptions extends CallOptions {
@@ -1019,7 +1021,7 @@ export interface StreamProduceOptions extends ProduceOptions {
 }
 
 export interface StreamConsumeOptions extends ConsumeOptions {
-  /** The partition to read. Default: 0. */
+  /** The partition to read. Required if a named stream has several. */
   readonly partition?: number;
   /** The first offset. Default: 0. */
   readonly from?: number;

@@ -45,6 +45,7 @@ import type { FindShortage } from './memory-shortage';
 import { ProducerCheck } from './producer-check';
 import { ProjectionFeed } from './projection-feed';
 import type { Quarantine } from './integrity/quarantine';
+import { ContactWatch } from './contact-watch';
 import { ReadBarrier } from './read-barrier';
 import { RecordReader } from './storage/record-reader';
 import { replicaSettingsOf } from './replica-settings';
@@ -145,6 +146,7 @@ export class GroupRuntime {
   readonly write: LeaderWrite;
   readonly writes: WriteForwarding;
   readonly barrier: ReadBarrier;
+  readonly contact: ContactWatch;
   readonly records: RecordReader;
   readonly projectionFeed: ProjectionFeed;
   readonly leadership: Leadership;
@@ -201,6 +203,7 @@ export class GroupRuntime {
     this.write = write;
     this.writes = new WriteForwarding({ replica, write, call, nameOf, now, rulesVersion, leaderChange, resumeTraces });
     this.barrier = new ReadBarrier(replica, group, () => data.clusterId, this.peerMonitor);
+    this.contact = this.makeContactWatch();
     this.leadership = new Leadership({ replica, call, severityOf: (id) => this.peerMonitor.severityOf(id) });
     this.memberChanges = this.makeMemberChanges(call);
     this.rulesUpgrade = this.makeRulesUpgrade();
@@ -316,6 +319,11 @@ export class GroupRuntime {
         });
       },
     };
+  }
+
+  /** The time of the last entry that the log has dropped. */
+  get droppedUntil(): number {
+    return startOf(this.log).time;
   }
 
   get snapshotIndex(): number {
@@ -616,6 +624,16 @@ export class GroupRuntime {
       now: () => this.now(),
       wallMicros: () => this.environment.clock.wallMicros(),
       busyMs: this.environment.busyMs ?? (() => 0),
+    });
+  }
+
+  private makeContactWatch(): ContactWatch {
+    return new ContactWatch({
+      appliedIndex: () => this.replica.appliedIndex,
+      confirm: (timeoutMs) => this.barrier.confirmCurrent(timeoutMs),
+      electionTimeoutMs: this.options.config.electionTimeout[1],
+      changeSignal: this.appliedSignal,
+      after: this.environment.after,
     });
   }
 

@@ -2,7 +2,6 @@ import type { LedgerReader } from '../ledger/reader';
 import type { Continuation } from '../proof/consistency-proof';
 import type { SignedHead } from '../proof/signed-head';
 import type { ProofKind, TransferProof } from '../proof/transfer-proof';
-import type { ChangeSignal } from '../platform/change-signal';
 import type { GroupRuntime } from './group-runtime';
 import {
   type Committed,
@@ -20,8 +19,10 @@ import { callDirectly, type ReplicaCalls } from './queries/replica-calls';
 import { type Deadline } from '../platform/deadline';
 
 /** The parts of a group that serve requests. */
-export interface ServingGroup extends Pick<GroupRuntime, 'machine' | 'writes' | 'barrier' | 'records' | 'replica'> {
-  readonly appliedSignal: Pick<ChangeSignal, 'next' | 'notify'>;
+export interface ServingGroup extends Pick<
+  GroupRuntime,
+  'machine' | 'writes' | 'barrier' | 'records' | 'replica' | 'contact' | 'droppedUntil'
+> {
   /** Blocks all requests if this node's state has diverged from that of its peers. */
   readonly quarantine?: Quarantine;
   readonly calls: ReplicaCalls;
@@ -37,8 +38,6 @@ interface LocalGroupOptions {
   /** The empty state that readers see before the group is open. */
   readonly emptyReader: LedgerReader;
 }
-
-const WAIT_SLICE_MS = 60_000;
 
 /** A group whose log and state are on this node. */
 export class LocalGroup implements GroupPort {
@@ -91,12 +90,18 @@ export class LocalGroup implements GroupPort {
   }
 
   async waitForOffset(offset: number, signal: AbortSignal): Promise<void> {
-    const group = this.options.running();
-    while (group.machine.nextOffset <= offset) {
-      signal.throwIfAborted();
-      this.options.running();
-      await group.replica.awaitingCommits(() => group.appliedSignal.next(WAIT_SLICE_MS, signal));
-    }
+    const { machine, replica, contact } = this.options.running();
+    if (machine.nextOffset > offset) return;
+    const hasRecord = (): boolean => machine.nextOffset > offset || this.options.running().machine.nextOffset > offset;
+    await replica.awaitingCommits(() => contact.until(hasRecord, signal));
+  }
+
+  async whileInContact(signal: AbortSignal): Promise<void> {
+    await this.options.running().contact.until(() => signal.aborted, signal);
+  }
+
+  droppedUntil(): number {
+    return this.options.running().droppedUntil;
   }
 
   async leaderOffset(timeoutMs: number): Promise<number> {

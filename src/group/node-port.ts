@@ -199,8 +199,15 @@ export interface GroupPort {
    * if this node's own log cannot tell. This is much faster than reading the records.
    */
   findRecords?(from: number, to: number, isWanted: (account: string) => boolean): Promise<number[] | undefined>;
-  /** Resolves when the record at `offset` is applied here. Rejects when `signal` is aborted or the node stops. */
+  /**
+   * Resolves when the record at `offset` is applied here. Rejects when `signal` is aborted or the node stops, and with
+   * NO_LEADER if the node is cut off; see contact-watch.ts.
+   */
   waitForOffset(offset: number, signal: AbortSignal): Promise<void>;
+  /** For a reader that waits for no record. Resolves when `signal` is aborted, and rejects if the node is cut off first. */
+  whileInContact?(signal: AbortSignal): Promise<void>;
+  /** Returns a time that no record which retention has deleted is later than, or Infinity if none is known. */
+  droppedUntil?(): number;
   /**
    * Resolves to the offset after the cluster's last committed record. Waits until this node can read up to that offset.
    */

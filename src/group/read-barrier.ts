@@ -9,11 +9,12 @@ import { nodeErrorOf } from './write-forwarding';
 const REFRESH_TIMEOUT_MS = 500;
 /** A follower asks the leader, which asks a majority. The follower may then still lack the newest entries. */
 const REFRESH_ROUND_TRIPS = 3;
+const IDLE_CONFIRMATION_MS = 30_000;
 
 /** Waits until this node's applied state is as recent as a read requires. */
 export class ReadBarrier {
   constructor(
-    private readonly replica: Pick<Replica, 'linearizable' | 'waitApplied' | 'staleness'>,
+    private readonly replica: Pick<Replica, 'linearizable' | 'waitApplied' | 'staleness' | 'isIdleAndApplied'>,
     private readonly group: number,
     private readonly clusterId: () => string,
     private readonly network: { readonly longestRoundTripMs: number } = { longestRoundTripMs: 0 },
@@ -29,6 +30,15 @@ export class ReadBarrier {
       case 'STALE':
         return this.stale(consistency.maxStalenessMs, timeoutMs);
     }
+  }
+
+  /**
+   * Resolves if a waiting reader is missing nothing. An idle group is seldom woken for that, because a node may have a
+   * thousand, and a replica wakes by itself when its connection to the leader falls silent.
+   */
+  async confirmCurrent(timeoutMs: number): Promise<void> {
+    if (!this.replica.isIdleAndApplied || this.replica.staleness() > IDLE_CONFIRMATION_MS)
+      await this.linearizable(timeoutMs);
   }
 
   private async linearizable(timeoutMs: number): Promise<void> {

@@ -8,21 +8,28 @@ export const MIN_PACED_RECORDS = 128;
 const PACE_PERIOD_MS = 1_000;
 
 export interface DeliveryWindow {
-  /** Whether another record may be sent. `now` is a monotonic time in milliseconds. */
-  hasRoom(now: number): boolean;
+  /**
+   * Whether another record may be sent.
+   * @param now a monotonic time in milliseconds
+   * @param isFirst whether the member has no record of that partition
+   */
+  hasRoom(now: number, isFirst: boolean): boolean;
   add(partition: number, bytes: number): void;
   /** Removes the oldest `count` records of a partition. */
   remove(partition: number, count: number): void;
 }
 
-/** The window of a member that confirms assignments. The last record may exceed the limit on bytes. */
+/**
+ * The window of a member that confirms assignments. The last record may exceed the limit on bytes. The first record of each
+ * partition may exceed that on records, so that it does not wait for the backlog of another.
+ */
 export class FixedWindow implements DeliveryWindow {
   private readonly sizesByPartition = new Map<number, number[]>();
   private records = 0;
   private bytes = 0;
 
-  hasRoom(): boolean {
-    return this.records < MAX_RECORDS_AHEAD && this.bytes < MAX_BYTES_AHEAD;
+  hasRoom(_now: number, isFirst: boolean): boolean {
+    return (isFirst || this.records < MAX_RECORDS_AHEAD) && this.bytes < MAX_BYTES_AHEAD;
   }
 
   add(partition: number, bytes: number): void {

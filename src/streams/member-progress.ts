@@ -59,8 +59,9 @@ export class MemberProgress {
     this.partitions.get(partition)!.revocation = { assignment, at: this.options.now(), processedCount };
   }
 
-  hasRoom(): boolean {
-    return this.window.hasRoom(this.options.now());
+  hasRoom(partition?: number): boolean {
+    const isFirst = partition !== undefined && this.partitions.get(partition)?.unprocessed.length === 0;
+    return this.window.hasRoom(this.options.now(), isFirst);
   }
 
   /** Counts the next record of an assigned partition as sent. Give its offset if the offsets can have gaps. */

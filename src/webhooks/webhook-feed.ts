@@ -18,7 +18,8 @@ export async function* webhookFeed(
       yield { event: undefined, next: record.offset + 1 };
     }
   } else {
-    for await (const { record, nextOffset } of recordFeed(start.nextOffset, { ...options, filter }))
+    const source = { ledger, partition: start.partition };
+    for await (const { record, nextOffset } of recordFeed(start.nextOffset, { ...options, filter, source }))
       yield { event: record && (await eventOf(ledger, start.partition, record)), next: nextOffset };
   }
 }

@@ -10,8 +10,9 @@ class PinnedConnection extends Connection {
     const response = await super.unary(method, ...rest);
     if (!method.path.endsWith('/GetServers')) return response;
     const list = response as GetServersResponse;
-    const servers = list.servers.filter(({ rpc_addr: address }) => address === this.address);
-    return { ...response, servers: servers.map((server) => ({ ...server, is_leader: true })) };
+    // A node behind a proxy advertises another address.
+    const { id = this.address } = list.servers.find(({ rpc_addr: address }) => address === this.address) ?? {};
+    return { ...response, servers: [{ id, rpc_addr: this.address, is_leader: true }] };
   };
 }
 

@@ -304,8 +304,12 @@ type ConsumeRequest struct {
 	// this field is set for a named stream, the first response has `stream_created_at`, and in ConsumeStream no records.
 	// Send that value when you resume. A server before version 0.7 ignores this field.
 	StreamCreatedAt *uint64 `protobuf:"varint,81,opt,name=stream_created_at,json=streamCreatedAt,proto3,oneof" json:"stream_created_at,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The id of the cluster to which `offset` belongs, or empty if the caller does not know it yet. A restored cluster has
+	// another id, and uses the offsets after the restore point for other records, so the call then fails with
+	// CLUSTER_REPLACED. If this field is set, the first response has `cluster_id`, and in ConsumeStream no records.
+	ClusterId     *string `protobuf:"bytes,82,opt,name=cluster_id,json=clusterId,proto3,oneof" json:"cluster_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ConsumeRequest) Reset() {
@@ -378,6 +382,13 @@ func (x *ConsumeRequest) GetStreamCreatedAt() uint64 {
 		return *x.StreamCreatedAt
 	}
 	return 0
+}
+
+func (x *ConsumeRequest) GetClusterId() string {
+	if x != nil && x.ClusterId != nil {
+		return *x.ClusterId
+	}
+	return ""
 }
 
 // Selects records. A record matches if it matches at least one item in every non-empty list. The lists may contain at
@@ -494,6 +505,7 @@ type ConsumeResponse struct {
 	Records []*Record `protobuf:"bytes,80,rep,name=records,proto3" json:"records,omitempty"`
 	// See ConsumeRequest.
 	StreamCreatedAt uint64 `protobuf:"varint,81,opt,name=stream_created_at,json=streamCreatedAt,proto3" json:"stream_created_at,omitempty"`
+	ClusterId       string `protobuf:"bytes,82,opt,name=cluster_id,json=clusterId,proto3" json:"cluster_id,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -554,6 +566,13 @@ func (x *ConsumeResponse) GetStreamCreatedAt() uint64 {
 		return x.StreamCreatedAt
 	}
 	return 0
+}
+
+func (x *ConsumeResponse) GetClusterId() string {
+	if x != nil {
+		return x.ClusterId
+	}
+	return ""
 }
 
 type GetServersRequest struct {
@@ -1655,8 +1674,8 @@ type JoinConsumerRequest struct {
 	// one second to one day, and 0 means five minutes.
 	ProcessingTimeoutMs uint32 `protobuf:"varint,4,opt,name=processing_timeout_ms,json=processingTimeoutMs,proto3" json:"processing_timeout_ms,omitempty"`
 	// Set in the first message by a member that sends `confirmed_assignment`. Such a member is sent at most 2,000 records
-	// or 8 MiB beyond its positions in `done`. It should read responses as they arrive, and discard its waiting records
-	// of a revoked partition.
+	// or 8 MiB beyond its positions in `done`, and the next record of each other partition. It should read responses as they
+	// arrive, let the partitions take turns, and discard its waiting records of a revoked partition.
 	//
 	// Any other member is sent what it reports in about two seconds, and at least 128 records. That number doubles with
 	// each second without a report. A revoked partition moves once the member has reported the records that it was sent,
@@ -1668,7 +1687,8 @@ type JoinConsumerRequest struct {
 	// Set in the first message: where the consumer starts if it does not exist yet. `earliest`, the default, is the first
 	// retained record, and `latest` is the next record that is written. An existing consumer keeps its positions.
 	Start string `protobuf:"bytes,7,opt,name=start,proto3" json:"start,omitempty"`
-	// Instead of `start`: the first retained record at or after this time, in microseconds since the Unix epoch.
+	// Instead of `start`: the first record at or after this time, in microseconds since the Unix epoch. The call fails with
+	// OFFSET_NOT_RETAINED if retention has deleted it.
 	StartTime *uint64 `protobuf:"varint,8,opt,name=start_time,json=startTime,proto3,oneof" json:"start_time,omitempty"`
 	// Set in the first message to get the ledger's events; `types` must be [2]. Report each record in `done` as usual,
 	// although the offsets have gaps. An older server ignores this field, so end the call if a record has another type.
@@ -3122,7 +3142,7 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\x0fProduceResponse\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x04R\x06offset\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\rR\tpartition\x12\x1a\n" +
-	"\breplayed\x18\x03 \x01(\bR\breplayed\"\x87\x02\n" +
+	"\breplayed\x18\x03 \x01(\bR\breplayed\"\xba\x02\n" +
 	"\x0eConsumeRequest\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x04R\x06offset\x12,\n" +
 	"\x06filter\x18\x02 \x01(\v2\x14.log.v1.RecordFilterR\x06filter\x12\x16\n" +
@@ -3130,10 +3150,13 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\tpartition\x18\x04 \x01(\rH\x00R\tpartition\x88\x01\x01\x12\x1f\n" +
 	"\vmax_records\x18P \x01(\rR\n" +
 	"maxRecords\x12/\n" +
-	"\x11stream_created_at\x18Q \x01(\x04H\x01R\x0fstreamCreatedAt\x88\x01\x01B\f\n" +
+	"\x11stream_created_at\x18Q \x01(\x04H\x01R\x0fstreamCreatedAt\x88\x01\x01\x12\"\n" +
+	"\n" +
+	"cluster_id\x18R \x01(\tH\x02R\tclusterId\x88\x01\x01B\f\n" +
 	"\n" +
 	"_partitionB\x14\n" +
-	"\x12_stream_created_at\"\xd7\x01\n" +
+	"\x12_stream_created_atB\r\n" +
+	"\v_cluster_id\"\xd7\x01\n" +
 	"\fRecordFilter\x12\x14\n" +
 	"\x05types\x18\x01 \x03(\rR\x05types\x12\x1a\n" +
 	"\bcommands\x18\x02 \x03(\tR\bcommands\x12\x18\n" +
@@ -3142,13 +3165,15 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\ahandles\x18\x05 \x03(\x04R\ahandles\x12\x18\n" +
 	"\aresults\x18\x06 \x03(\tR\aresults\x12\x1f\n" +
 	"\vevent_types\x18\a \x03(\tR\n" +
-	"eventTypesJ\x04\b\x14\x10\x15J\x04\b\x15\x10\x16\"\xb0\x01\n" +
+	"eventTypesJ\x04\b\x14\x10\x15J\x04\b\x15\x10\x16\"\xcf\x01\n" +
 	"\x0fConsumeResponse\x12&\n" +
 	"\x06record\x18\x02 \x01(\v2\x0e.log.v1.RecordR\x06record\x12\x1f\n" +
 	"\vnext_offset\x18\x03 \x01(\x04R\n" +
 	"nextOffset\x12(\n" +
 	"\arecords\x18P \x03(\v2\x0e.log.v1.RecordR\arecords\x12*\n" +
-	"\x11stream_created_at\x18Q \x01(\x04R\x0fstreamCreatedAt\"8\n" +
+	"\x11stream_created_at\x18Q \x01(\x04R\x0fstreamCreatedAt\x12\x1d\n" +
+	"\n" +
+	"cluster_id\x18R \x01(\tR\tclusterId\"8\n" +
 	"\x11GetServersRequest\x12#\n" +
 	"\rconfirm_rules\x18x \x01(\bR\fconfirmRules\"\xb7\x02\n" +
 	"\x12GetServersResponse\x12(\n" +

@@ -55,7 +55,8 @@ type LogClient interface {
 	// Appends records in order. The stream ends at the first error, whose details say how many records were committed.
 	ProduceStream(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[ProduceRequest, ProduceResponse], error)
 	// Streams records starting at the given offset, and waits for new records at the end of the log. If a filter is set,
-	// only matching records are sent.
+	// only matching records are sent. Fails with OUT_OF_RANGE if the offset is beyond the end, and with UNAVAILABLE if the
+	// node is cut off from the cluster; then resume on another node.
 	ConsumeStream(ctx context.Context, in *ConsumeRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[ConsumeResponse], error)
 	// Lists the cluster's servers that are currently available.
 	GetServers(ctx context.Context, in *GetServersRequest, opts ...grpc.CallOption) (*GetServersResponse, error)
@@ -341,7 +342,8 @@ type LogServer interface {
 	// Appends records in order. The stream ends at the first error, whose details say how many records were committed.
 	ProduceStream(grpc.BidiStreamingServer[ProduceRequest, ProduceResponse]) error
 	// Streams records starting at the given offset, and waits for new records at the end of the log. If a filter is set,
-	// only matching records are sent.
+	// only matching records are sent. Fails with OUT_OF_RANGE if the offset is beyond the end, and with UNAVAILABLE if the
+	// node is cut off from the cluster; then resume on another node.
 	ConsumeStream(*ConsumeRequest, grpc.ServerStreamingServer[ConsumeResponse]) error
 	// Lists the cluster's servers that are currently available.
 	GetServers(context.Context, *GetServersRequest) (*GetServersResponse, error)

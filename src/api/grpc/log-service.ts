@@ -8,7 +8,7 @@ import { invalid } from '../../service/errors';
 import { catchUp } from '../../service/ledger/reads';
 import { offsetOutOfRange } from '../../service/streams/log-range';
 import { FailedCall } from './combined-calls/call-combiner';
-import { consumeStream } from './streams/consume-stream';
+import { confirmIdentity, consumeStream, partitionToRead } from './streams/consume-stream';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 import { joinConsumer } from './streams/join-consumer';
 import { ProduceCombiner } from './combined-calls/produce-combiner';
@@ -27,19 +27,20 @@ export function logService(api: GrpcApi): UntypedServiceImplementation {
         if (response instanceof FailedCall) throw response.error;
         return response!;
       },
-      async Consume({ offset, filter, stream, partition, stream_created_at: known }, { access, budget }) {
+      async Consume(request, { access, budget }) {
+        const { offset, filter, stream } = request;
         access.authorize('consume', streamObject(stream));
         if (filter !== null) {
           const message = 'Consume reads the record at one offset; filters are for ConsumeStream.';
           throw invalid('filter', 'FILTER_NOT_TAKEN', message);
         }
-        const { port, createdAt } = await api.partitions.findToRead(stream, partition ?? 0, budget, Number(known ?? 0));
+        const { port, createdAt } = await partitionToRead(api, request, budget);
         const response = await withTimeout(
           consumeOne(port, offsetOf(offset), budget),
           remainingTimeoutMs(budget),
           'read',
         );
-        return known === undefined ? response : { ...response, stream_created_at: createdAt };
+        return { ...response, ...confirmIdentity(api, request, createdAt) };
       },
       async GetServers({ confirm_rules }, { budget }) {
         if (confirm_rules) await catchUp(api.node.ledger, budget);

@@ -15,7 +15,7 @@ import { type ResumeOptions } from './resumable-stream';
 import { checkRecord, logRange, produce, type Values } from './log-calls';
 import { produceStream } from './produce-stream';
 import { type ProducerOrder } from './producer-order';
-import { recordStream } from './record-stream';
+import { type PartitionName, recordStream } from './record-stream';
 import { checked, type ObjectShape } from '../shape';
 import {
   type CallOptions,
@@ -97,7 +97,7 @@ export class LogStream {
   }
 
   /**
-   * Yields the records of one partition. At the end of the partition it waits for more. To stop, leave the loop, abort
+   * Yields the records of one partition, which you must name if there are several. At its end, it waits for more. To stop, leave the loop, abort
    * `signal` or close the client. If the stream is deleted, the loop throws STREAM_NOT_FOUND.
    *
    * @example
@@ -105,8 +105,8 @@ export class LogStream {
    */
   consume(options: StreamConsumeOptions = {}): AsyncGenerator<RecordView, void, undefined> {
     const timed = this.client.timed(args.streamConsumeOptions, options);
-    const { from = 0, partition = 0 } = timed;
-    return recordStream(from, this.client.resumeOptions(timed), timed, { stream: this.name, partition });
+    const { from = 0, partition } = timed;
+    return recordStream(from, this.client.resumeOptions(timed), timed, this.partitionName(partition));
   }
 
   /**
@@ -214,9 +214,13 @@ export class LogStream {
    * @example
    * const { firstOffset, nextOffset } = await client.stream('orders').range(2);
    */
-  async range(partition = 0, options: CallOptions = {}): Promise<LogRange> {
-    const log = { stream: this.name, partition: checked(args.partition, partition, 'partition') };
-    return logRange(this.client.caller, this.client.timed(args.callOptions, options), log);
+  async range(partition?: number, options: CallOptions = {}): Promise<LogRange> {
+    if (partition !== undefined) checked(args.partition, partition, 'partition');
+    return logRange(this.client.caller, this.client.timed(args.callOptions, options), this.partitionName(partition));
+  }
+
+  private partitionName(partition: number | undefined): PartitionName {
+    return { stream: this.name, ...(partition !== undefined && { partition }) };
   }
 }
 

@@ -39,6 +39,11 @@ export const LOG_REASONS = {
     'The stream has no partition with this number. Partitions are numbered from 0.',
     'See `ledger stream describe NAME`.',
   ],
+  PARTITION_REQUIRED: [
+    'INVALID_ARGUMENT',
+    'The stream has several partitions, and a read by offset covers only one.',
+    'Name the partition, or join a named consumer, which gets all partitions.',
+  ],
   TOO_MANY_PARTITIONS: [
     'FAILED_PRECONDITION',
     'A cluster can have at most 10,000 streams and 16,384 partitions in total, or fewer if its nodes may open few files.',
@@ -46,13 +51,18 @@ export const LOG_REASONS = {
   ],
   OFFSET_BEYOND_END: [
     'OUT_OF_RANGE',
-    'The log has no record at this offset yet.',
-    'Use a streaming read to wait for the record (`ledger consume --follow`).',
+    'The log has no record at this offset yet. A streaming read can wait only at the very end of the log.',
+    'If you have stored this offset, the log has been restored or replaced, so start again at an earlier one.',
   ],
   OFFSET_NOT_RETAINED: [
     'OUT_OF_RANGE',
-    'The record at this offset is no longer retained.',
+    'The record at this offset or time is no longer retained.',
     'Start from the first retained offset, which is given in the error.',
+  ],
+  CLUSTER_REPLACED: [
+    'FAILED_PRECONDITION',
+    'The reader began on another cluster, such as the one before a restore, whose offsets had other records.',
+    'Check the addresses. After a restore, start again at an offset before the restore point.',
   ],
   TOO_MANY_STREAMS: [
     'RESOURCE_EXHAUSTED',

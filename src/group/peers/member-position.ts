@@ -20,6 +20,8 @@ const POSITION_QUERY_SCHEMA = z.object({
       z.object({ level: z.literal('STALE'), maxStalenessMs: z.int() }),
     ])
     .optional(),
+  /** With LINEARIZABLE: the caller only waits for records, so an idle group need not be woken. */
+  isWaiting: z.boolean().optional(),
   /** If set, the member long-polls until it has the record at this offset. */
   offset: z.int().optional(),
 });
@@ -32,6 +34,8 @@ export const MEMBER_POSITION_SCHEMA = z.object({
   appliedIndex: z.int(),
   /** Offset of the first record that the member still has. */
   firstOffset: z.int(),
+  /** See GroupRuntime.droppedUntil. A node of 0.8.0 does not send it. */
+  droppedUntil: z.int().optional(),
   /** The offset after the last applied record. */
   nextOffset: z.int(),
   /** See Tables.accountsChangedAt. */
@@ -47,7 +51,8 @@ export const MEMBER_POSITION_SCHEMA = z.object({
 export type MemberPosition = Readonly<z.infer<typeof MEMBER_POSITION_SCHEMA>>;
 
 interface QueriedGroup {
-  readonly barrier: Pick<ReadBarrier, 'wait'>;
+  readonly barrier: Pick<ReadBarrier, 'wait' | 'confirmCurrent'>;
+  readonly droppedUntil: number;
   readonly replica: Pick<Replica, 'leaderId' | 'appliedIndex' | 'configurationAt' | 'awaitingCommits'>;
   readonly machine: Pick<LedgerMachine, 'nextOffset' | 'accountsChangedAt'>;
   readonly records: Pick<RecordReader, 'firstOffset'>;
@@ -60,11 +65,12 @@ interface QueriedGroup {
  */
 export async function localPosition(
   group: QueriedGroup,
-  { consistency, offset = -1 }: PositionQuery,
+  { consistency, isWaiting, offset = -1 }: PositionQuery,
   timeoutMs: number,
 ): Promise<MemberPosition> {
   const deadline = performance.now() + timeoutMs;
-  if (consistency) await group.barrier.wait(consistency, timeoutMs);
+  if (isWaiting) await group.barrier.confirmCurrent(timeoutMs);
+  else if (consistency) await group.barrier.wait(consistency, timeoutMs);
   const { machine, replica, records, appliedSignal } = group;
   while (machine.nextOffset <= offset && performance.now() < deadline)
     await replica.awaitingCommits(() => appliedSignal.next(deadline - performance.now()));
@@ -76,6 +82,7 @@ export async function localPosition(
     leader: replica.leaderId,
     appliedIndex: replica.appliedIndex,
     firstOffset: records.firstOffset,
+    droppedUntil: group.droppedUntil,
     nextOffset: machine.nextOffset,
     accountsChangedAt: machine.accountsChangedAt,
   };

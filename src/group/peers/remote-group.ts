@@ -4,6 +4,7 @@ import type { NodeId } from '../../raft/core';
 import { ReplicaError } from '../../raft/replica/errors';
 import { CallError } from '../../raft/transport';
 import { ChangeSignal } from '../../platform/change-signal';
+import { ContactWatch } from '../contact-watch';
 import type { GroupEnvironment } from '../group-environment';
 import type { GroupRuntime } from '../group-runtime';
 import { localPosition, MEMBER_POSITION_SCHEMA, type MemberPosition, type PositionQuery } from './member-position';
@@ -42,6 +43,8 @@ export interface RemoteGroupOptions {
   readonly emptyReader: LedgerReader;
   readonly events: EventLog;
   readonly environment: GroupEnvironment;
+  /** The longest election timeout. */
+  readonly electionTimeoutMs: number;
 }
 
 const QUERY_TIMEOUT_MS = 1_000;
@@ -83,6 +86,7 @@ export class RemoteGroup implements GroupPort {
   private failedMember: NodeId | undefined;
   private readonly writes: WriteForwarding;
   private readonly records: PeerRecords;
+  private readonly contact: ContactWatch;
 
   constructor(protected readonly options: RemoteGroupOptions) {
     const { self, call, nameOf, members, events, open, environment } = options;
@@ -109,6 +113,14 @@ export class RemoteGroup implements GroupPort {
       leaderChange: (ms) => this.findLeader(ms),
     });
     this.records = new PeerRecords({ peers: members, call, events, now });
+    this.contact = new ContactWatch({
+      appliedIndex: () => this.lastPosition.appliedIndex,
+      confirm: async (timeoutMs) =>
+        void (await this.queryWithRetries({ consistency: { level: 'LINEARIZABLE' }, isWaiting: true }, timeoutMs)),
+      electionTimeoutMs: options.electionTimeoutMs,
+      changeSignal: this.positionChanged,
+      after: environment.after,
+    });
   }
 
   get reader(): LedgerReader {
@@ -156,17 +168,23 @@ export class RemoteGroup implements GroupPort {
   }
 
   async waitForOffset(offset: number, signal: AbortSignal): Promise<void> {
+    const hasRecord = (): boolean => {
+      if (this.lastPosition.nextOffset > offset) return true;
+      signal.throwIfAborted();
+      this.options.assertRunning();
+      this.polling ??= this.pollForRecords().finally(() => (this.polling = undefined));
+      return false;
+    };
     this.waiterCount += 1;
     try {
-      while (this.lastPosition.nextOffset <= offset) {
-        signal.throwIfAborted();
-        this.options.assertRunning();
-        this.polling ??= this.pollForRecords().finally(() => (this.polling = undefined));
-        await this.positionChanged.next(LONG_POLL_MS, signal);
-      }
+      await this.contact.until(hasRecord, signal);
     } finally {
       this.waiterCount -= 1;
     }
+  }
+
+  droppedUntil(): number {
+    return this.lastPosition.droppedUntil ?? Infinity;
   }
 
   async leaderOffset(timeoutMs: number): Promise<number> {

@@ -322,7 +322,7 @@ export class NodeGroups {
 
   private remoteOptions(group: number): RemoteGroupOptions {
     const { first, data, optionsOf, emptyReader, events } = this.options;
-    const { transport, nameOf } = optionsOf(group);
+    const { transport, nameOf, config } = optionsOf(group);
     return {
       group,
       self: data.nodeId,
@@ -339,6 +339,7 @@ export class NodeGroups {
       emptyReader,
       events,
       environment: this.environment,
+      electionTimeoutMs: config.electionTimeout[1],
     };
   }
 

@@ -16,6 +16,7 @@ export interface ConsumeRequest<N = string> {
   partition?: number;
   max_records: number;
   stream_created_at?: N;
+  cluster_id?: string;
 }
 
 export interface ConsumeRequestOut {
@@ -25,6 +26,7 @@ export interface ConsumeRequestOut {
   partition?: number;
   max_records?: number;
   stream_created_at?: Int64;
+  cluster_id?: string;
 }
 
 export interface ConsumeResponse<N = string> {
@@ -32,6 +34,7 @@ export interface ConsumeResponse<N = string> {
   next_offset: N;
   records: Record<N>[];
   stream_created_at: N;
+  cluster_id: string;
 }
 
 export interface ConsumeResponseOut {
@@ -39,6 +42,7 @@ export interface ConsumeResponseOut {
   next_offset?: Int64;
   records?: RecordOut[];
   stream_created_at?: Int64;
+  cluster_id?: string;
 }
 
 export interface Consumer<N = string> {

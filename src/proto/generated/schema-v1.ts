@@ -75,6 +75,9 @@ export const SCHEMA: object = {
                 _stream_created_at: {
                   oneof: ["stream_created_at"],
                 },
+                _cluster_id: {
+                  oneof: ["cluster_id"],
+                },
               },
               fields: {
                 offset: {"type":"uint64","id":1},
@@ -83,6 +86,7 @@ export const SCHEMA: object = {
                 partition: {"type":"uint32","id":4,"options":{"proto3_optional":true}},
                 max_records: {"type":"uint32","id":80},
                 stream_created_at: {"type":"uint64","id":81,"options":{"proto3_optional":true}},
+                cluster_id: {"type":"string","id":82,"options":{"proto3_optional":true}},
               },
             },
             RecordFilter: {
@@ -103,6 +107,7 @@ export const SCHEMA: object = {
                 next_offset: {"type":"uint64","id":3},
                 records: {"rule":"repeated","type":"Record","id":80},
                 stream_created_at: {"type":"uint64","id":81},
+                cluster_id: {"type":"string","id":82},
               },
             },
             GetServersRequest: {

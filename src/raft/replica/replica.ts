@@ -120,6 +120,10 @@ export class Replica {
     return this.core.isQuiescent;
   }
 
+  get isIdleAndApplied(): boolean {
+    return this.core.isQuiescent && this.appliedIndex >= this.options.log.lastIndex;
+  }
+
   /**
    * Ends quiescence because a request is waiting on this group. A quiescent member would not notice a failed leader.
    */

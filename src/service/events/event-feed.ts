@@ -3,7 +3,7 @@ import { type LogRecordView } from '../../group/node-port';
 import { type Ledger } from '../../partitions/ledger';
 import { type FeedOptions } from '../follow/record-feed';
 import { PageBuffer } from '../limits/page-buffer';
-import { offsetOutOfRange } from '../streams/log-range';
+import { offsetOutOfRange, requireStartInLog } from '../streams/log-range';
 import { type EventMessage } from './event-content';
 import { EventCursors } from './event-cursor';
 import type { EventFilter } from './event-filter';
@@ -28,6 +28,7 @@ export async function* eventFeed(
   const buffer = lease && new PageBuffer(lease, signal);
   const notRetained = async (offset: number): Promise<Error> =>
     offsetOutOfRange(offset, await port.readRecords(offset, 1, budget().stepMs));
+  if (nextOffset > port.position().offset + 1) await requireStartInLog(port, nextOffset, budget());
   for (let from = nextOffset; ;) {
     await port.waitForOffset(from, signal);
     const options = {

@@ -4,8 +4,12 @@
  */
 import { type AccountRef } from '../../ledger/codecs/command-codec';
 import { ResultCode } from '../../ledger/commands/result-codes';
+import { FIRST_DECIDED_START } from '../../ledger/commands/round-commands';
 import { meaningOf } from '../../ledger/records/record-roles';
-import { type LogRecord } from '../../ledger/records/record-value';
+import { type LogRecord, type Outcome, withAmountHeld } from '../../ledger/records/record-value';
+import { type LogRecordView } from '../../group/node-port';
+import { type NearbyRecords } from '../events/nearby-records';
+import { contentOf } from './record-content';
 
 export interface CrossingRequest {
   /** The command that the request would have in a single partition. */
@@ -38,4 +42,31 @@ export function crossingRequestOf({ command, outcome }: LogRecord, batchTime: nu
     default:
       return undefined;
   }
+}
+
+/**
+ * Makes the selected steps stand for their whole requests, so that their amounts add up as with one partition. A decision
+ * gets the amount that stays on hold, and the payee's step is left out if the reader also gets the payer's.
+ */
+export async function asWholeRequests(
+  records: readonly LogRecordView[],
+  nearby: NearbyRecords,
+  filter: { selectsPayerOf(outcome: Outcome): boolean },
+): Promise<readonly LogRecordView[]> {
+  const requests: LogRecordView[] = [];
+  for (const record of records) {
+    const { command, outcome } = contentOf(record) ?? {};
+    if (command?.kind === 'decide_crossing' && outcome) {
+      // A payment or a refusal releases only what its own start has held.
+      const held = outcome.amountReleased > 0n ? 0n : (await nearby.at(command.start))?.outcome.amountHeld;
+      requests.push({ ...record, value: withAmountHeld(record.value, held ?? 0n) });
+      continue;
+    }
+    const lacksPayer =
+      command?.kind === 'settle_crossing' || (command?.kind === 'resolve_crossing' && !command.transfer);
+    const payerSide =
+      lacksPayer && command.start < FIRST_DECIDED_START ? await nearby.at(command.start, command.from) : undefined;
+    if (!payerSide || !filter.selectsPayerOf(payerSide.outcome)) requests.push(record);
+  }
+  return requests;
 }

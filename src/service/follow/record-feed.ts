@@ -3,11 +3,14 @@
  * filters the records, and sends progress messages between records.
  */
 import { remainingTimeoutMs, type StepBudget, withTimeout } from '../deadline';
+import { NearbyRecords } from '../events/nearby-records';
 import { type Lease } from '../limits/lease';
 import { PageBuffer } from '../limits/page-buffer';
-import { offsetOutOfRange } from '../streams/log-range';
+import { offsetOutOfRange, requireStartInLog } from '../streams/log-range';
 import { type GroupPort, type LogRecordView, type RecordPage } from '../../group/node-port';
 import { type AnswerOf, queryOf } from '../../group/queries/state-queries';
+import { type Ledger } from '../../partitions/ledger';
+import { asWholeRequests } from './crossing-requests';
 import { waitForRecord } from './wait-for-record';
 import { type Timeouts, systemTimeouts } from '../../platform/timers';
 import { type RecordFilter } from './record-filter';
@@ -32,6 +35,8 @@ export interface FeedPage {
 export interface FeedOptions {
   readonly port: GroupPort;
   readonly filter: RecordFilter | undefined;
+  /** For a filter on the default stream: the ledger, and the number of the port's partition. */
+  readonly source?: { readonly ledger: Ledger; readonly partition: number } | undefined;
   /** Returns the time budget for reading one page. */
   readonly budget: () => StepBudget;
   /** Aborted when the reader disconnects or the server closes. The feed then throws. */
@@ -44,7 +49,7 @@ export interface FeedOptions {
 }
 
 /**
- * Yields records indefinitely, and ends only by throwing. Throws OUT_OF_RANGE if the offset is no longer retained, and
+ * Yields records indefinitely, and ends only by throwing. Throws OUT_OF_RANGE if the offset is outside of the log, and
  * passes on any error from the node.
  */
 export async function* recordFeed(from: number, options: FeedOptions): AsyncGenerator<FeedItem, void, undefined> {
@@ -68,6 +73,7 @@ export async function* recordPages(from: number, options: FeedOptions): AsyncGen
     const page = await (buffer?.next(PAGE_BYTES, (bytes) => readPage(options, next, bytes)) ?? readPage(options, next));
     if (page.records.length === 0) {
       if (next < page.firstOffset) throw offsetOutOfRange(next, page);
+      if (next > page.nextOffset) await requireStartInLog(port, next, options.budget());
       if (progress.isDue(next)) yield progress.report(next);
       const dueInMs = progress.dueInMs(next);
       if (dueInMs === undefined) await port.waitForOffset(next, signal);
@@ -75,7 +81,7 @@ export async function* recordPages(from: number, options: FeedOptions): AsyncGen
       continue;
     }
     if (filter) await waitUntilApplied(port, page.records, signal);
-    const records = filter ? await matchingRecords(page.records, filter, options) : page.records;
+    const records = filter ? await deliveredRecords(page.records, filter, options) : page.records;
     signal.throwIfAborted();
     const last = records.at(-1);
     if (last) yield progress.report(last.offset + 1, records);
@@ -125,6 +131,17 @@ async function waitUntilApplied(
 ): Promise<void> {
   const last = records.at(-1)!.offset;
   if (port.position().offset < last) await port.waitForOffset(last, signal);
+}
+
+async function deliveredRecords(
+  records: readonly LogRecordView[],
+  filter: RecordFilter,
+  options: FeedOptions,
+): Promise<readonly LogRecordView[]> {
+  const matching = await matchingRecords(records, filter, options);
+  const { source, budget } = options;
+  if (!source || source.ledger.partitionCount === 1 || !filter.selectsRequests) return matching;
+  return asWholeRequests(matching, new NearbyRecords(source.ledger, source.partition, records, budget()), filter);
 }
 
 /**

@@ -4,7 +4,7 @@ import { type AccountRef, type Command } from '../../ledger/codecs/command-codec
 import { accessOf, COMMAND_KINDS, isSystemCommand } from '../../ledger/commands/definitions';
 import { isLedgerCode } from '../../ledger/commands/identifiers';
 import { type LedgerReader } from '../../ledger/reader';
-import { type LogRecord } from '../../ledger/records/record-value';
+import { type LogRecord, type Outcome } from '../../ledger/records/record-value';
 import { ResultCode, resultCodeByName, resultName } from '../../ledger/commands/result-codes';
 import { RecordType } from '../../log/chunk';
 import { invalid } from '../errors';
@@ -69,6 +69,16 @@ export class RecordFilter {
     this.unresolved = new Set(this.accounts.names);
     this.wantsAccounts = !this.accounts.isEmpty || this.handles.size > 0;
     this.wantsLedgerOnly = this.wantsAccounts || this.commands.size + this.ledgers.size + this.results.size > 0;
+  }
+
+  /** Whether one step stands for each request across partitions, because the filter passes no others. */
+  get selectsRequests(): boolean {
+    return this.commands.size > 0 && ![...this.commands].some((command) => command.endsWith('_crossing'));
+  }
+
+  /** Whether the filter selects the records of the account that paid in this outcome. Its handles are those of another partition. */
+  selectsPayerOf({ debitAccount = '' }: Outcome): boolean {
+    return this.accounts.includes(debitAccount);
   }
 
   /** The names that `matches` is going to look up. */

@@ -4,8 +4,9 @@ import { type CatalogStream } from '../../ledger/metadata/catalog-table';
 import { type GroupPort } from '../../group/node-port';
 import { partitionOfKey } from '../../placement/key-partition';
 import { type Budget } from '../deadline';
-import { type ApiError, notFound } from '../errors';
+import { type ApiError, invalid, notFound } from '../errors';
 import { type Backend } from '../backend';
+import { type FeedOptions } from '../follow/record-feed';
 import { catchUp } from '../ledger/reads';
 
 export interface StreamPartition {
@@ -19,6 +20,7 @@ export interface StreamPartition {
 /** A partition as one reader sees it. Its offsets mean nothing in another stream of the same name. */
 export interface ReadPartition {
   readonly port: GroupPort;
+  readonly source?: FeedOptions['source'];
   /** When the stream was created, or 0 for the default stream. */
   readonly createdAt: number;
   /** Returns the error with which a failed read ends. If the stream was deleted, the reader must not resume. */
@@ -68,16 +70,21 @@ export class Partitions {
 
   /**
    * Like `find`, for a reader that may resume.
+   * @param partition may be left out only if there is one, because the reader would otherwise miss the others' records
    * @param createdAt when the stream that the reader has read so far was created; 0 accepts any stream of that name
    */
-  async findToRead(name: string, partition: number, budget: Budget, createdAt = 0): Promise<ReadPartition> {
-    if (name === '') return { port: await this.find(name, partition, budget), createdAt: 0, explain: (error) => error };
+  async findToRead(name: string, partition: number | undefined, budget: Budget, createdAt = 0): Promise<ReadPartition> {
+    if (name === '') {
+      const { ledger } = this.node;
+      const source = { ledger, partition: partition ?? onlyPartition('The ledger', ledger.partitionCount) };
+      return { port: await this.find(name, source.partition, budget), source, createdAt: 0, explain: (error) => error };
+    }
     // This node may not know the reader's stream yet.
     if (createdAt !== 0 && this.lookUp(name)?.createdAt !== createdAt) await catchUp(this.node.ledger, budget);
     const stream = await this.stream(name, budget);
     if (createdAt !== 0 && stream.createdAt !== createdAt) throw streamDeleted(name);
     return {
-      port: this.portOf(stream, partition),
+      port: this.portOf(stream, partition ?? onlyPartition(`The stream "${name}"`, partitionCountOf(stream))),
       createdAt: stream.createdAt,
       explain: (error) => (this.wasDeleted(stream) ? streamDeleted(name) : error),
     };
@@ -169,6 +176,14 @@ export class Partitions {
  */
 function partitionCountOf(stream: CatalogStream | undefined): number {
   return stream?.partitions.length ?? 1;
+}
+
+function onlyPartition(description: string, count: number): 0 {
+  if (count === 1) return 0;
+  const message =
+    `${description} has ${count} partitions, each with its own offsets. ` +
+    `Read each of the partitions 0 to ${count - 1}, or join a named consumer, which gets all of them.`;
+  throw invalid('partition', 'PARTITION_REQUIRED', message);
 }
 
 export function streamNotFound(name: string): ApiError {

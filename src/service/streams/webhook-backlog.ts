@@ -91,7 +91,8 @@ export async function* backlogSteps(
       if (nextOffset >= to) return;
     }
   } else {
-    for await (const { records, nextOffset } of recordPages(from, { ...options, filter, progressIntervalMs: 0 })) {
+    const feedOptions = { ...options, filter, source: { ledger, partition }, progressIntervalMs: 0 };
+    for await (const { records, nextOffset } of recordPages(from, feedOptions)) {
       const delivered = records.filter((record) => isDelivered(contentOf(record), record.timestamp));
       yield { count: delivered.length, firstTime: delivered[0]?.timestamp, nextOffset };
       if (nextOffset >= to) return;

@@ -1,7 +1,7 @@
 """One JoinConsumer call."""
 
 import asyncio
-from collections import deque
+from collections import OrderedDict, deque
 from collections.abc import AsyncIterator
 
 from ._caller import LOG
@@ -24,7 +24,9 @@ class Member:
     def __init__(self, link: Link, first: JoinConsumerRequest) -> None:
         self.was_accepted = False
         self._first = first
-        self._records: deque[Record] = deque()
+        # The partitions that have records take turns, so that the backlog of one does not delay the others.
+        self._queues: OrderedDict[int, deque[Record]] = OrderedDict()
+        self._count = 0
         self._done: dict[int, int] = {}
         self._assigned = self._confirmed = 0
         self._is_leaving = False
@@ -42,9 +44,13 @@ class Member:
             if self._confirmed != self._assigned:
                 self._confirmed = self._assigned
                 self._progressed.set()
-            if self._records:
+            if self._queues:
                 self._taken.set()
-                return self._records.popleft()
+                partition, queue = self._queues.popitem(last=False)
+                if len(queue) > 1:
+                    self._queues[partition] = queue
+                self._count -= 1
+                return queue.popleft()
             self._arrived.clear()
             await self._arrived.wait()
         return None
@@ -81,7 +87,7 @@ class Member:
             self.was_accepted = await stream.is_accepted()
             while True:
                 self._store(JoinConsumerResponse.FromString(await stream.read()))
-                while len(self._records) >= _MAX_WAITING_RECORDS and not self._is_leaving:
+                while self._count >= _MAX_WAITING_RECORDS and not self._is_leaving:
                     self._taken.clear()
                     await self._taken.wait()
         except CallFailed as error:
@@ -94,9 +100,11 @@ class Member:
     def _store(self, response: JoinConsumerResponse) -> None:
         self.was_accepted = True
         if response.HasField("record"):
-            self._records.append(record_of(response.record, response.partition))
+            self._queues.setdefault(response.partition, deque()).append(record_of(response.record, response.partition))
+            self._count += 1
         else:
             kept = {position.partition for position in response.assigned}
-            self._records = deque(record for record in self._records if record.partition in kept)
+            self._queues = OrderedDict(item for item in self._queues.items() if item[0] in kept)
+            self._count = sum(map(len, self._queues.values()))
             self._assigned = response.assignment_number
         self._arrived.set()

@@ -2,8 +2,12 @@
 import { type LogRecordView } from '../../../group/node-port';
 import { type ConsumeRequest, type ConsumeResponseOut } from '../../../proto/generated/log-v1';
 import { streamObject } from '../../../security/permissions/objects';
+import { type Budget } from '../../../service/deadline';
+import { ApiError } from '../../../service/errors';
 import { type FeedPage, recordPages } from '../../../service/follow/record-feed';
 import { RecordFilter } from '../../../service/follow/record-filter';
+import { requireStartInLog } from '../../../service/streams/log-range';
+import { type ReadPartition } from '../../../service/streams/partitions';
 import { type GrpcApi } from '../grpc-api';
 import { type SubscriptionCall, subscriptionStream, writeWithBackpressure } from '../calls/subscription-stream';
 import { offsetOf, recordToWire } from '../record-codec';
@@ -16,24 +20,21 @@ const TARGET_RESPONSE_BYTES = 128 * 1024;
 
 export function consumeStream(api: GrpcApi): (call: SubscriptionCall<ConsumeRequest, ConsumeResponseOut>) => void {
   return subscriptionStream(api, 'ConsumeStream', async (request, call, signal) => {
-    const { stream, partition } = request;
+    const { stream } = request;
     const access = api.accessOf(call);
     access.authorize('consume', streamObject(stream));
     const filter = request.filter === null ? undefined : new RecordFilter(request.filter, api.limits);
     const budget = () => api.stepBudget(call);
-    const knownCreatedAt = Number(request.stream_created_at ?? 0);
-    const { port, createdAt, explain } = await api.partitions.findToRead(
-      stream,
-      partition ?? 0,
-      budget(),
-      knownCreatedAt,
-    );
-    call.sendMetadata(api.leaderMetadata());
-    if (request.stream_created_at !== undefined && stream !== '')
-      await writeWithBackpressure(call, { stream_created_at: createdAt }, signal);
-    const options = { port, filter, budget, signal, time: api.time, lease: api.leaseOf(call) };
+    const from = offsetOf(request.offset);
+    const { port, source, createdAt, explain } = await partitionToRead(api, request, budget());
+    const options = { port, filter, source, budget, signal, time: api.time, lease: api.leaseOf(call) };
     try {
-      for await (const page of recordPages(offsetOf(request.offset), options)) {
+      await requireStartInLog(port, from, budget());
+      const identity = confirmIdentity(api, request, createdAt);
+      call.sendMetadata(api.leaderMetadata());
+      if (request.cluster_id !== undefined || (request.stream_created_at !== undefined && stream !== ''))
+        await writeWithBackpressure(call, identity, signal);
+      for await (const page of recordPages(from, options)) {
         for (const response of responsesOf(page, request.max_records, filter !== undefined)) {
           access.revalidate();
           access.authorize('consume', streamObject(stream));
@@ -44,6 +45,30 @@ export function consumeStream(api: GrpcApi): (call: SubscriptionCall<ConsumeRequ
       throw explain(error);
     }
   });
+}
+
+/** The original protocol has no partitions, so its requests read partition 0 of the default stream. */
+export function partitionToRead(api: GrpcApi, request: ConsumeRequest, budget: Budget): Promise<ReadPartition> {
+  const { stream, partition = stream === '' ? 0 : undefined, stream_created_at: createdAt = 0 } = request;
+  return api.partitions.findToRead(stream, partition, budget, Number(createdAt));
+}
+
+/**
+ * Returns the fields with which the caller can resume later. Throws if the caller's offset is from another cluster. Call
+ * it once the node has read the log, because a node that is starting does not know its cluster.
+ */
+export function confirmIdentity(api: GrpcApi, request: ConsumeRequest, createdAt: number): ConsumeResponseOut {
+  const { clusterId } = api.node.cluster.info;
+  if (request.cluster_id && request.cluster_id !== clusterId) {
+    const message =
+      `This reader's offset belongs to the cluster ${JSON.stringify(request.cluster_id.slice(0, 64))}, but this is the ` +
+      `cluster "${clusterId}". After a restore, start again at an offset before the restore point.`;
+    throw new ApiError('CLUSTER_REPLACED', message);
+  }
+  return {
+    ...(request.stream_created_at !== undefined && { stream_created_at: createdAt }),
+    ...(request.cluster_id !== undefined && { cluster_id: clusterId }),
+  };
 }
 
 /**

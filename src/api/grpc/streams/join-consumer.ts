@@ -124,6 +124,9 @@ class ConsumerCall {
       call.on('data', (later: JoinConsumerRequest) => this.receive(joined, later));
       call.sendMetadata(api.leaderMetadata());
       call.resume();
+      // A member without partitions has no feed that would fail, although it could not be assigned one either.
+      const assignor = api.node.streams.group(0);
+      assignor.whileInContact?.(this.finishController.signal).catch((error: unknown) => this.fail(error));
       await this.watchAssignments(joined);
     } finally {
       clearInterval(checkTimer);
@@ -181,7 +184,7 @@ class ConsumerCall {
 
   private releaseAndResume(progress: MemberProgress): void {
     progress.releaseStopped();
-    if (progress.hasRoom()) this.roomSignal.notify();
+    this.roomSignal.notify();
   }
 
   private checkProgress({ member, progress }: Joined, timeoutMs: number): void {
@@ -294,7 +297,7 @@ class ConsumerCall {
       ? asEventRecords(eventFeed(api.node.ledger, { partition, nextOffset }, this.eventFilter, options))
       : recordFeed(nextOffset, options);
     for await (const { record } of items) {
-      while (!signal.aborted && !progress.hasRoom()) await this.roomSignal.next(WAIT_SLICE_MS, signal);
+      while (!signal.aborted && !progress.hasRoom(partition)) await this.roomSignal.next(WAIT_SLICE_MS, signal);
       access.revalidate();
       access.authorize('consume', streamObject(stream));
       signal.throwIfAborted();

@@ -7,7 +7,7 @@ import { watchBalances, watchedNames, type BalanceChanges } from '../../../servi
 import { recordFeed } from '../../../service/follow/record-feed';
 import { RecordFilter } from '../../../service/follow/record-filter';
 import { streamObject } from '../../../security/permissions/objects';
-import { offsetOutOfRange } from '../../../service/streams/log-range';
+import { offsetOutOfRange, requireStartInLog } from '../../../service/streams/log-range';
 import { offsetAtTime } from '../../../service/streams/offset-at-time';
 import { type Limits } from '../../../group/limits';
 import { type Consistency, type GroupPort } from '../../../group/node-port';
@@ -20,14 +20,7 @@ import { parseTime } from '../history-query';
 import { recordJson } from '../json/record-json';
 import { type Backend } from '../../../service/backend';
 import { namedBalanceJson } from '../json/account-json';
-import {
-  CONSISTENCY_PARAMETERS,
-  consistencyOf,
-  optionalList,
-  optionalText,
-  PARTITION_PARAMETER,
-  wholeNumber,
-} from '../query';
+import { CONSISTENCY_PARAMETERS, consistencyOf, optionalList, optionalText, wholeNumber } from '../query';
 import { type HttpRequest, route } from '../route';
 import { Integer } from '../schemas';
 
@@ -49,9 +42,9 @@ export const EVENT_ROUTES = [
     permission: needsOnListedObjects('the stream', 'consume'),
     query: {
       from: Integer.optional().describe('The first offset. If omitted, only new records are sent.'),
-      from_time: optionalText('Instead of `from`: begin with the first retained record at or after this time.'),
+      from_time: optionalText('Instead of `from`: begin with the first record at or after this time.'),
       stream: optionalText("The stream to read; the ledger's log if omitted."),
-      ...PARTITION_PARAMETER,
+      partition: Integer.min(0).optional().describe('Required if the stream or the ledger has several partitions.'),
       type: optionalList('Only these types of record: 0 for values, 1 for ledger records.'),
       command: optionalList('Only these commands, such as `transfer`.'),
       ledger: optionalList('Only records of these ledgers.'),
@@ -61,7 +54,7 @@ export const EVENT_ROUTES = [
     },
     responses: {
       200: ['`record` events, each with a command and its outcome.', 'text/event-stream'],
-      400: 'The request is invalid, or the offset is no longer retained.',
+      400: 'The request is invalid, or its start is outside of the retained log.',
     },
     handle: (request, { partitions, limits }) => recordEvents(partitions, limits, request),
   }),
@@ -119,10 +112,12 @@ async function recordEvents(partitions: Partitions, limits: Limits, request: Htt
     },
     limits,
   );
-  const { port, explain } = await partitions.findToRead(name, wholeNumber(query, 'partition'), budget);
+  const partition = query.has('partition') ? wholeNumber(query, 'partition') : undefined;
+  const { port, source, explain } = await partitions.findToRead(name, partition, budget);
   const tags = new CursorTags(port);
   const from =
     lastEventId === undefined ? await startOffset(port, request, firstAttemptAt) : offsetAfterEvent(lastEventId, tags);
+  await requireStartInLog(port, from, budget);
   const page = await port.readRecords(from, 1, remainingWorkMs(budget));
   if (from < page.firstOffset) throw offsetOutOfRange(from, page);
   const startsAtEnd = lastEventId === undefined && !query.has('from') && !query.get('from_time');
@@ -132,7 +127,7 @@ async function recordEvents(partitions: Partitions, limits: Limits, request: Htt
     // or at its old offset in a stream that was created again.
     if (startsAtEnd || waitsInStream) await stream.send({ id: tags.add(String(from - 1)) });
     const steps = withoutDeadline(budget);
-    const options = { port, filter, budget: () => steps, signal: stream.signal, lease: request.lease };
+    const options = { port, filter, source, budget: () => steps, signal: stream.signal, lease: request.lease };
     for await (const { record, nextOffset } of recordFeed(from, options)) {
       access.revalidate();
       access.authorize('consume', streamObject(name));

@@ -96,8 +96,7 @@ export function addRecordCommands(program: Command, session: () => Session): voi
       if (options.group !== undefined) return consumeInGroup(session(), options.group, options);
       if (options.processingTimeout !== undefined) throw new UsageError('--processing-timeout: name a --group too');
       if (options.start !== undefined) throw new UsageError('--start: name a --group too');
-      const isDefaultLog = options.stream === undefined && options.partition === undefined;
-      return (isDefaultLog ? consume : consumeNamedStream)(session(), options);
+      return consume(session(), options);
     });
 }
 
@@ -161,19 +160,11 @@ class RecordLimit {
   }
 }
 
-async function consume(session: Session, options: ConsumeFlags): Promise<void> {
-  const limit = new RecordLimit(session, options.limit);
-  await session.connected(async (client) => {
-    const { from, ...readOptions } = await consumeOptions(session, options, limit, () => client.logRange());
-    for await (const record of client.consumeStream(from, readOptions)) if (limit.take()) print(session, record);
-  });
-}
-
 /**
- * Reads a named stream. Without --partition, it reads the partitions one after another, or concurrently if --follow is
+ * Reads a stream. Without --partition, it reads the partitions one after another, or concurrently if --follow is
  * given.
  */
-async function consumeNamedStream(session: Session, options: ConsumeFlags): Promise<void> {
+async function consume(session: Session, options: ConsumeFlags): Promise<void> {
   const { stream: name, follow } = options;
   await session.connected(async (client) => {
     const stream = client.stream(name);
@@ -184,11 +175,12 @@ async function consumeNamedStream(session: Session, options: ConsumeFlags): Prom
         `--from: name a --partition too, because each of the ${partitions.length} has its own offsets`,
       );
     }
+    const showsPartition = name !== undefined || options.partition !== undefined || partitions.length > 1;
     const read = async (partition: number): Promise<void> => {
       if (limit.signal.aborted) return;
       const readOptions = await consumeOptions(session, options, limit, () => stream.range(partition));
       for await (const record of stream.consume({ partition, ...identity, ...readOptions }))
-        if (limit.take()) print(session, record, partition);
+        if (limit.take()) print(session, record, showsPartition ? partition : undefined);
     };
     if (follow) await Promise.all(partitions.map(read));
     else for (const partition of partitions) await read(partition);
@@ -198,7 +190,7 @@ async function consumeNamedStream(session: Session, options: ConsumeFlags): Prom
 /** Also identifies the stream, so that all partitions come from the same one. */
 async function partitionsOf(
   client: LedgerClient,
-  { stream = '', partition }: ConsumeFlags,
+  { stream, partition }: ConsumeFlags,
 ): Promise<{ readonly partitions: readonly number[]; readonly streamCreatedAt?: number }> {
   if (partition !== undefined) return { partitions: [partition] };
   const { partitions, createdAt } = await client.describeStream(stream);
@@ -259,12 +251,13 @@ async function consumeOptions(
   // for a long time.
   const onProgress = (next: number): void =>
     filter ? session.progress.showText(`${next - from} records read`) : session.reportPrinted(next - from, 'records');
-  return { ...commonOptions, from, until: nextOffset, onProgress };
+  // The server refuses a start beyond the end, which would otherwise look like a log without new records.
+  return { ...commonOptions, from, until: from > nextOffset ? Infinity : nextOffset, onProgress };
 }
 
 /**
  * Prints one record.
- * @param partition the record's partition, if it was read from a named stream
+ * @param partition the record's partition, unless the reader has asked for the ledger's only one
  */
 function print(session: Session, record: RecordView, partition?: number): void {
   const { output } = session;

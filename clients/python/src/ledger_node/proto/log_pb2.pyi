@@ -53,20 +53,22 @@ class ProduceResponse(_message.Message):
     def __init__(self, offset: _Optional[int] = ..., partition: _Optional[int] = ..., replayed: _Optional[bool] = ...) -> None: ...
 
 class ConsumeRequest(_message.Message):
-    __slots__ = ("offset", "filter", "stream", "partition", "max_records", "stream_created_at")
+    __slots__ = ("offset", "filter", "stream", "partition", "max_records", "stream_created_at", "cluster_id")
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     FILTER_FIELD_NUMBER: _ClassVar[int]
     STREAM_FIELD_NUMBER: _ClassVar[int]
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     MAX_RECORDS_FIELD_NUMBER: _ClassVar[int]
     STREAM_CREATED_AT_FIELD_NUMBER: _ClassVar[int]
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     offset: int
     filter: RecordFilter
     stream: str
     partition: int
     max_records: int
     stream_created_at: int
-    def __init__(self, offset: _Optional[int] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., stream: _Optional[str] = ..., partition: _Optional[int] = ..., max_records: _Optional[int] = ..., stream_created_at: _Optional[int] = ...) -> None: ...
+    cluster_id: str
+    def __init__(self, offset: _Optional[int] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., stream: _Optional[str] = ..., partition: _Optional[int] = ..., max_records: _Optional[int] = ..., stream_created_at: _Optional[int] = ..., cluster_id: _Optional[str] = ...) -> None: ...
 
 class RecordFilter(_message.Message):
     __slots__ = ("types", "commands", "ledgers", "accounts", "handles", "results", "event_types")
@@ -87,16 +89,18 @@ class RecordFilter(_message.Message):
     def __init__(self, types: _Optional[_Iterable[int]] = ..., commands: _Optional[_Iterable[str]] = ..., ledgers: _Optional[_Iterable[str]] = ..., accounts: _Optional[_Iterable[str]] = ..., handles: _Optional[_Iterable[int]] = ..., results: _Optional[_Iterable[str]] = ..., event_types: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ConsumeResponse(_message.Message):
-    __slots__ = ("record", "next_offset", "records", "stream_created_at")
+    __slots__ = ("record", "next_offset", "records", "stream_created_at", "cluster_id")
     RECORD_FIELD_NUMBER: _ClassVar[int]
     NEXT_OFFSET_FIELD_NUMBER: _ClassVar[int]
     RECORDS_FIELD_NUMBER: _ClassVar[int]
     STREAM_CREATED_AT_FIELD_NUMBER: _ClassVar[int]
+    CLUSTER_ID_FIELD_NUMBER: _ClassVar[int]
     record: Record
     next_offset: int
     records: _containers.RepeatedCompositeFieldContainer[Record]
     stream_created_at: int
-    def __init__(self, record: _Optional[_Union[Record, _Mapping]] = ..., next_offset: _Optional[int] = ..., records: _Optional[_Iterable[_Union[Record, _Mapping]]] = ..., stream_created_at: _Optional[int] = ...) -> None: ...
+    cluster_id: str
+    def __init__(self, record: _Optional[_Union[Record, _Mapping]] = ..., next_offset: _Optional[int] = ..., records: _Optional[_Iterable[_Union[Record, _Mapping]]] = ..., stream_created_at: _Optional[int] = ..., cluster_id: _Optional[str] = ...) -> None: ...
 
 class GetServersRequest(_message.Message):
     __slots__ = ("confirm_rules",)
