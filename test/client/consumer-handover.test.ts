@@ -81,6 +81,7 @@ test('a relay whose broker is down leaves its batch to another member, and then 
   let sent = 0;
   const relaying = relay({
     join: (onStalled) => orders.joinInBatches('out', { signal: end.signal, processingTimeoutMs: 1_000, onStalled }),
+    processingTimeoutMs: 1_000,
     broker: {
       send: () => (isDown ? Promise.reject(new Error('down')) : Promise.resolve()),
       hasStored: () => !isDown,

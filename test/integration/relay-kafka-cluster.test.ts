@@ -58,5 +58,8 @@ async function leaderlessTest(): Promise<void> {
   await relays.untilPassed(relay, 'single', 1);
   await stream.produce('delayed', { partition: leaderless });
   await until('the relay to name the partition', () => relay.stderr.includes(`no leader for partition ${leaderless}`));
-  expect(await relays.passed('single')).toBe(1);
+  await stream.produce('later', { partition: healthy });
+  await relays.untilPassed(relay, 'single', 2);
+  const { positions } = await relays.client.describeStream('single');
+  expect(positions.filter(({ lag }) => lag > 0)).toMatchObject([{ partition: leaderless, nextOffset: 0 }]);
 }

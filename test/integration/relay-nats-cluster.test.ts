@@ -14,7 +14,7 @@ testUnless(whyNoNatsCluster(), 'NATS gets every record, in order for each key', 
   const servers = await natsCluster(relays.folder);
   await relays.startBrokers(servers);
   const login = { servers: servers.map(({ address }) => address) };
-  const stream = { name: 'ORDERS', subjects: ['orders'], num_replicas: 3 };
+  const stream = { name: 'ORDERS', subjects: ['orders'], num_replicas: 3, allow_atomic: true };
   await eventually('the stream', () => withNats(login, ({ streams }) => streams.add(stream)));
   const replication = () => withNats(login, async ({ streams }) => (await streams.info('ORDERS')).cluster!);
   const settle = () =>

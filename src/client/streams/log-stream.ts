@@ -10,7 +10,7 @@ import { clientDefinition } from '../../proto/load';
 import * as args from '../arguments';
 import { type Caller } from '../transport/caller';
 import { microsOf } from '../times';
-import { consumerBatches, consumerStream } from './consumer-stream';
+import { consumerBatches, consumerStream, type Unfinished } from './consumer-stream';
 import { type ResumeOptions } from './resumable-stream';
 import { checkRecord, logRange, produce, type Values } from './log-calls';
 import { produceStream } from './produce-stream';
@@ -125,7 +125,8 @@ export class LogStream {
 
   /**
    * Like `join`, but yields all records that have arrived as one batch of at most 1,000. They count as processed when
-   * the loop asks for the next batch.
+   * the loop asks for the next batch. Records that are passed to `next` are delivered again, with the later ones of
+   * their partitions.
    *
    * @example
    * for await (const records of client.stream('orders').joinInBatches('search')) await index(records);
@@ -133,7 +134,7 @@ export class LogStream {
   joinInBatches(
     consumer: string,
     options: JoinOptions = {},
-  ): AsyncGenerator<readonly ConsumedRecord[], void, undefined> {
+  ): AsyncGenerator<readonly ConsumedRecord[], void, Unfinished> {
     const timed = this.client.timed(args.joinOptions, options);
     const name = { consumer: checked(args.name, consumer, 'consumer'), stream: this.name };
     return consumerBatches(name, this.client.resumeOptions(timed), timed, MAX_BATCH_RECORDS);

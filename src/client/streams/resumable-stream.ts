@@ -35,8 +35,8 @@ export type OpenStream = <Request, Response>(
  */
 export async function* resumableStream<T>(
   { directory, environment, timeoutMs, signal }: ResumeOptions,
-  read: (open: OpenStream, connection: ServerConnection, markHealthy: () => void) => AsyncGenerator<T, void, undefined>,
-): AsyncGenerator<T, void, undefined> {
+  read: (open: OpenStream, connection: ServerConnection, markHealthy: () => void) => AsyncGenerator<T, void, unknown>,
+): AsyncGenerator<T, void, unknown> {
   let failingSince: number | undefined;
   let failures = 0;
   let hasTriedNewToken = false;

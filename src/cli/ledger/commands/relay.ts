@@ -53,7 +53,7 @@ export function addRelayCommand(program: Command, session: () => Session): void 
     .option('--stream <name>', 'stream to forward (default: the ledger log)')
     .option(
       '--processing-timeout <duration>',
-      'other relays of the group take over if a batch is not accepted for this long (default: 1m)',
+      'other relays of the group take over if the broker accepts nothing for this long (default: 1m)',
       parseProcessingTimeout,
     )
     .addOption(startOption())
@@ -97,6 +97,7 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
             ? client.events.joinInBatches(group, { ...options, types: flags.eventType })
             : client.stream(stream).joinInBatches(group, { ...options, onAssigned });
         },
+        processingTimeoutMs,
         broker,
         stream: stream ?? '',
         signal,

@@ -7,7 +7,7 @@ export interface Broker {
    * Resolves when the broker has stored all messages, or when it has answered a request after the deadline. Order is
    * preserved among messages with the same key, and among keyless messages from the same partition. Rejects with
    * RefusedMessage if a retry would fail too. After any other error, some messages may have been stored, and the caller
-   * retries with the same objects.
+   * retries the others.
    */
   send(messages: readonly RelayedMessage[], deadline?: AbortSignal): Promise<void>;
   /** Returns whether the broker has acknowledged this object. */

@@ -85,7 +85,6 @@ function refusalOf(error: unknown, topic: string): RefusedMessage | undefined {
  */
 class KafkaBroker implements Broker {
   private readonly sizes = new BatchSizes();
-  /** Messages that the broker has acknowledged. A retry skips them. */
   private readonly storedMessages = new WeakSet<RelayedMessage>();
 
   constructor(

@@ -13,6 +13,7 @@ export interface RelayedMessage {
   readonly key: Buffer;
   readonly value: Buffer;
   readonly partition: number;
+  readonly offset: number;
   readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -34,6 +35,7 @@ export function messageOf(record: ConsumedRecord | ConsumedEvent, stream: string
     key: key ?? Buffer.alloc(0),
     value,
     partition,
+    offset,
     headers: {
       ...placeHeaders(id, record),
       ...(isLedgerRecord && { 'content-type': 'application/json' }),
@@ -42,13 +44,13 @@ export function messageOf(record: ConsumedRecord | ConsumedEvent, stream: string
 }
 
 function eventMessage(consumed: ConsumedEvent): RelayedMessage {
-  const { event, partition } = consumed;
+  const { event, partition, offset } = consumed;
   const headers = {
     ...placeHeaders(event.id, consumed),
     'ledger-event-type': event.type,
     'content-type': 'application/json',
   };
-  return { id: event.id, key: Buffer.alloc(0), value: Buffer.from(JSON.stringify(event)), partition, headers };
+  return { id: event.id, key: Buffer.alloc(0), value: Buffer.from(JSON.stringify(event)), partition, offset, headers };
 }
 
 function placeHeaders(
