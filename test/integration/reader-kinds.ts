@@ -247,7 +247,7 @@ export const COMMANDS: readonly ReaderKind[] = [
     'watch',
     'balance',
     (r) => `watch ${r.subject}`,
-    ({ posted }) => posted,
+    ({ balances }) => balances[0].posted,
   ),
 ];
 
