@@ -65,19 +65,18 @@ func (c *Client) Produce(ctx context.Context, request *logv1.ProduceRequest) (*l
 
 // Consume yields the records of one partition, and waits for more at its end. If a node fails, it continues on another
 // without gaps or duplicates. If the stream is deleted, it fails with [ReasonStreamNotFound], even if the stream has been
-// created again, and after a restore with [ReasonClusterReplaced]. Set Partition if a named stream has several. An error,
-// including the end of the context, is the last item.
+// created again. Set Partition if a named stream has several. An error, including the end of the context, is the last item.
 func (c *Client) Consume(ctx context.Context, request *logv1.ConsumeRequest) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
-		offset, createdAt, clusterID := request.Offset, request.GetStreamCreatedAt(), request.GetClusterId()
+		offset, createdAt := request.Offset, request.GetStreamCreatedAt()
 		open := func(ctx context.Context, l *link) (logv1.Log_ConsumeStreamClient, error) {
 			next := proto.CloneOf(request)
 			next.Offset, next.MaxRecords = offset, cmp.Or(request.MaxRecords, 1000)
-			next.StreamCreatedAt, next.ClusterId = new(createdAt), new(clusterID)
+			next.StreamCreatedAt = new(createdAt)
 			return logv1.NewLogClient(l).ConsumeStream(ctx, next)
 		}
 		err := follow(ctx, c, open, func(response *logv1.ConsumeResponse) bool {
-			createdAt, clusterID = cmp.Or(createdAt, response.StreamCreatedAt), cmp.Or(clusterID, response.ClusterId)
+			createdAt = cmp.Or(createdAt, response.StreamCreatedAt)
 			for _, record := range response.Records {
 				if record.Offset < offset || (request.Filter == nil && record.Offset != offset) {
 					yield(Record{}, malformedAnswer("The stream has offset %d where %d was expected.", record.Offset, offset))

@@ -591,7 +591,6 @@ const CONSUME_OPTION_FIELDS: Fields<ReadOptions & ConsumeOptions> = {
   filter: recordFilter,
   until: plain('an offset', (value) => value === Infinity || isUInt64(value)),
   onProgress: callback,
-  clusterId: name,
 };
 export const consumeOptions = optionsOf(CONSUME_OPTION_FIELDS);
 const webhookFilter = objectOf<WebhookFilter>('a record filter', { ...RECORD_FILTER_FIELDS, eventTypes });

@@ -997,8 +997,6 @@ export interface ConsumeOptions extends CallOptions {
   readonly until?: number;
   /** Called with the offset to resume from, even while no records match the filter. */
   readonly onProgress?: (nextOffset: number) => void;
-  /** The id of the cluster to which the first offset belongs. After a restore, the read fails with CLUSTER_REPLACED. */
-  readonly clusterId?: string;
 }
 
 export interface ProduceOptions extends CallOptions {

@@ -82,6 +82,8 @@ async function withNode(node: number, work: (client: LedgerClient) => Promise<vo
 interface Fault {
   readonly title: string;
   readonly cause: (run: Run) => Promise<void>;
+  /** How long the clients look for a node. They search that long for their old cluster. */
+  readonly timeoutMs?: number;
   /** The error with which a kind of reader must end. With `?`, it may also get everything. Any other kind gets everything. */
   readonly errors: Partial<Record<ReaderKind['follows'] | `${ReaderKind['follows']}?`, RegExp>>;
 }
@@ -121,7 +123,7 @@ const FAULTS: readonly Fault[] = [
   },
   {
     title: 'the stream is created again',
-    errors: { offsets: /STREAM_NOT_FOUND|EVENT_ID_INVALID.*deleted stream/, 'consumer?': /STREAM_NOT_FOUND/ },
+    errors: { offsets: /STREAM_NOT_FOUND|EVENT_ID_INVALID.*deleted stream/i, 'consumer?': /STREAM_NOT_FOUND/i },
     cause: ({ subject, write }) =>
       whileAway(async () => {
         await admin.deleteStream(subject);
@@ -133,9 +135,9 @@ const FAULTS: readonly Fault[] = [
   {
     title: 'retention deletes unread records',
     errors: {
-      offsets: /OFFSET_NOT_RETAINED.*now begins at offset/,
+      offsets: /OFFSET_NOT_RETAINED.*now begins at offset/i,
       consumer: /reset-consumer/,
-      events: /OFFSET_NOT_RETAINED.*Omit/,
+      events: /OFFSET_NOT_RETAINED.*Omit/i,
       'event consumer': /reset-consumer/,
     },
     cause: ({ subject, write }) =>
@@ -161,11 +163,13 @@ const FAULTS: readonly Fault[] = [
   },
   {
     title: 'a backup is restored',
+    timeoutMs: 30_000,
     errors: {
-      offsets: /(CLUSTER_REPLACED|EVENT_ID_INVALID).*restore/,
-      events: /restore/,
-      'balance?': /restore|another cluster/,
-      'event consumer?': /paused.*restore/,
+      offsets: /(CLUSTER_REPLACED|EVENT_ID_INVALID).*restore|OTHER_CLUSTER/i,
+      events: /restore|OTHER_CLUSTER/i,
+      'consumer?': /OTHER_CLUSTER/i,
+      'balance?': /cluster/i,
+      'event consumer?': /paused.*restore|OTHER_CLUSTER/i,
     },
     async cause({ subject, readers, write }) {
       const [file, { dataDir, addresses }] = [join(folder, 'backup'), cluster.node(0)];
@@ -180,10 +184,10 @@ const FAULTS: readonly Fault[] = [
         const restore = ['restore', '--from', file, '--data-dir', dataDir, '--node-name', nameOf(0)];
         expect(await runOffline(restore)).toMatchObject({ code: 0 });
         await cluster.restart(0);
-        await withNode(0, async (client) => {
-          await write(client);
-          await write(client);
-        });
+        await admin.close();
+        admin = await pinnedClient(addresses.rpc);
+        await write();
+        await write();
       });
     },
   },
@@ -254,7 +258,14 @@ describeUnless(MISSING_GO ?? MISSING_PYTHON ?? whyNoNats(), 'every reader', () =
           if (number !== undefined) reader.numbers.add(Number(number));
         };
         const interrupt = (reason: string) => void reader.interruptions.push(reason);
-        const reading = { subject, name: `${subject}-${i}`, admin, isAway: () => isAway, signal: stop.signal };
+        const reading = {
+          subject,
+          name: `${subject}-${i}`,
+          admin: () => admin,
+          timeoutMs: fault.timeoutMs ?? 120_000,
+          isAway: () => isAway,
+          signal: stop.signal,
+        };
         reader.error = await reader.kind.read({ ...reading, rpc: rpc!, http: http!, see, interrupt });
       });
       const waiting = () => readers.filter(({ numbers, error }) => !numbers.has(steps) && error === undefined);
@@ -262,7 +273,7 @@ describeUnless(MISSING_GO ?? MISSING_PYTHON ?? whyNoNats(), 'every reader', () =
         waiting()
           .map(({ kind, interruptions }) => `${kind.title} (${interruptions.at(-1)})`)
           .join();
-      const settle = () => until(`step ${steps} or an error`, () => waiting().length === 0, explain, 60_000);
+      const settle = () => until(`step ${steps} or an error`, () => waiting().length === 0, explain);
       try {
         await settle();
         expect(readers.filter(({ error }) => error !== undefined)).toEqual([]);

@@ -21,7 +21,6 @@ import { HttpReceiver } from '../support/http-receiver';
 const LOG = clientDefinition('log.v1.Log');
 const LEDGER = clientDefinition('ledger.v1.Ledger');
 const RETRY_PAUSE_MS = 200;
-const TIMEOUT_S = 120;
 
 export interface Reading {
   /** The name of both the stream and the account. */
@@ -31,7 +30,8 @@ export interface Reading {
   /** The addresses of the nodes. A reader that can choose begins with the first. */
   readonly rpc: readonly string[];
   readonly http: readonly string[];
-  readonly admin: LedgerClient;
+  readonly admin: () => LedgerClient;
+  readonly timeoutMs: number;
   readonly isAway: () => boolean;
   readonly signal: AbortSignal;
   /** Takes a value, a balance or the id of a payment. */
@@ -150,7 +150,12 @@ export const PLAIN_READERS: readonly ReaderKind[] = (
           for (const { transaction } of events) r.see(transaction.id);
           after = next_cursor;
         };
-        return overGrpc(r, clientDefinition('ledger.v1.Events').WatchEvents, () => ({ ...eventsOf(r), after }), onResponse);
+        return overGrpc(
+          r,
+          clientDefinition('ledger.v1.Events').WatchEvents,
+          () => ({ ...eventsOf(r), after }),
+          onResponse,
+        );
       },
     },
     {
@@ -190,11 +195,8 @@ export function readersOfClient(driver: Driver): ReaderKind[] {
   return Object.entries(calls).map(([call, follows]) => ({
     title: `${call} in ${driver.name}`,
     follows,
-    async read({ name: client, subject, rpc: addresses, signal, see }) {
-      await driver.call(
-        { call: 'connect', client, addresses, timeoutMs: TIMEOUT_S * 1000, attemptTimeoutMs: 5_000 },
-        see,
-      );
+    async read({ name: client, subject, rpc: addresses, timeoutMs, signal, see }) {
+      await driver.call({ call: 'connect', client, addresses, timeoutMs, attemptTimeoutMs: 5_000 }, see);
       const request = { call, client, stream: subject, account: subject, consumer: client };
       const answer = await Promise.race([driver.call(request, see), once(signal, 'abort').then(() => ({}))]);
       await driver.call({ call: 'close', client }, see);
@@ -208,7 +210,15 @@ function command(title: string, follows: ReaderKind['follows'], words: (r: Readi
     title: `ledger ${title}`,
     follows,
     async read(r) {
-      const args = ['--addr', r.rpc.join(), '--timeout', `${TIMEOUT_S}s`, '--output', 'json', ...words(r).split(' ')];
+      const args = [
+        '--addr',
+        r.rpc.join(),
+        '--timeout',
+        `${r.timeoutMs}ms`,
+        '--output',
+        'json',
+        ...words(r).split(' '),
+      ];
       const onOutput = (text: string) => {
         for (const line of text.trim().split('\n')) {
           const document = JSON.parse(line);
@@ -259,15 +269,15 @@ export const WEBHOOK: ReaderKind = {
     await receiver.listen();
     try {
       const filter = { accounts: [subject], eventTypes: ['transaction.*'] } as const;
-      await admin.createWebhook(name, receiver.url(), { format: 'events', filter, from: 0 });
+      await admin().createWebhook(name, receiver.url(), { format: 'events', filter, from: 0 });
       while (!signal.aborted) {
         await pause(RETRY_PAUSE_MS);
-        const webhook = isAway() ? undefined : (await admin.webhooks()).find((each) => each.name === name);
+        const webhook = isAway() ? undefined : (await admin().webhooks()).find((each) => each.name === name);
         if (webhook?.state === 'paused') return `paused: ${JSON.stringify(webhook)}`;
       }
       return '';
     } finally {
-      await admin.deleteWebhook(name);
+      await admin().deleteWebhook(name);
       receiver.close();
     }
   },
@@ -277,11 +287,21 @@ export function relayTo(nats: NatsConnection): ReaderKind {
   return {
     title: 'the relay to NATS',
     follows: 'consumer',
-    async read({ name, subject, rpc, signal, see }) {
+    async read({ name, subject, rpc, timeoutMs, signal, see }) {
       await (await jetstreamManager(nats)).streams.add({ name, subjects: [name] });
       const subscription = nats.subscribe(name, { callback: (_error, message) => see(message.string()) });
       await nats.flush();
-      const words = ['--addr', rpc.join(), '--timeout', `${TIMEOUT_S}s`, 'relay', '--stream', subject, '--group', name];
+      const words = [
+        '--addr',
+        rpc.join(),
+        '--timeout',
+        `${timeoutMs}ms`,
+        'relay',
+        '--stream',
+        subject,
+        '--group',
+        name,
+      ];
       words.push('--to', `nats://${nats.getServer()}`, '--subject', name);
       const relay = spawn(process.execPath, [join(__dirname, '../../dist/cli/ledger.js'), ...words]);
       let stderr = '';

@@ -67,11 +67,6 @@ test('a reader waits at the end, and is refused beyond it', async () => {
   expect(await waiting).toMatchObject([{ offset: 1 }]);
 });
 
-test('a reader with the id of another cluster is refused', async () => {
-  const reading = client.consumeStream(0, { clusterId: '5f0c3b1e-7a42-4d69-9b58-2e6d1c8a4f70' }).next();
-  await expect(reading).rejects.toMatchObject({ reason: 'CLUSTER_REPLACED' });
-});
-
 test('the records of a filter by command have the amounts of whole requests', async () => {
   const parties = { debitAccount: payer, creditAccount: payee };
   await client.transfer({ ...parties, amount: '100' });

@@ -90,20 +90,18 @@ class StreamCalls:
         offset: int = 0,
         filter: pb.RecordFilter | None = None,
         stream_created_at: int = 0,
-        cluster_id: str = "",
     ) -> AsyncGenerator[Record]:
         """Yields the records of one partition without gaps or duplicates, and waits for more at its end.
 
-        Name the partition if a named stream has several. Raises STREAM_NOT_FOUND if the stream is deleted, even if it has
-        been created again, and CLUSTER_REPLACED after a restore. With an offset that you have stored, also give the
-        `created_at` that `describe_stream` returned for its stream, and the id of its cluster.
+        Name the partition if a named stream has several. Raises STREAM_NOT_FOUND if the stream is deleted, even if it
+        has been created again. With an offset that you have stored, also give the `created_at` that `describe_stream`
+        returned for its stream.
         """
         request = pb.ConsumeRequest(stream=stream, partition=partition, offset=offset, filter=filter, max_records=1000)
-        request.stream_created_at, request.cluster_id = stream_created_at, cluster_id
+        request.stream_created_at = stream_created_at
         async with aclosing(self._caller.follow(LOG + "ConsumeStream", request, pb.ConsumeResponse)) as responses:
             async for response in responses:
                 request.stream_created_at = request.stream_created_at or response.stream_created_at
-                request.cluster_id = request.cluster_id or response.cluster_id
                 for record in response.records:
                     if record.offset < offset or (filter is None and record.offset != offset):
                         message = f"The stream has offset {record.offset} where {offset} was expected."
