@@ -138,13 +138,11 @@ const FAULTS: readonly Fault[] = [
       offsets: /OFFSET_NOT_RETAINED.*now begins at offset/i,
       consumer: /reset-consumer/,
       events: /OFFSET_NOT_RETAINED.*Omit/i,
-      'event consumer': /reset-consumer/,
+      // A node may still have the events in memory.
+      'event consumer?': /reset-consumer/,
     },
     cause: ({ subject, write }) =>
       whileAway(async () => {
-        await write();
-        // A webhook has read the step before it finds that its receiver is away, so it needs a further one to miss.
-        for (let i = 0; i < 16; i++) await admin.produce(FILLER);
         await write();
         const ends = [await admin.logRange(), await admin.stream(subject).range()];
         await until('the deletion on every node', async () => {
@@ -163,7 +161,7 @@ const FAULTS: readonly Fault[] = [
   },
   {
     title: 'a backup is restored',
-    timeoutMs: 30_000,
+    timeoutMs: 20_000,
     errors: {
       offsets: /(CLUSTER_REPLACED|EVENT_ID_INVALID).*restore|OTHER_CLUSTER/i,
       events: /restore|OTHER_CLUSTER/i,

@@ -46,7 +46,8 @@ export async function relay(options: RelayOptions): Promise<void> {
     } catch (error) {
       const isTransient =
         error instanceof LedgerError && (error.code === 'UNAVAILABLE' || error.code === 'DEADLINE_EXCEEDED');
-      if (!isTransient) throw error;
+      // A client never moves to another cluster, so after a restore only a new start helps.
+      if (!isTransient || error.reason === 'OTHER_CLUSTER') throw error;
       onRetry(`the cluster does not answer: ${error.message}`);
       await sleep(backoff.next(), signal);
     }
