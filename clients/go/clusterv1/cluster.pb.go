@@ -511,6 +511,8 @@ type CheckHealthResponse struct {
 	// When the last audit that passed on the answering node began, in microseconds since the Unix epoch. 0 if none has
 	// passed since that node started.
 	AuditPassedAt uint64 `protobuf:"varint,2,opt,name=audit_passed_at,json=auditPassedAt,proto3" json:"audit_passed_at,omitempty"`
+	// Risks that leave the cluster healthy, such as `one_voter`.
+	Warnings      []*HealthProblem `protobuf:"bytes,3,rep,name=warnings,proto3" json:"warnings,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -557,6 +559,13 @@ func (x *CheckHealthResponse) GetAuditPassedAt() uint64 {
 		return x.AuditPassedAt
 	}
 	return 0
+}
+
+func (x *CheckHealthResponse) GetWarnings() []*HealthProblem {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
 }
 
 type AuditRequest struct {
@@ -2461,10 +2470,11 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"\x05cause\x18\x02 \x01(\tR\x05cause\x12\x12\n" +
 	"\x04node\x18\x03 \x01(\tR\x04node\x12\x18\n" +
 	"\amessage\x18\x04 \x01(\tR\amessage\x12\x16\n" +
-	"\x06advice\x18\x05 \x01(\tR\x06advice\"t\n" +
+	"\x06advice\x18\x05 \x01(\tR\x06advice\"\xab\x01\n" +
 	"\x13CheckHealthResponse\x125\n" +
 	"\bproblems\x18\x01 \x03(\v2\x19.cluster.v1.HealthProblemR\bproblems\x12&\n" +
-	"\x0faudit_passed_at\x18\x02 \x01(\x04R\rauditPassedAt\"=\n" +
+	"\x0faudit_passed_at\x18\x02 \x01(\x04R\rauditPassedAt\x125\n" +
+	"\bwarnings\x18\x03 \x03(\v2\x19.cluster.v1.HealthProblemR\bwarnings\"=\n" +
 	"\fAuditRequest\x12\x10\n" +
 	"\x03run\x18\x01 \x01(\x04R\x03run\x12\x1b\n" +
 	"\tnode_name\x18\x02 \x01(\tR\bnodeName\"\xc5\x01\n" +
@@ -2655,52 +2665,53 @@ var file_cluster_v1_cluster_proto_goTypes = []any{
 var file_cluster_v1_cluster_proto_depIdxs = []int32{
 	1,  // 0: cluster.v1.StatusResponse.groups:type_name -> cluster.v1.GroupStatus
 	4,  // 1: cluster.v1.CheckHealthResponse.problems:type_name -> cluster.v1.HealthProblem
-	7,  // 2: cluster.v1.AuditResponse.differences:type_name -> cluster.v1.AuditDifference
-	10, // 3: cluster.v1.MembersResponse.members:type_name -> cluster.v1.Member
-	19, // 4: cluster.v1.ListPartitionsResponse.partitions:type_name -> cluster.v1.LedgerPartition
-	26, // 5: cluster.v1.SqlRequest.parameters:type_name -> cluster.v1.SqlValue
-	26, // 6: cluster.v1.SqlRow.values:type_name -> cluster.v1.SqlValue
-	27, // 7: cluster.v1.SqlResponse.rows:type_name -> cluster.v1.SqlRow
-	34, // 8: cluster.v1.ListAccessKeysResponse.keys:type_name -> cluster.v1.AccessKey
-	0,  // 9: cluster.v1.Cluster.Status:input_type -> cluster.v1.StatusRequest
-	3,  // 10: cluster.v1.Cluster.CheckHealth:input_type -> cluster.v1.CheckHealthRequest
-	6,  // 11: cluster.v1.Cluster.Audit:input_type -> cluster.v1.AuditRequest
-	9,  // 12: cluster.v1.Cluster.Members:input_type -> cluster.v1.MembersRequest
-	12, // 13: cluster.v1.Cluster.TransferLeadership:input_type -> cluster.v1.TransferLeadershipRequest
-	14, // 14: cluster.v1.Cluster.AddMember:input_type -> cluster.v1.AddMemberRequest
-	16, // 15: cluster.v1.Cluster.RemoveMember:input_type -> cluster.v1.RemoveMemberRequest
-	18, // 16: cluster.v1.Cluster.ListPartitions:input_type -> cluster.v1.ListPartitionsRequest
-	21, // 17: cluster.v1.Cluster.SetPartitionReplicas:input_type -> cluster.v1.SetPartitionReplicasRequest
-	23, // 18: cluster.v1.Cluster.TakeSnapshot:input_type -> cluster.v1.TakeSnapshotRequest
-	29, // 19: cluster.v1.Cluster.Backup:input_type -> cluster.v1.BackupRequest
-	25, // 20: cluster.v1.Cluster.Sql:input_type -> cluster.v1.SqlRequest
-	31, // 21: cluster.v1.Cluster.CreateAccessKey:input_type -> cluster.v1.CreateAccessKeyRequest
-	33, // 22: cluster.v1.Cluster.ListAccessKeys:input_type -> cluster.v1.ListAccessKeysRequest
-	36, // 23: cluster.v1.Cluster.RevokeAccessKey:input_type -> cluster.v1.RevokeAccessKeyRequest
-	38, // 24: cluster.v1.Cluster.GetPolicy:input_type -> cluster.v1.GetPolicyRequest
-	40, // 25: cluster.v1.Cluster.SetPolicy:input_type -> cluster.v1.SetPolicyRequest
-	2,  // 26: cluster.v1.Cluster.Status:output_type -> cluster.v1.StatusResponse
-	5,  // 27: cluster.v1.Cluster.CheckHealth:output_type -> cluster.v1.CheckHealthResponse
-	8,  // 28: cluster.v1.Cluster.Audit:output_type -> cluster.v1.AuditResponse
-	11, // 29: cluster.v1.Cluster.Members:output_type -> cluster.v1.MembersResponse
-	13, // 30: cluster.v1.Cluster.TransferLeadership:output_type -> cluster.v1.TransferLeadershipResponse
-	15, // 31: cluster.v1.Cluster.AddMember:output_type -> cluster.v1.AddMemberResponse
-	17, // 32: cluster.v1.Cluster.RemoveMember:output_type -> cluster.v1.RemoveMemberResponse
-	20, // 33: cluster.v1.Cluster.ListPartitions:output_type -> cluster.v1.ListPartitionsResponse
-	22, // 34: cluster.v1.Cluster.SetPartitionReplicas:output_type -> cluster.v1.SetPartitionReplicasResponse
-	24, // 35: cluster.v1.Cluster.TakeSnapshot:output_type -> cluster.v1.TakeSnapshotResponse
-	30, // 36: cluster.v1.Cluster.Backup:output_type -> cluster.v1.BackupChunk
-	28, // 37: cluster.v1.Cluster.Sql:output_type -> cluster.v1.SqlResponse
-	32, // 38: cluster.v1.Cluster.CreateAccessKey:output_type -> cluster.v1.CreateAccessKeyResponse
-	35, // 39: cluster.v1.Cluster.ListAccessKeys:output_type -> cluster.v1.ListAccessKeysResponse
-	37, // 40: cluster.v1.Cluster.RevokeAccessKey:output_type -> cluster.v1.RevokeAccessKeyResponse
-	39, // 41: cluster.v1.Cluster.GetPolicy:output_type -> cluster.v1.GetPolicyResponse
-	41, // 42: cluster.v1.Cluster.SetPolicy:output_type -> cluster.v1.SetPolicyResponse
-	26, // [26:43] is the sub-list for method output_type
-	9,  // [9:26] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	4,  // 2: cluster.v1.CheckHealthResponse.warnings:type_name -> cluster.v1.HealthProblem
+	7,  // 3: cluster.v1.AuditResponse.differences:type_name -> cluster.v1.AuditDifference
+	10, // 4: cluster.v1.MembersResponse.members:type_name -> cluster.v1.Member
+	19, // 5: cluster.v1.ListPartitionsResponse.partitions:type_name -> cluster.v1.LedgerPartition
+	26, // 6: cluster.v1.SqlRequest.parameters:type_name -> cluster.v1.SqlValue
+	26, // 7: cluster.v1.SqlRow.values:type_name -> cluster.v1.SqlValue
+	27, // 8: cluster.v1.SqlResponse.rows:type_name -> cluster.v1.SqlRow
+	34, // 9: cluster.v1.ListAccessKeysResponse.keys:type_name -> cluster.v1.AccessKey
+	0,  // 10: cluster.v1.Cluster.Status:input_type -> cluster.v1.StatusRequest
+	3,  // 11: cluster.v1.Cluster.CheckHealth:input_type -> cluster.v1.CheckHealthRequest
+	6,  // 12: cluster.v1.Cluster.Audit:input_type -> cluster.v1.AuditRequest
+	9,  // 13: cluster.v1.Cluster.Members:input_type -> cluster.v1.MembersRequest
+	12, // 14: cluster.v1.Cluster.TransferLeadership:input_type -> cluster.v1.TransferLeadershipRequest
+	14, // 15: cluster.v1.Cluster.AddMember:input_type -> cluster.v1.AddMemberRequest
+	16, // 16: cluster.v1.Cluster.RemoveMember:input_type -> cluster.v1.RemoveMemberRequest
+	18, // 17: cluster.v1.Cluster.ListPartitions:input_type -> cluster.v1.ListPartitionsRequest
+	21, // 18: cluster.v1.Cluster.SetPartitionReplicas:input_type -> cluster.v1.SetPartitionReplicasRequest
+	23, // 19: cluster.v1.Cluster.TakeSnapshot:input_type -> cluster.v1.TakeSnapshotRequest
+	29, // 20: cluster.v1.Cluster.Backup:input_type -> cluster.v1.BackupRequest
+	25, // 21: cluster.v1.Cluster.Sql:input_type -> cluster.v1.SqlRequest
+	31, // 22: cluster.v1.Cluster.CreateAccessKey:input_type -> cluster.v1.CreateAccessKeyRequest
+	33, // 23: cluster.v1.Cluster.ListAccessKeys:input_type -> cluster.v1.ListAccessKeysRequest
+	36, // 24: cluster.v1.Cluster.RevokeAccessKey:input_type -> cluster.v1.RevokeAccessKeyRequest
+	38, // 25: cluster.v1.Cluster.GetPolicy:input_type -> cluster.v1.GetPolicyRequest
+	40, // 26: cluster.v1.Cluster.SetPolicy:input_type -> cluster.v1.SetPolicyRequest
+	2,  // 27: cluster.v1.Cluster.Status:output_type -> cluster.v1.StatusResponse
+	5,  // 28: cluster.v1.Cluster.CheckHealth:output_type -> cluster.v1.CheckHealthResponse
+	8,  // 29: cluster.v1.Cluster.Audit:output_type -> cluster.v1.AuditResponse
+	11, // 30: cluster.v1.Cluster.Members:output_type -> cluster.v1.MembersResponse
+	13, // 31: cluster.v1.Cluster.TransferLeadership:output_type -> cluster.v1.TransferLeadershipResponse
+	15, // 32: cluster.v1.Cluster.AddMember:output_type -> cluster.v1.AddMemberResponse
+	17, // 33: cluster.v1.Cluster.RemoveMember:output_type -> cluster.v1.RemoveMemberResponse
+	20, // 34: cluster.v1.Cluster.ListPartitions:output_type -> cluster.v1.ListPartitionsResponse
+	22, // 35: cluster.v1.Cluster.SetPartitionReplicas:output_type -> cluster.v1.SetPartitionReplicasResponse
+	24, // 36: cluster.v1.Cluster.TakeSnapshot:output_type -> cluster.v1.TakeSnapshotResponse
+	30, // 37: cluster.v1.Cluster.Backup:output_type -> cluster.v1.BackupChunk
+	28, // 38: cluster.v1.Cluster.Sql:output_type -> cluster.v1.SqlResponse
+	32, // 39: cluster.v1.Cluster.CreateAccessKey:output_type -> cluster.v1.CreateAccessKeyResponse
+	35, // 40: cluster.v1.Cluster.ListAccessKeys:output_type -> cluster.v1.ListAccessKeysResponse
+	37, // 41: cluster.v1.Cluster.RevokeAccessKey:output_type -> cluster.v1.RevokeAccessKeyResponse
+	39, // 42: cluster.v1.Cluster.GetPolicy:output_type -> cluster.v1.GetPolicyResponse
+	41, // 43: cluster.v1.Cluster.SetPolicy:output_type -> cluster.v1.SetPolicyResponse
+	27, // [27:44] is the sub-list for method output_type
+	10, // [10:27] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_cluster_proto_init() }

@@ -17,7 +17,7 @@ import {
 } from '../../service/cluster/access-changes';
 import { type CallContext } from '../../service/call-context';
 import { checkNodeName, changeLeader, setPartitionReplicas } from '../../service/cluster/cluster-changes';
-import { clusterProblems } from '../../service/cluster/health';
+import { clusterProblems, healthWarnings } from '../../service/cluster/health';
 import { remainingTimeoutMs, remainingWorkMs, withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
 import { type MemberView } from '../../group/member-views';
@@ -42,6 +42,7 @@ function clusterCalls(api: GrpcApi): UnaryHandlers {
     CheckHealth: async (_request, context) => ({
       problems: await clusterProblems(node, context),
       audit_passed_at: cluster.auditor?.passedAt ?? 0,
+      warnings: healthWarnings(cluster.members()),
     }),
     Audit: (request, { budget }) => onNamedNode(node, 'Audit', request, budget),
     Members: () => ({ members: cluster.members().map(memberToWire) }),

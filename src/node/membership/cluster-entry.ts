@@ -259,6 +259,8 @@ export class ClusterEntry {
       { cluster: clusterId },
       isFirstMember ? 'a new cluster begins here' : `this node begins a cluster together with "${first}"`,
     );
+    if (configuration.servers.length === 1 && !this.options.alone)
+      this.options.events.info({}, 'the cluster has one voter and no second copy; add nodes until it has three voters');
   }
 
   /**

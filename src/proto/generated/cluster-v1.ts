@@ -102,11 +102,13 @@ export type CheckHealthRequestOut = object;
 export interface CheckHealthResponse<N = string> {
   problems: HealthProblem[];
   audit_passed_at: N;
+  warnings: HealthProblem[];
 }
 
 export interface CheckHealthResponseOut {
   problems?: HealthProblemOut[];
   audit_passed_at?: Int64;
+  warnings?: HealthProblemOut[];
 }
 
 export interface CreateAccessKeyRequest {

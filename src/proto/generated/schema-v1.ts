@@ -3386,6 +3386,7 @@ export const SCHEMA: object = {
               fields: {
                 problems: {"rule":"repeated","type":"HealthProblem","id":1},
                 audit_passed_at: {"type":"uint64","id":2},
+                warnings: {"rule":"repeated","type":"HealthProblem","id":3},
               },
             },
             AuditRequest: {

@@ -1,7 +1,6 @@
 /** The `health` command. */
 import { type Command } from 'commander';
-import { type ClusterHealth, type HealthProblem, type LedgerClient } from '../../../client';
-import { HEALTH_CHECKS, healthWarnings } from '../../../service/cluster/health';
+import { HEALTH_CHECKS } from '../../../service/cluster/health';
 import { printable } from '../printable';
 import { type Session } from '../session';
 import { CommandRefusedError } from '../terminal';
@@ -20,18 +19,9 @@ function auditText(passedAt: number | undefined): string {
   return `ok, last passed at ${new Date(passedAt / 1_000).toISOString()}`;
 }
 
-async function healthOf(
-  client: LedgerClient,
-): Promise<ClusterHealth & { readonly warnings: readonly HealthProblem[] }> {
-  const health = await client.health();
-  // The warnings concern the replicas. If those have a problem, a node may also leave the next call unanswered.
-  const hasNodeProblem = health.problems.some(({ check }) => check === 'quorum' || check === 'replicas');
-  return { ...health, warnings: hasNodeProblem ? [] : healthWarnings(await client.members()) };
-}
-
 async function printHealth(session: Session): Promise<void> {
   const { output } = session;
-  const health = await session.whileWaiting('checking all nodes', healthOf);
+  const health = await session.whileWaiting('checking all nodes', (client) => client.health());
   const { problems, warnings } = health;
   const line = (check: string, text: string): void => output.line(printable(check.padEnd(CHECK_COLUMN_WIDTH) + text));
   if (output.format === 'table') {

@@ -97,12 +97,14 @@ class HealthProblem(_message.Message):
     def __init__(self, check: _Optional[str] = ..., cause: _Optional[str] = ..., node: _Optional[str] = ..., message: _Optional[str] = ..., advice: _Optional[str] = ...) -> None: ...
 
 class CheckHealthResponse(_message.Message):
-    __slots__ = ("problems", "audit_passed_at")
+    __slots__ = ("problems", "audit_passed_at", "warnings")
     PROBLEMS_FIELD_NUMBER: _ClassVar[int]
     AUDIT_PASSED_AT_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
     problems: _containers.RepeatedCompositeFieldContainer[HealthProblem]
     audit_passed_at: int
-    def __init__(self, problems: _Optional[_Iterable[_Union[HealthProblem, _Mapping]]] = ..., audit_passed_at: _Optional[int] = ...) -> None: ...
+    warnings: _containers.RepeatedCompositeFieldContainer[HealthProblem]
+    def __init__(self, problems: _Optional[_Iterable[_Union[HealthProblem, _Mapping]]] = ..., audit_passed_at: _Optional[int] = ..., warnings: _Optional[_Iterable[_Union[HealthProblem, _Mapping]]] = ...) -> None: ...
 
 class AuditRequest(_message.Message):
     __slots__ = ("run", "node_name")
