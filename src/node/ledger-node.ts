@@ -38,6 +38,7 @@ import { bootstrapMode, memberDetails } from './membership/introduction';
 import { JoinService } from './membership/join-service';
 import { LedgerGroups } from './groups/ledger-groups';
 import { NodeGroups } from './groups/node-groups';
+import { OtherClusters } from './health/network-checks';
 import { BrokenInvariants } from './health/broken-invariants';
 import { ClusterHealth, serveHealth } from './health/cluster-health';
 import { diskRoom, memoryRoom, partitionRooms, type Room, ROOM_SAMPLE_INTERVAL_MS, TimeLeft } from './health/time-left';
@@ -146,6 +147,7 @@ export class LedgerNode {
   private archiver: NodeArchiver | undefined;
   private stuckPartitions = (): readonly number[] => [];
   private readonly brokenInvariants = new BrokenInvariants();
+  private readonly otherClusters = new OtherClusters(() => systemClock.monotonicMs());
   private readonly events: EventLog;
   private audit: NodeAudit | undefined;
   private health: ClusterHealth | undefined;
@@ -424,6 +426,7 @@ export class LedgerNode {
         nodeId: data.nodeId,
         nodeName: this.config.nodeName,
       }),
+      onOtherCluster: (peer) => this.otherClusters.note(peer, data.clusterId),
       onPeer: (peer) => {
         if (data.clusterId !== '' || peer.clusterId === '' || this.callers.size >= MAX_CALLERS) return;
         this.callers.set(peer.clusterId, peer);
@@ -845,6 +848,7 @@ export class LedgerNode {
       forecasts: () => this.timeLeft.forecasts(),
       stuckPartitions: () => this.stuckPartitions(),
       brokenInvariants: this.brokenInvariants,
+      otherClusters: this.otherClusters,
       memory: () => this.memory.uses,
       webhookLags: () => this.webhooks?.lagTrends,
       projectionStalledMs: () => this.projection?.stalledMs ?? 0,

@@ -29,6 +29,8 @@ export interface RpcPortOptions {
   readonly onLink: (peer: string) => void;
   /** Called when a peer has identified itself, before the peer is accepted or refused. */
   readonly onPeer: (peer: Identity) => void;
+  /** Called when a member of another cluster of the same name is refused. */
+  readonly onOtherCluster?: (peer: Identity) => void;
   /** Called with each client connection, before anything has been read from it. */
   readonly onClient: (socket: Socket) => void;
   readonly certificates?: NodeCertificates;
@@ -63,6 +65,7 @@ export function openRpcPort(options: RpcPortOptions): RpcPort {
       // transport gets the connection.
       secure: (socket, role) =>
         peer && role === 'dialer' ? securePeer(socket, peer.material) : Promise.resolve(socket),
+      onOtherCluster: options.onOtherCluster,
       admit: (hello, role, connection) => {
         const admission = peer ? admitPeer(hello.nodeName, connection) : ADMITTED;
         if (!admission.ok) return admission;

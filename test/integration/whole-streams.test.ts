@@ -43,6 +43,7 @@ test('a reader that names no partition gets all of them, or is refused', async (
   const refused = { reason: 'PARTITION_REQUIRED', message: expect.stringContaining('4 partitions') };
   await expect(client.stream('orders').consume().next()).rejects.toMatchObject(refused);
   await expect(client.stream('orders').range()).rejects.toMatchObject(refused);
+  await expect(client.consumeStream(0, { filter: { accounts: [payee] } }).next()).rejects.toMatchObject(refused);
   expect(await get('records/events?stream=orders&from=0')).toEqual([400, 'partition_required']);
   expect(await get('records/events?from=0')).toEqual([400, 'partition_required']);
   expect(await get('records/events?stream=orders&from=0&partition=0')).toEqual([200]);

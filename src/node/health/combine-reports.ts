@@ -108,7 +108,7 @@ function downNode(node: string, isFrozen: boolean, groupsAtRisk: string): Health
     const advice = 'Check its disk and its machine. If it does not recover, kill the node and replace its disk.';
     return { check: 'replicas', cause: 'node_frozen', node, message, advice };
   }
-  const advice = `Start it or repair its network. If it is gone for good, replace it or run "ledger member remove ${node}".`;
+  const advice = `Start it or repair its network. If it is running, check its own health, because it may belong to another cluster. If it is gone for good, replace it or run "ledger member remove ${node}".`;
   return { check: 'replicas', cause: 'node_down', node, message: `The node does not answer.${risk}`, advice };
 }
 

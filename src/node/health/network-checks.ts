@@ -3,6 +3,7 @@ import type { GroupRuntime } from '../../group/group-runtime';
 import type { PeerMonitor } from '../../group/handover/peer-monitor';
 import type { MemberView } from '../../group/member-views';
 import type { NodeId } from '../../raft/core';
+import type { Identity } from '../../raft/transport';
 import { type Finding, groupsText } from './finding';
 
 /** A vote needs a round trip and a sync within the shortest election timeout. */
@@ -11,7 +12,34 @@ const ADVISED_ROUND_TRIPS = 3;
 /** A request that reads partitions on other nodes takes up to twice as many round trips. */
 const MAX_REMOTE_PARTITION_MS = 100;
 
+/** The members of a cluster call a lost member again within a few seconds. */
+const OTHER_CLUSTER_MS = 15_000;
+
 type Member = Pick<MemberView, 'nodeId' | 'name' | 'zone'>;
+
+/** Notices that another cluster takes this node's address for one of its members, which may mean a second ledger. */
+export class OtherClusters {
+  private last: { readonly peer: Identity; readonly ownCluster: string; readonly at: number } | undefined;
+
+  /** @param now a monotonic clock in milliseconds */
+  constructor(private readonly now: () => number) {}
+
+  note(peer: Identity, ownCluster: string): void {
+    this.last = { peer, ownCluster, at: this.now() };
+  }
+
+  *findings(): Iterable<Finding> {
+    if (!this.last || this.now() - this.last.at > OTHER_CLUSTER_MS) return;
+    const { peer, ownCluster } = this.last;
+    yield {
+      cause: 'other_cluster',
+      message: `The node belongs to cluster ${ownCluster}, but "${peer.nodeName}" of cluster ${peer.clusterId} calls it as a member. The two have separate ledgers.`,
+      advice:
+        'If this node began a second ledger by mistake, stop it, set its data directory aside, and start it with an empty one. ' +
+        'Otherwise stop the other node, or remove this address from its cluster.',
+    };
+  }
+}
 
 export function* checkLinks(
   monitor: Pick<PeerMonitor, 'brokenLinks' | 'roundTrips'>,

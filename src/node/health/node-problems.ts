@@ -15,7 +15,7 @@ import { checkFiles } from './damage-checks';
 import { checkMeasuring, checkUnreadRecords, checkWaitingRecords, checkWebhooks } from './consumer-checks';
 import { type Finding, groupsText } from './finding';
 import { checkFitness } from './fitness-checks';
-import { checkLinks, checkZones } from './network-checks';
+import { checkLinks, checkZones, type OtherClusters } from './network-checks';
 import { checkReplicas } from './replica-checks';
 import {
   checkArchive,
@@ -37,6 +37,7 @@ export interface CheckedNode {
   readonly forecasts: () => readonly Forecast[];
   readonly stuckPartitions: () => readonly number[];
   readonly brokenInvariants: BrokenInvariants;
+  readonly otherClusters: OtherClusters;
   readonly memory: () => readonly RatedUse[];
   readonly webhookLags?: () => ReadonlyMap<string, LagTrend> | undefined;
   readonly projectionStalledMs: () => number;
@@ -63,6 +64,7 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
       ...node.brokenInvariants.findings(),
       ...checkFitness(groups, ledgerPartitions),
       ...checkLinks(groups[0]!.peerMonitor, members, config.electionTimeout[0], isSpread),
+      ...node.otherClusters.findings(),
       ...checkZones(groups, members, ledgerPartitions),
     ],
     disks: [

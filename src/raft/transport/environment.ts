@@ -27,6 +27,8 @@ export interface TransportEnvironment {
   readonly log: EventLog;
   /** Opens a connection to `host:port`. Rejects if that fails or `signal` is aborted. */
   readonly dial: (address: string, signal: AbortSignal) => Promise<Duplex>;
+  /** Called when a peer is refused because it belongs to another cluster of the same name. */
+  readonly onOtherCluster?: ((peer: Hello) => void) | undefined;
   /** Where peers were last heard from. Without it, only advertised addresses are dialled. */
   readonly observed?: Pick<ObservedAddresses, 'get' | 'observe' | 'onChange'> | undefined;
   /**

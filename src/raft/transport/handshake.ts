@@ -30,6 +30,7 @@ function refusalReason(environment: TransportEnvironment, peer: Hello, role: Rol
   if (mismatch === 'name')
     return nameConflictText(`node "${self.nodeName}"`, self.clusterName, `node "${peer.nodeName}"`, peer.clusterName);
   if (mismatch === 'id') {
+    environment.onOtherCluster?.(peer);
     return `node "${peer.nodeName}" belongs to cluster ${peer.clusterId}, this node "${self.nodeName}" to cluster ${self.clusterId}`;
   }
   const admission = environment.admit(peer, role, stream);

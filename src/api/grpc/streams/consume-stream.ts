@@ -1,5 +1,6 @@
 /** `log.v1.Log.ConsumeStream`: an endless stream of records from a given offset, optionally filtered. */
 import { type LogRecordView } from '../../../group/node-port';
+import { RecordType } from '../../../log/chunk';
 import { type ConsumeRequest, type ConsumeResponseOut } from '../../../proto/generated/log-v1';
 import { streamObject } from '../../../security/permissions/objects';
 import { type Budget } from '../../../service/deadline';
@@ -47,9 +48,14 @@ export function consumeStream(api: GrpcApi): (call: SubscriptionCall<ConsumeRequ
   });
 }
 
-/** The original protocol has no partitions, so its requests read partition 0 of the default stream. */
+/**
+ * The original protocol has no partitions, so its requests read partition 0 of the default stream, which has all produced
+ * values. It has no filters either, and one that selects the ledger's records would miss those of the other partitions.
+ */
 export function partitionToRead(api: GrpcApi, request: ConsumeRequest, budget: Budget): Promise<ReadPartition> {
-  const { stream, partition = stream === '' ? 0 : undefined, stream_created_at: createdAt = 0 } = request;
+  const { stream, filter, stream_created_at: createdAt = 0 } = request;
+  const wantsLedger = filter !== null && (filter.types.length === 0 || filter.types.includes(RecordType.Ledger));
+  const partition = request.partition ?? (stream === '' && !wantsLedger ? 0 : undefined);
   return api.partitions.findToRead(stream, partition, budget, Number(createdAt));
 }
 

@@ -87,7 +87,7 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
   let sentCount = 0;
   await session.connected(async (client) => {
     // Before connecting to the broker, check that the stream exists and that the caller may read it.
-    await client.stream(stream).range();
+    await client.stream(stream).range(0);
     const broker = await connectToBroker(warn);
     try {
       await relay({
