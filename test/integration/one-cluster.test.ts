@@ -165,6 +165,11 @@ describe('the members of a cluster never form a second one', () => {
         await first.untilReady(READY);
         expect(first.log(1 << 22)).toContain('a new cluster begins here');
         expect((await cluster.members('node-1')).has('fresh')).toBe(false);
+        await first.until('health to name both clusters', READY, async () => {
+          const { problems } = await (await fetch(`http://${addresses.http}/api/v1/cluster/health`)).json();
+          const { message = '' } = problems.find(({ cause }) => cause === 'other_cluster') ?? {};
+          return message.includes(await clusterOf('node-1'));
+        });
       } finally {
         await first.discard();
       }
