@@ -1,5 +1,5 @@
 import { WebhookState } from '../../src/ledger/metadata/webhook-table';
-import { checkConsumers } from '../../src/node/health/consumer-checks';
+import { checkWebhooks } from '../../src/node/health/consumer-checks';
 import { LagTrend } from '../../src/webhooks/lag-trend';
 
 test.each<[string, string[], (second: number) => number]>([
@@ -13,9 +13,7 @@ test.each<[string, string[], (second: number) => number]>([
   for (let second = 0; second <= 64; second += 2) trend.add(lagAt(second), 1000 * second);
   const catalog = {
     webhooks: () => [{ name: 'shop', state: WebhookState.ACTIVE }],
-    group: () => undefined,
-    consumers: () => [],
   };
   const group: any = { id: 0, replica: { isLeader: true }, machine: { reader: { catalog } } };
-  expect(Array.from(checkConsumers([group], new Map([['shop', trend]])), ({ cause }) => cause)).toEqual(causes);
+  expect(Array.from(checkWebhooks(group, new Map([['shop', trend]])), ({ cause }) => cause)).toEqual(causes);
 });

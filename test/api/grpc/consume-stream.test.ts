@@ -76,13 +76,10 @@ describe('ConsumeStream', () => {
     stream.call.cancel();
   });
 
-  test('waits if it starts beyond the end of the log', async () => {
-    const stream = follow(log, ConsumeStream, { offset: 2 });
-    await eventually('the stream to wait', () => port.waiters === 1);
+  test('is refused if it starts beyond the end of the log', async () => {
     await produce('a');
-    await produce('b', 'c');
-    expect(texts(await stream.first(1))).toEqual(['2 c']);
-    stream.call.cancel();
+    const stream = follow(log, ConsumeStream, { offset: 2 });
+    expect(await stream.ending()).toMatchObject({ code: status.OUT_OF_RANGE, reason: 'OFFSET_BEYOND_END' });
   });
 
   test('releases its resources when the reader disconnects', async () => {

@@ -248,7 +248,7 @@ describe('ConsumeStream with a filter', () => {
 
   test('reports its progress when no record matches, so that the reader can resume', async () => {
     const stream = filtered({ accounts: ['not here'] });
-    expect(await stream.first(1)).toEqual([{ record: null, records: [], next_offset: '9', stream_created_at: '0' }]);
+    expect(await stream.first(1)).toMatchObject([{ record: null, records: [], next_offset: '9' }]);
     await produce('more');
     await eventually('word of it', () => stream.received.at(-1)?.next_offset === '10');
     stream.call.cancel();

@@ -339,7 +339,8 @@ describe('watch, and consume with a filter', () => {
     await run('watch Bob --count 1 --consistency stale');
     await run(`watch Bob --count 1 --token ${token}`);
     cluster.shared.beforeRead = () => undefined;
-    expect(levels).toEqual(['STALE', 'AT_LEAST']);
+    // A watch that resumes from a token first checks that its node is not cut off.
+    expect(levels).toEqual(['STALE', 'LINEARIZABLE', 'AT_LEAST']);
     expect(await run('watch Bob --token nonsense')).toMatchObject({ exitCode: 1, stderr: matching('token_invalid') });
   });
 
