@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { freePorts } from '../../src/bench/free-ports';
-import { LedgerClient } from '../../src/client';
+import { type LedgerClient } from '../../src/client';
 import { type Driver, goDriver, pythonDriver } from '../languages/driver';
 import { MISSING_GO, MISSING_PYTHON } from '../languages/toolchains';
 import { typescriptDriver } from '../languages/typescript-driver';
