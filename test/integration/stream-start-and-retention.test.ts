@@ -64,7 +64,7 @@ describe('a new consumer', () => {
     ]);
     expect((await run('stream reset-consumer at-0 --stream orders --to 2001-01-01')).stdout).toMatch(/1 +0 +5/);
     let text = '';
-    for await (const part of (await fetch(urlOf(`records/events?stream=orders&from_time=${time}`))).body!)
+    for await (const part of (await fetch(urlOf(`records/events?stream=orders&partition=0&from_time=${time}`))).body!)
       if (/^id: \S+\n/m.test((text += Buffer.from(part).toString()))) break;
     expect(/^id: (\d+)/m.exec(text)?.[1]).toBe(String(offsetsAt(time)[0]));
   });
