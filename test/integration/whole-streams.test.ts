@@ -76,7 +76,11 @@ test('the records of a filter by command have the amounts of whole requests', as
   await client.post('posted', { amount: '15' });
   await client.void('voided');
   await client.hold({ ...parties, id: 'expired', amount: '40', timeoutMs: 1_000 });
-  await until('the expiry', async () => (await client.balance(payee)).creditsPending === '7.00');
+  // A balance shows the expiry before the payee's partition has its record.
+  await client
+    .stream()
+    .consume({ partition: 2, filter: { commands: ['expire_hold'], accounts: [payee] } })
+    .next();
   await client.updateAccounts([{ account: payee, frozen: 'all' }]);
   expect(await client.hold({ ...parties, amount: '50' })).toMatchObject({ result: 'credit_account_frozen' });
 
