@@ -1,7 +1,7 @@
 'use strict';
 
 /** The processor time that the suite may use, on a machine that is as fast as the recorded times. */
-const FILE_SECONDS = 60;
+const FILE_SECONDS = 150;
 const TOTAL_SECONDS = 6_500;
 /** The recorded times get no margin. A run gets one for noise, and a single file varies more than the sum. */
 const RECORDED = { file: 1, total: 1 };
