@@ -62,7 +62,7 @@ test('as CI calls it, it counts a failed check, a broken file and skips as failu
 test('a file beyond the time budget fails a run of all files, but not at night', () => {
   const path = join(project, 'test/support/time-budget.cjs');
   const budget = readFileSync(path, 'utf8');
-  writeFileSync(path, budget.replace('FILE_SECONDS = 60', 'FILE_SECONDS = -1'));
+  writeFileSync(path, budget.replace(/FILE_SECONDS = \d+/, 'FILE_SECONDS = -1'));
   const [day, night] = [run('--all', 'test/long'), run('--all', 'test/long', '--nightly')];
   writeFileSync(path, budget);
   expect(day.stdout).toMatch(/^failed: long uses \d+ processor seconds/m);
