@@ -40,7 +40,7 @@ test('the recorded processor times are within the budget', () => {
 test('the budget limits each file and their sum', () => {
   const files = (count: number, seconds: number) => Array.from({ length: count }, () => ['a/b', seconds]);
   expect(overBudget(files(130, 50), RECORDED)).toEqual([]);
-  expect(overBudget(files(1, 60.1), RECORDED)).toEqual([expect.stringMatching(/^a\/b uses 61 .* may use 60;/)]);
+  expect(overBudget(files(1, 150.1), RECORDED)).toEqual([expect.stringMatching(/^a\/b uses 151 .* may use 150;/)]);
   expect(overBudget(files(131, 50), RECORDED)).toEqual([expect.stringMatching(/^the whole suite uses 6550 /)]);
 });
 
