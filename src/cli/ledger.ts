@@ -34,9 +34,7 @@ async function main(): Promise<void> {
     stdout,
     stderr,
     environment,
-    // isTTY is undefined on a pipe. Convert it, because picocolors does its own colour detection unless it gets a
-    // boolean.
-    colors: Boolean(stdout.isTTY) && environment['NO_COLOR'] === undefined,
+    colors: stdout.isTTY && environment['NO_COLOR'] === undefined,
     signal: interruptController.signal,
     continueIfStdoutCloses: () => {
       exitOnClosedStdout = false;

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
+import { styleText } from 'node:util';
 import Table from 'cli-table3';
-import { createColors } from 'picocolors';
 import { csvRow, type CsvValue } from '../../text/csv-cell';
 import { printable } from './printable';
 import { type Terminal } from './terminal';
@@ -11,14 +11,10 @@ export type OutputFormat = 'table' | 'json' | 'csv';
 
 /** Prints results as tables and text for users, one JSON document per line for programs, or CSV for spreadsheets. */
 export class Output {
-  private readonly colors: ReturnType<typeof createColors>;
-
   constructor(
     private readonly terminal: Terminal,
     readonly format: OutputFormat,
-  ) {
-    this.colors = createColors(terminal.colors && format === 'table');
-  }
+  ) {}
 
   get json(): boolean {
     return this.format === 'json';
@@ -34,7 +30,7 @@ export class Output {
       );
     }
     const table = new Table({ ...this.style(), colAligns: ['left', 'left'] });
-    for (const [name, value] of rows) table.push([this.colors.dim(name), text(value)]);
+    for (const [name, value] of rows) table.push([this.styled('dim', name), text(value)]);
     this.line(renderTrimmed(table));
   }
 
@@ -42,7 +38,7 @@ export class Output {
   list(json: object, head: readonly string[], rows: readonly (readonly Cell[])[]): void {
     if (this.json) return this.document(json);
     if (this.format === 'csv') return this.csv(head, rows);
-    const table = new Table({ ...this.style(), head: head.map((name) => this.colors.bold(printable(name))) });
+    const table = new Table({ ...this.style(), head: head.map((name) => this.styled('bold', printable(name))) });
     for (const row of rows) table.push(row.map(text));
     this.line(renderTrimmed(table));
   }
@@ -103,16 +99,20 @@ export class Output {
   }
 
   note(line: string): void {
-    this.terminal.stderr.write(`${this.colors.dim(line)}\n`);
+    this.terminal.stderr.write(`${this.styled('dim', line)}\n`);
   }
 
   printError(line: string): void {
     const lines = line.split('\n').map(printable);
-    this.terminal.stderr.write(`${this.colors.red('ledger:')} ${lines.join('\n')}\n`);
+    this.terminal.stderr.write(`${this.styled('red', 'ledger:')} ${lines.join('\n')}\n`);
   }
 
   private csv(head: readonly string[], rows: readonly (readonly Cell[])[]): void {
     for (const line of csvLines(head, rows)) this.line(line);
+  }
+
+  private styled(style: 'bold' | 'dim' | 'red', text: string): string {
+    return this.terminal.colors && this.format === 'table' ? styleText(style, text, { validateStream: false }) : text;
   }
 
   private style(): ConstructorParameters<typeof Table>[0] {
