@@ -55,6 +55,14 @@ export default {
     },
     // The command line talks to a person on stdout and stderr; everything else has a logger.
     { files: ['src/cli/**/*.ts'], rules: off('no-console') },
+    {
+      files: ['src/**/*.{ts,tsx}'],
+      rules: {
+        'no-restricted-globals': ['error', { name: 'Temporal', message: 'Some builds of Node.js lack it. Use Intl.' }],
+        // Only tsconfig.json says what the runtime offers.
+        'typescript/triple-slash-reference': ['error', { lib: 'never' }],
+      },
+    },
     { files: ['src/raft/core/**/*.ts', 'src/ledger/**/*.ts'], rules: pureModuleRules },
     {
       files: ['test/**/*.ts'],

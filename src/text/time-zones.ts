@@ -1,4 +1,4 @@
-/** Reads a zone's offsets from this node's time zone database, so that a command can take them to the state machine. */
+/** Reads a zone's offsets from this node's time zone database, for the state machine and for Postgres. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type Writable } from '../ledger/codecs/transfer-command-codec';
 import {
@@ -12,7 +12,7 @@ import {
   yearOf,
 } from '../ledger/spending/calendar';
 import { isZoneName } from '../ledger/spending/spending-limits';
-import { type OffsetLookup, parseZone } from './zone-names';
+import { isFixedOffset, type OffsetLookup, parseZone } from './zone-names';
 
 /** Weekdays repeat after 28 years, so this shows a yearly change on every date that it can have. */
 const SCANNED_YEARS = 32;
@@ -22,6 +22,8 @@ const LAST_YEAR = 9_999;
 /** Some zones change their offset for only one week. */
 const PROBE_MINUTES = 6 * MINUTES_PER_DAY;
 const MS_PER_MINUTE = 60_000;
+/** These probes cover ten years, and take about a millisecond. */
+const PROBES_PER_TURN = 600;
 
 /** By year and lower-case name. Only known zones are added, and there are about 600. */
 const scannedZones = new Map<string, Omit<TimeZone, 'name'>>();
@@ -30,7 +32,7 @@ const scannedZones = new Map<string, Omit<TimeZone, 'name'>>();
 const unknownKeys = new Set<string>();
 const MAX_UNKNOWN_KEYS = 4_096;
 /** Zones are loaded one at a time, so that many calls together cannot fill a turn of the event loop either. */
-let lastLoad = Promise.resolve();
+let lastLoad: Promise<unknown> = Promise.resolve();
 
 /**
  * Returns the offsets of an IANA time zone from FIRST_YEAR on, or undefined if the name is refused. The first call for
@@ -46,14 +48,44 @@ export function timeZoneOf(name: string, nowMs: number): TimeZone | undefined {
 
 /** Prepares `timeZoneOf`, and lets other work run after each year of the zone. */
 export async function loadTimeZone(name: string, nowMs: number): Promise<void> {
-  if (!needsLoading(name, nowMs)) return;
-  lastLoad = Promise.allSettled([lastLoad]).then(async () => {
-    if (!needsLoading(name, nowMs)) return;
-    const steps = loadingSteps(name, nowMs);
-    do await nextTurn();
-    while (steps.next().done !== true);
+  if (needsLoading(name, nowMs)) await inTurns(loadingSteps(name, nowMs));
+}
+
+/**
+ * Returns the times from 1970 up to `endMs` at which a zone changes its offset, in milliseconds, and lets other work run
+ * meanwhile. Temporal could list them, but the builds of Node.js with a shared ICU lack it.
+ */
+export async function offsetChangesOf(name: string, endMs: number): Promise<number[]> {
+  const zone = name === UTC.name || isFixedOffset(name) ? undefined : parseZone(name);
+  return zone ? inTurns(findChanges(zone, Math.floor(endMs / 1_000))) : [];
+}
+
+/** Counts in seconds, because Liberia's change of 1972 was not at a whole minute. */
+function* findChanges(zone: OffsetLookup, end: number): Generator<void, number[]> {
+  const changes: number[] = [];
+  for (let time = 0, offset = zone(0), probes = 1; time < end; probes++) {
+    if (probes % PROBES_PER_TURN === 0) yield;
+    const hasChanged = (at: number): boolean => zone(at * 1_000) !== offset;
+    const probe = Math.min(time + PROBE_MINUTES * 60, end);
+    if (hasChanged(probe)) {
+      time = firstMinute(time, probe, hasChanged);
+      offset = zone(time * 1_000);
+      changes.push(time * 1_000);
+    } else time = probe;
+  }
+  return changes;
+}
+
+function inTurns<T>(steps: Generator<void, T>): Promise<T> {
+  const result = Promise.allSettled([lastLoad]).then(async () => {
+    for (;;) {
+      await nextTurn();
+      const step = steps.next();
+      if (step.done === true) return step.value;
+    }
   });
-  await lastLoad;
+  lastLoad = result;
+  return result;
 }
 
 function endYearAt(nowMs: number): number {
@@ -70,6 +102,8 @@ function needsLoading(name: string, nowMs: number): boolean {
 }
 
 function* loadingSteps(name: string, nowMs: number): Generator<void> {
+  // Another call may have loaded the zone while this one waited.
+  if (!needsLoading(name, nowMs)) return;
   const zone = parseZone(name);
   if (unknownKeys.size >= MAX_UNKNOWN_KEYS) unknownKeys.clear();
   if (zone) scannedZones.set(keyOf(name, nowMs), yield* scan(zone, endYearAt(nowMs)));

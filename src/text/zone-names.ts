@@ -1,5 +1,4 @@
 /** The one parser for the time zone of a request, an option or a spending limit. */
-/// <reference lib="esnext.temporal" />
 
 const FIXED_OFFSET_PATTERN = /^(?:UTC|GMT)?([+-])(\d{1,2})(?::?(\d\d))?$/i;
 
@@ -52,15 +51,8 @@ export function parseZone(name: string): OffsetLookup | undefined {
   }
 }
 
-/** Returns the times between two others at which a zone that `parseZone` accepts changes its offset, in milliseconds. */
-export function offsetChangesOf(name: string, fromMs: number, toMs: number): number[] {
-  const changes: number[] = [];
-  if (FIXED_OFFSET_PATTERN.test(name.trim())) return changes;
-  const start = Temporal.Instant.fromEpochMilliseconds(fromMs).toZonedDateTimeISO(postgresZoneName(name));
-  let next = start.getTimeZoneTransition('next');
-  for (; next && next.epochMilliseconds < toMs; next = next.getTimeZoneTransition('next'))
-    changes.push(next.epochMilliseconds);
-  return changes;
+export function isFixedOffset(name: string): boolean {
+  return FIXED_OFFSET_PATTERN.test(name.trim());
 }
 
 /** Returns Postgres' name for a zone that `parseZone` accepts. */

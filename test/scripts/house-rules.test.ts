@@ -31,6 +31,8 @@ const CASES: [path: string, text: string, found: string[]][] = [
   ['src/*.ts', 'export const x: any = 1;', ['1 typescript/no-explicit-any']],
   ['src/*.ts', 'async function pay(): Promise<void> {}\npay();', ['2 typescript/no-floating-promises']],
   ['test/*.ts', 'async function pay() {}\npay();', ['2 typescript/no-floating-promises']],
+  ['src/*.ts', 'export const x = Temporal.Now;', ['1 eslint/no-restricted-globals']],
+  ['src/*.ts', '/// <reference lib="esnext" />\nfine();', ['1 typescript/triple-slash-reference']],
   ['src/ledger/*.ts', 'export const x = Date.now();', ['1 eslint/no-restricted-globals']],
   ['src/ledger/*.ts', 'export const x = Math.random();', ['1 eslint/no-restricted-properties']],
   ['src/raft/core/*.ts', 'export { readFileSync } from "node:fs";', ['1 eslint/no-restricted-imports']],

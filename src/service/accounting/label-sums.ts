@@ -71,7 +71,7 @@ export async function readLabelSums(
   context: CallContext,
 ): Promise<Read<LabelSums>> {
   const { to, conversion } = request;
-  const question = checkedQuestion(request);
+  const question = await checkedQuestion(request);
   if (conversion) return readConvertedSums(ledger, request, conversion, question, consistency, context);
   const { accounts, scale } = await selectAccounts(ledger, request, consistency, context);
   const code = accounts.ledger;
@@ -85,17 +85,17 @@ export async function readLabelSums(
   return { value: formatSums(code, groups, totalOf(groups), scale), position };
 }
 
-export function checkedQuestion({
+export async function checkedQuestion({
   sumBy,
   from,
   to,
   by,
   labels,
   timeZone,
-}: Omit<LabelSumsRequest, 'conversion'>): Question {
+}: Omit<LabelSumsRequest, 'conversion'>): Promise<Question> {
   const keys = checkedSumKeys(sumBy);
   checkRange(from, to);
-  return { keys, by, zone: zoneOffsets(timeZone, from, to), ...definedFields({ from, to, labels }) };
+  return { keys, by, zone: await zoneOffsets(timeZone, from, to), ...definedFields({ from, to, labels }) };
 }
 
 async function readConvertedSums(

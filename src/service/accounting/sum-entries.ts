@@ -47,7 +47,7 @@ export async function readSumEntries(
   context: CallContext,
 ): Promise<Read<SumEntries>> {
   const { budget } = context;
-  const question = checkedQuestion(request);
+  const question = await checkedQuestion(request);
   if (request.values.length !== question.keys.length)
     throw invalid('values', 'FILTER_INVALID', 'Give one of "values" for each element of "sum_by", as a row has them.');
   const { accounts, scale, position } = await selectAccounts(ledger, request, consistency, context);

@@ -3,7 +3,7 @@ import { isValidKey, isValidPair } from '../../ledger/labels/labels';
 import { type LabelSumsQuery, type SumKey } from '../../partitions/history';
 import { compareText } from '../../platform/values';
 import { type Calendar } from '../../text/calendar';
-import { offsetChangesOf } from '../../text/zone-names';
+import { offsetChangesOf } from '../../text/time-zones';
 import { type ApiError, invalid } from '../errors';
 import { checkedZone } from './calendar';
 
@@ -36,19 +36,18 @@ function keyError(message: string): ApiError {
   return invalid('sum_by', 'FILTER_INVALID', message);
 }
 
-/** Finding all changes of a zone takes several milliseconds. */
-const offsetsByZone = new WeakMap<Calendar, LabelSumsQuery['zone']>();
+type ZoneOffsets = LabelSumsQuery['zone'];
+
+/** Finding all changes of a zone takes tens of milliseconds. */
+const offsetsByZone = new WeakMap<Calendar, Promise<ZoneOffsets>>();
 
 /** Postgres is given the offsets instead of the zone, because it knows other names and may have older rules. */
-export function zoneOffsets(name: string, from = 0, to = Infinity): LabelSumsQuery['zone'] {
-  const zone = checkedZone(name);
-  let all = offsetsByZone.get(zone);
-  if (!all) {
+export async function zoneOffsets(name: string, from = 0, to = Infinity): Promise<ZoneOffsets> {
+  const all = await offsetsByZone.getOrInsertComputed(checkedZone(name), async (zone) => {
     const endMs = Number.MAX_SAFE_INTEGER / MICROS_PER_MS;
-    const changes = offsetChangesOf(name || 'UTC', 0, endMs).map((ms) => ms * MICROS_PER_MS);
-    all = { changes, offsets: [0, ...changes].map((time) => zone.localTime(time) - time) };
-    offsetsByZone.set(zone, all);
-  }
+    const changes = (await offsetChangesOf(name || 'UTC', endMs)).map((ms) => ms * MICROS_PER_MS);
+    return { changes, offsets: [0, ...changes].map((time) => zone.localTime(time) - time) };
+  });
   const first = all.changes.findLastIndex((time) => time <= from) + 1;
   const end = Math.max(first, all.changes.findLastIndex((time) => time < to) + 1);
   return { changes: all.changes.slice(first, end), offsets: all.offsets.slice(first, end + 1) };
