@@ -1,6 +1,6 @@
 /** Converts an error thrown by a command into a one-line message and an exit status. */
 import { AssertionError } from 'node:assert';
-import { debuglog, inspect, types } from 'node:util';
+import { debuglog, inspect } from 'node:util';
 import { ClientReason, LedgerError } from '../client/errors';
 import { InvariantViolation } from '../ledger/invariant';
 import { OptionError } from '../node/config/units';
@@ -79,7 +79,7 @@ export function retryAdvice(id: string): string {
  */
 function isBug(error: unknown): boolean {
   if (error instanceof InvariantViolation || error instanceof AssertionError) return true;
-  if (!types.isNativeError(error)) return true;
+  if (!Error.isError(error)) return true;
   return (
     codeText(error) === undefined && ['TypeError', 'RangeError', 'ReferenceError', 'SyntaxError'].includes(error.name)
   );

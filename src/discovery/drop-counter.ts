@@ -63,8 +63,7 @@ export class DropCounter {
   count(reason: DropReason, fields: Readonly<Record<string, unknown>>, advice = LOG_MESSAGES[reason]): void {
     this.counts.set(reason, (this.counts.get(reason) ?? 0) + 1);
     if (advice === undefined) return;
-    const state = this.logStateByReason.get(reason) ?? { nextAt: -Infinity, suppressed: 0 };
-    this.logStateByReason.set(reason, state);
+    const state = this.logStateByReason.getOrInsert(reason, { nextAt: -Infinity, suppressed: 0 });
     const now = this.clock.monotonicMs();
     if (now < state.nextAt) {
       state.suppressed += 1;

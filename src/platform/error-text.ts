@@ -1,5 +1,4 @@
 /** Turns errors into plain messages for users, without stack traces or paths of this program's source files. */
-import { types } from 'node:util';
 
 /** Descriptions of error codes from the operating system, DNS resolution and Node.js. */
 const TEXT_BY_SYSTEM_CODE: Readonly<Record<string, string>> = {
@@ -71,7 +70,7 @@ export function messageOf(error: unknown): string {
 }
 
 function oneLine(error: unknown): string {
-  const text = types.isNativeError(error) ? error.message || error.name : String(error);
+  const text = Error.isError(error) ? error.message || error.name : String(error);
   return text.trim().replace(/\s*\n\s*/g, ' ');
 }
 

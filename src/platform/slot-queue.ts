@@ -57,8 +57,7 @@ export class SlotQueue {
   }
 
   private async runWatched<T>(watch: WatchWait, task: () => Promise<T>, caller: string): Promise<T> {
-    const tasks = this.callers.get(caller) ?? { caller, waiters: [], runningCount: 0 };
-    this.callers.set(caller, tasks);
+    const tasks = this.callers.getOrInsert(caller, { caller, waiters: [], runningCount: 0 });
     if (this.hasSlotFor(tasks)) this.countRunning(tasks, 1);
     else await this.wait(tasks, watch);
     try {

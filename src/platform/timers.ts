@@ -35,10 +35,8 @@ export function pause(time: Timeouts, ms: number): Promise<void> {
 
 /** Settles like `work`, or resolves to undefined after `ms` milliseconds. The work is not cancelled. */
 export async function waitAtMostOn<T>(time: Timeouts, ms: number, work: Promise<T>): Promise<T | undefined> {
-  let cancel = (): void => undefined;
-  const timeout = new Promise<undefined>((resolve) => {
-    cancel = time.after(ms, () => resolve(undefined));
-  });
+  const { promise: timeout, resolve } = Promise.withResolvers<undefined>();
+  const cancel = time.after(ms, () => resolve(undefined));
   try {
     return await Promise.race([work, timeout]);
   } finally {

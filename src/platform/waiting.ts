@@ -14,8 +14,8 @@ export function sleep(ms: number, signal: AbortSignal): Promise<void> {
 
 /** Settles like `work`, or resolves to undefined after `ms` milliseconds. The work is not cancelled. */
 export async function waitAtMost<T>(work: Promise<T>, ms: number): Promise<T | undefined> {
-  let timer: NodeJS.Timeout | undefined;
-  const timeout = new Promise<undefined>((resolve) => (timer = setTimeout(() => resolve(undefined), Math.max(0, ms))));
+  const { promise: timeout, resolve } = Promise.withResolvers<undefined>();
+  const timer = setTimeout(() => resolve(undefined), Math.max(0, ms));
   try {
     return await Promise.race([work, timeout]);
   } finally {

@@ -14,8 +14,7 @@ const caches = new WeakMap<FileSystem, OpenFiles>();
  * the path again. A read rejects with IdFileDamageError if the file is missing or unreadable.
  */
 export function cachedFile(files: FileSystem, path: string): ReadableFile {
-  const cache = caches.get(files) ?? new OpenFiles(files, MAX_IDLE_FILES, MAX_CONCURRENT_READS);
-  caches.set(files, cache);
+  const cache = caches.getOrInsertComputed(files, () => new OpenFiles(files, MAX_IDLE_FILES, MAX_CONCURRENT_READS));
   return new CachedFile(cache, path);
 }
 

@@ -22,8 +22,7 @@ export class KnownChecksums {
     private readonly name: RunName,
   ) {
     this.cache = RunCache.of(folder.files).section();
-    this.unrecorded = unrecordedIn.get(folder) ?? new Map<string, BlockChecksums>();
-    unrecordedIn.set(folder, this.unrecorded);
+    this.unrecorded = unrecordedIn.getOrInsert(folder, new Map<string, BlockChecksums>());
   }
 
   get inMemory(): BlockChecksums | undefined {

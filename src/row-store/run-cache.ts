@@ -30,9 +30,7 @@ export class RunCache {
   budget = RUN_CACHE_BYTES;
 
   static of(files: FileSystem): RunCache {
-    const cache = caches.get(files) ?? new RunCache();
-    caches.set(files, cache);
-    return cache;
+    return caches.getOrInsertComputed(files, () => new RunCache());
   }
 
   /** A section need not be closed, because its entries are evicted once nobody uses them. */

@@ -113,8 +113,7 @@ export class WebhookDispatcher {
     );
     for (const name of this.deliveries.keys()) {
       const offsets = ledger.reader.catalog.consumer(consumerOfWebhook(name), '')?.offsets;
-      const trend = this.lagTrends.get(name) ?? new LagTrend();
-      this.lagTrends.set(name, trend);
+      const trend = this.lagTrends.getOrInsertComputed(name, () => new LagTrend());
       trend.add(
         ends.reduce((lag, end, i) => lag + Math.max(0, end - (offsets?.[i] ?? end)), 0),
         performance.now(),
@@ -134,8 +133,7 @@ export class WebhookDispatcher {
   private async deliver(webhook: Webhook, signal: AbortSignal): Promise<void> {
     const { node, events, now, giveUpMs = GIVE_UP_MS } = this.options;
     const { name } = webhook;
-    const counts = this.attemptCounts.get(name) ?? { done: 0, failed: 0 };
-    this.attemptCounts.set(name, counts);
+    const counts = this.attemptCounts.getOrInsert(name, { done: 0, failed: 0 });
     const bodyLimit = this.bodyLimits.get(name)?.limit ?? new BodyLimit();
     this.bodyLimits.set(name, { webhook, limit: bodyLimit });
     const delivery = new WebhookDelivery(webhook, {

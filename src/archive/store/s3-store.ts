@@ -140,9 +140,7 @@ export class S3Store implements ObjectStore {
   }
 
   async folders(folder: string): Promise<readonly string[]> {
-    const names: string[] = [];
-    for await (const page of this.pages(folder, '')) names.push(...page.folders);
-    return names;
+    return (await Array.fromAsync(this.pages(folder, ''), (page) => page.folders)).flat();
   }
 
   async delete(key: string): Promise<void> {

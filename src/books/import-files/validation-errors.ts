@@ -52,7 +52,7 @@ export class ValidationErrors {
     const groups = new Map<string, Mistake[]>();
     for (const mistake of this.keptErrors) {
       const key = mistake.need && Object.keys(mistake.need.choices).join('\n');
-      if (key !== undefined && !groups.get(key)?.push(mistake)) groups.set(key, [mistake]);
+      if (key !== undefined) groups.getOrInsert(key, []).push(mistake);
     }
     return [...groups.values()].slice(0, MAX_SHOWN_ERRORS).map(([first, ...rest]) => {
       const lines = rest.slice(0, MAX_FURTHER_LINES).map(({ line }) => line);

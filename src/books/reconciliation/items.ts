@@ -97,13 +97,7 @@ export function sumOf(items: readonly Pick<Item, 'amount'>[]): bigint {
 
 export function groupByKeys<T, Key>(items: readonly T[], keysOf: (item: T) => Iterable<Key>): Map<Key, T[]> {
   const groups = new Map<Key, T[]>();
-  for (const item of items) {
-    for (const key of keysOf(item)) {
-      const group = groups.get(key);
-      if (group) group.push(item);
-      else groups.set(key, [item]);
-    }
-  }
+  for (const item of items) for (const key of keysOf(item)) groups.getOrInsert(key, []).push(item);
   return groups;
 }
 

@@ -118,10 +118,6 @@ async function askForConfirmation(): Promise<boolean> {
   if (!process.stdin.isTTY) {
     throw new OptionError('recover: there is no terminal to ask for confirmation; add --yes if you are sure');
   }
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  try {
-    return (await terminal.question('Continue? Type "yes": ')).trim() === 'yes';
-  } finally {
-    terminal.close();
-  }
+  using terminal = createInterface({ input: process.stdin, output: process.stderr });
+  return (await terminal.question('Continue? Type "yes": ')).trim() === 'yes';
 }

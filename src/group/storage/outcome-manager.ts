@@ -107,12 +107,10 @@ export class OutcomeManager {
   private async repairAt({ offset, message }: OutcomeDamageError): Promise<boolean> {
     const index = await this.options.log.indexOfOffset(offset);
     if (index === undefined) return false;
-    const runningRepair = this.runningRepairs.get(index);
-    if (runningRepair) return runningRepair;
-    this.options.events.warn({ offset, index }, message);
-    const repair = this.repairBatch(index).finally(() => this.runningRepairs.delete(index));
-    this.runningRepairs.set(index, repair);
-    return repair;
+    return this.runningRepairs.getOrInsertComputed(index, () => {
+      this.options.events.warn({ offset, index }, message);
+      return this.repairBatch(index).finally(() => this.runningRepairs.delete(index));
+    });
   }
 
   private async repairBatch(index: number): Promise<boolean> {

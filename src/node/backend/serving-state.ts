@@ -284,9 +284,7 @@ export class ServingState implements PartitionSource {
   }
 
   private partitionPort(partition: number): LocalGroup {
-    let port = this.localPorts.get(partition);
-    if (!port) this.localPorts.set(partition, (port = this.localPort(partition)));
-    return port;
+    return this.localPorts.getOrInsertComputed(partition, () => this.localPort(partition));
   }
 
   private localPort(group: number): LocalGroup {

@@ -1,5 +1,4 @@
 import { join } from 'node:path';
-import { types } from 'node:util';
 import { deleteReserveFileIfDiskFull } from '../../platform/reserve-file';
 import { MemoryFiles } from '../../platform/memory-files';
 import { NodeFiles } from '../../platform/node-files';
@@ -275,7 +274,7 @@ function acquireLock(dataDir: string): DataDirLock {
     return DataDirLock.acquire(dataDir);
   } catch (error) {
     if (error instanceof DataDirInUseError) throw new StartupError(error.message, 1);
-    if (types.isNativeError(error) && 'syscall' in error) {
+    if (Error.isError(error) && 'syscall' in error) {
       // A recursive mkdir fails with EEXIST only if a file is in the way.
       if ('code' in error && error.code === 'EEXIST') {
         throw new StartupError(`--data-dir ${dataDir} is a file; it has to be a folder`, 2);

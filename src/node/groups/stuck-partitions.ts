@@ -30,8 +30,7 @@ export class StuckPartitions {
 
   /** Returns a port that records whether the partition answers the steps that this node sends. */
   watch(partition: number, port: StepPort): StepPort {
-    const steps = this.steps.get(partition) ?? { inFlight: 0, since: 0, failedAt: -Infinity };
-    this.steps.set(partition, steps);
+    const steps = this.steps.getOrInsert(partition, { inFlight: 0, since: 0, failedAt: -Infinity });
     const end = (sentAt: number, hasFailed: boolean): void => {
       this.onStep?.(partition, this.now() - sentAt, hasFailed);
       steps.inFlight--;

@@ -21,8 +21,7 @@ export function* checkFitness(
     const refusesWrites = severityOf(reasons) >= Severity.REFUSES_OWN_PAYMENTS;
     if (!refusesWrites && !reasons.includes('slow')) continue;
     const text = unfitnessText(reasons);
-    if (!stuck.has(text)) stuck.set(text, { cause: refusesWrites ? 'leader_unfit' : 'leader_slow', ids: [] });
-    stuck.get(text)?.ids.push(id);
+    stuck.getOrInsert(text, { cause: refusesWrites ? 'leader_unfit' : 'leader_slow', ids: [] }).ids.push(id);
   }
   for (const [text, { cause, ids }] of stuck) {
     const effect = cause === 'leader_unfit' ? 'Writes may fail' : 'Writes are slow';

@@ -52,16 +52,11 @@ export class QueryAttempts {
 
   partition(partition: number): QueriedPartition {
     const { source, recent } = this;
-    let queried = this.partitions.get(partition);
-    if (queried) return queried;
-    queried = new QueriedPartition({
+    return this.partitions.getOrInsertComputed(
       partition,
-      recent,
-      port: () => source.port(partition),
-      first: () => source.reader(0),
-    });
-    this.partitions.set(partition, queried);
-    return queried;
+      () =>
+        new QueriedPartition({ partition, recent, port: () => source.port(partition), first: () => source.reader(0) }),
+    );
   }
 
   /** Runs `read` once. Returns undefined if an answer was missing, regardless of what `read` returned or threw. */

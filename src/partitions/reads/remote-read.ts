@@ -100,8 +100,10 @@ export class RemoteRead {
   private fetchCutInTurn(): Promise<boolean> {
     const { set, caller, remainingMs } = this.options;
     if (caller === undefined) return this.fetchConsistentCut();
-    const slots = cutSlots.get(set) ?? new SlotQueue({ ...CUT_LIMITS, queueFull: busyError, abandoned: busyError });
-    cutSlots.set(set, slots);
+    const slots = cutSlots.getOrInsertComputed(
+      set,
+      () => new SlotQueue({ ...CUT_LIMITS, queueFull: busyError, abandoned: busyError }),
+    );
     return slots.runWithin(remainingMs(), () => this.fetchConsistentCut(), caller);
   }
 

@@ -332,13 +332,11 @@ function cachedStatementOf({ scan, query, bounds }: WindowRequest): WindowStatem
     `history ${scan.sparse ?? scan.index}${scan.countsLabels ? ' counted' : ''}${restriction === 'none' ? '' : ` of ${restriction}`}` +
     `${scan.hasEffectiveTime ? ' dated' : ''}${scan.sortsShifted ? ' sorted' : ''}${scan.newestFirst ? ' desc' : ''}` +
     `${isLarge ? ' large' : ''} ${filters}${scan.isOnePass ? ' once' : ''}${scan.readsClosing ? ' closing' : ''}`;
-  const statement = STATEMENTS.get(name) ?? {
+  return STATEMENTS.getOrInsertComputed(name, () => ({
     name,
     readsCheckpoint: true,
     ...WINDOW.build(statementSql(scan, { restriction, filters, isLarge })),
-  };
-  STATEMENTS.set(name, statement);
-  return statement;
+  }));
 }
 
 export interface Window {
@@ -386,9 +384,7 @@ function reversalsIn({ reversals }: TextRow): ReadonlyMap<string, readonly strin
   if (!reversals || reversals === '[]') return undefined;
   const idsByOriginal = new Map<string, string[]>();
   const inLogOrder = (JSON.parse(reversals) as [string, string, string][]).sort((a, b) => Number(a[2]) - Number(b[2]));
-  for (const [original, id] of inLogOrder) {
-    if (!idsByOriginal.get(original)?.push(id)) idsByOriginal.set(original, [id]);
-  }
+  for (const [original, id] of inLogOrder) idsByOriginal.getOrInsert(original, []).push(id);
   return idsByOriginal;
 }
 

@@ -22,7 +22,7 @@ class Pipeline {
   private inFlight = 0;
   private readCount = 0;
   private answeredAt: number;
-  private release: (() => void) | undefined;
+  private readonly released = Promise.withResolvers<void>();
 
   constructor(
     pool: PostgresPool,
@@ -30,11 +30,10 @@ class Pipeline {
     private readonly now: () => number,
   ) {
     this.answeredAt = now();
-    const released = new Promise<void>((resolve) => (this.release = resolve));
     this.database = new Promise((resolve, reject) => {
       const keep = (database: PostgresDatabase): Promise<void> => {
         resolve(database);
-        return released;
+        return this.released.promise;
       };
       pool.use(kind, keep).catch(reject);
     });
@@ -54,7 +53,7 @@ class Pipeline {
 
   leave(): void {
     this.answeredAt = this.now();
-    if (--this.inFlight === 0) this.release?.();
+    if (--this.inFlight === 0) this.released.resolve();
   }
 }
 

@@ -9,20 +9,14 @@ const COPY_DONE = 'c';
 export class WritePipeline implements Submittable {
   /** The number of rows that each completed write has changed. */
   readonly counts: number[] = [];
-  readonly done: Promise<void>;
-  private resolve!: () => void;
-  private reject!: (error: Error) => void;
+  private readonly result = Promise.withResolvers<void>();
+  readonly done = this.result.promise;
 
   /** @param preparedNames the session's statements by their text, or undefined if the session must keep none */
   constructor(
     private readonly writes: readonly Write[],
     private readonly preparedNames: Map<string, string> | undefined,
-  ) {
-    this.done = new Promise((resolve, reject) => {
-      this.resolve = resolve;
-      this.reject = reject;
-    });
-  }
+  ) {}
 
   submit(connection: Connection): void {
     const { stream } = connection;
@@ -66,11 +60,11 @@ export class WritePipeline implements Submittable {
   handleError(error: Error): void {
     // The server may have skipped a statement that it was to prepare.
     this.preparedNames?.clear();
-    this.reject(error);
+    this.result.reject(error);
   }
 
   handleReadyForQuery(): void {
-    this.resolve();
+    this.result.resolve();
   }
 
   /** The driver requires this handler. The rows have been sent already. */

@@ -48,25 +48,20 @@ async function withTimeout<T>(
   work: Promise<T>,
   abandon: () => void,
 ): Promise<T> {
-  let stop: () => void = () => undefined;
-  const timeoutPromise = new Promise<never>((_resolve, reject) => {
-    const onAbort = () => reject(new Error('the connection is no longer needed'));
-    signal?.addEventListener('abort', onAbort);
-    const cancel = environment.timers.after(timeoutMs, () =>
-      reject(new HandshakeTimeoutError(`no connection within ${timeoutMs} ms`)),
-    );
-    stop = () => {
-      signal?.removeEventListener('abort', onAbort);
-      cancel();
-    };
-  });
+  const { promise: timeoutPromise, reject } = Promise.withResolvers<never>();
+  const onAbort = (): void => reject(new Error('the connection is no longer needed'));
+  signal?.addEventListener('abort', onAbort);
+  const cancel = environment.timers.after(timeoutMs, () =>
+    reject(new HandshakeTimeoutError(`no connection within ${timeoutMs} ms`)),
+  );
   try {
     return await Promise.race([work, timeoutPromise]);
   } catch (error) {
     abandon();
     throw error;
   } finally {
-    stop();
+    signal?.removeEventListener('abort', onAbort);
+    cancel();
   }
 }
 

@@ -175,12 +175,10 @@ export class IdLevel {
   }
 
   private fileOf(shard: number): ShardFile {
-    let file = this.files.get(shard);
-    if (!file) {
-      file = new ShardFile(this.layout, shard, cachedFile(this.folder.files, this.layout.shardPath(shard)));
-      this.files.set(shard, file);
-    }
-    return file;
+    return this.files.getOrInsertComputed(
+      shard,
+      () => new ShardFile(this.layout, shard, cachedFile(this.folder.files, this.layout.shardPath(shard))),
+    );
   }
 }
 

@@ -101,11 +101,9 @@ export class Permissions {
     }
     const { tokenRoles } = this.currentPolicy;
     if (roles === undefined || tokenRoles.size === 0) return this.of(subject);
-    const grants =
-      this.grantsByCallerWithRoles.get(caller) ??
-      this.grantsOf([...roles.map((role) => ROLE_PREFIX + role).filter((name) => tokenRoles.has(name)), subject]);
-    this.grantsByCallerWithRoles.set(caller, grants);
-    return grants;
+    return this.grantsByCallerWithRoles.getOrInsertComputed(caller, () =>
+      this.grantsOf([...roles.map((role) => ROLE_PREFIX + role).filter((name) => tokenRoles.has(name)), subject]),
+    );
   }
 
   /** Names are combined as a union, which would override the deny rules of a custom model. */

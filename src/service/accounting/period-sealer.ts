@@ -84,11 +84,9 @@ export class PeriodSealer {
       this.lastBuild = { key, tree: await this.build(view, period) };
       return this.lastBuild.tree;
     };
-    const tree =
-      this.unfinishedBuilds.get(key) ??
-      this.slots.runWithin(STEP_TIMEOUT_MS, buildAndCache, caller).finally(() => this.unfinishedBuilds.delete(key));
-    this.unfinishedBuilds.set(key, tree);
-    return tree;
+    return this.unfinishedBuilds.getOrInsertComputed(key, () =>
+      this.slots.runWithin(STEP_TIMEOUT_MS, buildAndCache, caller).finally(() => this.unfinishedBuilds.delete(key)),
+    );
   }
 
   private async build(view: LedgerView, period: ClosedPeriod): Promise<SealTree> {

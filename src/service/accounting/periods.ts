@@ -49,9 +49,7 @@ export interface PeriodView {
 const sealers = new WeakMap<Backend, PeriodSealer>();
 
 function sealerOf(node: Backend): PeriodSealer {
-  const sealer = sealers.get(node) ?? new PeriodSealer(node);
-  sealers.set(node, sealer);
-  return sealer;
+  return sealers.getOrInsertComputed(node, () => new PeriodSealer(node));
 }
 
 /**

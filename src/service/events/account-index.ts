@@ -43,8 +43,7 @@ export class AccountIndex {
   private constructor(private readonly ledger: Ledger) {}
 
   static of(ledger: Ledger): AccountIndex {
-    if (!INSTANCES.has(ledger)) INSTANCES.set(ledger, new AccountIndex(ledger));
-    return INSTANCES.get(ledger)!;
+    return INSTANCES.getOrInsertComputed(ledger, () => new AccountIndex(ledger));
   }
 
   /** Resolves to the index of each partition, or to undefined if the log has to be searched. */

@@ -43,8 +43,7 @@ export class EventPages {
   private constructor(private readonly ledger: Ledger) {}
 
   static of(ledger: Ledger): EventPages {
-    if (!INSTANCES.has(ledger)) INSTANCES.set(ledger, new EventPages(ledger));
-    return INSTANCES.get(ledger)!;
+    return INSTANCES.getOrInsertComputed(ledger, () => new EventPages(ledger));
   }
 
   /** Resolves to a page that has the committed record at `offset`, or to an empty page if it is no longer retained. */

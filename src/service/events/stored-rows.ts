@@ -94,9 +94,7 @@ export class StoredRows {
 
   /** Returns the transfers of a transaction that has one in this partition, in their order. */
   members(id: string): readonly StoredTransfer[] {
-    const members = this.transactions.get(id) ?? this.readMembers(storedId(id));
-    this.transactions.set(id, members);
-    return members;
+    return this.transactions.getOrInsertComputed(id, () => this.readMembers(storedId(id)));
   }
 
   /** Returns the holds of the same transaction that have expired at the same time as this one, including itself. */

@@ -64,11 +64,7 @@ export async function withPartsJoined(
       tree,
     ),
   ]);
-  const partsByKey = new Map<string, PartitionRow[]>();
-  for (const part of found.flat()) {
-    const key = keyOf(part.past);
-    if (!partsByKey.get(key)?.push(part)) partsByKey.set(key, [part]);
-  }
+  const partsByKey = Map.groupBy(found.flat(), ({ past }) => keyOf(past));
   return rows.flatMap((row) => {
     const { past } = row;
     if (past.kind === 'expiry') return isOneSide(past) ? joinedExpiry(past, query) : past;

@@ -104,9 +104,10 @@ function inTurn<T>(
   { budget, quotaOwner }: CallContext,
   create: (remainingMs: number) => Promise<T>,
 ): Promise<T> {
-  const slots =
-    proofSlots.get(ledger) ?? new SlotQueue({ ...PROOF_LIMITS, queueFull: busyError, abandoned: busyError });
-  proofSlots.set(ledger, slots);
+  const slots = proofSlots.getOrInsertComputed(
+    ledger,
+    () => new SlotQueue({ ...PROOF_LIMITS, queueFull: busyError, abandoned: busyError }),
+  );
   return withTimeout(slots.runWithin(remainingWorkMs(budget), create, quotaOwner), remainingTimeoutMs(budget), 'read');
 }
 

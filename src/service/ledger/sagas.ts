@@ -63,8 +63,7 @@ function createHasEndedCheck(ledger: Ledger): (saga: Saga<number>) => boolean {
   return ({ from, start, status }) => {
     if (status === 'held' || from >= ledger.partitionCount) return false;
     const payers = ledger.readerOf(from);
-    const open = openStarts.get(from) ?? new Set(payers.crossTransferStarts());
-    openStarts.set(from, open);
+    const open = openStarts.getOrInsertComputed(from, () => new Set(payers.crossTransferStarts()));
     return start < payers.nextOffset && !open.has(start);
   };
 }

@@ -73,8 +73,6 @@ export class ResponseAllowance {
   }
 
   private tallyOf(usage: Usage): Tally {
-    let tally = this.tallies.get(usage);
-    if (!tally) this.tallies.set(usage, (tally = { bytes: 0, waiters: new Set(), isResumeScheduled: false }));
-    return tally;
+    return this.tallies.getOrInsertComputed(usage, () => ({ bytes: 0, waiters: new Set(), isResumeScheduled: false }));
   }
 }

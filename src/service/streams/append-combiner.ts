@@ -71,14 +71,14 @@ export class AppendCombiner {
   }
 
   private open({ group, port }: StreamPartition, firstRecord: ProducedRecord, context: CallContext): OpenChunk {
-    let resolve: (places: Promise<readonly AppendedRecord[]>) => void;
+    const { promise: committed, resolve } = Promise.withResolvers<readonly AppendedRecord[]>();
     const chunk: OpenChunk = {
       subject: context.caller.subject,
       hasKeys: hasKeyOrProducer(firstRecord),
       budget: context.budget,
       records: [],
       bytes: 0,
-      committed: new Promise((settle) => (resolve = settle)),
+      committed,
       submit: () => {
         if (this.chunks.get(group) !== chunk) return;
         this.chunks.delete(group);

@@ -7,8 +7,8 @@ import { raceAbort } from '../../../platform/waiting';
  * disconnected never drains.
  */
 export function waitForDrain(call: StreamingCall, signal: AbortSignal): Promise<void> {
-  let onDrain: () => void;
-  const drain = new Promise<void>((resolve) => call.once('drain', (onDrain = resolve)));
+  const { promise: drain, resolve: onDrain } = Promise.withResolvers<void>();
+  call.once('drain', onDrain);
   return raceAbort(drain, signal, () => new StreamEnded()).finally(() => call.off('drain', onDrain));
 }
 

@@ -100,12 +100,8 @@ export class EntryDays {
     timeOf: (entry: Entry) => number,
     clearingAccount: string,
   ): DatedPair<Entry>[] {
-    const entriesByDay = new Map<string, Entry[]>();
-    for (const entry of entries.toSorted((a, b) => timeOf(a) - timeOf(b))) {
-      const day = this.calendar.dateAt(timeOf(entry));
-      if (!entriesByDay.has(day)) entriesByDay.set(day, []);
-      entriesByDay.get(day)!.push(entry);
-    }
+    const inOrder = entries.toSorted((a, b) => timeOf(a) - timeOf(b));
+    const entriesByDay = Map.groupBy(inOrder, (entry) => this.calendar.dateAt(timeOf(entry)));
     const counterparts = new Set<Entry>();
     const pairs = [...entriesByDay.values()].flatMap((ofDay) => {
       const rests = new Map<string | undefined, Entry>();

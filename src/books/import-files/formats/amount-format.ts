@@ -211,15 +211,13 @@ const symbolByLedger = new Map<string, string>();
 export function isCurrencyOf(ledger: string, currency: string): boolean {
   if (currencyCode(currency) === ledger) return true;
   if (!/^[A-Z]{3}$/.test(ledger)) return false;
-  let symbol = symbolByLedger.get(ledger);
-  if (symbol === undefined) {
-    const parts = new Intl.NumberFormat('en', {
+  const symbol = symbolByLedger.getOrInsertComputed(ledger, () => {
+    const format = new Intl.NumberFormat('en', {
       style: 'currency',
       currency: ledger,
       currencyDisplay: 'narrowSymbol',
-    }).formatToParts(1);
-    symbol = parts.find(({ type }) => type === 'currency')?.value ?? '';
-    symbolByLedger.set(ledger, symbol);
-  }
+    });
+    return format.formatToParts(1).find(({ type }) => type === 'currency')?.value ?? '';
+  });
   return symbol === currency;
 }

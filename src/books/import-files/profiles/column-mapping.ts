@@ -448,6 +448,6 @@ export function patternOf(text: string): RegExp {
   const escaped = text
     .trim()
     .split('*')
-    .map((part) => part.replace(/[\\^$.|?+()[\]{}]/g, '\\$&'));
+    .map((part) => RegExp.escape(part));
   return new RegExp(`^${escaped.join('.*')}$`, 'isu');
 }

@@ -1,5 +1,5 @@
 /** Makes an input readable more than once, by copying stdin and workbook sheets to temporary files. */
-import { createWriteStream, mkdtempSync, rmSync } from 'node:fs';
+import { createWriteStream, mkdtempDisposableSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -21,15 +21,12 @@ export async function withInput<T>(
   sheetName: string | undefined,
   use: (path: string, sheet: WrittenSheet | undefined, folder: string) => Promise<T>,
 ): Promise<T> {
-  const folder = mkdtempSync(join(tmpdir(), 'ledger-import-'));
-  try {
-    const path = file === '-' ? join(folder, 'stdin') : file;
-    if (file === '-') await pipeline(stdin, createWriteStream(path), { signal });
-    const table = await tableOf(path, file, { sheetName, folder, signal });
-    return await use(table.path, table.sheet, folder);
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  using temporary = mkdtempDisposableSync(join(tmpdir(), 'ledger-import-'));
+  const folder = temporary.path;
+  const path = file === '-' ? join(folder, 'stdin') : file;
+  if (file === '-') await pipeline(stdin, createWriteStream(path), { signal });
+  const table = await tableOf(path, file, { sheetName, folder, signal });
+  return await use(table.path, table.sheet, folder);
 }
 
 interface TableOptions {
@@ -58,19 +55,13 @@ export async function tableOf(
 }
 
 async function isZip(path: string): Promise<boolean> {
-  const handle = await open(path, 'r').catch((error: Error) => {
+  await using handle = await open(path, 'r').catch((error: Error) => {
     throw new UsageError(`import: ${error.message}`);
   });
-  try {
-    const { buffer, bytesRead } = await handle.read(Buffer.alloc(4), 0, 4, 0).catch((error: NodeJS.ErrnoException) => {
-      if (error.code === 'ESPIPE')
-        throw new UsageError(
-          `import: ${path} is a pipe; save it to a file, or send it to stdin and name - as the file`,
-        );
-      throw new UsageError(error.code === 'EISDIR' ? `import: ${path} is a folder` : `import: ${error.message}`);
-    });
-    return bytesRead === 4 && buffer.toString('latin1') === 'PK\x03\x04';
-  } finally {
-    await handle.close();
-  }
+  const { buffer, bytesRead } = await handle.read(Buffer.alloc(4), 0, 4, 0).catch((error: NodeJS.ErrnoException) => {
+    if (error.code === 'ESPIPE')
+      throw new UsageError(`import: ${path} is a pipe; save it to a file, or send it to stdin and name - as the file`);
+    throw new UsageError(error.code === 'EISDIR' ? `import: ${path} is a folder` : `import: ${error.message}`);
+  });
+  return bytesRead === 4 && buffer.toString('latin1') === 'PK\x03\x04';
 }

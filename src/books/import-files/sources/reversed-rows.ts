@@ -25,21 +25,17 @@ export async function withReversedRows(
   const blocks: Block[] = [];
   let hasHeader = names !== undefined;
   let bytes = 0;
-  const handle = await open(path, 'w');
-  try {
-    for await (const records of batches) {
-      const rows: Buffer[] = [];
-      for (const { line, bytes: text } of records) {
-        (line < headerLine || !hasHeader ? head : rows).push(encodeNumberedRecord(line, text));
-        hasHeader ||= line >= headerLine;
-      }
-      const block = Buffer.concat(rows.reverse());
-      await handle.appendFile(block);
-      blocks.unshift({ position: bytes, length: block.length });
-      bytes += block.length;
+  await using handle = await open(path, 'w');
+  for await (const records of batches) {
+    const rows: Buffer[] = [];
+    for (const { line, bytes: text } of records) {
+      (line < headerLine || !hasHeader ? head : rows).push(encodeNumberedRecord(line, text));
+      hasHeader ||= line >= headerLine;
     }
-  } finally {
-    await handle.close();
+    const block = Buffer.concat(rows.reverse());
+    await handle.appendFile(block);
+    blocks.unshift({ position: bytes, length: block.length });
+    bytes += block.length;
   }
   const headerBytes = Buffer.concat(head);
   const stream = (): Readable => Readable.from(blocksOf(path, headerBytes, blocks), { objectMode: false });
@@ -48,14 +44,10 @@ export async function withReversedRows(
 
 async function* blocksOf(path: string, headerBytes: Buffer, blocks: readonly Block[]): AsyncGenerator<Buffer> {
   yield headerBytes;
-  const handle = await open(path, 'r');
-  try {
-    for (const { position, length } of blocks) {
-      const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(length), 0, length, position);
-      if (bytesRead !== length) throw new Error(`The temporary file ${path} has become shorter.`);
-      yield buffer;
-    }
-  } finally {
-    await handle.close();
+  await using handle = await open(path, 'r');
+  for (const { position, length } of blocks) {
+    const { buffer, bytesRead } = await handle.read(Buffer.allocUnsafe(length), 0, length, position);
+    if (bytesRead !== length) throw new Error(`The temporary file ${path} has become shorter.`);
+    yield buffer;
   }
 }

@@ -145,8 +145,7 @@ async function runStatement(session: Session, name: string, options: WithPoints<
     } else if (session.output.format === 'csv') {
       await printCsv(session, pagesOf(session, client, query, options, note), options, zone);
     } else {
-      const pages: TransferPage[] = [];
-      for await (const page of pagesOf(session, client, query, options, note)) pages.push(page);
+      const pages = await Array.fromAsync(pagesOf(session, client, query, options, note));
       printStatement(session, name, pages, options, zone);
     }
     await note.print(session, client, query);

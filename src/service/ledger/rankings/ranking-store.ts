@@ -84,9 +84,7 @@ export class RankingStore {
 const stores = new WeakMap<Ledger, RankingStore>();
 
 export function rankingsOf(ledger: Ledger): RankingStore {
-  const store = stores.get(ledger) ?? new RankingStore();
-  stores.set(ledger, store);
-  return store;
+  return stores.getOrInsertComputed(ledger, () => new RankingStore());
 }
 
 function busyError(): NodeError {

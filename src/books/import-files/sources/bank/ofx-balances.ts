@@ -41,12 +41,7 @@ export class OfxBalances {
 
   /** Returns each account's balance after all its entries. An account has several rows if its statements disagree. */
   closingRows(): BankRow[] {
-    const byAccount = new Map<string, OfxStatement[]>();
-    for (const statement of this.statements) {
-      const key = `${statement.account}\n${statement.currency}`;
-      if (!byAccount.has(key)) byAccount.set(key, []);
-      byAccount.get(key)!.push(statement);
-    }
+    const byAccount = Map.groupBy(this.statements, ({ account, currency }) => `${account}\n${currency}`);
     return [...byAccount.values()].flatMap(closingRowsOf);
   }
 

@@ -45,7 +45,7 @@ export class Archive {
     return this.zip.openReadStreamPromise(entry);
   }
 
-  close(): void {
+  [Symbol.dispose](): void {
     this.zip.close();
   }
 }

@@ -27,9 +27,8 @@ export async function writeSheetAsCsv(
   signal: AbortSignal,
   maxBytes = MAX_UNPACKED_BYTES,
 ): Promise<WrittenSheet> {
-  let archive: Archive | undefined;
   try {
-    archive = await Archive.open(workbook);
+    using archive = await Archive.open(workbook);
     const parts = await readParts(archive);
     const sheet = sheetNamed(parts.sheets, sheetName);
     const rows = new SheetRows(parts);
@@ -41,8 +40,6 @@ export async function writeSheetAsCsv(
   } catch (error) {
     if (error instanceof UsageError || signal.aborted) throw error;
     throw new UsageError(`import: ${workbook} can't be read as a workbook: ${(error as Error).message}`);
-  } finally {
-    archive?.close();
   }
 }
 

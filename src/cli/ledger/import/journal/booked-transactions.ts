@@ -199,8 +199,7 @@ export class BookedTransactions {
   private gather(id: string, view: TransferView): void {
     const { fingerprints, balances, namespace } = this.scope;
     const { debitAccount: payer, creditAccount: payee } = view;
-    let one = this.gathered.get(id);
-    if (!one) this.gathered.set(id, (one = nothingGathered(view)));
+    const one = this.gathered.getOrInsertComputed(id, () => nothingGathered(view));
     const time = sourceTimeOf(view);
     fingerprints.add(one, view, view.amountMoved, time);
     one.time = Math.min(one.time, time || view.timestamp);

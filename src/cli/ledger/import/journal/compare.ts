@@ -149,7 +149,7 @@ class Matching {
     for (const one of candidates.toSorted((a, b) => +(a.origin === 'books') - +(b.origin === 'books')))
       for (const day of new Set([one.day, one.otherDay]))
         for (const sums of one.mayBeMirrored ? [one.sums, mirrored(one.sums)] : [one.sums])
-          if (!byKey.get(`${day} ${sums}`)?.push(one)) byKey.set(`${day} ${sums}`, [one]);
+          byKey.getOrInsert(`${day} ${sums}`, []).push(one);
     const used = new Set<BookedTransaction>();
     const take = (key: string): BookedTransaction | undefined => {
       const list = byKey.get(key) ?? [];

@@ -35,8 +35,7 @@ export function monthOf(calendar: Calendar, time: number): number {
 }
 
 export function addToMonth(changes: MonthlyChanges, account: string, month: number, amount: Decimal): void {
-  let months = changes.get(account);
-  if (!months) changes.set(account, (months = new Map<number, Decimal>()));
+  const months = changes.getOrInsertComputed(account, () => new Map<number, Decimal>());
   months.set(month, amount.plus(months.get(month) ?? ZERO));
 }
 

@@ -72,8 +72,7 @@ export interface PlanEntry {
 export function summaryOf(plan: Plan): PlanEntry[] {
   const entries = new Map<string, PlanEntry>();
   for (const { finding, action, line, booked } of plan.allSteps()) {
-    const entry = entries.get(finding + action) ?? { finding, action, count: 0, lines: [], ids: [] };
-    entries.set(finding + action, entry);
+    const entry = entries.getOrInsert(finding + action, { finding, action, count: 0, lines: [], ids: [] });
     if (++entry.count > MAX_LISTED) continue;
     if (line !== undefined) entry.lines.push(line);
     if (booked) entry.ids.push(booked.id);

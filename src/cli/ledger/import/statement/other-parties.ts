@@ -10,10 +10,7 @@ export function rowsOfOtherParties(
 ): FileRow[] {
   const parties = new Map(history.map(({ id, labels }) => [id, labels?.[label]]));
   const groups = new Map<string, FileRow[]>();
-  for (const row of rows) {
-    if (row.contentKey && row.labels?.[label] && !groups.get(row.contentKey)?.push(row))
-      groups.set(row.contentKey, [row]);
-  }
+  for (const row of rows) if (row.contentKey && row.labels?.[label]) groups.getOrInsert(row.contentKey, []).push(row);
   return [...groups].flatMap(([key, group]) => {
     const counts = new Map<string, number>();
     const add = (party: string, change: number): number => {

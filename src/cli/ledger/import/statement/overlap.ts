@@ -185,11 +185,8 @@ function twinsOf(rows: readonly FileRow[], transfers: readonly OtherTransfer[]):
   const pair = (timeOf: (time: number) => number, shifts: readonly number[]): Twin[] => {
     const keyOf = ({ amount, time }: Payment, days: number): string =>
       `${amount.toFixed()} ${timeOf(time) + days * DAY_MICROS}`;
-    const byKey = new Map<string, OtherTransfer[]>();
-    for (const transfer of transfers.filter((each) => !paired.has(each))) {
-      const key = keyOf(transfer, 0);
-      if (!byKey.get(key)?.push(transfer)) byKey.set(key, [transfer]);
-    }
+    const unpaired = transfers.filter((each) => !paired.has(each));
+    const byKey = Map.groupBy(unpaired, (transfer) => keyOf(transfer, 0));
     if (byKey.size === 0) return [];
     return shifts.flatMap((days) =>
       rows.flatMap((row) => {
