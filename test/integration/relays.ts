@@ -3,7 +3,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import { connect, type ConnectionOptions, type JetStreamManager, type NatsConnection } from 'nats';
+import { type JetStreamManager, jetstreamManager } from '@nats-io/jetstream';
+import { connect, type NatsConnection, type NodeConnectionOptions as ConnectionOptions } from '@nats-io/transport-node';
 import { LedgerClient } from '../../src/client';
 import { BROKER_USER, type BrokerProcess } from '../support/brokers';
 import { ClusterInProcess } from '../support/cluster-process';
@@ -173,7 +174,7 @@ export async function withNats<T>(
 ): Promise<T> {
   const connection = await connect(login);
   try {
-    return await use(await connection.jetstreamManager(), connection);
+    return await use(await jetstreamManager(connection), connection);
   } finally {
     await connection.close();
   }
@@ -187,7 +188,8 @@ export function readNatsStream(login: ConnectionOptions, stream: string): Promis
       const from = first + arrived.length;
       const length = Math.min(200, last - from + 1);
       const page = await Promise.all(Array.from({ length }, (_, i) => streams.getMessage(stream, { seq: from + i })));
-      for (const { header, data } of page) {
+      for (const message of page) {
+        const { header, data } = message!;
         const key = Buffer.from(header.get('ledger-key'), 'base64').toString();
         arrived.push({ id: header.get('Nats-Msg-Id'), key, value: Buffer.from(data).toString() });
       }

@@ -36,7 +36,7 @@ async function folderOf({ url }: TestPostgres): Promise<string> {
   return (await (await connect(url)).query('SHOW data_directory')).rows[0].data_directory;
 }
 
-/** Copies the stopped primary, because the embedded binaries have no pg_basebackup. */
+/** Copies the stopped primary. */
 async function startReplica(primary: TestPostgres): Promise<TestPostgres> {
   // The replica never cancels a query, so a call that blocks it would do so until the test fails.
   const copy = await start({ settings: { primary_conninfo: primary.url, max_standby_streaming_delay: -1 } });

@@ -1,11 +1,7 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { Client } from 'pg';
 import { start, type TestPostgres } from './postgres';
-import { findPostgres, type PostgresSource } from './postgres-binaries';
-
-/** A system installation is optional. The embedded one is always available after `npm ci`. */
-const sources: PostgresSource[] = findPostgres('system').length > 0 ? ['system', 'embedded'] : ['embedded'];
 
 async function query<Row extends object>(url: string, sql: string): Promise<Row[]> {
   const client = new Client({ connectionString: url });
@@ -19,18 +15,17 @@ async function query<Row extends object>(url: string, sql: string): Promise<Row[
   }
 }
 
-describe.each(sources)('a real Postgres for tests (%s)', (source) => {
+describe('a real Postgres for tests', () => {
   let postgres: TestPostgres;
 
   beforeAll(async () => {
-    postgres = await start({ source });
+    postgres = await start();
   });
 
   afterAll(() => postgres.stop());
 
   test('answers on loopback, with UTF-8 and a plain collation', async () => {
     expect(new URL(postgres.url).hostname).toBe('127.0.0.1');
-    expect(postgres.source).toBe(source);
     const [row] = await query<{ encoding: string; collation: string }>(
       postgres.url,
       `select pg_encoding_to_char(encoding) as encoding, datcollate as collation from pg_database where datname = 'postgres'`,
@@ -78,19 +73,6 @@ describe('starting and stopping', () => {
       } finally {
         await postgres.stop();
       }
-    }
-  });
-
-  test('an unknown choice is refused with what was expected', async () => {
-    const wrong = 'docker' as PostgresSource;
-    await expect(start({ source: wrong })).rejects.toThrow('LEDGER_TEST_POSTGRES is "docker"; expected');
-  });
-
-  test('the libraries of the embedded one have the names that its programs look for', () => {
-    for (const { relocatable } of findPostgres('embedded')) {
-      const native = relocatable ?? '';
-      const list = JSON.parse(readFileSync(join(native, 'pg-symlinks.json'), 'utf8')) as { target: string }[];
-      expect(list.filter(({ target }) => !existsSync(join(dirname(native), target)))).toEqual([]);
     }
   });
 });

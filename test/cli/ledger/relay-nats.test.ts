@@ -1,7 +1,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connect, DiscardPolicy, type JetStreamManager, type NatsConnection, type StreamConfig } from 'nats';
+import { DiscardPolicy, type JetStreamManager, jetstreamManager, type StreamConfig } from '@nats-io/jetstream';
+import { connect, type NatsConnection } from '@nats-io/transport-node';
 import { parseBrokerAddress, RefusedMessage } from '../../../src/cli/ledger/relay/broker';
 import { openNats } from '../../../src/cli/ledger/relay/nats';
 import { type RelayedMessage } from '../../../src/cli/ledger/relay/relayed-message';
@@ -52,7 +53,7 @@ describeUnless(whyNoNats(), 'the relay to NATS', () => {
     server = await natsServerWith(folder, USERS);
     await server.start();
     connection = await connect({ servers: server.address, user: 'admin', pass: 'pw' });
-    manager = await connection.jetstreamManager();
+    manager = await jetstreamManager(connection);
     await addStream('open');
   });
 
@@ -145,7 +146,7 @@ function userTests(): void {
     try {
       const { address } = other;
       const admin = await connect({ servers: address, token: 's3cret' });
-      const { streams } = await admin.jetstreamManager();
+      const { streams } = await jetstreamManager(admin);
       await streams.add({ name: 'T', subjects: ['t'] });
       await send('t', relayedMessages(2), { login: 's3cret', address });
       expect((await streams.info('T')).state.messages).toBe(2);

@@ -73,7 +73,7 @@ export function ledgerImage(checkout: string): Image {
 
 /** Returns the folder with the programs of a Postgres that is installed under /usr, if there is one. */
 export function postgresPrograms(): string | undefined {
-  return findPostgres('system').find(({ bin }) => bin.startsWith('/usr/'))?.bin;
+  return findPostgres().find((bin) => bin.startsWith('/usr/'));
 }
 
 /** Runs this machine's Postgres, whatever its version, with the variables and folders of the official image. */
