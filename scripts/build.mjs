@@ -1,5 +1,5 @@
 /**
- * `npm run build`: compiles src/ to dist/, bundles the node and the console, creates the template of the embedded
+ * `npm run build`: compiles src/ to dist/, bundles the node and the console, creates the templates of the embedded
  * Postgres, removes files from dist/ whose source is gone, and makes the commands executable. It also checks the types of
  * bench/.
  * It does nothing if dist/ is up to date. dist/ is never emptied first, so a
@@ -20,7 +20,7 @@ import { BuildStamp } from './build/build-stamp.mjs';
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const dist = join(root, 'dist');
 const COMPILED = /(\.d\.ts|\.js)(\.map)?$/;
-const TEMPLATE = join('projection', 'postgres-template.gz');
+const TEMPLATE = /^projection.postgres-\d+-template\.gz$/;
 /** TypeScript 7 is ten times as fast, but has no API. The package `typescript` serves the tools that need one. */
 const TSC = 'node_modules/typescript-native/bin/tsc';
 const TYPES_CACHE = 'dist/.tsbuildinfo';
@@ -34,7 +34,7 @@ function removeOrphans() {
     const base = relative(dist, path).replace(COMPILED, '');
     const source = join(root, 'src', base);
     if (base.startsWith(`console${sep}`)) continue;
-    const isMade = COMPILED.test(entry.name) ? existsSync(`${source}.ts`) : base.startsWith('.') || base === TEMPLATE;
+    const isMade = COMPILED.test(entry.name) ? existsSync(`${source}.ts`) : base.startsWith('.') || TEMPLATE.test(base);
     if (entry.isFile() && !isMade) rmSync(path);
   }
 }

@@ -18,7 +18,7 @@ const SHARED = [
   'archive/archive-error',
 ];
 /** Modules that stay outside the bundle because only some nodes load them. */
-const ON_DEMAND = ['security/issuer-tokens', 'archive/store/s3-store'];
+const ON_DEMAND = ['security/issuer-tokens', 'archive/store/s3-store', 'platform/outbound-agent'];
 /**
  * The global `Buffer` is a getter. V8 calls that getter on every use, and then has to look up the static method too.
  * A constant in the bundle has neither cost.

@@ -1,5 +1,5 @@
 import { createHistogram } from 'node:perf_hooks';
-import { Gauge, type Registry } from 'prom-client';
+import { Gauge, type Registry } from '@prometheus-io/client';
 import { maintenanceTimers } from '../platform/maintenance-timers';
 
 const SAMPLE_INTERVAL_MS = 250;
@@ -19,8 +19,8 @@ const LAG_METRICS: readonly [name: string, help: string, figure: (lags: Histogra
 ];
 
 /**
- * A sampling interval that effectively disables the event loop monitor of `collectDefaultMetrics`. That monitor would
- * otherwise wake an idle node 100 times a second.
+ * A sampling interval that effectively disables the event loop monitors of `collectDefaultMetrics`. They would
+ * otherwise wake an idle node 110 times a second.
  */
 export const NEVER_MS = 2 ** 30;
 

@@ -1,4 +1,4 @@
-import { Counter, Gauge, Registry, collectDefaultMetrics } from 'prom-client';
+import { Counter, Gauge, Registry, collectDefaultMetrics } from '@prometheus-io/client';
 import { addEventLoopLag, NEVER_MS } from './event-loop-lag';
 import type { ArchiveStatus } from '../archive/node-archiver';
 import type { ConsumerLag } from './consumer-lag';
@@ -190,7 +190,10 @@ export class NodeMetrics {
   private lastScrape: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly source: MetricsSource) {
-    collectDefaultMetrics({ register: this.registry, eventLoopMonitoringPrecision: NEVER_MS });
+    const intervals = { eventLoopMonitoringPrecision: NEVER_MS, eventLoopUtilizationTimeout: NEVER_MS };
+    collectDefaultMetrics({ register: this.registry, ...intervals });
+    for (const kind of ['summary', 'histogram'])
+      this.registry.removeSingleMetric(`nodejs_eventloop_utilization_${kind}`);
     // Prometheus reserves the suffix for counters. Each of these gauges is the sum of the one without it.
     for (const kind of ['handles', 'requests', 'resources'])
       this.registry.removeSingleMetric(`nodejs_active_${kind}_total`);
@@ -415,7 +418,13 @@ export class NodeMetrics {
       for (const [labels, value] of read()) metric.inc(labels, value);
     };
     const Metric = name.endsWith('_total') ? Counter : Gauge;
-    const metric: Counter | Gauge = new Metric({ name, help, labelNames, registers: [this.registry], collect });
+    const metric: Counter<string> | Gauge<string> = new Metric({
+      name,
+      help,
+      labelNames,
+      registers: [this.registry],
+      collect,
+    });
   }
 }
 
@@ -443,7 +452,7 @@ const SYNC_DURATION: Histogram = [
 ];
 
 /**
- * Formats the histogram by hand, because prom-client's histograms can only be filled through `observe`, which is
+ * Formats the histogram by hand, because the library's histograms can only be filled through `observe`, which is
  * slower.
  */
 function histogramText(

@@ -28,6 +28,7 @@ import type { RemotePartition } from '../group/peers/remote-partition';
 import { type Reason } from '../errors/catalogue';
 import { horizonText } from '../projection/retirement/horizon';
 import { type Ledger } from '../partitions/ledger';
+import { EmbeddedUpgrade } from './embedded-upgrade';
 import { HistoryRetention, inheritedLabels, type WrittenPartition } from './history-retention';
 
 const HISTORY_ERRORS: Record<HistoryRefusalReason, Reason> = {
@@ -65,7 +66,7 @@ export function expectProjection({ database, archive }: NodeConfig, { unread }: 
 }
 
 interface ProjectedGroup extends Pick<GroupRuntime, 'id' | 'unread' | 'projectionFeed'> {
-  readonly machine: Pick<GroupRuntime['machine'], 'nextOffset'>;
+  readonly machine: Pick<GroupRuntime['machine'], 'nextOffset' | 'rulesVersion'>;
   readonly log: Pick<GroupRuntime['log'], 'firstIndex' | 'firstOffset'>;
   readonly replica: Pick<GroupRuntime['replica'], 'awaitingCommits' | 'appliedIndex'>;
 }
@@ -131,6 +132,7 @@ export class NodeProjection {
   private readonly lastLoggedRetirement = new Map<number, string>();
   private stopSampling: (() => void) | undefined;
   private readonly lastLoggedStatus = new Map<number, string>();
+  private readonly upgrade: EmbeddedUpgrade | undefined;
 
   constructor(private readonly parts: ProjectionParts) {
     const { config, data, events, ledger, peers } = parts;
@@ -145,10 +147,12 @@ export class NodeProjection {
         new ProjectionWriter(peers, partition, (position) => this.processOf(partition).onProjectedElsewhere(position)),
     );
     const reads = readConnections(partitions, config.databaseConnections);
+    this.upgrade = target.kind === 'embedded' ? new EmbeddedUpgrade(target.dir, config, events) : undefined;
+    const settings = { clusterId, partitions, projector: config.nodeName, target, ...this.upgrade?.settings };
     for (const group of target.kind === 'embedded' ? [0] : this.partitions) {
       this.processes.push(
         new ProjectionProcess({
-          config: { clusterId, group, partitions, projector: config.nodeName, target, readConnections: reads },
+          config: { ...settings, group, readConnections: reads },
           reader: this.processes[0],
           source: { fetch: (...request) => this.fetch(...request) },
           ...(ledger && { labelsOf: (partition, heirs) => inheritedLabels(ledger, partition, heirs) }),
@@ -157,6 +161,7 @@ export class NodeProjection {
           onStatus: (status, partition) => this.onStatus(status, partition),
           isTemporary: parts.isTemporary === true,
           fork: parts.fork,
+          onConverted: (problem) => this.upgrade?.onConverted(problem),
           onDetach: (projectionPid) =>
             events.warn(
               { projectionPid },
@@ -188,6 +193,7 @@ export class NodeProjection {
         this.parts.events.warn({ err }, 'the files of an interrupted backup remain'),
       );
     this.stopSampling = maintenanceTimers.every(STALL_SAMPLE_INTERVAL_MS, () => {
+      this.noteRules();
       for (const [partition, clock] of this.stallClocks.entries()) {
         const [status, lagRecords, now] = [this.statusOf(partition), this.lagRecords(partition), performance.now()];
         clock.sample(status.checkpointIndex, lagRecords, now);
@@ -286,6 +292,7 @@ export class NodeProjection {
   async stop(): Promise<void> {
     this.stopSampling?.();
     this.stopRetention?.();
+    this.noteRules();
     await Promise.all(this.processes.map((process) => process.stop()));
   }
 
@@ -339,6 +346,10 @@ export class NodeProjection {
     }
     const { checkpointIndex, checkpointOffset } = this.statusOf(partition);
     return { index: checkpointIndex, offset: checkpointOffset };
+  }
+
+  private noteRules(): void {
+    this.upgrade?.noteRules(this.parts.group(0)?.machine.rulesVersion ?? 0);
   }
 
   private forecastMs(index: number, partition: number): number {

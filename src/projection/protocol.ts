@@ -6,6 +6,7 @@
 import { type AsOf, type HistoryQuery } from '../partitions/history';
 import { type ProjectorIdentity } from './checkpoint';
 import { type ProjectionTarget } from './database';
+import { type PostgresVersion } from './embedded/embedded-backend';
 import { type HistoryRefusalReason } from './history/history-service';
 import { type ReadResult, type ReadFailure, type ReadRequest } from './read-rows';
 import { type FetchResult, type TrimmedStart } from '../log/fetched-batches';
@@ -21,6 +22,10 @@ export interface ProjectionConfig extends ProjectorIdentity {
   readonly readConnections?: number;
   /** Whether the embedded Postgres is deleted when the node stops. */
   readonly isTemporary?: boolean;
+  /** The version of a new embedded Postgres; the current one by default. */
+  readonly newVersion?: PostgresVersion | undefined;
+  /** If set, the process only converts the embedded Postgres, and leaves this many bytes of the disk free. */
+  readonly conversion?: { readonly reserveBytes: number } | undefined;
 }
 
 /**
@@ -94,6 +99,8 @@ export type FromChild =
   | { readonly type: 'findLabels'; readonly group: number; readonly heirs: readonly LabelHeir[] }
   /** The heartbeat until there is a status, because opening the embedded Postgres can take long. */
   | { readonly type: 'alive' }
+  /** Says how the conversion of the embedded Postgres has ended. */
+  | { readonly type: 'converted'; readonly problem: string | undefined }
   /** Sent on every status change, and every few seconds as a heartbeat. */
   | { readonly type: 'status'; readonly group: number; readonly status: ProjectionStatus }
   /** The result of a history query as JSON, which is cheaper for the node to decode than a structured clone. */
@@ -113,7 +120,7 @@ export type FromChild =
     }
   /**
    * Announces a planned exit, after which the node restarts the process at once. The process exits for one of two
-   * reasons. It has just recovered the embedded database, whose memory only an exit returns, or it
+   * reasons. It has just recovered or converted the embedded database, whose memory only an exit returns, or it
    * has shut Postgres down to stop a statement.
    */
   | { readonly type: 'startAgain' };

@@ -198,7 +198,8 @@ function totalOf(results: readonly RebuildResult[]): RebuildResult {
 async function rebuildFolder(options: RebuildOptions, dir: string): Promise<RebuildResult> {
   const newDir = join(dir, 'rebuild');
   await rm(newDir, { recursive: true, force: true });
-  const database = await EmbeddedDatabase.open(newDir);
+  // Only a node knows whether the operator can still go back to a release that needs the older Postgres.
+  const database = await EmbeddedDatabase.open(newDir, undefined, { newVersion: EmbeddedFolder.versionOf(dir) });
   const schemas = schemasOf(options);
   const results: RebuildResult[] = [];
   try {

@@ -2,13 +2,16 @@ import { setMaxListeners } from 'node:events';
 import { type MessagePort } from 'node:worker_threads';
 import { Backoff } from '../platform/backoff';
 import { systemRandom } from '../platform/environment';
+import { messageOf } from '../platform/error-text';
 import { DEFAULT_READ_CONNECTIONS, hasIndexConnection, pageConnections, slowConnections } from './connection-budget';
 import { refuseOriginalsDatabase } from './copy-guard';
 import { type Database, DATABASE_FULL_HINT, DatabaseFullError } from './database';
+import { type ConversionOptions, convertFolder } from './embedded/conversion';
+import { POSTGRES_VERSION } from './embedded/embedded-backend';
 import { EmbeddedFolder } from './embedded/embedded-folder';
 import { EmbeddedOpener } from './embedded/embedded-opener';
 import { type NodeChannel, NodeLink } from './node-link';
-import { HistoryService } from './history/history-service';
+import { HistoryRefusal, HistoryService } from './history/history-service';
 import { EmbeddedHistory } from './history/embedded-history';
 import { ServerHistory } from './history/server-history';
 import { PostgresDatabase } from './postgres/postgres-database';
@@ -64,8 +67,10 @@ export async function serveNode(channel: NodeChannel, watchControlPipe: (port: M
   } else {
     // The process from the node's last run may still be closing the database. If it takes too long, opening fails.
     await EmbeddedFolder.waitForRelease(target.dir, ORPHAN_GRACE_MS, signal);
-    const opener = new EmbeddedOpener(target.dir, config.partitions, link, signal, config.isTemporary);
-    if (!signal.aborted && (await opener.makeClean())) link.requestRestart();
+    const { conversion, isTemporary, newVersion } = config;
+    const opener = new EmbeddedOpener(target.dir, config.partitions, link, signal, { isTemporary, newVersion });
+    if (conversion) await convert(target.dir, config, link, { ...conversion, signal });
+    else if (!signal.aborted && (await opener.makeClean())) link.requestRestart();
     else {
       const sharedDatabase = new DatabaseMultiplexer(() => opener.open());
       service = new EmbeddedReadService(() => sharedDatabase.current);
@@ -74,6 +79,26 @@ export async function serveNode(channel: NodeChannel, watchControlPipe: (port: M
   }
   await service?.close();
   if (channel.connected) channel.disconnect?.();
+}
+
+/** Whatever the outcome, the next process opens the folder. History queries are refused, so that they go to another node. */
+async function convert(
+  dir: string,
+  config: ProjectionConfig,
+  link: NodeLink,
+  options: ConversionOptions,
+): Promise<void> {
+  const why = `the embedded Postgres is being converted to Postgres ${POSTGRES_VERSION}`;
+  link.setHistoryHandlers({
+    execute: () => Promise.reject(new HistoryRefusal('PAUSED', `The projection is paused: ${why}.`)),
+    onOtherStatus: () => undefined,
+    onProjected: () => undefined,
+  });
+  // With this position, retention keeps the log.
+  const status = { state: 'paused', why, checkpointIndex: 0, checkpointOffset: -1, rowsPerSecond: 0 } as const;
+  for (const group of projectedPartitions(config)) link.updateStatus(group, status);
+  link.reportConversion(await convertFolder(dir, options).then(() => undefined, messageOf));
+  link.requestRestart();
 }
 
 interface Connections {

@@ -2,7 +2,7 @@ import { type ClientRequestArgs, request as httpRequest } from 'node:http';
 import { request as httpsRequest } from 'node:https';
 import { isIP } from 'node:net';
 import { type AddressFilter } from '../platform/name-lookup';
-import { OutboundAgent, type OutboundOptions, type Protocol } from '../platform/outbound-agent';
+import type { OutboundAgent, OutboundOptions, Protocol } from '../platform/outbound-agent';
 import { type AllowedTargets } from '../security/allowed-targets';
 
 /** A response body is read up to this size, so that its connection can be reused. */
@@ -28,7 +28,8 @@ export interface WebhookResponse {
  * Sends requests to allowed addresses only. Redirects are not followed, and connections stay open for the next request.
  */
 export class WebhookPoster {
-  private readonly agents: Readonly<Record<Protocol, OutboundAgent>>;
+  private readonly agents = new Map<Protocol, OutboundAgent>();
+  private readonly agentOptions: OutboundOptions;
 
   constructor(private readonly targets: AllowedTargets) {
     // Check the address inside the DNS lookup, so that the connection goes to exactly the checked address even if the
@@ -38,23 +39,22 @@ export class WebhookPoster {
       if (allowedAddresses.length === 0) throw notAllowedError(host);
       return allowedAddresses;
     };
-    const options: OutboundOptions = {
+    this.agentOptions = {
       keepAlive: true,
       timeout: IDLE_TIMEOUT_MS,
       filterFor: (host) => (targets.allowsEveryAddressOf(host.toLowerCase()) ? undefined : keepAllowed),
     };
-    this.agents = { 'http:': new OutboundAgent('http:', options), 'https:': new OutboundAgent('https:', options) };
   }
 
   /** Sends a POST request. Rejects if there is no response within the timeout. */
-  post({ url, body, headers, timeoutMs, signal }: WebhookRequest): Promise<WebhookResponse> {
+  async post({ url, body, headers, timeoutMs, signal }: WebhookRequest): Promise<WebhookResponse> {
     const host = hostOf(url);
     // An IP address bypasses the lookup function, so it has to be checked here.
-    if (isIP(host) !== 0 && !this.targets.allows(host, host)) return Promise.reject(notAllowedError(host));
+    if (isIP(host) !== 0 && !this.targets.allows(host, host)) throw notAllowedError(host);
     const send = url.protocol === 'https:' ? httpsRequest : httpRequest;
     const options: ClientRequestArgs = {
       method: 'POST',
-      agent: this.agents[url.protocol === 'https:' ? 'https:' : 'http:'],
+      agent: await this.agentFor(url.protocol === 'https:' ? 'https:' : 'http:'),
       headers: { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body), ...headers },
     };
     return new Promise((resolve, reject) => {
@@ -93,7 +93,15 @@ export class WebhookPoster {
   }
 
   close(): void {
-    for (const agent of Object.values(this.agents)) agent.destroy();
+    for (const agent of this.agents.values()) agent.destroy();
+  }
+
+  /** The agent is loaded with the first request, because it needs ES modules, which a user's jest cannot load. */
+  private async agentFor(protocol: Protocol): Promise<OutboundAgent> {
+    const { OutboundAgent } = await import('../platform/outbound-agent.js');
+    const agent = this.agents.get(protocol) ?? new OutboundAgent(protocol, this.agentOptions);
+    this.agents.set(protocol, agent);
+    return agent;
   }
 }
 

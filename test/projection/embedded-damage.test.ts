@@ -35,8 +35,8 @@ function openerWith(missing: { index: number }): EmbeddedOpener {
 const expectRowsIn = (folder: string) =>
   expect(readFileSync(join(dir, folder, tableFile)).includes('the only copy')).toBe(true);
 
-test('the version of Postgres is the one that existing folders have', () => {
-  expect([readFileSync(join(dir, 'data/PG_VERSION'), 'utf8').trim(), POSTGRES_VERSION]).toEqual(['18', '18']);
+test('the version of Postgres is the one that new folders have', () => {
+  expect([readFileSync(join(dir, 'data/PG_VERSION'), 'utf8').trim(), POSTGRES_VERSION]).toEqual(['19', '19']);
 });
 
 test('a database that Postgres refuses is set aside only once the log has every entry', async () => {
@@ -67,7 +67,7 @@ test.each(['PG_VERSION', 'global/pg_control'])('a database without %s is kept', 
 });
 
 test.each([
-  ['data/PG_VERSION', '19\n', 'the format of Postgres 19'],
+  ['data/PG_VERSION', '20\n', 'the format of Postgres 20'],
   ['clean', 'closed cleanly, layout 2\n', 'the layout of another release'],
 ])('a folder with another %s is left untouched', async (file, text, message) => {
   writeFileSync(join(dir, file), text);

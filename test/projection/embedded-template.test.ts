@@ -5,11 +5,12 @@ import { type Database } from '../../src/projection/database';
 import { type EmbeddedDatabase } from '../../src/projection/embedded/embedded-database';
 import { EmbeddedFolder } from '../../src/projection/embedded/embedded-folder';
 import { EmbeddedOpener } from '../../src/projection/embedded/embedded-opener';
-import { TEMPLATE_PATH, unpackTemplate } from '../../src/projection/embedded/embedded-template';
+import { templatePathOf, unpackTemplate } from '../../src/projection/embedded/embedded-template';
 import { migrate } from '../../src/projection/schema/migrate';
 import { claimPreparedSchema, prepareSchema } from '../../src/projection/schema/prepared-schema';
 import { DEFINITIONS_SQL } from './current-schema';
 
+const TEMPLATE_PATH = templatePathOf('19');
 const root = mkdtempSync(join(tmpdir(), 'ledger-template-'));
 afterAll(() => rmSync(root, { recursive: true, force: true }));
 
@@ -101,9 +102,10 @@ test.each(['missing', 'truncated'])('a %s template is named, with the remedy', (
   );
 });
 
-test('the build leaves nothing beside the template and the programs that would be published', () => {
+test('the build leaves nothing beside the templates and the programs that would be published', () => {
   const files = readdirSync(dirname(TEMPLATE_PATH), { withFileTypes: true }).filter((entry) => entry.isFile());
   expect(files.map(({ name }) => name).filter((name) => !/\.(js|ts|map)$/.test(name))).toEqual([
-    'postgres-template.gz',
+    'postgres-18-template.gz',
+    'postgres-19-template.gz',
   ]);
 });

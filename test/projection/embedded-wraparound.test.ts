@@ -40,14 +40,18 @@ function ageFolder(age: number): void {
   appendFileSync(join(dir, `data/pg_xact/${hex((next % 2 ** 32) / 2 ** 20, 4)}`), Buffer.alloc(256 << 10));
 }
 
-test('old rows are frozen by maintenance, and at the start of a folder that has no transaction id left', async () => {
-  const first = await EmbeddedDatabase.open(dir);
+// The ages of each version together pass 2^32. Only a folder of the older version can have no transaction id left.
+test.each([
+  ['18', [100_000_000, STOP_AGE, STOP_AGE - 2]],
+  ['19', [100_000_000, 2_100_000_000, 2_100_000_000]],
+] as const)('Postgres %s: old rows are frozen by maintenance, and very old ones at the start', async (newVersion, ages) => {
+  rmSync(dir, { recursive: true });
+  const first = await EmbeddedDatabase.open(dir, undefined, { newVersion });
   await first.script('CREATE SCHEMA ledger');
   for (const table of ['balances', 'group_totals', 'checkpoint', 'transfers'])
     await first.script(`CREATE UNLOGGED TABLE ledger.${table} AS SELECT 0 AS n`);
   await first.close();
-  // The last of these passes 2^32.
-  for (const [round, age] of [100_000_000, STOP_AGE, STOP_AGE - 2].entries()) {
+  for (const [round, age] of ages.entries()) {
     ageFolder(age);
     const database = await EmbeddedDatabase.open(dir);
     const value = async (sql: string) => Number((await database.table(sql)).rows[0]?.[0]);

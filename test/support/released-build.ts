@@ -1,8 +1,18 @@
 /** Builds an earlier release from the repository's history, with the dependencies that are installed now. */
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { transformSync, version as compilerVersion } from '@swc/core';
+import { templatePathOf } from '../../src/projection/embedded/embedded-template';
 
 const ROOT = resolve(__dirname, '../..');
 const BUNDLER = 'scripts/build/bundle-node.mjs';
@@ -26,7 +36,7 @@ export function extractRelease(commit: string, folder: string, otherPaths: reado
 }
 
 /**
- * Builds the release without its types, its console and its embedded Postgres. Each release is compiled only once for
+ * Builds the release without its types and its console. Each release is compiled only once for
  * an installation.
  * @returns the path of its `ledger-node` program
  */
@@ -42,7 +52,16 @@ export function buildRelease(commit: string, folder: string, otherPaths: readonl
     execFileSync('tar', ['-cf', `${compiled}.${process.pid}`, 'dist'], { cwd: folder });
     renameSync(`${compiled}.${process.pid}`, compiled);
   }
+  addEmbeddedPostgres(join(folder, 'dist'));
   return join(folder, 'dist', 'cli', 'ledger-node.js');
+}
+
+/** The releases up to 0.8.0 need the older PGlite under its own name, and can use today's template of its Postgres. */
+function addEmbeddedPostgres(dist: string): void {
+  const scope = join(dist, 'node_modules', '@electric-sql');
+  mkdirSync(scope, { recursive: true });
+  symlinkSync(join(ROOT, 'node_modules', 'pglite-postgres-18'), join(scope, 'pglite'));
+  copyFileSync(templatePathOf('18'), join(dist, 'projection', 'postgres-template.gz'));
 }
 
 function compile(folder: string): void {

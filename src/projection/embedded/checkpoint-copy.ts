@@ -25,6 +25,15 @@ const LINKS_FOLDER = 'backup';
 /** The reader's link to the undo file that it has found. The writer's links have the numbers from 1 on. */
 const FOUND_LINK = '0';
 
+/** The new `data` has this name while a conversion replaces the old one, which takes two renames. */
+export const CONVERTED_FOLDER = 'converted';
+
+/** Returns where the data of a folder is, even if a crash came between those renames. */
+export function dataDirOf(dir: string): string {
+  const [data, converted] = [join(dir, 'data'), join(dir, CONVERTED_FOLDER)];
+  return !existsSync(data) && existsSync(converted) ? converted : data;
+}
+
 /** The writer calls this with each new undo file, before it changes any data. */
 export function announceUndoFile(dir: string): void {
   const links = join(dir, LINKS_FOLDER);
@@ -49,18 +58,20 @@ export class CheckpointCopy {
   /** The undo file that is being followed, and how far it has been read. */
   private current: { readonly path: string; readonly listing: Listing; at: number } | undefined;
   private nextLink = 1;
+  private dataInode: bigint | undefined;
 
   /** @param isLive whether a process may change the folder meanwhile. Only one such copy may run at a time */
   constructor(
     private readonly dir: string,
     private readonly isLive: boolean,
   ) {
-    this.dataDir = join(dir, 'data');
+    this.dataDir = dataDirOf(dir);
     this.links = join(dir, LINKS_FOLDER);
   }
 
   /** Chooses the checkpoint, and returns its files. */
   async start(): Promise<Listing> {
+    this.dataInode = await this.inodeOfData();
     const undoPath = join(this.dataDir, UNDO_FILE);
     const found = this.isLive ? join(this.links, FOUND_LINK) : undoPath;
     if (this.isLive) {
@@ -92,10 +103,16 @@ export class CheckpointCopy {
         yield content;
       }
     }
+    // No undo file describes a conversion, so the copy could mix the files of two databases.
+    if ((await this.inodeOfData()) !== this.dataInode) throw new Error('it was replaced during the backup');
   }
 
   async close(): Promise<void> {
     if (this.isLive) await removeUndoLinks(this.dir);
+  }
+
+  private async inodeOfData(): Promise<bigint | undefined> {
+    return (await stat(this.dataDir, { bigint: true }).catch(undefinedIfMissing))?.ino;
   }
 
   private async listClosedFiles(): Promise<Listing> {

@@ -2,10 +2,31 @@
 import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorCode } from '../../platform/error-text';
-import type { Extension, PGlite } from '@electric-sql/pglite' with { 'resolution-mode': 'import' };
+import type { Extension, PGlite, protocol } from '@electric-sql/pglite' with { 'resolution-mode': 'import' };
 
-/** The major version of the Postgres in PGlite. Before you change it, write a migration for existing folders. */
-export const POSTGRES_VERSION = '18';
+/** The major version of the Postgres in PGlite. Each version opens only its own folders; see conversion.ts. */
+export const POSTGRES_VERSION = '19';
+/** The version in the folders of the releases up to 0.8.0. */
+export const OLD_POSTGRES_VERSION = '18';
+export const POSTGRES_VERSIONS = [OLD_POSTGRES_VERSION, POSTGRES_VERSION] as const;
+export type PostgresVersion = (typeof POSTGRES_VERSIONS)[number];
+
+export interface PgliteLibrary {
+  readonly PGlite: typeof PGlite;
+  readonly protocol: typeof protocol;
+  readonly bufferCache: Extension;
+}
+
+/** PGlite is loaded on demand, so that a projection into a Postgres server does without it. */
+export async function loadPglite(version: PostgresVersion): Promise<PgliteLibrary> {
+  const [{ PGlite, protocol }, { pg_buffercache: bufferCache }] = await Promise.all(
+    version === POSTGRES_VERSION
+      ? [import('@electric-sql/pglite'), import('@electric-sql/pglite/contrib/pg_buffercache')]
+      : [import('pglite-postgres-18'), import('pglite-postgres-18/contrib/pg_buffercache')],
+  );
+  // Both releases have the interface that is used here, but their classes differ in private fields.
+  return { PGlite, protocol, bufferCache } as PgliteLibrary;
+}
 
 const WASM_PAGE_BYTES = 64 * 1024;
 /**
@@ -216,6 +237,7 @@ export class EmbeddedBackend {
   /**
    * Lets `work` use the last three million transaction ids, which Postgres reserves for repairs in single-user mode
    * (GetNewTransactionId in access/transam/varsup.c). PGlite runs in that mode, but pretends to have a postmaster.
+   * Only the PGlite of {@link OLD_POSTGRES_VERSION} allows this.
    */
   async withReservedIds(work: () => Promise<void>): Promise<void> {
     const address = this.addressOf('IsUnderPostmaster');

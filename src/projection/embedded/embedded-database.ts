@@ -21,14 +21,19 @@ import {
   EmbeddedBackend,
   isShutDown,
   KEEP_UNLOGGED_TABLES,
+  loadPglite,
   MemoryLimit,
+  OLD_POSTGRES_VERSION,
+  type PgliteLibrary,
+  POSTGRES_VERSION,
+  type PostgresVersion,
   StartWatch,
   writeAllPages,
 } from './embedded-backend';
 import { EmbeddedFolder } from './embedded-folder';
 import { EmbeddedPlans } from './embedded-plans';
 import { EmbeddedStatement, type StatementSupervisor } from './embedded-statement';
-import { unpackTemplate } from './embedded-template';
+import { templatePathOf, unpackTemplate } from './embedded-template';
 import { FREEZE_AGES, freezeOldRows } from './freezing';
 
 /**
@@ -70,6 +75,13 @@ const CHECKPOINT_LIMITS = {
   idleMs: 5_000,
 };
 
+export interface OpenOptions {
+  readonly limits?: typeof CHECKPOINT_LIMITS;
+  readonly isTemporary?: boolean | undefined;
+  /** The version of Postgres for a new database. An existing one keeps its version. */
+  readonly newVersion?: PostgresVersion | undefined;
+}
+
 /** A {@link Database} that runs in this process (Postgres compiled to WebAssembly) and has its own directory. */
 export class EmbeddedDatabase implements Database {
   readonly persistence = 'UNLOGGED';
@@ -79,22 +91,25 @@ export class EmbeddedDatabase implements Database {
   /** Settles when all earlier work has ended. PGlite has such a queue too, but checkpoints and prepared statements need several calls. */
   private queueTail: Promise<unknown> = Promise.resolve();
   private sinceCheckpoint = { startedAt: performance.now(), workMs: 0 };
-  private plans: EmbeddedPlans | undefined;
+  private readonly plans: EmbeddedPlans;
   private isClosedCleanly = false;
   private idleTimer: NodeJS.Timeout | undefined;
   readonly query: Queries['query'] = (sql, parameters) => this.inTurn((runner) => runner.query(sql, parameters));
   readonly table: Queries['table'] = (sql, parameters) => this.inTurn((runner) => runner.table(sql, parameters));
   readonly script: Queries['script'] = (sql) => this.inTurn((runner) => runner.script(sql));
   readonly prepared: Database['prepared'] = (_name, sql, parameters) =>
-    this.inTurn(() => this.runStatement(async () => (await this.loadPlans()).run(sql, parameters)));
+    this.inTurn(() => this.runStatement(() => this.plans.run(sql, parameters)));
 
   private constructor(
     private readonly pglite: PGlite,
+    private readonly protocol: PgliteLibrary['protocol'],
     private readonly folder: EmbeddedFolder,
     private readonly memory: MemoryLimit,
     private readonly supervisor: StatementSupervisor | undefined,
     private readonly limits: typeof CHECKPOINT_LIMITS,
-  ) {}
+  ) {
+    this.plans = new EmbeddedPlans(pglite, protocol.serialize);
+  }
 
   /**
    * Opens the database, at its last checkpoint if it was not closed cleanly. A new one is a copy of the template. Rejects
@@ -104,18 +119,23 @@ export class EmbeddedDatabase implements Database {
   static async open(
     dir: string,
     supervisor?: StatementSupervisor,
-    { limits = CHECKPOINT_LIMITS, isTemporary = false } = {},
+    { limits = CHECKPOINT_LIMITS, isTemporary = false, newVersion = POSTGRES_VERSION }: OpenOptions = {},
   ): Promise<EmbeddedDatabase> {
     const folder = await EmbeddedFolder.open(dir, isTemporary);
     const [memory, watch] = [new MemoryLimit(), new StartWatch()];
     try {
       if (folder.isNew) {
-        unpackTemplate(folder.dataDir);
+        unpackTemplate(folder.dataDir, templatePathOf(newVersion));
         folder.saveCheckpoint();
       }
-      const pglite = await startPglite(folder, memory, watch);
-      const database = new EmbeddedDatabase(pglite, folder, memory, supervisor, limits);
-      await new EmbeddedBackend(pglite, folder.dataDir).withReservedIds(() => database.freeze(FREEZE_AGES.atStart));
+      const version = EmbeddedFolder.versionOf(dir) ?? newVersion;
+      const library = await loadPglite(version);
+      const pglite = await startPglite(library, folder, memory, watch);
+      const database = new EmbeddedDatabase(pglite, library.protocol, folder, memory, supervisor, limits);
+      const freeze = (): Promise<void> => database.freeze(FREEZE_AGES.atStart);
+      // Early releases never froze rows, so only their folders can have run out of transaction ids.
+      if (version === OLD_POSTGRES_VERSION) await new EmbeddedBackend(pglite, folder.dataDir).withReservedIds(freeze);
+      else await freeze();
       return database;
     } catch (cause) {
       folder.release();
@@ -135,6 +155,18 @@ export class EmbeddedDatabase implements Database {
       await this.planCheckpoint();
       return result;
     });
+  }
+
+  /** Returns the rows of a query in the text format of COPY, or undefined if there are none. */
+  async exportRows(query: string): Promise<Blob | undefined> {
+    const sql = `COPY (${query}) TO '/dev/blob'`;
+    return (await this.inTurn(() => this.runStatement(() => this.pglite.query(sql)))).blob;
+  }
+
+  /** Inserts the result of {@link exportRows}. Unlike a transaction, this never causes a checkpoint. */
+  async importRows(table: string, blob: Blob): Promise<void> {
+    const sql = `COPY ${table} FROM '/dev/blob'`;
+    await this.inTurn(() => this.runStatement(() => this.pglite.query(sql, [], { blob })));
   }
 
   /** Makes the committed rows survive a crash, and resolves to whether that has succeeded. */
@@ -243,17 +275,12 @@ export class EmbeddedDatabase implements Database {
       const sql = copyStatement(write.table, write.columns, `'/dev/blob'`);
       return resultOf(await inner.query(sql, [], { blob: new Blob(write.rows as Buffer<ArrayBuffer>[]) })).affected;
     }
-    if (write.isPrepared) return (await this.loadPlans()).write(write.sql, write.parameters);
+    if (write.isPrepared) return this.plans.write(write.sql, write.parameters);
     return resultOf(await inner.query(write.sql, [...write.parameters])).affected;
   }
 
-  private async loadPlans(): Promise<EmbeddedPlans> {
-    return (this.plans ??= new EmbeddedPlans(this.pglite, (await import('@electric-sql/pglite')).protocol.serialize));
-  }
-
-  private async runBounded(statement: BoundedStatement): Promise<BoundedTable> {
-    const { folder, memory, pglite, supervisor } = this;
-    const { protocol } = await import('@electric-sql/pglite');
+  private runBounded(statement: BoundedStatement): Promise<BoundedTable> {
+    const { folder, memory, pglite, protocol, supervisor } = this;
     const backend = new EmbeddedBackend(pglite, folder.dataDir);
     return new EmbeddedStatement({ pglite, protocol, backend, memory, folder, supervisor }, statement).run();
   }
@@ -286,11 +313,13 @@ function isCorruption(error: unknown): error is Error {
   return error instanceof Error && 'code' in error && (error.code === 'XX001' || error.code === 'XX002');
 }
 
-async function startPglite(folder: EmbeddedFolder, memory: MemoryLimit, watch: StartWatch): Promise<PGlite> {
+function startPglite(
+  { PGlite, bufferCache }: PgliteLibrary,
+  folder: EmbeddedFolder,
+  memory: MemoryLimit,
+  watch: StartWatch,
+): Promise<PGlite> {
   const { dataDir, preserve, wasRolledBack } = folder;
-  // Imported lazily, so that a projection into a Postgres server does not load PGlite.
-  const { PGlite } = await import('@electric-sql/pglite');
-  const { pg_buffercache: bufferCache } = await import('@electric-sql/pglite/contrib/pg_buffercache');
   const settings = Object.entries(SETTINGS).flatMap(([name, value]) => ['-c', `${name}=${value}`]);
   return PGlite.create({
     dataDir,

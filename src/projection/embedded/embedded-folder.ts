@@ -12,12 +12,12 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { mkdir, readFile, realpath, rename, rm, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { undefinedIfMissing } from '../../platform/files';
 import { DamagedDatabaseError } from '../database';
-import { announceUndoFile } from './checkpoint-copy';
-import { isShutDown, POSTGRES_VERSION } from './embedded-backend';
+import { announceUndoFile, CONVERTED_FOLDER, dataDirOf } from './checkpoint-copy';
+import { isShutDown, POSTGRES_VERSION, POSTGRES_VERSIONS, type PostgresVersion } from './embedded-backend';
 import { removeUndoFile, rollBack, UNDO_FILE, UndoFile } from './undo-file';
 
 /** Contents of the `clean` marker file. Another layout needs another number, and a migration. */
@@ -26,6 +26,9 @@ const ANY_CLEAN_MARKER = /^closed cleanly, layout \d+\n$/;
 /** A file in `data`, which exists until a new database is durable for the first time. */
 const CREATION_MARKER = 'being-created';
 export const SET_ASIDE_FOLDER = 'set-aside';
+export const CONVERSION_FOLDER = 'conversion';
+export const BEFORE_CONVERSION_FOLDER = 'before-conversion';
+export const CONVERSION_MARKER = 'convert-at-next-start';
 
 /** Thrown if another release has written the folder in a format that this one cannot open. Nothing was changed. */
 export class OtherFormatError extends Error {
@@ -46,12 +49,16 @@ const LOCK_POLL_MS = 50;
  * The directory of the embedded Postgres. PGlite neither locks it nor syncs any file, so this class does both.
  *
  * ```
- * lock        process id and start time of the process that has the directory open
- * clean       exists only while the directory is closed and every file in `data` is durable
- * data/       the Postgres data directory, with an undo file while it is open
- * set-aside/  the last `data` that was replaced by rows from the log
- * rebuild/    the new directory, while `rebuild-projection` runs
- * backup/     links to the undo files, while a backup runs
+ * lock                   process id and start time of the process that has the directory open
+ * clean                  exists only while the directory is closed and every file in `data` is durable
+ * data/                  the Postgres data directory, with an undo file while it is open
+ * set-aside/             the last `data` that was replaced by rows from the log
+ * rebuild/               the new directory, while `rebuild-projection` runs
+ * backup/                links to the undo files, while a backup runs
+ * convert-at-next-start  says that no release with the older Postgres will open `data` again
+ * conversion/            the new directory, while `data` is converted to the current Postgres
+ * converted/             its audited `data`, on the way to its place
+ * before-conversion/     the `data` that it has replaced
  * ```
  * Opening removes `clean` before anything in `data` is modified, and closing syncs `data` before it recreates `clean`.
  * A directory without `clean` was therefore left by a crash, kill or power loss, and returns to its last checkpoint.
@@ -84,8 +91,14 @@ export class EmbeddedFolder {
 
   /** @returns false if {@link open} would start from nothing */
   static hasData(dir: string): boolean {
-    const dataDir = join(dir, 'data');
+    const dataDir = dataDirOf(dir);
     return existsSync(dataDir) && !existsSync(join(dataDir, CREATION_MARKER)) && readdirSync(dataDir).length > 0;
+  }
+
+  /** @returns undefined if the folder has no database, or none that this release can open */
+  static versionOf(dir: string): PostgresVersion | undefined {
+    const found = readVersion(dir);
+    return POSTGRES_VERSIONS.find((version) => version === found);
   }
 
   /**
@@ -139,6 +152,24 @@ export class EmbeddedFolder {
     }
   }
 
+  /** Replaces the data by that of the folder `conversion`, and keeps the old data. Both must have been closed cleanly. */
+  static async adoptConversion(path: string): Promise<void> {
+    const folder = await EmbeddedFolder.lock(path);
+    const { dataDir, dir } = folder;
+    const [conversion, converted] = [join(dir, CONVERSION_FOLDER), join(dir, CONVERTED_FOLDER)];
+    try {
+      if (!(await EmbeddedFolder.isClean(dir)) || !(await EmbeddedFolder.isClean(conversion)))
+        throw new Error('the database could not be closed. Check that the disk has room');
+      moveDurably(join(conversion, 'data'), converted);
+      moveDurably(dataDir, join(dir, BEFORE_CONVERSION_FOLDER));
+      moveDurably(converted, dataDir);
+      for (const name of [CONVERSION_FOLDER, CONVERSION_MARKER])
+        await rm(join(dir, name), { recursive: true, force: true });
+    } finally {
+      folder.release();
+    }
+  }
+
   /** Makes a copy of a checkpoint, which was written into `data`, durable and the checkpoint of this folder. */
   static async adoptCopy(path: string): Promise<void> {
     const folder = await EmbeddedFolder.lock(path);
@@ -161,19 +192,29 @@ export class EmbeddedFolder {
       EmbeddedFolder.openDirectories.delete(dir);
       throw error;
     }
-    return new EmbeddedFolder(dir);
+    const folder = new EmbeddedFolder(dir);
+    try {
+      if (dataDirOf(dir) !== folder.dataDir) moveDurably(dataDirOf(dir), folder.dataDir);
+    } catch (error) {
+      folder.release();
+      throw error;
+    }
+    return folder;
   }
 
   private async recover(): Promise<void> {
     const { dataDir, dir } = this;
     const isClean = await this.checkFormat();
+    // An interrupted conversion is outdated once the data changes, and may have filled the disk.
+    for (const name of [CONVERSION_FOLDER, CONVERTED_FOLDER])
+      await rm(join(dir, name), { recursive: true, force: true });
     this.isNew = !EmbeddedFolder.hasData(dir);
     if (this.isNew) {
       await rm(dataDir, { recursive: true, force: true });
       await mkdir(dataDir, { mode: 0o700 });
       await writeFile(join(dataDir, CREATION_MARKER), '');
     } else {
-      await this.returnToCheckpoint(isClean);
+      this.returnToCheckpoint(isClean);
       this.saveCheckpoint();
     }
     await rm(join(dir, 'clean'), { force: true });
@@ -185,20 +226,16 @@ export class EmbeddedFolder {
     const marker = (await readTextIfExists(join(this.dir, 'clean'))) ?? '';
     if (marker !== CLEAN_MARKER && ANY_CLEAN_MARKER.test(marker))
       throw new OtherFormatError(this.dir, 'the layout of another release');
-    const version = await this.readVersion();
-    if (version !== POSTGRES_VERSION && /^\d+$/.test(version))
+    const version = readVersion(this.dir);
+    if (!EmbeddedFolder.versionOf(this.dir) && /^\d+$/.test(version))
       throw new OtherFormatError(this.dir, `the format of Postgres ${version} instead of ${POSTGRES_VERSION}`);
     return marker === CLEAN_MARKER;
   }
 
-  private async readVersion(): Promise<string> {
-    return (await readTextIfExists(join(this.dataDir, 'PG_VERSION')))?.trim() ?? '';
-  }
-
-  private async returnToCheckpoint(isClean: boolean): Promise<void> {
+  private returnToCheckpoint(isClean: boolean): void {
     const { dataDir, dir } = this;
     // Without this file, PGlite would create a new database over the existing one.
-    if ((await this.readVersion()) !== POSTGRES_VERSION)
+    if (!EmbeddedFolder.versionOf(dir))
       throw new DamagedDatabaseError(dir, 'its file PG_VERSION is missing or invalid');
     if (!isClean && existsSync(join(dataDir, UNDO_FILE))) {
       this.wasRolledBack = rollBack(dataDir);
@@ -248,6 +285,20 @@ export class EmbeddedFolder {
     unlinkSync(join(this.dir, 'lock'));
     EmbeddedFolder.openDirectories.delete(this.dir);
   }
+}
+
+function readVersion(dir: string): string {
+  const path = join(dataDirOf(dir), 'PG_VERSION');
+  try {
+    return readFileSync(path, 'utf8').trim();
+  } catch (error) {
+    return undefinedIfMissing(error) ?? '';
+  }
+}
+
+function moveDurably(from: string, to: string): void {
+  renameSync(from, to);
+  syncPath(dirname(to));
 }
 
 async function lock(dir: string): Promise<void> {

@@ -2,7 +2,7 @@ import { messageOf } from '../../platform/error-text';
 import { DamagedDatabaseError, DatabaseBrokenError } from '../database';
 import { claimPreparedSchema } from '../schema/prepared-schema';
 import { type PartitionLogs, type ProjectionStatus } from '../source';
-import { EmbeddedDatabase } from './embedded-database';
+import { EmbeddedDatabase, type OpenOptions } from './embedded-database';
 import { EmbeddedFolder, OtherFormatError } from './embedded-folder';
 import { type StatementSupervisor } from './embedded-statement';
 
@@ -27,7 +27,7 @@ export class EmbeddedOpener {
     private readonly partitions: number,
     private readonly node: Node,
     private readonly signal: AbortSignal,
-    private readonly isTemporary = false,
+    private readonly options: Pick<OpenOptions, 'isTemporary' | 'newVersion'> = {},
   ) {}
 
   /** Recovers the database after a crash, and closes it. Returns whether it did, after which the process should restart. */
@@ -84,7 +84,7 @@ export class EmbeddedOpener {
   }
 
   private openFolder(): Promise<EmbeddedDatabase> {
-    return EmbeddedDatabase.open(this.dir, this.node, { isTemporary: this.isTemporary });
+    return EmbeddedDatabase.open(this.dir, this.node, this.options);
   }
 
   /** Rejects unless this node, its peers and the archive together have every entry. An archive can have gaps. */

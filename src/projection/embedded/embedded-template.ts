@@ -7,10 +7,14 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, sep } from 'node:path';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { messageOf } from '../../platform/error-text';
+import { POSTGRES_VERSION, type PostgresVersion } from './embedded-backend';
 import { type Listing, listingOf } from './undo-file';
 
 /** The path is valid from both src and dist. */
-export const TEMPLATE_PATH = join(__dirname, '..', '..', '..', 'dist', 'projection', 'postgres-template.gz');
+export function templatePathOf(version: PostgresVersion): string {
+  return join(__dirname, '..', '..', '..', 'dist', 'projection', `postgres-${version}-template.gz`);
+}
+
 /** The allocator returns one large buffer to the system, but would keep the memory of many small ones. */
 const BUFFER_BYTES = 64 << 20;
 /** The activity counters and the process files describe the build, and the caches are written again at each start. */
@@ -27,7 +31,7 @@ export function packTemplate(dataDir: string): Buffer {
 }
 
 /** Writes the files of the template into a directory, without syncing them. */
-export function unpackTemplate(dataDir: string, templatePath = TEMPLATE_PATH): void {
+export function unpackTemplate(dataDir: string, templatePath = templatePathOf(POSTGRES_VERSION)): void {
   const bytes = readTemplate(templatePath);
   let at = bytes.indexOf('\n') + 1;
   for (const [path, size] of JSON.parse(bytes.toString('utf8', 0, at)) as Listing) {

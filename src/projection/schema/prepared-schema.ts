@@ -31,3 +31,7 @@ export async function claimPreparedSchema(database: Database, partitions: number
     await database.transaction((transaction) => transaction.script(sql));
   }
 }
+
+export function dropPreparedSchema(database: Database): Promise<void> {
+  return claimPreparedSchema(database, 0);
+}
