@@ -35,8 +35,6 @@ x-node: &node
     LEDGER_NODE_ARCHIVE_URL: /var/lib/ledger-archive
     # Set this in your shell if `ledger health` asks for it after all containers were replaced.
     LEDGER_NODE_ARCHIVE_TAKEOVER: ${LEDGER_NODE_ARCHIVE_TAKEOVER:-}
-    # Set this in your shell if the nodes ask for it after an upgrade.
-    LEDGER_NODE_ACCEPT_ACCESS_CHANGES: ${LEDGER_NODE_ACCEPT_ACCESS_CHANGES:-}
   stop_grace_period: 15s
   restart: unless-stopped
 

@@ -2,9 +2,6 @@ package ledger
 
 import (
 	"context"
-	"errors"
-
-	"google.golang.org/grpc/codes"
 
 	"ledger-node/clients/go/ledgerv1"
 )
@@ -52,12 +49,6 @@ func (c *Client) Settle(ctx context.Context, request SettleRequest) (*Settlement
 		Code: request.Code, UserData: request.UserData, Metadata: request.Metadata, EffectiveTime: request.EffectiveTime,
 		Labels: request.Labels, ReturnBalances: request.ReturnBalances,
 	})
-	if failure, ok := errors.AsType[*Error](err); ok && failure.Code == codes.Unimplemented {
-		tooOld := newError(codes.FailedPrecondition, ReasonRulesTooOld,
-			"This node is too old to settle a reservation. Nothing was charged. Upgrade all nodes.")
-		tooOld.ID = p.id
-		return nil, tooOld
-	}
 	if err != nil {
 		return nil, err
 	}

@@ -19,7 +19,7 @@ extraHosts: []
 ipv6: false
 # How long an idle HTTP connection stays open, such as 620s. It must exceed the load balancer's timeout. Default: 75s.
 httpKeepAlive: ''
-# Keeps newer rules of money from taking effect, so that you can go back after an upgrade. It is 8 or more, or 0 for
+# Keeps newer rules of money from taking effect, so that you can go back after an upgrade. It is 9 or more, or 0 for
 # no limit. An upgrade of a release that holds back newer rules must have a value, so that it cannot end the hold by accident.
 maxRulesVersion: null
 # How long a stopping pod keeps serving, so that Services and load balancers can take it out of rotation first.

@@ -4,8 +4,8 @@
  * Generates the tables of request fields that need a rules version, for the server and the three clients. An older node
  * would ignore such a field, and might then pay another amount. A comment after the field declares the version:
  *
- *     bool force = 44; // rules: 5
- *     optional string divide = 6; // rules: 6, unless "proportional", 8 for "per_payee"
+ *     bool force = 44; // rules: 10
+ *     optional string divide = 6; // rules: 10, unless "proportional", 11 for "per_payee"
  *     bool newest_first = 7; // rules: any
  *
  * A custom option would add an import to the published files, which users' own builds would then need.
@@ -81,6 +81,9 @@ ${lines.join('')}];
 `;
 }
 
+/** The formatters of Python and Go write an empty table in one line. */
+const braced = (lines) => (lines.length === 0 ? '{}' : `{\n${lines.join('')}}`);
+
 /** @param {FieldRule[]} rules */
 function pythonTable(rules) {
   const lines = rules.map(
@@ -92,12 +95,10 @@ function pythonTable(rules) {
   return `# ${NOTICE}
 """The rules version that each field needs, and a value that means the same as omitting the field."""
 
-FIELD_RULES: dict[str, tuple[int, str | None]] = {
-${lines.join('')}}
+FIELD_RULES: dict[str, tuple[int, str | None]] = ${braced(lines)}
 
 # The values that need a later version than their field.
-VALUE_RULES: dict[tuple[str, str], int] = {
-${values.join('')}}
+VALUE_RULES: dict[tuple[str, str], int] = ${braced(values)}
 `;
 }
 
@@ -111,13 +112,11 @@ function goTable(rules) {
 
 package ledger
 
-const newestRequiredRules = ${Math.max(...rules.map(({ version, later }) => later?.version ?? version))}
+var newestRequiredRules uint32 = ${Math.max(0, ...rules.map(({ version, later }) => later?.version ?? version))}
 
-var fieldRules = []fieldRule{
-${lines.join('')}}
+var fieldRules = []fieldRule${braced(lines)}
 
-var valueRules = []valueRule{
-${values.join('')}}
+var valueRules = []valueRule${braced(values)}
 `;
 }
 

@@ -51,7 +51,6 @@ export const NODE_HELP: HelpLayout = {
       '--oidc-subject-prefix',
       '--oidc-check-certificate-binding',
       '--oidc-proxy-checks-binding',
-      '--accept-access-changes',
     ],
     'Back up and restore': [
       'backup',

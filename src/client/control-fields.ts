@@ -3,7 +3,7 @@ import { isObject } from '../platform/values';
 import { FIELD_RULES } from '../proto/generated/field-rules-v1';
 
 /** All nodes support a rules version before it becomes active. */
-export const NEWEST_REQUIRED_RULES = Math.max(...FIELD_RULES.map(({ version, later }) => later?.version ?? version));
+export const NEWEST_REQUIRED_RULES = Math.max(0, ...FIELD_RULES.map(({ version, later }) => later?.version ?? version));
 
 /**
  * The rules of these messages apply only to the items of a list with this name, because fields such as `max`, `share` and

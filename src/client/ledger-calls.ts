@@ -195,16 +195,11 @@ export class LedgerCalls {
   async settle(reservation: string, input: SettleInput, options: Timed<CallOptions>): Promise<Settlement> {
     const request = settleToWire(reservation, input);
     const partition = this.caller.partitionOf({ reference: reservation });
-    const settled = this.caller.untilDecided(options, async (limits) => {
+    return this.caller.untilDecided(options, async (limits) => {
       const plan = { ...limits, target: 'leader', kind: 'idempotent', partition } as const;
       const response = await this.caller.unary(plan, LEDGER_SERVICE.Settle, request);
       this.recordPosition(response.position);
       return settlementOf(response);
-    });
-    return settled.catch((error: unknown) => {
-      if (!(error instanceof LedgerError) || error.code !== 'UNIMPLEMENTED') throw error;
-      const message = 'This node is too old to settle a reservation. Nothing was charged. Upgrade all nodes.';
-      throw new LedgerError('FAILED_PRECONDITION', 'RULES_TOO_OLD', message, { cause: error, address: error.address });
     });
   }
 

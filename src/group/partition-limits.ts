@@ -1,5 +1,4 @@
 /** The sizes that no partition can exceed, however much memory it has; see docs/internals/assertions.md. */
-import { WIDE_NUMBERS_VERSION } from '../ledger/commands/versions';
 import type { TableSizes } from '../ledger/tables/table-sizes';
 
 export interface PartitionSizes extends TableSizes {
@@ -43,29 +42,10 @@ export const OFFSET_LIMIT: PartitionLimit = {
   advice: NEW_CLUSTER_ADVICE,
 };
 
-/** Before WIDE_NUMBERS_VERSION, a member may run a release whose row numbers have 32 bits. */
-const NARROW_ROW_LIMIT: PartitionLimit = {
-  code: 1,
-  size: 'rows',
-  unit: 'rows',
-  full: 4e9,
-  exhausted: 4e9,
-  final: 4.2e9,
-  advice: `Rules version ${WIDE_NUMBERS_VERSION} raises this limit. Upgrade every node, and remove --max-rules-version; see docs/upgrading.md.`,
-};
-
-/** Row numbers have 48 bits. */
-const WIDE_ROW_LIMIT: PartitionLimit = {
-  code: 7,
-  size: 'rows',
-  unit: 'rows',
-  full: 250e12,
-  exhausted: 250e12,
-  final: 270e12,
-  advice: NEW_CLUSTER_ADVICE,
-};
-
-const OTHER_LIMITS: readonly PartitionLimit[] = [
+/** Code 1 is reserved, because earlier releases send it for a limit of 4 billion rows. */
+export const PARTITION_LIMITS: readonly PartitionLimit[] = [
+  // Row numbers have 48 bits.
+  { code: 7, size: 'rows', unit: 'rows', full: 250e12, exhausted: 250e12, final: 270e12, advice: NEW_CLUSTER_ADVICE },
   // References into the arena address 32 GiB.
   {
     code: 2,
@@ -97,32 +77,20 @@ const OTHER_LIMITS: readonly PartitionLimit[] = [
     advice: REPARTITION_ADVICE,
   },
   OFFSET_LIMIT,
-  // All runs share one folder, and each takes 48 bytes of memory. Older rules list every run in the header of a snapshot,
-  // but reach their limit on rows before that is full.
+  // All runs share one folder, and each takes 48 bytes of memory.
   { code: 6, size: 'runs', unit: 'files of rows', full: 2e6, exhausted: 2e6, final: 2.2e6, advice: NEW_CLUSTER_ADVICE },
 ];
 
-/** The limits of all rules versions. */
-export const PARTITION_LIMITS: readonly PartitionLimit[] = [NARROW_ROW_LIMIT, WIDE_ROW_LIMIT, ...OTHER_LIMITS];
-
-export function limitsUnder(rulesVersion: number): readonly PartitionLimit[] {
-  return [rulesVersion < WIDE_NUMBERS_VERSION ? NARROW_ROW_LIMIT : WIDE_ROW_LIMIT, ...OTHER_LIMITS];
-}
-
 export interface SizedPartition {
   readonly sizes: PartitionSizes;
-  readonly rulesVersion: number;
 }
 
 /** Returns the limit that refuses the most, if one of these partitions has reached any. */
 export function reachedLimit(partitions: readonly SizedPartition[]): ReachedLimit | undefined {
   for (const level of ['final', 'exhausted', 'full'] as const) {
-    for (const { sizes, rulesVersion } of partitions) {
-      const limit = limitsUnder(rulesVersion).find((one) => sizes[one.size] >= one[level]);
-      if (!limit) continue;
-      // Under older rules, a member may run a release that does not understand the notice of a reserve.
-      const isFinal = level === 'final' || (level === 'exhausted' && rulesVersion < WIDE_NUMBERS_VERSION);
-      return { limit, isExhausted: level !== 'full', isFinal };
+    for (const { sizes } of partitions) {
+      const limit = PARTITION_LIMITS.find((one) => sizes[one.size] >= one[level]);
+      if (limit) return { limit, isExhausted: level !== 'full', isFinal: level === 'final' };
     }
   }
   return undefined;

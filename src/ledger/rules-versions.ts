@@ -75,7 +75,7 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
 export const NEWEST_RULES_VERSION = RULES_VERSIONS.length;
 
 /** Older versions only replay stored logs, and finish what those have begun; see partitions/served-rules.ts. */
-export const OLDEST_SERVED_VERSION = 8;
+export const OLDEST_SERVED_VERSION = 9;
 
 /**
  * Thrown if a log or snapshot needs rules that this program does not know. Continuing without those rules would lead to

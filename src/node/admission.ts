@@ -83,7 +83,7 @@ export async function openNodeAdmission(
  * Whether a node denies callers without credentials. It admits them only if it has no credentials of any kind. An operator
  * who turns on TLS expects protection, and without TLS, a node listens beyond loopback only with `--insecure`.
  */
-export function requiresCredentials(config: NodeConfig, stored: AccessSettings): boolean {
+function requiresCredentials(config: NodeConfig, stored: AccessSettings): boolean {
   const { serverTls, issuer, policyFiles, rescueKeyFile, insecure } = config;
   if (issuer || policyFiles || rescueKeyFile !== undefined) return true;
   if (serverTls && (serverTls.ca !== undefined || !insecure)) return true;

@@ -1,7 +1,6 @@
 /** Applies `--history-retention`: tells the projection which closed periods may leave its database. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { normaliseId } from '../ledger/commands/identifiers';
-import { LOCAL_FORMATS_VERSION } from '../ledger/commands/versions';
 import { type Labels } from '../ledger/labels/labels';
 import { readHeader } from '../log/batch';
 import { type FetchSource } from '../log/fetched-batches';
@@ -63,12 +62,9 @@ export class HistoryRetention {
     const due = sealedCloses(ledger, systemClock.wallMicros() - retentionMs * 1_000);
     const end = due.at(-1)?.before ?? 0;
     const partitions = writtenPartitions().filter(({ retiredBefore }) => retiredBefore < end);
-    const version = ledger.reader.rulesVersion();
-    const key = [end, sealedCloses(ledger, Infinity).length, partitions.length, version].join();
+    const key = [end, sealedCloses(ledger, Infinity).length, partitions.length].join();
     if (partitions.length === 0 || (key === this.last.key && performance.now() < this.last.retryAt)) return undefined;
     this.last = { key, retryAt: performance.now() + RETRY_INTERVAL_MS };
-    if (version < LOCAL_FORMATS_VERSION)
-      return `rules version ${LOCAL_FORMATS_VERSION} is not active, so an older release may still need the database`;
     const { closes, obstacle } = await retirableCloses(ledger, due);
     const before = closes.at(-1)?.before ?? 0;
     for (const partition of partitions.filter(({ retiredBefore }) => retiredBefore < before)) {

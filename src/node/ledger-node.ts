@@ -22,7 +22,6 @@ import { keepLogForConsumers } from './consumer-retention';
 import { openConsumerCoordinator } from './consumers';
 import { createArchiver } from './archiving';
 import { NodeAudit } from './auditing';
-import { checkAccessUpgrade, noteEarlierMembers } from './access-upgrade';
 import { ApiServers } from './api-servers';
 import { gossipTags, loadKeyring } from './membership/gossip-setup';
 import type { DryRunOptions } from '../group/dry-run/dry-run-manager';
@@ -299,7 +298,6 @@ export class LedgerNode {
     const group = await this.unlessStopping(this.openGroup(data, rpc, gossip, addresses));
     this.openHealth(data, group, rpc, certificates);
     this.watchMemory(rpc);
-    await this.unlessStopping(this.checkAccess(data, group, gossip, addresses));
     await this.unlessStopping(this.makeFirstLedger(data, group, gossip, addresses));
     this.backend.state.startServing();
     this.backend.state.catchUpPartitions().catch(this.fatal);
@@ -560,7 +558,6 @@ export class LedgerNode {
       now: () => systemClock.monotonicMs(),
     });
     await Promise.race([this.clusterEntry.enter(), this.untilStopped()]);
-    await noteEarlierMembers(data, gossip, rpc.transport, this.events);
   }
 
   private async openGroup(
@@ -627,7 +624,7 @@ export class LedgerNode {
     });
     this.groups.start();
     this.lifecycle.started('other Raft groups', () => this.groups?.stop());
-    this.memberParts = this.openMemberParts(data, group, rpc, cluster, details);
+    this.memberParts = this.openMemberParts(data, group, rpc, cluster);
     if (ledgerGroups) this.startLedgerGroups(ledgerGroups);
     return group;
   }
@@ -659,7 +656,6 @@ export class LedgerNode {
     first: GroupRuntime,
     rpc: RpcPort,
     cluster: ClusterView,
-    details: PeerDetails,
   ): MemberParts {
     const { ledger } = this.backend;
     return {
@@ -672,8 +668,6 @@ export class LedgerNode {
       reconciliationLocks: ReconciliationLocks.open(first.replica, rpc.transport, {
         livePeers: () => cluster.livePeers(data.nodeId),
         fence: (deadline) => fenceAll(ledger, deadline),
-        activeRules: () => first.machine.rulesVersion,
-        describe: (id) => ({ name: cluster.nameOf(id), rulesVersion: details.rulesVersionOf(id) }),
       }),
       hasPeerSeenCertificate: shareSeenCertificates(
         rpc.transport,
@@ -742,20 +736,6 @@ export class LedgerNode {
       scheduler: maintenanceTimers,
       events: this.events,
     });
-  }
-
-  private async checkAccess(
-    data: DataDirectory,
-    group: GroupRuntime,
-    gossip: Gossip,
-    addresses: PeerAddresses,
-  ): Promise<void> {
-    if (data.stable.isAccessChecked) return;
-    const { config, events } = this;
-    const stopAddressRefresh = followAddresses(data, group, gossip, addresses);
-    await checkAccessUpgrade({ config, data, group, events, signal: this.stopRequest.signal }).finally(
-      stopAddressRefresh,
-    );
   }
 
   /** Creates the `USD` ledger if this node is a bootstrap member. Only the node's first start waits for the result. */

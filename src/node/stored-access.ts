@@ -37,12 +37,12 @@ export class StoredAccess {
 }
 
 /** Whether the log reaches the entry that made this node a member. */
-export function hasJoined({ replica }: GroupRuntime): boolean {
+function hasJoined({ replica }: GroupRuntime): boolean {
   return replica.status().configuration.servers.some(({ id }) => id === replica.id);
 }
 
 /** Reads the settings as of the end of the log, whether that is applied or not. */
-export async function scanAccess({ log, machine: { reader }, replica }: GroupRuntime): Promise<AccessSettings> {
+async function scanAccess({ log, machine: { reader }, replica }: GroupRuntime): Promise<AccessSettings> {
   const keys = new Map(reader.accessKeys().map((key) => [key.name, key]));
   const revoked = new Set<string>();
   let policy = reader.accessPolicy();

@@ -285,7 +285,7 @@ function buildBackupHeader(
     nextOffset: last.nextOffset,
     commitIndex: Math.max(log.commitIndex, meta?.index ?? 0),
     configuration: latestConfiguration,
-    isAccessChecked: stable.isAccessChecked,
+    isAccessChecked: true,
     snapshot: meta && { index: meta.index, term: meta.term, bytes, attachments: meta.attachments },
   };
 }

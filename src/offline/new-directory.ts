@@ -86,7 +86,6 @@ export async function makeDirectory(options: NewDirectoryOptions): Promise<NewDi
     }
     const placements = groups.map((group): Command => ({ kind: 'place_group', group, members: [nodeId] }));
     await appendToFirstGroup(options, stable, placements);
-    if (options.source.header.isAccessChecked !== true) await stable.saveAccessChecked(false);
     // Joining comes last, because a node does not start on its own in a directory that belongs to no cluster.
     await stable.joinCluster(clusterId, partitions);
     return { clusterId, nodeId, configurationIndex };

@@ -25,7 +25,6 @@ import { auditLevel } from '../raft/stable/level-audit';
 
 export interface StableRecords {
   readonly identity: NodeIdentity | undefined;
-  readonly isAccessChecked?: boolean;
   readonly groups: readonly number[];
   readonly vote: VoteState | undefined;
   readonly pointer: SnapshotPointer | undefined;
@@ -113,7 +112,6 @@ async function readCopy(
     const hasGroup = groups.includes(group);
     return {
       identity: store.identity,
-      isAccessChecked: store.isAccessChecked,
       groups,
       vote: hasGroup ? store.voteState(group) : undefined,
       pointer: store.snapshot(group),

@@ -81,8 +81,6 @@ export interface IdStoreOptions extends CompressionOptions, LevelOptions {
 export class IdStore {
   /** How often a batch had to read the disk while it was applied. */
   prefetchMisses = 0;
-  /** Whether files may be written that release 0.7.0 cannot read. See `allowNewFormats`. */
-  mayUseNewFormats = false;
   private spilledRuns: SpilledRuns;
   private runningWrite: Promise<void> | undefined;
   private recordingChecksums: Promise<void> = Promise.resolve();
@@ -113,7 +111,7 @@ export class IdStore {
       onDamage: (error) => this.startRepair(error),
     });
     this.compression = new RunCompression(options, {
-      runFrom: (row) => (this.mayUseNewFormats && this.mayMerge ? this.spilledRuns.runs.nameFrom(row) : undefined),
+      runFrom: (row) => (this.mayMerge ? this.spilledRuns.runs.nameFrom(row) : undefined),
       onReplaced: (name) => this.spilledRuns.runNamed(name)?.close(),
       onDamage: (error) => this.startRepair(error),
     });
@@ -371,23 +369,6 @@ export class IdStore {
       });
   }
 
-  /**
-   * Call this once the disk has a snapshot or a log entry with LOCAL_FORMATS_VERSION. Older releases refuse to start from
-   * then on, so they can no longer mistake a file in a new format for a damaged one.
-   */
-  allowNewFormats(): void {
-    if (this.mayUseNewFormats || this.stopped) return;
-    this.mayUseNewFormats = true;
-    if (this.mayMerge) this.mergeInBackground(this.spilledRuns);
-  }
-
-  allowNewFormatsAfter(durable: Promise<unknown>): void {
-    durable.then(
-      () => this.allowNewFormats(),
-      (error: unknown) => this.options.events.warn({ err: error }, 'ids keep their old formats until the next start'),
-    );
-  }
-
   /** A run of an older version has no recorded checksums, so its first reader would wait until all of it is verified. */
   private async recordMissingChecksums(spilledRuns: SpilledRuns): Promise<void> {
     const { files, directory } = this.options;
@@ -482,19 +463,14 @@ export class IdStore {
   }
 
   private async mergeRecent(spilledRuns: SpilledRuns): Promise<void> {
-    await this.indexes.mergeAll(spilledRuns, this.isPaged, () => this.stopped);
+    await this.indexes.mergeAll(spilledRuns, () => this.stopped);
     this.continueLevels();
-  }
-
-  /** Release 0.7.0 ignores levels, but would have to rebuild the indexes that they replace. */
-  private get isPaged(): boolean {
-    return this.mayUseNewFormats || this.isOffline || this.spilledRuns.levels.active.length > 0;
   }
 
   private continueLevels(): void {
     if (this.restoredNames) return;
     this.levelKeeper.use(this.spilledRuns);
-    if (this.isPaged) this.levelKeeper.work();
+    this.levelKeeper.work();
   }
 
   /** Writes all full runs. If a run cannot be written, its rows stay in memory and the write is retried later. */

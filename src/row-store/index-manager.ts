@@ -97,10 +97,9 @@ export class IndexManager {
 
   /**
    * Removes the recent indexes whose rows are in levels. Merges adjacent ones of similar size until none are left to
-   * merge, and repairs any that are corrupt.
-   * @param isPaged whether older rows move to levels, so that large merges would be wasted
+   * merge, and repairs any that are corrupt. Older rows move to levels, so large merges would be wasted.
    */
-  async mergeAll(spillStore: SpilledRuns, isPaged: boolean, stopped: () => boolean): Promise<void> {
+  async mergeAll(spillStore: SpilledRuns, stopped: () => boolean): Promise<void> {
     while (!stopped()) {
       const [oldest] = spillStore.indexList;
       if (oldest && endOf(oldest.name) <= spillStore.levels.confirmedEnd) {
@@ -108,7 +107,7 @@ export class IndexManager {
         if (oldest instanceof FileIndex) await this.remove(oldest.name);
         continue;
       }
-      const indexesToMerge = nextMerge(fileIndexesOf(spillStore), isPaged ? this.keeper.sizes.flushRows : undefined);
+      const indexesToMerge = nextMerge(fileIndexesOf(spillStore), this.keeper.sizes.flushRows);
       if (!indexesToMerge) return;
       try {
         for (const index of indexesToMerge) await index.checkFilterOnDisk();

@@ -79,8 +79,8 @@ export interface TurnRequest {
 export interface HeldLock {
   /** Rejects with ACCOUNTING_BUSY if the lock was lost. It must be awaited before each write. */
   readonly confirm: () => Promise<void>;
-  /** The `importTurn` for the writes. Undefined while a member may run 0.7.0. */
-  readonly turn: string | undefined;
+  /** The `importTurn` for the writes. */
+  readonly turn: string;
 }
 
 export interface AccountLocks {

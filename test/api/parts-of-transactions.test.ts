@@ -13,13 +13,15 @@ const DAY_MS = 86_400_000;
 /** Gives each test its own accounts and ids. An account with braces is in the partition of its owner. */
 class Books {
   private static count = 0;
-  private readonly suffix = `-${Books.count++}`;
   private readonly opened = new Set<string>();
   private ids = 0;
   /** The caller of posts, voids and reversals. */
   private access: Access | undefined;
 
-  constructor(private readonly shop: Shop) {}
+  constructor(
+    private readonly shop: Shop,
+    private readonly suffix = `-${Books.count++}`,
+  ) {}
 
   name(short: string): string {
     return short.startsWith('c7') ? short.replace('c7', `{c7${this.suffix}}`) : short + this.suffix;

@@ -141,8 +141,6 @@ test('a transfer that times out while the client connects is not sent afterwards
 
 test('closing finishes the writes of every kind, also those that wait, and refuses later ones', async () => {
   await client.transfer(PAYMENT);
-  // A write with a newer field then has to ask for the rules version first.
-  (client as any).directory.rulesVersion = 0;
   const send = () => client.send({ amount: '1', from: [{ account: 'a' }], to: [{ account: 'b' }] });
   const kinds = [
     ...Object.values(WRITES),

@@ -294,25 +294,4 @@ describe('grants, upTo and the divisions of rules version 8', () => {
     await refund('USD');
     expect(await posted('Alice', 'funds', 'Bob', 'fees')).toEqual(['3.00', '-18.00', '12.00', '3.00']);
   });
-
-  test('under version 7, the client sends only the values that this version knows', async () => {
-    const older = await InMemoryCluster.start(1, undefined, 7);
-    const other = await older.connect();
-    const send = { amount: '9', ledger: 'USD', from: [{ account: 'a', grants: false }], to: [{ account: 'b' }] };
-    const refund = (fields: object) => other.reverseTransaction('sale', { amount: '1', ...fields });
-    const calls: (() => Promise<any>)[] = [
-      () => other.send({ ...send, id: 'sale' }),
-      () => refund({ divide: 'in_order' }),
-      () => refund({ divide: 'per_payee' }),
-      () => refund({ ledger: 'USD' }),
-      () => other.send({ ...send, from: [{ account: 'a', grants: true }] }),
-      () => other.send({ ...send, amount: 'all', to: [{ account: 'b', upTo: '0' }] }),
-      () => other.dryRun({ accounts: [{ name: 'a:may', ledger: 'USD', grant: { of: 'a' } }] }),
-    ];
-    const results: string[] = [];
-    for (const call of calls) results.push(await call().then(({ result }) => result, String));
-    await other.close();
-    await older.close();
-    expect(results).toEqual(['ok', 'ok', ...Array(5).fill(expect.stringContaining('it was not sent'))]);
-  });
 });

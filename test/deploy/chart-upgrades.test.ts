@@ -6,8 +6,8 @@ import { missingCommit } from '../support/released-build';
 import { eventually } from '../support/until';
 import { ControlPlane, missingControlPlane } from './control-plane';
 
-/** Release 0.7.0. */
-const RELEASE = '7700932';
+/** Release 0.8.0. */
+const RELEASE = '61de4370';
 const KUBECTL = 'kubectl --namespace money';
 const UPGRADE = 'helm upgrade pay deploy/helm --namespace money --reuse-values';
 /** Without `--reuse-values`, as with a values file, it forgets what earlier upgrades have set. */
@@ -19,6 +19,7 @@ let plane: ControlPlane;
 const manual = (heading: string): string => commandBlocks().get(`docs/kubernetes.md#${heading}`)!.block.text;
 const get = async (what: string) => JSON.parse(await plane.shell(`${KUBECTL} get ${what} --output json`));
 const list = async (kind: string) => (await get(`${kind} --selector app.kubernetes.io/instance=pay`)).items;
+const args = async () => (await get('statefulset pay-ledger-node')).spec.template.spec.containers[0].args;
 const uids = (items): string[] => items.map(({ metadata }) => metadata.uid);
 const sizes = (claims): string[] => claims.map(({ spec }) => spec.resources.requests.storage);
 const imageOf = (pod): string => pod.spec.containers[0].image;
@@ -84,25 +85,27 @@ describeUnless(missingControlPlane() ?? missingCommit(RELEASE), 'the Helm chart 
 
   test('a release of the last chart is upgraded in place, once it is not held at older rules', async () => {
     await plane.shell(`git archive ${RELEASE} deploy/helm | tar -x -C ~
-      helm install pay ~/deploy/helm --namespace money --set tls.secret=certificates,maxRulesVersion=7`);
+      helm install pay ~/deploy/helm --namespace money --set tls.secret=certificates,maxRulesVersion=8,settings.accept-access-changes=true`);
     await untilThereAre(3, 'pods');
     firstClaims = uids(await untilThereAre(3, 'pvc', ({ status }) => status.phase === 'Bound'));
     for (const pod of [0, 1, 2]) await markReady(pod, 3_600);
-    await expect(plane.shell(manual('Upgrade the chart'))).rejects.toThrow(/cannot be held at rules version 7/);
+    await expect(plane.shell(manual('Upgrade the chart'))).rejects.toThrow(/cannot be held at rules version 8/);
 
-    await plane.shell('helm upgrade pay ~/deploy/helm --namespace money --reuse-values --set maxRulesVersion=8');
-    await rollOut((pod) => pod.spec.containers[0].args.includes('--max-rules-version=8'));
+    await plane.shell('helm upgrade pay ~/deploy/helm --namespace money --reuse-values --set maxRulesVersion=9');
+    await rollOut((pod) => pod.spec.containers[0].args.includes('--max-rules-version=9'));
+    expect(await args()).toContain('--accept-access-changes');
     await plane.shell(manual('Upgrade the chart'));
     await rollOut((pod) => imageOf(pod) === 'ledger-node:VERSION');
+    expect(await args()).not.toContainEqual(expect.stringContaining('accept-access-changes'));
     expect(uids(await list('pvc'))).toEqual(firstClaims);
   });
 
   test('with newer rules, an upgrade that forgets the hold is refused, and one that names a value is not', async () => {
-    await expect(plane.shell(DRY_RUN)).rejects.toThrow(/held at rules version 8, but this upgrade has no max/);
+    await expect(plane.shell(DRY_RUN)).rejects.toThrow(/held at rules version 9, but this upgrade has no max/);
 
-    const held = await plane.shell(`${DRY_RUN},maxRulesVersion=8`);
-    expect(held).toMatch(/Kubernetes replaces changed pods.*no rules above version 8/s);
-    expect(await plane.shell(`${DRY_RUN},settings.max-rules-version=8`)).toContain('--max-rules-version=8');
+    const held = await plane.shell(`${DRY_RUN},maxRulesVersion=9`);
+    expect(held).toMatch(/Kubernetes replaces changed pods.*no rules above version 9/s);
+    expect(await plane.shell(`${DRY_RUN},settings.max-rules-version=9`)).toContain('--max-rules-version=9');
     expect(await plane.shell(`${DRY_RUN},maxRulesVersion=${NEWEST_RULES_VERSION}`)).not.toContain('no rules above');
     expect(await plane.shell(`${DRY_RUN},maxRulesVersion=0`)).not.toContain('--max-rules-version');
   });
@@ -140,7 +143,6 @@ describeUnless(missingControlPlane() ?? missingCommit(RELEASE), 'the Helm chart 
   });
 
   test('an upgrade can be rolled back', async () => {
-    const args = async () => (await get('statefulset pay-ledger-node')).spec.template.spec.containers[0].args;
     const before = await args();
     await plane.shell(`${UPGRADE} --set httpKeepAlive=620s,ipv6=true`);
     expect(await args()).toContain('--http-keep-alive=620s');

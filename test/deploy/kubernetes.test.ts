@@ -77,8 +77,8 @@ describeWith('helm', 'the Helm chart', () => {
   test.each([
     [[], /Set tls.secret .* or insecure=true/],
     [['tls.secret=x', 'insecure=true'], /exclude each other/],
-    [['insecure=true', 'maxRulesVersion=7'], /cannot be held at rules version 7/],
-    [['insecure=true', 'settings.max-rules-version=7'], /cannot be held at rules version 7/],
+    [['insecure=true', 'maxRulesVersion=8'], /cannot be held at rules version 8/],
+    [['insecure=true', 'settings.max-rules-version=8'], /cannot be held at rules version 8/],
     [['insecure=true', 'replicas=1'], /replicas is 1, but the cluster begins only once 3 nodes are up/],
     [['insecure=true', 'database.url=a', 'database.secret=b'], /not both/],
     [['tls.certManager.enabled=true'], /needs serverIssuer.name/],

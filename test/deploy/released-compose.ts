@@ -8,8 +8,8 @@ import { ComposeProject } from './harness/compose-project';
 import { postgresPrograms } from './harness/image';
 import { missingForHarness } from './harness/platform';
 
-/** Release 0.7.0. */
-const RELEASE = '7700932';
+/** Release 0.8.0. */
+const RELEASE = '61de4370';
 
 const missing =
   missingForHarness('docker-compose') ??

@@ -10,7 +10,7 @@ import { expectFirstPayment, holdings, SMALL_SEGMENTS, writeRecords } from './ho
 import { Operator, payment, WAIT_MS } from './operator';
 
 jest.setTimeout(4 * WAIT_MS);
-const RELEASE = '7700932';
+const RELEASE = '61de4370';
 let operator: Operator;
 let postgres: TestPostgres | undefined;
 

@@ -32,7 +32,7 @@ type Manual = ReadonlyMap<string, string>;
 type OwnSetting = Setting & { readonly manual: Manual };
 
 /** The last release. */
-const COMMIT = '77009324';
+const COMMIT = '61de4370';
 /** These pages start clusters or run test frameworks, and their own tests cover today's versions of them. */
 const LEFT_OUT = /^examples\/.+\/|^docs\/testing\.md$/;
 

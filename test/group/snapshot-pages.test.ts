@@ -1,6 +1,5 @@
 import { decodeList, parsePageFile } from '../../src/group/pages/page-format';
-import { LOCAL_FORMATS_VERSION } from '../../src/ledger/commands/versions';
-import { encodeRulesVersion } from '../../src/ledger/rules-versions';
+import { encodeRulesVersion, NEWEST_RULES_VERSION } from '../../src/ledger/rules-versions';
 import { BatchKind } from '../../src/log/batch';
 import { LEAVES_PER_BLOCK } from '../../src/proof/merkle-tree';
 import { MIN_RUN_OPTIONS } from '../row-store/machine-with-runs';
@@ -22,11 +21,11 @@ const FLAGS: StorageFlags = {
 const NO_OP: NextBatch = { kind: BatchKind.NoOp, payload: Buffer.alloc(0) };
 const noPace = (): Promise<void> => Promise.resolve();
 
-const rules = (version: number): NextBatch => ({
+const NEWEST_RULES: NextBatch = {
   kind: BatchKind.Version,
   count: 0,
-  payload: encodeRulesVersion(version),
-});
+  payload: encodeRulesVersion(NEWEST_RULES_VERSION),
+};
 const pagesIn = (files: FaultyFiles, kind = ''): string[] =>
   files.paths().filter((path) => path.startsWith(PAGES) && path.endsWith(kind));
 const kindsIn = ({ storage }: StorageKit): string[] =>
@@ -49,9 +48,9 @@ async function takeSnapshots(kit: StorageKit): Promise<void> {
 }
 
 /** A group with 7 runs and 4 full pages of the tree. */
-async function withHistory(version = LOCAL_FORMATS_VERSION, flags = FLAGS, runs = 7): Promise<StorageKit> {
+async function withHistory(flags = FLAGS, runs = 7): Promise<StorageKit> {
   const kit = await StorageKit.open(await formatted(), flags);
-  await applyAndSettle(kit, rules(version), accounts(), transfers(1, 64 * runs));
+  await applyAndSettle(kit, NEWEST_RULES, accounts(), transfers(1, 64 * runs));
   await addEntries(kit, 4 * PAGE_ENTRIES + 140);
   await takeSnapshots(kit);
   return kit;
@@ -62,16 +61,15 @@ async function scrub({ storage }: StorageKit): Promise<void> {
 }
 
 describe('the pages of snapshots', () => {
-  test('are written only once the rules forbid a downgrade, and change neither the state nor the root', async () => {
-    const kit = await withHistory(LOCAL_FORMATS_VERSION - 1);
-    const unpaged = await withHistory(LOCAL_FORMATS_VERSION - 1, { ...FLAGS, ids: MIN_RUN_OPTIONS });
+  test('take over the content of a snapshot without pages, and change neither the state nor the root', async () => {
+    const kit = await withHistory({ ...FLAGS, ids: MIN_RUN_OPTIONS });
+    const unpaged = await withHistory({ ...FLAGS, ids: MIN_RUN_OPTIONS });
     expect(pagesIn(kit.files)).toEqual([]);
-    expect((await kit.newestSnapshot()).bytes.equals((await unpaged.newestSnapshot()).bytes)).toBe(true);
     await kit.close();
 
     const upgraded = await StorageKit.open(kit.files, FLAGS);
     for (const one of [upgraded, unpaged]) {
-      await applyAndSettle(one, rules(LOCAL_FORMATS_VERSION));
+      await applyAndSettle(one, NEWEST_RULES);
       await takeSnapshots(one);
     }
     expect(kindsIn(upgraded)).toEqual(['runs', 'runs', 'rows', 'trees', 'tree']);
@@ -92,7 +90,7 @@ describe('the pages of snapshots', () => {
   });
 
   test('a start opens only the lists and the newest runs, and any other run on its first use', async () => {
-    const kit = await withHistory(LOCAL_FORMATS_VERSION, FLAGS, 300);
+    const kit = await withHistory(FLAGS, 300);
     const [firstList] = kit.storage.snapshots.newest!.meta.attachments!;
     const firstRuns = decodeList(firstList!.name, Buffer.from(kit.files.inode(`${PAGES}/${firstList!.name}`).bytes))!;
     expect(firstList!.listedBytes).toBe(firstRuns.reduce((sum, { bytes }) => sum + bytes, 0));
@@ -173,7 +171,7 @@ describe('the pages of snapshots', () => {
 
   test('a node that has its whole log computes a lost page of the tree again once its snapshots are gone', async () => {
     const flags = { ids: FLAGS.ids };
-    const kit = await withHistory(LOCAL_FORMATS_VERSION, flags);
+    const kit = await withHistory(flags);
     await kit.close();
     const [path] = pagesIn(kit.files, '.tree') as [string];
     const intact = Buffer.from(kit.files.inode(path).bytes);
@@ -201,7 +199,7 @@ describe('the pages of snapshots', () => {
 
   test('a page that cannot be written stays in the snapshots, and is written later', async () => {
     const kit = await StorageKit.open(await formatted(), FLAGS);
-    await applyAndSettle(kit, rules(LOCAL_FORMATS_VERSION));
+    await applyAndSettle(kit, NEWEST_RULES);
     jest.spyOn(kit.storage.pages.files, 'write').mockRejectedValueOnce(new Error('The disk is full.'));
     await addEntries(kit, PAGE_ENTRIES);
     await takeSnapshots(kit);

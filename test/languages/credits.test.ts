@@ -1,18 +1,13 @@
 /** Grants, `up_to`, an amount in one ledger and settlements, in every client. */
-import { mkdtempSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
-import { ClusterInProcess, ClusterProcess } from '../support/cluster-process';
-import { reportSkipped, testUnless } from '../support/optional-tests';
-import { buildRelease, missingCommit } from '../support/released-build';
+import { ClusterInProcess } from '../support/cluster-process';
+import { reportSkipped } from '../support/optional-tests';
 import { testSize } from '../support/test-size';
 import { type Answer, type Driver, goDriver, pythonDriver } from './driver';
 import { MISSING_GO, MISSING_PYTHON } from './toolchains';
 import { typescriptDriver } from './typescript-driver';
 
 const [PAST, FUTURE] = [Date.UTC(2020, 5) * 1000, Date.UTC(2090, 5) * 1000];
-const RELEASE = '77009324';
 const TIMEOUTS = { timeoutMs: 120_000, attemptTimeoutMs: 60_000 };
 
 type Step = { call: string } & Record<string, unknown>;
@@ -161,20 +156,4 @@ describe.each([4, 1].slice(0, testSize(1, 2)))('with %i partitions, every client
       await expectAnswer(driver, { call: 'settle', of: hold, amount: '4' }, { posted: '4.00', sent: '0.00' });
       expect((await client.balance(owner)).available).toBe('465.50');
     }));
-});
-
-testUnless(missingCommit(RELEASE), 'every client says that a node of 0.7.0 is too old to settle', async () => {
-  const folder = mkdtempSync(join(tmpdir(), 'ledger-release-'));
-  const old = await ClusterProcess.start({ nodes: 1, program: buildRelease(RELEASE, folder) });
-  try {
-    await forAll(async (driver) => {
-      await expectAnswer(driver, { call: 'connect', addresses: old.addresses, ...TIMEOUTS }, {});
-      const refusal = { error: 'RULES_TOO_OLD', message: expect.stringContaining('Upgrade all nodes') };
-      await expectAnswer(driver, { call: 'settle', of: 'job', amount: '1' }, refusal);
-      await call(driver, { call: 'close' });
-    });
-  } finally {
-    await old.close();
-    rmSync(folder, { recursive: true });
-  }
 });

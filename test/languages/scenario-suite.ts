@@ -10,7 +10,7 @@ import { MISSING_GO, MISSING_PYTHON } from './toolchains';
 import { typescriptDriver } from './typescript-driver';
 
 type Scenario = [title: string, steps: Step[]];
-type Script = Record<'connection' | 'setup' | 'controls' | 'fieldsOfRules6', Step[]> & {
+type Script = Record<'connection' | 'setup', Step[]> & {
   scenarios: Record<string, Step[]>;
 };
 

@@ -13,10 +13,10 @@ import { transfer } from '../projection/two-logs';
 const YEAR_MS = 365 * 86_400_000;
 
 /** Returns a log of 2023 whose first ten entries are closed. */
-function closedHistory({ version = 9, isSealed = true } = {}): History {
+function closedHistory({ isSealed = true } = {}): History {
   const history = new History();
   history.pollTimeoutMs = 1;
-  history.switchRules(version);
+  history.switchRules(9);
   history.appendCommands(ledger('USD', 2, { autoOpen: true }));
   for (let i = 0; i < 10; i++) history.appendCommands(transfer(`t${i}`, 'bank', 'shop', '1.00'));
   const period = { ledger: 'USD', before: readHeader(history.batches[10]!.batch).time };
@@ -52,11 +52,6 @@ test('a period is retired once it is sealed and old enough', async () => {
   expect(await outcomeOf(closedHistory())).toEqual({ retired: 1, warnings: [] });
   expect(await outcomeOf(closedHistory({ isSealed: false }))).toEqual({ retired: 0, warnings: [] });
   expect(await outcomeOf(closedHistory(), { retentionMs: 50 * YEAR_MS })).toEqual({ retired: 0, warnings: [] });
-});
-
-test('nothing is retired while the cluster can go back to an older release', async () => {
-  const warnings = [expect.stringContaining('rules version 9 is not active')];
-  expect(await outcomeOf(closedHistory({ version: 8 }))).toEqual({ retired: 0, warnings });
 });
 
 test('a trimmed log needs an archive without a gap', async () => {

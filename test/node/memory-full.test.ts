@@ -94,19 +94,6 @@ test('values are refused before a log runs out of offsets, except for retries', 
   nextOffset.mockRestore();
 });
 
-test('4 billion rows are the limit only under rules version 8', async () => {
-  const shortage = () => portOf(nodes.node('a')).ledger.memoryShortage();
-  const rulesVersion = jest.spyOn(nodes.node('b')['group']!.machine, 'rulesVersion', 'get').mockReturnValue(8);
-  growOtherNode({ rows: 4e9 });
-  await eventually('the notice', shortage);
-  expect(shortage()).toMatchObject({ isFinal: true, limit: { advice: expect.stringContaining('Upgrade every node') } });
-
-  rulesVersion.mockRestore();
-  growOtherNode({ rows: 190e9 });
-  await eventually('the end of the notice', () => !shortage());
-  expect(JSON.stringify(await client.health())).not.toContain('rows_');
-});
-
 test('payments, and later refunds, are refused before a partition on another node runs out of numbers', async () => {
   await client.createLedgers([{ code: 'CHF', scale: 2, autoOpen: true }]);
   await client.openAccounts([{ name: 'vault', ledger: 'CHF', minBalance: null }]);

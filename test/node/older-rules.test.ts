@@ -7,7 +7,7 @@ import { eventually } from '../support/until';
 import { portOf } from './groups/streams';
 import { NodesInProcess } from './node-in-process';
 
-const OLDER = new Rules(RULES_VERSIONS.slice(0, 7));
+const OLDER = new Rules(RULES_VERSIONS.slice(0, 8));
 const PAYMENT = { id: 'old', debitAccount: 'a', creditAccount: 'b', amount: '1' };
 
 test('every request is refused with the cause until the last older member is removed', async () => {
@@ -35,8 +35,8 @@ test('every request is refused with the cause until the last older member is rem
         client.balance('a'),
       ]);
       for (const refusal of refusals)
-        expect(refusal).toMatchObject({ reason: { message: expect.stringContaining('applies rules version 7') } });
-      expect(await nodes.status('a')).toMatchObject({ rulesVersion: 7 });
+        expect(refusal).toMatchObject({ reason: { message: expect.stringContaining('applies rules version 8') } });
+      expect(await nodes.status('a')).toMatchObject({ rulesVersion: 8 });
 
       await client.removeMember('c', { timeoutMs: 60_000 });
       expect(await client.transfer(PAYMENT, { timeoutMs: 60_000 })).toMatchObject({ result: 'ok', replayed: true });
@@ -51,6 +51,6 @@ test('every request is refused with the cause until the last older member is rem
 }, 240_000);
 
 test('the rules cannot be held at a version that the node does not serve', () => {
-  const configure = () => nodeConfig(mergeSources({ dev: true, 'max-rules-version': '7' }, {}, undefined), false);
-  expect(configure).toThrow(/max-rules-version.*serves only under rules version 8 or later; set it to 8/);
+  const configure = () => nodeConfig(mergeSources({ dev: true, 'max-rules-version': '8' }, {}, undefined), false);
+  expect(configure).toThrow(/max-rules-version.*serves only under rules version 9 or later; set it to 9/);
 });

@@ -8,7 +8,6 @@ const { signal } = new AbortController();
 
 function threeNodes() {
   const world = { leader: 'a', term: 1, now: 0, callMs: 3_000, failures: {} as Record<string, string> };
-  const rules = { active: 9, supported: { a: 9, b: 9, c: 9 } as Record<string, number | undefined> };
   const nodes = NAMES.map((id) => {
     const replica: any = {
       id,
@@ -32,11 +31,9 @@ function threeNodes() {
       livePeers: () => NAMES.filter((name) => name !== id),
       now: () => world.now,
       fence: async () => undefined,
-      activeRules: () => rules.active,
-      describe: (name) => ({ name, rulesVersion: rules.supported[name] }),
     });
   });
-  return { world, rules, b: nodes[1]!, c: nodes[2]! };
+  return { world, b: nodes[1]!, c: nodes[2]! };
 }
 
 test('one account is locked on all nodes', async () => {
@@ -56,13 +53,13 @@ test('one account is locked on all nodes', async () => {
 test('a node that does not answer loses its lock once its last write has had time, and cannot write again', async () => {
   const { world, b, c } = threeNodes();
   await b.withLock('bank', signal, async ({ confirm, turn }) => {
-    expect(await b.confirmWrite(turn!)).toBe(true);
+    expect(await b.confirmWrite(turn)).toBe(true);
     await confirm();
     const confirmedAt = world.now;
     world.failures['b'] = 'NO_ANSWER';
     expect(await c.withLock('bank', signal, async () => world.now - confirmedAt)).toBeGreaterThanOrEqual(20_000);
     await expect(confirm()).rejects.toMatchObject(BUSY);
-    expect(await b.confirmWrite(turn!)).toBe(false);
+    expect(await b.confirmWrite(turn)).toBe(false);
   });
 });
 
@@ -70,14 +67,14 @@ test.each(['a', 'c'])('a run stops when %s leads a new term', async (leader) => 
   const { world, b } = threeNodes();
   await b.withLock('bank', signal, async ({ confirm, turn }) => {
     Object.assign(world, { leader, term: 3 });
-    expect(await b.confirmWrite(turn!)).toBe(false);
+    expect(await b.confirmWrite(turn)).toBe(false);
     await expect(confirm()).rejects.toMatchObject(BUSY);
   });
 });
 
 describe('the turn of an import', () => {
   function withTurns() {
-    const { world, rules, b, c } = threeNodes();
+    const { world, b, c } = threeNodes();
     world.callMs = 0;
     const keys = new Map<string, string>();
     const turn = async (step: TurnRequest['step'] | 'write', run: string, names = ['bank'], caller = 'ann') => {
@@ -86,7 +83,7 @@ describe('the turn of an import', () => {
       if (key !== '' && !keys.has(run)) keys.set(run, key);
       return key !== '';
     };
-    return { world, rules, b, turn };
+    return { world, b, turn };
   }
 
   test('has all of its names or none, until it ends', async () => {
@@ -137,26 +134,6 @@ describe('the turn of an import', () => {
     await turn('take', '1');
     await turn('end', '1');
     expect([await turn('take', '1'), await turn('write', '1')]).toEqual([true, false]);
-  });
-
-  test.each([
-    [8, { reason: 'RULES_TOO_OLD', message: expect.stringContaining('a is older') }],
-    [undefined, { reason: 'NOT_READY', message: expect.stringContaining('a has not shown its release') }],
-  ])('is refused beside a member with rules version %s, unlike a reconciliation', async (version, error) => {
-    const { rules, b, turn } = withTurns();
-    rules.active = 8;
-    rules.supported['a'] = version;
-    await expect(turn('take', '1')).rejects.toMatchObject(error);
-    expect(await b.withLock('bank', signal, async (lock) => lock.turn)).toBeUndefined();
-    rules.active = 9;
-    expect(await turn('take', '1')).toBe(true);
-  });
-
-  test('is given while the rules are held at version 8 and a member of this release is down', async () => {
-    const { world, rules, turn } = withTurns();
-    rules.active = 8;
-    world.failures['b'] = 'NO_ANSWER';
-    expect(await turn('take', '1')).toBe(true);
   });
 
   test('fails without a leader', async () => {

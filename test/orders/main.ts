@@ -16,7 +16,7 @@ It ends with "ledger audit".
   --partitions N      the number of partitions (default 1); with several, the job does not track where the rows are
   --audit-interval D  is passed to the nodes
   --seed N            decides the requests (default: random)
-  --upgrade-from DIR  begins with this built checkout of 0.7.0 or later; the first three kills upgrade the nodes
+  --upgrade-from DIR  begins with this built checkout of 0.8.0 or later; the first three kills upgrade the nodes
 `;
 
 function parse(argv: readonly string[]): Omit<JobOptions, 'onProgress'> {

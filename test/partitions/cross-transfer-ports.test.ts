@@ -11,6 +11,7 @@ import { transactionDigest } from '../../src/ledger/commands/transaction-digest'
 import { decodeRows, linked, openAccount, transfer, type TransferOptions } from '../ledger/ledger-under-test';
 import { SingleNodePort } from '../support/single-node-port';
 import { eventually } from '../support/until';
+import { linkOutcomes } from './old-transaction-outcomes';
 import { Deadline } from '../../src/platform/deadline';
 
 const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undefined, error: () => undefined };
@@ -62,6 +63,7 @@ function submit(partition: number, ...commands: Command[]): Promise<Committed> {
 async function write(...commands: Command[]): Promise<{ results: string[]; index: number; others: unknown }> {
   const completing = completingWrite((request, deadline) => at(0).submit(request, deadline), driver);
   const { outcomes, index, others } = await completing(requestOf(commands), new Deadline(performance, 60_000));
+  if (commands.some((one) => one.kind === 'start_crossing' && one.transfer.group)) linkOutcomes(outcomes);
   return { results: decodeRows(outcomes).map(({ result }) => resultName(result)), index, others };
 }
 

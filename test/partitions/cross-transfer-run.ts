@@ -29,6 +29,7 @@ import { MILLISECOND, SECOND, VirtualTime } from '../simulator/virtual-time';
 import { type BalanceView } from '../../src/ledger/reader';
 import { SeededRandom } from '../support/seeded-random';
 import { crossTransferClock, type PlantedBug, SimNetwork, SimPartition, SLOWEST_SECONDS } from './cross-transfer-world';
+import { linkOutcomes } from './old-transaction-outcomes';
 import { Deadline } from '../../src/platform/deadline';
 
 /** An invariant violation. The first word of the message names the check. */
@@ -315,9 +316,9 @@ class CrossTransferRun {
       .catch(() => undefined);
     if (submitted === undefined) return undefined;
     const begun = decodeRows(submitted.outcomes);
-    const groups = transfers[0]?.command.group ? [{ first: 0, size: transfers.length }] : [];
-    const complete = driver.complete({ ...submitted, term: 1, time: 0, leader: '' }, 1_000, groups);
-    const answers = decodeRows((await complete).outcomes);
+    const { outcomes } = await driver.complete({ ...submitted, term: 1, time: 0, leader: '' }, 1_000);
+    if (transfers[0]?.command.group) linkOutcomes(outcomes);
+    const answers = decodeRows(outcomes);
     if (answers.some(({ result }) => isOpen(result))) return undefined;
     answers.forEach((answer, i) => {
       const { from: payers, to, command } = transfers[i] as RequestedTransfer;

@@ -2,10 +2,9 @@ import { beginsCompressed } from '../../src/row-store/compressed-format';
 import type { IdStore } from '../../src/row-store/id-store';
 import { DIRECTORY, type WrittenRuns } from './id-kit';
 
-/** Opens the store as a node does that can no longer go back to an older release. */
+/** Opens the store as a node does. */
 export async function openCompressing(written: WrittenRuns): Promise<IdStore> {
   const store = await written.open();
-  store.allowNewFormats();
   store.beginMerging();
   await store.idle();
   return store;

@@ -40,23 +40,6 @@ async function compressedRuns(seed: number, sizes: readonly number[]): Promise<W
   return written;
 }
 
-test('runs stay plain until new formats are allowed', async () => {
-  const written = await WrittenRuns.make(1, [2, 1]);
-  const store = await written.open();
-  store.beginMerging();
-  await compressAll(store);
-  expect(formsOf(written)).toEqual(['plain', 'plain']);
-  const sync = Promise.withResolvers<void>();
-  store.allowNewFormatsAfter(sync.promise);
-  await compressAll(store);
-  expect(formsOf(written)).toEqual(['plain', 'plain']);
-  sync.resolve();
-  await sync.promise;
-  await compressAll(store);
-  expect(formsOf(written)).toEqual(['compressed', 'compressed']);
-  await store.stop();
-});
-
 test('a compressed run gives the same rows, and the plain bytes from any position', async () => {
   const written = await WrittenRuns.make(2, [130, 1]);
   const plain = storedBytes(written);

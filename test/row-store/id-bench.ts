@@ -78,7 +78,6 @@ export class IdBench {
       const unmerged = await store.restore(runs);
       this.progress(`${unmerged.indexList.length} indexes are open`);
       const merging = performance.now();
-      store.allowNewFormats();
       await store.mergeIndexes();
       const secondsToMerge = seconds(merging);
       const opened = performance.now();

@@ -23,7 +23,6 @@ const indexFiles = (files: FaultyFiles) => files.paths().filter((path) => path.e
 
 async function convert(written: WrittenRuns, options: Partial<IdStoreOptions> = {}, runs?: number): Promise<IdStore> {
   const store = await written.open({ ...TINY, ...options }, runs);
-  store.allowNewFormats();
   store.beginMerging();
   await store.idle();
   return store;
@@ -52,15 +51,20 @@ async function readsOfNewIds(store: IdStore, ids: readonly Uint32Array[]): Promi
   return counts.needlessReads - before;
 }
 
-test('indexes become levels only once new formats are allowed, also those that were merged', async () => {
+/** Merges the indexes as the releases without levels did, and returns their numbers of rows. */
+async function mergeWithoutLevels(written: WrittenRuns): Promise<number[]> {
+  const store = await written.open({ levelSizes: { ...NOT_PAGED.levelSizes, flushRows: 2 ** 20 } });
+  await store.mergeIndexes();
+  const counts = store.spillStore.indexList.map(({ name }) => name.count);
+  await store.stop();
+  return counts;
+}
+
+test('indexes become levels, also those that an earlier release has merged', async () => {
   const written = await history();
-  const old = await written.open(TINY);
-  old.beginMerging();
-  await old.idle();
-  expect(old.spillStore.indexList.map(({ name }) => name.count)).toEqual([1_024, 256, 64]);
+  expect(await mergeWithoutLevels(written)).toEqual([1_024, 256, 64]);
   expect(levelFiles(written.files)).toEqual([]);
-  old.allowNewFormats();
-  await old.idle();
+  const old = await convert(written);
   expect(old.spillStore.levels.active.map(({ name }) => name.count)).toEqual([1_280]);
   expect(indexFiles(written.files)).toHaveLength(1);
   expect(levelFiles(written.files)).toHaveLength(1 + 16);
@@ -82,13 +86,12 @@ test('a node without indexes writes levels while it opens the runs', async () =>
 test('after a power loss at any point of a conversion, the next start finds all ids and finishes it', async () => {
   const random = new SeededRandom(3);
   const written = await history(13);
+  await mergeWithoutLevels(written);
   const store = await written.open(TINY);
-  await store.mergeIndexes();
   const disks: FaultyFiles[] = [];
   written.files.intercept = async (operation) => {
     if (operation !== 'read' && random.chance(0.15)) disks.push(written.files.afterPowerLoss(random));
   };
-  store.allowNewFormats();
   store.beginMerging();
   await store.idle();
   await store.stop();
@@ -98,7 +101,6 @@ test('after a power loss at any point of a conversion, the next start finds all 
     unfinishedMerges += again.spillStore.levels.merges.length;
     await expectAllRows(again, written);
     await again.removeOrphans(new Set());
-    again.allowNewFormats();
     again.beginMerging();
     await again.idle();
     await scrub(again);
@@ -251,7 +253,6 @@ test('new ids cause hardly any reads at any moment of a conversion', async () =>
     for (const level of store.spillStore.levels.active) level.probe(ids, () => passed++);
     probed += ids.count;
   };
-  store.allowNewFormats();
   store.beginMerging();
   await store.idle();
   expect(store.spillStore.levels.end).toBe(1_280);

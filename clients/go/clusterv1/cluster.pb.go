@@ -254,7 +254,7 @@ type StatusResponse struct {
 	// Upper bound for the age of the oldest write that is not archived, in the groups that this node leads.
 	ArchiveLagMs uint64 `protobuf:"varint,86,opt,name=archive_lag_ms,json=archiveLagMs,proto3" json:"archive_lag_ms,omitempty"`
 	// True if the node forwards Status, TakeSnapshot, Sql, GetHead and GetCheckpoint to the member that their node_name
-	// names. Older versions always answer for themselves.
+	// names.
 	ForwardsCalls bool `protobuf:"varint,87,opt,name=forwards_calls,json=forwardsCalls,proto3" json:"forwards_calls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

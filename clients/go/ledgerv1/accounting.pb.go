@@ -278,9 +278,9 @@ type ChartEntrySpec struct {
 	MinBalance *string `protobuf:"bytes,4,opt,name=min_balance,json=minBalance,proto3,oneof" json:"min_balance,omitempty"`
 	MaxBalance *string `protobuf:"bytes,5,opt,name=max_balance,json=maxBalance,proto3,oneof" json:"max_balance,omitempty"`
 	// These apply to all matching accounts without spending limits of their own, including those that are already open.
-	SpendingLimits []*SpendingLimit `protobuf:"bytes,6,rep,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"` // rules: 5
+	SpendingLimits []*SpendingLimit `protobuf:"bytes,6,rep,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"` // rules: any
 	// Only an administrator can give these accounts other limits than the entry's. Requires rules version 6.
-	Locked        *bool `protobuf:"varint,20,opt,name=locked,proto3,oneof" json:"locked,omitempty"` // rules: 6
+	Locked        *bool `protobuf:"varint,20,opt,name=locked,proto3,oneof" json:"locked,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -431,7 +431,7 @@ type GetChartRequest struct {
 	Ledger      string                 `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
 	Consistency *Consistency           `protobuf:"bytes,2,opt,name=consistency,proto3" json:"consistency,omitempty"`
 	// If set, only the entry for this account is returned, with the name as its pattern. Permission to read the account
-	// is then enough. An older server returns the whole chart.
+	// is then enough.
 	Account       string `protobuf:"bytes,3,opt,name=account,proto3" json:"account,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -556,7 +556,6 @@ type GetTotalsRequest struct {
 	At          *PointInTime `protobuf:"bytes,3,opt,name=at,proto3" json:"at,omitempty"`
 	Consistency *Consistency `protobuf:"bytes,4,opt,name=consistency,proto3" json:"consistency,omitempty"`
 	// Set this instead of `pattern` to sum that account and its subaccounts, as in ListTransfersWithSubaccounts.
-	// A node before version 0.7 refuses the request, because `pattern` is empty.
 	ParentAccount *string `protobuf:"bytes,5,opt,name=parent_account,json=parentAccount,proto3,oneof" json:"parent_account,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1090,7 +1089,6 @@ type GetStatementRequest struct {
 	PageToken   string       `protobuf:"bytes,11,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	Consistency *Consistency `protobuf:"bytes,12,opt,name=consistency,proto3" json:"consistency,omitempty"`
 	// Set this instead of `account` to cover that account and its subaccounts, as in ListTransfersWithSubaccounts.
-	// A node before version 0.7 refuses the request, because `account` is empty.
 	ParentAccount *string `protobuf:"bytes,13,opt,name=parent_account,json=parentAccount,proto3,oneof" json:"parent_account,omitempty"` // rules: any
 	// With `parent_account`: the ledger of the accounts. It is needed only if that account does not exist.
 	Ledger        *string `protobuf:"bytes,14,opt,name=ledger,proto3,oneof" json:"ledger,omitempty"` // rules: any
@@ -1740,7 +1738,6 @@ type GetReportRequest struct {
 	// The zone of that day, such as "Europe/Paris" or "+02:00". Default: UTC.
 	TimeZone string `protobuf:"bytes,10,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	// Set this instead of `ledger` for a report over several ledgers in one currency.
-	// A node before version 0.7 refuses the request with LEDGER_CODE_INVALID, because `ledger` is empty.
 	Conversion    *Conversion `protobuf:"bytes,11,opt,name=conversion,proto3,oneof" json:"conversion,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2309,7 +2306,6 @@ type ClosePeriodRequest struct {
 	Ledger string                 `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
 	Before int64                  `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"`
 	// Give this instead of `before` for a dry run, which needs the projection and permission to read the whole ledger.
-	// It is not a flag, because an older server would ignore a flag and close the period.
 	DryRunBefore int64 `protobuf:"varint,3,opt,name=dry_run_before,json=dryRunBefore,proto3" json:"dry_run_before,omitempty"`
 	// The close is refused with BOOKS_INCOMPLETE if the dry run counts "uncovered_accounts" or "unswept_grants", unless they
 	// are named here.
@@ -4072,7 +4068,7 @@ func (x *ExportJournalRequest) GetFiscalYearStart() string {
 type JournalChunk struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Data  []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
-	// Repeats the zone of the request. An older server ignores the zone, and leaves this field empty.
+	// Repeats the zone of the request.
 	TimeZone string `protobuf:"bytes,2,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	// Repeats the field of the request, for the same reason.
 	FiscalYearStart string `protobuf:"bytes,3,opt,name=fiscal_year_start,json=fiscalYearStart,proto3" json:"fiscal_year_start,omitempty"`

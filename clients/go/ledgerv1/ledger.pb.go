@@ -730,9 +730,9 @@ type AccountSpec struct {
 	// Up to 32 key-value pairs of strings, with keys of up to 64 bytes and 2 KiB in all.
 	Labels []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
 	// If not set, the account has the spending limits of its chart entry.
-	SpendingLimits *SpendingLimits `protobuf:"bytes,41,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"` // rules: 5
+	SpendingLimits *SpendingLimits `protobuf:"bytes,41,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"` // rules: any
 	// Makes the account a grant. The caller also needs the permission to open its owner.
-	Grant         *GrantTerms `protobuf:"bytes,42,opt,name=grant,proto3,oneof" json:"grant,omitempty"` // rules: 8
+	Grant         *GrantTerms `protobuf:"bytes,42,opt,name=grant,proto3,oneof" json:"grant,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1228,12 +1228,12 @@ type AccountUpdate struct {
 	// Keys of labels to delete.
 	DeleteLabels []string `protobuf:"bytes,41,rep,name=delete_labels,json=deleteLabels,proto3" json:"delete_labels,omitempty"`
 	// Which new transfers the account refuses: `debits`, `credits`, `all` or `none`.
-	Frozen *string `protobuf:"bytes,42,opt,name=frozen,proto3,oneof" json:"frozen,omitempty"` // rules: 5
+	Frozen *string `protobuf:"bytes,42,opt,name=frozen,proto3,oneof" json:"frozen,omitempty"` // rules: any
 	// Replaces all spending limits of the account.
-	SpendingLimits *SpendingLimits `protobuf:"bytes,43,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"` // rules: 5
+	SpendingLimits *SpendingLimits `protobuf:"bytes,43,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"` // rules: any
 	// Locks or unlocks the freeze and the limits that this update names, or both if it names neither. Only an
 	// administrator can set this field, or change what is locked. Requires rules version 6.
-	Locked        *bool `protobuf:"varint,44,opt,name=locked,proto3,oneof" json:"locked,omitempty"` // rules: 6
+	Locked        *bool `protobuf:"varint,44,opt,name=locked,proto3,oneof" json:"locked,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1582,10 +1582,10 @@ type Transfer struct {
 	// Conditions for the whole transaction `group`. Any of its transfers can carry them.
 	GroupConditions []*Condition `protobuf:"bytes,43,rep,name=group_conditions,json=groupConditions,proto3" json:"group_conditions,omitempty"`
 	// Ignores balance limits, spending limits and freezes. A POST may exceed its hold or follow its expiry. It needs the
-	// permission `force`. Older servers ignore the controls of docs/controls.md; see GetServersResponse.rules_version.
-	Force bool `protobuf:"varint,44,opt,name=force,proto3" json:"force,omitempty"` // rules: 5
+	// permission `force`.
+	Force bool `protobuf:"varint,44,opt,name=force,proto3" json:"force,omitempty"` // rules: any
 	// Asks for TransferResult.balances. In a `group`, it applies to the whole transaction.
-	ReturnBalances bool `protobuf:"varint,45,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"` // rules: 5
+	ReturnBalances bool `protobuf:"varint,45,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"` // rules: any
 	// For a post or void that is copied from another ledger: it was a part of a request for the hold's whole transaction. A
 	// later forced post of that transaction depends on this. It has no effect before rules version 7.
 	WholeTransaction *bool `protobuf:"varint,46,opt,name=whole_transaction,json=wholeTransaction,proto3,oneof" json:"whole_transaction,omitempty"` // rules: any
@@ -2847,7 +2847,7 @@ type GetBalanceRequest struct {
 	// pending totals are empty and `available` is not set.
 	At *PointInTime `protobuf:"bytes,3,opt,name=at,proto3" json:"at,omitempty"`
 	// Also returns the account's unexpired grants, and `spendable`. It cannot be combined with `at`.
-	Grants        *bool `protobuf:"varint,4,opt,name=grants,proto3,oneof" json:"grants,omitempty"` // rules: 8
+	Grants        *bool `protobuf:"varint,4,opt,name=grants,proto3,oneof" json:"grants,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4096,13 +4096,13 @@ type ListAccountsRequest struct {
 	// Lists only what has all of these labels now.
 	Labels []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
 	// Lists only the accounts whose available amount is negative.
-	Overdrawn bool `protobuf:"varint,41,opt,name=overdrawn,proto3" json:"overdrawn,omitempty"` // rules: 5
+	Overdrawn bool `protobuf:"varint,41,opt,name=overdrawn,proto3" json:"overdrawn,omitempty"` // rules: any
 	// Lists only the expired grants that have money beyond their holds, and the grants that are below zero.
-	Unswept *bool `protobuf:"varint,42,opt,name=unswept,proto3,oneof" json:"unswept,omitempty"` // rules: 8
+	Unswept *bool `protobuf:"varint,42,opt,name=unswept,proto3,oneof" json:"unswept,omitempty"` // rules: any
 	// Lists only the accounts whose names match. A `*` stands for one segment, as in `sellers:*:payable`.
-	NamePattern *string `protobuf:"bytes,43,opt,name=name_pattern,json=namePattern,proto3,oneof" json:"name_pattern,omitempty"` // rules: 9
+	NamePattern *string `protobuf:"bytes,43,opt,name=name_pattern,json=namePattern,proto3,oneof" json:"name_pattern,omitempty"` // rules: any
 	// Filters and orders the accounts by their funds. This needs `ledger`.
-	ByBalance *BalanceFilter `protobuf:"bytes,44,opt,name=by_balance,json=byBalance,proto3" json:"by_balance,omitempty"` // rules: 9
+	ByBalance *BalanceFilter `protobuf:"bytes,44,opt,name=by_balance,json=byBalance,proto3" json:"by_balance,omitempty"` // rules: any
 	// Also returns `late_changes` of the grants that expire, from the node's projection. It may be absent, as it is before
 	// rules version 9 and for a grant with 100 or more later transfers. Read such a grant with ListTransfers.
 	WithLateChanges *bool `protobuf:"varint,45,opt,name=with_late_changes,json=withLateChanges,proto3,oneof" json:"with_late_changes,omitempty"` // rules: any
@@ -6053,7 +6053,7 @@ type Condition struct {
 	PostedGte    *string `protobuf:"bytes,4,opt,name=posted_gte,json=postedGte,proto3,oneof" json:"posted_gte,omitempty"`
 	PostedLte    *string `protobuf:"bytes,5,opt,name=posted_lte,json=postedLte,proto3,oneof" json:"posted_lte,omitempty"`
 	// The posted balance less outgoing holds. Unlike available_gte, this ignores the minimum balance.
-	PostedLessHoldsGte *string `protobuf:"bytes,6,opt,name=posted_less_holds_gte,json=postedLessHoldsGte,proto3,oneof" json:"posted_less_holds_gte,omitempty"` // rules: 5
+	PostedLessHoldsGte *string `protobuf:"bytes,6,opt,name=posted_less_holds_gte,json=postedLessHoldsGte,proto3,oneof" json:"posted_less_holds_gte,omitempty"` // rules: any
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -6157,8 +6157,8 @@ type SendRequest struct {
 	// Reports what would happen, and changes nothing.
 	DryRun bool `protobuf:"varint,16,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	// These two apply to the whole request; see Transfer.
-	Force          bool `protobuf:"varint,17,opt,name=force,proto3" json:"force,omitempty"`                                         // rules: 5
-	ReturnBalances bool `protobuf:"varint,18,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"` // rules: 5
+	Force          bool `protobuf:"varint,17,opt,name=force,proto3" json:"force,omitempty"`                                         // rules: any
+	ReturnBalances bool `protobuf:"varint,18,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"` // rules: any
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -6311,10 +6311,10 @@ type SendSource struct {
 	// The most that this source gives.
 	Max *string `protobuf:"bytes,2,opt,name=max,proto3,oneof" json:"max,omitempty"`
 	// The source offers only what it has above this balance, after its holds. It may be negative.
-	Keep *string `protobuf:"bytes,3,opt,name=keep,proto3,oneof" json:"keep,omitempty"` // rules: 5
+	Keep *string `protobuf:"bytes,3,opt,name=keep,proto3,oneof" json:"keep,omitempty"` // rules: any
 	// The grants that had not expired at the effective time pay first, each down to zero, and then the account itself.
 	// Only one source can have this. It has no `max`, and its `keep` applies to the account itself.
-	Grants        *bool `protobuf:"varint,4,opt,name=grants,proto3,oneof" json:"grants,omitempty"` // rules: 8
+	Grants        *bool `protobuf:"varint,4,opt,name=grants,proto3,oneof" json:"grants,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6387,11 +6387,11 @@ type SendDestination struct {
 	Share *string `protobuf:"bytes,3,opt,name=share,proto3,oneof" json:"share,omitempty"`
 	// The most that this destination gets. The excess goes to the `remaining` destination. A destination that has only a
 	// max is served before the shares.
-	Max *string `protobuf:"bytes,4,opt,name=max,proto3,oneof" json:"max,omitempty"` // rules: 5
+	Max *string `protobuf:"bytes,4,opt,name=max,proto3,oneof" json:"max,omitempty"` // rules: any
 	// Like `max`, but gives the balance that the destination may reach, including its incoming holds. It may be negative.
 	// The caller needs the permission to read the account. If the amount is `all` and no destination has an amount or a
 	// share, all need `up_to`, and the send moves only what they take.
-	UpTo          *string `protobuf:"bytes,5,opt,name=up_to,json=upTo,proto3,oneof" json:"up_to,omitempty"` // rules: 8
+	UpTo          *string `protobuf:"bytes,5,opt,name=up_to,json=upTo,proto3,oneof" json:"up_to,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6472,15 +6472,14 @@ type FollowUpRequest struct {
 	Amount *string `protobuf:"bytes,3,opt,name=amount,proto3,oneof" json:"amount,omitempty"`
 	// For a post with an amount or a share: the rest stays on hold.
 	KeepRest bool `protobuf:"varint,4,opt,name=keep_rest,json=keepRest,proto3" json:"keep_rest,omitempty"`
-	// In place of an amount: a part of what is left in each ledger, such as `50%` or `1/3`. This field and the next
-	// require rules version 6. Older nodes ignore them, so check `rules_version` in GetServers first.
-	Share *string `protobuf:"bytes,5,opt,name=share,proto3,oneof" json:"share,omitempty"` // rules: 6
+	// In place of an amount: a part of what is left in each ledger, such as `50%` or `1/3`.
+	Share *string `protobuf:"bytes,5,opt,name=share,proto3,oneof" json:"share,omitempty"` // rules: any
 	// `proportional`, `in_order` or `per_payee`. With `in_order`, a post uses up the payers from first to last, and a void
 	// or reversal from last to first. `per_payee` divides the amount among the payees in proportion, and then uses up the
 	// payers of each payee in that order. It is the default if a grant has paid, and otherwise `proportional` is.
-	Divide *string `protobuf:"bytes,6,opt,name=divide,proto3,oneof" json:"divide,omitempty"` // rules: 6, unless "proportional", 8 for "per_payee"
+	Divide *string `protobuf:"bytes,6,opt,name=divide,proto3,oneof" json:"divide,omitempty"` // rules: any
 	// The ledger of `amount`, for a transaction in several ledgers. The others move by the same share of what is left.
-	Ledger *string `protobuf:"bytes,7,opt,name=ledger,proto3,oneof" json:"ledger,omitempty"` // rules: 8
+	Ledger *string `protobuf:"bytes,7,opt,name=ledger,proto3,oneof" json:"ledger,omitempty"` // rules: any
 	// These four are copied to every transfer that the request makes.
 	Code          uint32 `protobuf:"varint,10,opt,name=code,proto3" json:"code,omitempty"`
 	UserData      uint64 `protobuf:"varint,11,opt,name=user_data,json=userData,proto3" json:"user_data,omitempty"`
@@ -6493,8 +6492,8 @@ type FollowUpRequest struct {
 	// Reports what would happen, and changes nothing.
 	DryRun bool `protobuf:"varint,16,opt,name=dry_run,json=dryRun,proto3" json:"dry_run,omitempty"`
 	// These two apply to the whole request; see Transfer.
-	Force          bool `protobuf:"varint,17,opt,name=force,proto3" json:"force,omitempty"`                                         // rules: 5
-	ReturnBalances bool `protobuf:"varint,18,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"` // rules: 5
+	Force          bool `protobuf:"varint,17,opt,name=force,proto3" json:"force,omitempty"`                                         // rules: any
+	ReturnBalances bool `protobuf:"varint,18,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"` // rules: any
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -7293,7 +7292,6 @@ type ListHoldsRequest struct {
 	PageToken   string       `protobuf:"bytes,4,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	Consistency *Consistency `protobuf:"bytes,5,opt,name=consistency,proto3" json:"consistency,omitempty"`
 	// Set this instead of `account` to cover that account and its subaccounts, as in ListTransfersWithSubaccounts.
-	// A node before version 0.7 refuses the request, because `account` is empty.
 	ParentAccount *string `protobuf:"bytes,6,opt,name=parent_account,json=parentAccount,proto3,oneof" json:"parent_account,omitempty"` // rules: any
 	// With `parent_account`: the ledger of the accounts. It is needed only if that account does not exist.
 	Ledger        *string `protobuf:"bytes,7,opt,name=ledger,proto3,oneof" json:"ledger,omitempty"` // rules: any

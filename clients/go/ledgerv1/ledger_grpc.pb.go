@@ -100,7 +100,6 @@ type LedgerClient interface {
 	ListTransfers(ctx context.Context, in *ListTransfersRequest, opts ...grpc.CallOption) (*ListTransfersResponse, error)
 	// Like ListTransfers, for `account` and the accounts whose names begin with its name and a colon; at most 1,000. They
 	// are those of `ledger`, or else of the account's ledger. A transfer among them is listed once, with a change of zero.
-	// This is a call of its own, because a node before version 0.7 would ignore a field and answer another question.
 	ListTransfersWithSubaccounts(ctx context.Context, in *ListTransfersRequest, opts ...grpc.CallOption) (*ListTransfersResponse, error)
 	// Lists the cross-partition transfers that are in progress outside the coordinator's rounds, as seen by one partition.
 	ListSagas(ctx context.Context, in *ListSagasRequest, opts ...grpc.CallOption) (*ListSagasResponse, error)
@@ -504,7 +503,6 @@ type LedgerServer interface {
 	ListTransfers(context.Context, *ListTransfersRequest) (*ListTransfersResponse, error)
 	// Like ListTransfers, for `account` and the accounts whose names begin with its name and a colon; at most 1,000. They
 	// are those of `ledger`, or else of the account's ledger. A transfer among them is listed once, with a change of zero.
-	// This is a call of its own, because a node before version 0.7 would ignore a field and answer another question.
 	ListTransfersWithSubaccounts(context.Context, *ListTransfersRequest) (*ListTransfersResponse, error)
 	// Lists the cross-partition transfers that are in progress outside the coordinator's rounds, as seen by one partition.
 	ListSagas(context.Context, *ListSagasRequest) (*ListSagasResponse, error)

@@ -302,7 +302,7 @@ type ConsumeRequest struct {
 	// The `created_at` of the stream to which `offset` belongs, or 0 if the caller does not know it yet. A stream that is
 	// deleted and created again uses the same offsets for other records, so the call then fails with STREAM_NOT_FOUND. If
 	// this field is set for a named stream, the first response has `stream_created_at`, and in ConsumeStream no records.
-	// Send that value when you resume. A server before version 0.7 ignores this field.
+	// Send that value when you resume.
 	StreamCreatedAt *uint64 `protobuf:"varint,81,opt,name=stream_created_at,json=streamCreatedAt,proto3,oneof" json:"stream_created_at,omitempty"`
 	// The id of the cluster to which `offset` belongs, or empty if the caller does not know it yet. A restored cluster has
 	// another id, and uses the offsets after the restore point for other records, so the call then fails with
@@ -501,7 +501,7 @@ type ConsumeResponse struct {
 	// For a filtered stream: all records before this offset have been scanned, and the matching ones have been sent.
 	// Resume from this offset after a disconnect.
 	NextOffset uint64 `protobuf:"varint,3,opt,name=next_offset,json=nextOffset,proto3" json:"next_offset,omitempty"`
-	// Used instead of `record` if the request set max_records. A server before version 0.2 still uses `record`.
+	// Used instead of `record` if the request set max_records.
 	Records []*Record `protobuf:"bytes,80,rep,name=records,proto3" json:"records,omitempty"`
 	// See ConsumeRequest.
 	StreamCreatedAt uint64 `protobuf:"varint,81,opt,name=stream_created_at,json=streamCreatedAt,proto3" json:"stream_created_at,omitempty"`
@@ -635,8 +635,7 @@ type GetServersResponse struct {
 	PartitionLeaders []string `protobuf:"bytes,110,rep,name=partition_leaders,json=partitionLeaders,proto3" json:"partition_leaders,omitempty"`
 	// True if partition 0 has no accounts. An account is then in partition 1 + hash % (ledger_partitions - 1).
 	FirstPartitionEmpty bool `protobuf:"varint,111,opt,name=first_partition_empty,json=firstPartitionEmpty,proto3" json:"first_partition_empty,omitempty"`
-	// The active rules version, which all nodes support, or 0 from an older server. Send the controls of docs/controls.md
-	// only if it is at least 5, because an older server would ignore their fields.
+	// The active rules version, which all nodes support. Send a field that is marked `rules: N` only if this is at least N.
 	RulesVersion  uint32 `protobuf:"varint,120,opt,name=rules_version,json=rulesVersion,proto3" json:"rules_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -868,8 +867,7 @@ type CreateStreamRequest struct {
 	// partitions.
 	Partitions uint32 `protobuf:"varint,2,opt,name=partitions,proto3" json:"partitions,omitempty"`
 	// The size to which the log of each partition is trimmed, and the age after which records are deleted. 0 sets no limit.
-	// A stream that has either limit ignores the retention flags of the nodes. An older server ignores both fields, and
-	// returns a stream without them.
+	// A stream that has either limit ignores the retention flags of the nodes.
 	RetentionBytes uint64 `protobuf:"varint,3,opt,name=retention_bytes,json=retentionBytes,proto3" json:"retention_bytes,omitempty"`
 	RetentionMs    uint64 `protobuf:"varint,4,opt,name=retention_ms,json=retentionMs,proto3" json:"retention_ms,omitempty"`
 	unknownFields  protoimpl.UnknownFields
@@ -1691,7 +1689,7 @@ type JoinConsumerRequest struct {
 	// OFFSET_NOT_RETAINED if retention has deleted it.
 	StartTime *uint64 `protobuf:"varint,8,opt,name=start_time,json=startTime,proto3,oneof" json:"start_time,omitempty"`
 	// Set in the first message to get the ledger's events; `types` must be [2]. Report each record in `done` as usual,
-	// although the offsets have gaps. An older server ignores this field, so end the call if a record has another type.
+	// although the offsets have gaps.
 	// The consumer stores the filter of its first member, or that it had none. A member with another filter fails with
 	// CONSUMER_FILTER_MISMATCH. The order of the items and repeats do not matter.
 	Filter        *RecordFilter `protobuf:"bytes,9,opt,name=filter,proto3" json:"filter,omitempty"`
@@ -1853,10 +1851,9 @@ type JoinConsumerResponse struct {
 	Partition uint32 `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
 	// The complete list of partitions now assigned to this member, each with the offset at which delivery starts.
 	Assigned []*PartitionPosition `protobuf:"bytes,3,rep,name=assigned,proto3" json:"assigned,omitempty"`
-	// Numbers the assignments of this call, starting at 1. It is 0 in a response with a record, and from older servers.
+	// Numbers the assignments of this call, starting at 1. It is 0 in a response with a record.
 	AssignmentNumber uint32 `protobuf:"varint,4,opt,name=assignment_number,json=assignmentNumber,proto3" json:"assignment_number,omitempty"`
-	// True in every assignment from a server that knows `start` and `start_time`. An older server ignores those fields, so
-	// a client that has set one should end the call if this is false.
+	// True in every assignment. It confirms that the server applies `start` and `start_time`.
 	SupportsStart bool `protobuf:"varint,5,opt,name=supports_start,json=supportsStart,proto3" json:"supports_start,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2279,10 +2276,10 @@ type CreateWebhookRequest struct {
 	// that is written.
 	From *uint64 `protobuf:"varint,4,opt,name=from,proto3,oneof" json:"from,omitempty"`
 	// From 1, the default, to 1,000. Above 1, each body is a JSON array of up to this many records or events, in order.
-	BatchSize *uint32 `protobuf:"varint,20,opt,name=batch_size,json=batchSize,proto3,oneof" json:"batch_size,omitempty"` // rules: 6
+	BatchSize *uint32 `protobuf:"varint,20,opt,name=batch_size,json=batchSize,proto3,oneof" json:"batch_size,omitempty"` // rules: any
 	// The most requests at once for each ledger partition, from 1 to 64. The default is 1. Each payer's events stay in
 	// order.
-	Concurrency   *uint32 `protobuf:"varint,21,opt,name=concurrency,proto3,oneof" json:"concurrency,omitempty"` // rules: 6
+	Concurrency   *uint32 `protobuf:"varint,21,opt,name=concurrency,proto3,oneof" json:"concurrency,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2806,7 +2803,7 @@ type DeleteWebhookResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The number of records or events that matched the filter and were not known to be delivered.
 	Dropped uint64 `protobuf:"varint,1,opt,name=dropped,proto3" json:"dropped,omitempty"`
-	// False if the server could not count all of them within a few seconds, and from an older server.
+	// False if the server could not count all of them within a few seconds.
 	DroppedIsComplete bool `protobuf:"varint,2,opt,name=dropped_is_complete,json=droppedIsComplete,proto3" json:"dropped_is_complete,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache

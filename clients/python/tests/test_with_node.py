@@ -17,6 +17,7 @@ from uuid import uuid4
 import pytest
 
 from ledger_node import AsyncClient, CallFailed, Client, OutcomeUnknown, Transfer
+from ledger_node._field_rules import FIELD_RULES
 from ledger_node._link import Link
 from ledger_node.proto.cluster_pb2 import BackupChunk, BackupRequest
 from ledger_node.testing import TemporaryNode
@@ -43,6 +44,16 @@ def test_a_call_from_a_second_loop_sends_nothing(node: TemporaryNode) -> None:
             assert (await client.balance("second")).posted == 2
 
     asyncio.run(main())
+
+
+def test_a_marked_field_is_not_sent_under_older_rules(node: TemporaryNode, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(FIELD_RULES, "ledger.v1.Transfer.force", (99, None))
+    monkeypatch.setattr("ledger_node._caller.NEWEST_REQUIRED_RULES", 99)
+    with Client(node.address, timeout=60) as client:
+        client.transfer("bank", "marked", 1, ledger="USD")
+        with pytest.raises(CallFailed, match="not sent"):
+            client.transfer("bank", "marked", 1, force=True)
+        assert client.balance("marked").posted == 1
 
 
 def test_closing_finishes_earlier_writes(node: TemporaryNode) -> None:

@@ -48,11 +48,11 @@ securityContext:
 
 {{/*
 The flags for `settings`. Helm reads every number of a values file as a float, which it would print as 2e+06, and reads an
-unquoted `off` as false.
+unquoted `off` as false. `--reuse-values` keeps `accept-access-changes` from an upgrade to 0.8.0, but nodes refuse that flag.
 */}}
 {{- define "ledger.settings" -}}
-{{- $switches := list "bootstrap" "non-voter" "insecure" "dev" "demo" "placement-keys" "oidc-check-certificate-binding" "oidc-proxy-checks-binding" "accept-access-changes" }}
-{{- range $flag, $value := .Values.settings }}
+{{- $switches := list "bootstrap" "non-voter" "insecure" "dev" "demo" "placement-keys" "oidc-check-certificate-binding" "oidc-proxy-checks-binding" }}
+{{- range $flag, $value := omit (.Values.settings | default dict) "accept-access-changes" }}
 {{- $text := toString $value }}
 {{- if kindIs "slice" $value }}{{ $text = join "," $value }}{{ end }}
 {{- if and (kindIs "float64" $value) (eq (floor $value) $value) }}{{ $text = printf "%.0f" $value }}{{ end }}

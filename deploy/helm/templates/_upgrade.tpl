@@ -27,7 +27,7 @@
 {{- end }}
 
 {{/*
-Nodes serve only under rules version 8 or later. An upgrade with a values file forgets an earlier `--set`, and would thereby activate
+Nodes serve only under rules version 9 or later. An upgrade with a values file forgets an earlier `--set`, and would thereby activate
 newer rules, which cannot be undone.
 */}}
 {{- define "ledger.checkHold" -}}
@@ -38,8 +38,8 @@ newer rules, which cannot be undone.
 {{- $held = join " " .args | regexFind "--max-rules-version=[0-9]+" | trimPrefix "--max-rules-version=" | int | max $held | int }}
 {{- end }}
 {{- range list (int .Values.maxRulesVersion) (int $setting) $held }}
-{{- if and . (lt . 8) }}
-{{- fail (printf "This release cannot be held at rules version %d. Before you upgrade, set maxRulesVersion=8 with the chart and the image of 0.7.0, and wait for the rollout." .) }}
+{{- if and . (lt . 9) }}
+{{- fail (printf "This release cannot be held at rules version %d. Before you upgrade, set maxRulesVersion=9 with the chart and the image of 0.8.0, and wait for the rollout." .) }}
 {{- end }}
 {{- end }}
 {{- if and $held (lt $held $newest) (kindIs "invalid" .Values.maxRulesVersion) (not $setting) }}

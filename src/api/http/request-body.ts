@@ -1,4 +1,4 @@
-/** Validates the JSON body of a request, and reports its errors in the order and form that clients rely on. */
+/** Validates the JSON body of a request, and reports its errors in the form that clients rely on. */
 import { z } from 'zod';
 import { type ApiError, invalid } from '../../service/errors';
 import { asObject, invalidJson, type JsonObject } from './body';
@@ -10,9 +10,6 @@ export function failWith(error: (field: string) => ApiError): { abort: true; par
   return { abort: true, params: { error } };
 }
 
-/** Placeholder in `errorOrder` for the check that there are no unknown fields. */
-export const UNKNOWN_FIELDS = '*';
-
 export interface BodyOptions<Field extends string> {
   readonly description?: string;
   readonly example?: object;
@@ -21,11 +18,6 @@ export interface BodyOptions<Field extends string> {
    * missing field with its own error.
    */
   readonly required?: readonly Field[];
-  /**
-   * The order in which fields are checked. If several fields are invalid, the first in this order is reported. Fields
-   * that are not listed here are checked next, in schema order, and unknown fields are checked last.
-   */
-  readonly errorOrder?: readonly (Field | typeof UNKNOWN_FIELDS)[];
   /** If set, only these fields are accepted, and all other fields get their defaults. */
   readonly only?: readonly string[];
   /** Whether an empty body counts as an empty object. */
@@ -55,9 +47,8 @@ export function requestBody<Shape extends Record<string, z.ZodType>>(
   shape: Shape,
   options: BodyOptions<NoInfer<keyof Shape & string>> = {},
 ): RequestBody<z.output<z.ZodObject<Shape>>> {
-  const { description, required, errorOrder = [], only = Object.keys(shape) } = options;
+  const { description, required, only = Object.keys(shape) } = options;
   const allowedFields = new Set(only);
-  const fieldCheckOrder = [...errorOrder, ...Object.keys(shape), UNKNOWN_FIELDS];
   const validator = z.object(shape);
   const schema = z
     .strictObject(Object.fromEntries(Object.entries(shape).filter(([field]) => allowedFields.has(field))))
@@ -65,14 +56,10 @@ export function requestBody<Shape extends Record<string, z.ZodType>>(
   const parse = (value: unknown, where = 'here'): z.output<typeof validator> => {
     const object = asObject(value);
     const result = validator.safeParse(withoutNulls(object, shape));
+    if (!result.success) throw errorOfIssue(result.error.issues[0]!);
     const unknownName = Object.keys(object).find((field) => !allowedFields.has(field));
-    if (result.success && unknownName === undefined) return result.data;
-    for (const field of fieldCheckOrder) {
-      if (field === UNKNOWN_FIELDS && unknownName !== undefined) throw unknownFieldError(unknownName, only, where);
-      const issue = result.error?.issues.find(({ path }) => path[0] === field);
-      if (issue) throw errorOfIssue(issue);
-    }
-    throw new Error(`The body has an error that belongs to no field: ${result.error?.message}`);
+    if (unknownName !== undefined) throw unknownFieldError(unknownName, only, where);
+    return result.data;
   };
   return { schema: name === undefined ? schema : namedSchema(name, schema), options, parse };
 }

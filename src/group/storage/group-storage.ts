@@ -120,7 +120,6 @@ export class GroupStorage {
     const ids = await openIds(options, hashSeed);
     const pages = openPages(options, ids.repairs);
     const machine = new LedgerMachine(outcomes, hashSeed, rules, ids, firstRulesOf(group), pages);
-    machine.syncLog = () => log.sync();
     const snapshots = await openSnapshots(options);
     const unread = new UnreadLog();
     const snapshotter = new Snapshotter({

@@ -101,8 +101,6 @@ export const WIDE_SENDS_VERSION = 9;
 export const REVOKED_NAMES_VERSION = 9;
 /** Every node can answer which forced transfers a payer made under rules version 5. */
 export const OLD_FORCED_QUERY_VERSION = 9;
-/** Every node can answer one history query for the changes of many grants. */
-export const LATE_CHANGES_QUERY_VERSION = 9;
 /** Only an administrator can close an account that has a locked setting, or a grant of such an account. */
 export const LOCKED_CLOSING_VERSION = 9;
 /** A chart is compared with a limited number of locked accounts. With more, only an administrator can change its limits. */
@@ -113,10 +111,6 @@ export const OVERWRITTEN_NOTES_VERSION = 9;
 export const SETTLEMENTS_VERSION = 9;
 /** The condition `available_gte` counts from zero on an account without a minimum balance, instead of always passing. */
 export const BOUNDED_CONDITIONS_VERSION = 9;
-/** Every node refuses the writes of an import that has lost its turn. */
-export const IMPORT_TURNS_VERSION = 9;
-/** A node can no longer go back to 0.7.0, so it may store rows and indexes in formats which that release cannot read. */
-export const LOCAL_FORMATS_VERSION = 9;
 
 /** A named consumer stores its filter, and its threshold for the age of unprocessed records. */
 export const CONSUMER_SETTINGS_VERSION = 10;

@@ -38,8 +38,8 @@ export interface RoundStatus
   readonly setup: string;
   readonly hasTransfersInFlight: boolean;
   readonly hasLegacyInFlight: boolean;
-  /** See RoundTable. Releases before rules version 7 omit it. */
-  readonly refusedDelivery?: number;
+  /** See RoundTable. */
+  readonly refusedDelivery: number;
 }
 
 /** What a partition knows about an id. */
@@ -47,7 +47,7 @@ export interface IdState<Stored> {
   readonly stored?: Stored | undefined;
   readonly claim?: Claim | undefined;
   readonly isInFlight?: boolean;
-  /** Accompanies `legacy`. Release 0.7.0 omits it. */
+  /** Accompanies `legacy`. */
   readonly old?: OldTransaction;
 }
 

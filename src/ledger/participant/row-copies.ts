@@ -39,9 +39,9 @@ export interface AccountCopy extends Sharing {
   /** The encoded note SPENDING_LIMITS, and the account's own rows of SpendingTable. */
   readonly spendingLimits: Buffer | undefined;
   readonly spending: readonly KeyedUsage[];
-  /** The encoded notes GRANT_TERMS and OWNED_GRANTS. Older releases omit them. */
-  readonly grantTerms?: Buffer | undefined;
-  readonly ownedGrants?: Buffer | undefined;
+  /** The encoded notes GRANT_TERMS and OWNED_GRANTS. */
+  readonly grantTerms: Buffer | undefined;
+  readonly ownedGrants: Buffer | undefined;
 }
 
 export interface TransferCopy extends Decision {
@@ -53,8 +53,8 @@ export interface TransferCopy extends Decision {
   /** The encoded labels, if they have been changed. */
   readonly labels: Buffer | undefined;
   readonly hold: HoldCopy | undefined;
-  /** See `endedUnderOldRules`. Older releases omit it. */
-  readonly hasOldEnd?: boolean;
+  /** See `endedUnderOldRules`. */
+  readonly hasOldEnd: boolean;
   /** The total of the reversals that this row records. */
   readonly reversed: bigint;
   /** Where the other side is, if the transfer has two. */
@@ -68,14 +68,14 @@ export interface HoldCopy {
   readonly expiresAt: number;
   /** Whether the copied transfer has ended the hold. */
   readonly isResolver: boolean;
-  /** `FurtherPosts.count`, if the copied transfer has created the hold. Older releases omit it. */
-  readonly furtherPosts?: number;
-  /** See `HoldTable.isUsedUp` and `hasPostAfterEnd`. Older releases omit them. */
-  readonly isUsedUp?: boolean;
-  readonly hasPostAfterEnd?: boolean;
-  /** See `EndScope` and `FurtherPosts`. Older releases omit them. */
-  readonly endScope?: EndScope;
-  readonly captured?: bigint;
+  /** `FurtherPosts.count`, if the copied transfer has created the hold. */
+  readonly furtherPosts: number;
+  /** See `HoldTable.isUsedUp` and `hasPostAfterEnd`. */
+  readonly isUsedUp: boolean;
+  readonly hasPostAfterEnd: boolean;
+  /** See `EndScope` and `FurtherPosts`. */
+  readonly endScope: EndScope;
+  readonly captured: bigint;
   readonly lateRest?: bigint | undefined;
   readonly isPostedAlone?: boolean | undefined;
   /** The number of the payment in SpendingTable, or 0, and its rows. */

@@ -130,7 +130,6 @@ export const OPTIONS: readonly OptionSpec[] = [
     'accept a certificate-bound token only with its certificate (default)',
   ),
   switchOption('oidc-proxy-checks-binding', 'leave that check to a proxy that ends TLS'),
-  switchOption('accept-access-changes', 'start although callers whom the previous release accepted may be denied'),
   valueOption('webhook-allow', 'HOST|NETWORK|public,...', 'destinations that webhooks may use (default: none)'),
   valueOption(
     'otlp-endpoint',

@@ -105,8 +105,7 @@ export class NodeGroups {
       topology: options.topology,
       isSpread: () => this.isSpread,
       membersOf: async (group) => (await this.committedPosition(group))?.members,
-      // Place the other partitions only after ACCESS_CONTROL_VERSION is active, because older programs would answer
-      // calls for any group with the state of group 0.
+      // A new cluster begins under rules version 1, which would refuse the placements of the other partitions.
       partitions: () => (first.machine.rulesVersion >= ACCESS_CONTROL_VERSION ? data.partitions : 1),
       events,
     });

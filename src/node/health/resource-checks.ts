@@ -1,7 +1,7 @@
 /** Checks of what one node depends on. The thresholds match deploy/monitoring/alerts.yaml. */
 import type { ArchiveStatus } from '../../archive/node-archiver';
 import type { GroupRuntime } from '../../group/group-runtime';
-import { limitsUnder, type SizedPartition } from '../../group/partition-limits';
+import { PARTITION_LIMITS, type SizedPartition } from '../../group/partition-limits';
 import { STALLED_DISK_TEXT } from '../../group/storage/sync-monitor';
 import { reserveBytesFor } from '../../platform/disk-space';
 import { STANDBY_REASON } from '../../projection/source';
@@ -64,8 +64,8 @@ export function* checkMemory(uses: readonly RatedUse[]): Iterable<Finding> {
   }
 }
 
-export function* checkSizes(partition: number, { sizes, rulesVersion }: SizedPartition): Iterable<Finding> {
-  for (const { size, unit, full, exhausted, advice } of limitsUnder(rulesVersion)) {
+export function* checkSizes(partition: number, { sizes }: SizedPartition): Iterable<Finding> {
+  for (const { size, unit, full, exhausted, advice } of PARTITION_LIMITS) {
     if (sizes[size] < LOW_ROWS_SHARE * full) continue;
     const refused = full === exhausted ? 'payments' : 'accounts and holds';
     yield {

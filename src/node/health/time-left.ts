@@ -1,5 +1,5 @@
 /** Estimates how long the disk, the memory and the fixed limits of the partitions last at the recent rate. */
-import { limitsUnder, type SizedPartition } from '../../group/partition-limits';
+import { PARTITION_LIMITS, type SizedPartition } from '../../group/partition-limits';
 import { type RatedUse, roomOf } from '../memory/memory-monitor';
 import type { Finding } from './finding';
 
@@ -53,8 +53,8 @@ export function memoryRoom(use: RatedUse): Room {
   };
 }
 
-export function partitionRooms(partition: number, { sizes, rulesVersion }: SizedPartition): Room[] {
-  return limitsUnder(rulesVersion).map(({ size, unit, full, advice }) => ({
+export function partitionRooms(partition: number, { sizes }: SizedPartition): Room[] {
+  return PARTITION_LIMITS.map(({ size, unit, full, advice }) => ({
     resource: 'rows',
     event: `partition ${partition} will reach its limit of ${full} ${unit}`,
     left: full - sizes[size],

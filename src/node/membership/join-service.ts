@@ -23,7 +23,7 @@ export interface NodeIdentity {
   /** The URL of this node's console. See PeerDetails. */
   readonly pageUrl?: string | undefined;
   readonly zone?: string | undefined;
-  /** Tells a joining node that this one is newer than release 0.7.0. See access-upgrade.ts. */
+  /** Without this, a joining node of 0.8.0 takes this one for 0.7.0, and may refuse to serve. */
   readonly deniesByDefault?: true;
 }
 

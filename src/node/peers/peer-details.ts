@@ -1,7 +1,7 @@
 import { formatAddress } from '../../discovery/address';
 import { isLive, type GossipMember } from '../../discovery/member';
 import { decodeJson, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
-import { GRANTS_VERSION } from '../../ledger/commands/versions';
+import { OLDEST_SERVED_VERSION } from '../../ledger/rules-versions';
 import type { NodeId } from '../../raft/core';
 import type { NodeConfig } from '../config/node-config';
 import { isWildcard } from '../config/units';
@@ -11,8 +11,8 @@ import type { EventLog } from '../../platform/environment';
 import { isLoopback } from '../../platform/loopback';
 
 const OLD_PEER_WARNING =
-  'a member runs a release before 0.7.0, and this node serves nothing beside it; stop all nodes and start them with ' +
-  'this release, or upgrade them all to 0.7.0 first';
+  'a member runs a release before 0.8.0, and this node serves nothing beside it; stop all nodes and start them with ' +
+  'this release, or upgrade them all to 0.8.0 first';
 
 interface PeerDetailsOptions extends Omit<NeighboursOptions, 'self' | 'events'> {
   readonly events: Pick<EventLog, 'debug' | 'warn'>;
@@ -28,7 +28,6 @@ interface Details {
   readonly incarnation: number;
   readonly url: string | undefined;
   readonly zone: string | undefined;
-  readonly rulesVersion: number;
 }
 
 /**
@@ -54,11 +53,6 @@ export class PeerDetails {
     return id === this.options.self ? this.options.ownZone : this.detailsByNode.get(id)?.zone;
   }
 
-  /** Returns the newest rules that another node supports, or undefined if it has not answered since this node started. */
-  rulesVersionOf(id: NodeId): number | undefined {
-    return this.detailsByNode.get(id)?.rulesVersion;
-  }
-
   isKnown(id: NodeId): boolean {
     return id === this.options.self || this.detailsByNode.has(id);
   }
@@ -82,10 +76,9 @@ export class PeerDetails {
       const response = decodeJson(await this.options.callAddress(tags.rpcAddr, PEER_CALLS.identify, encodeJson({})));
       const zone = typeof response['zone'] === 'string' ? response['zone'] : undefined;
       if (response['nodeId'] !== tags.nodeId) return;
-      const rulesVersion = Number(response['rulesVersion']);
-      this.detailsByNode.set(tags.nodeId, { incarnation, url: parseOrigin(response['pageUrl']), zone, rulesVersion });
-      // The newest rules that a node supports tell its release, and 0.7.0 was the first with grants.
-      if (rulesVersion < GRANTS_VERSION) this.options.events.warn({ node: tags.name }, OLD_PEER_WARNING);
+      this.detailsByNode.set(tags.nodeId, { incarnation, url: parseOrigin(response['pageUrl']), zone });
+      // The newest rules that a node supports tell its release.
+      if (Number(response['rulesVersion']) < OLDEST_SERVED_VERSION) this.options.events.warn({ node: tags.name }, OLD_PEER_WARNING);
     } catch (error) {
       // The node is paused, busy or gone. The next step retries.
       this.options.events.debug(

@@ -26,9 +26,3 @@ export interface CrossTransferPartition {
     trace?: WriteTrace,
   ): Promise<{ readonly outcomes: Buffer; readonly index: number; readonly baseOffset: number }>;
 }
-
-/** Position of a transaction in a chunk: the index of its first record, and its number of records. */
-export interface TransactionRange {
-  readonly first: number;
-  readonly size: number;
-}

@@ -69,7 +69,7 @@ export interface BackupHeader {
   /** The membership configuration as of the backup's last entry. */
   readonly configuration: Configuration;
   readonly snapshot: BackedUpSnapshot | undefined;
-  /** Whether the source has passed the check in node/access-upgrade.ts. Backups of 0.7.0 and earlier lack this. */
+  /** Always written as true. Otherwise release 0.8.0 takes the backup for one of 0.7.0, and its node may refuse to serve. */
   readonly isAccessChecked?: boolean | undefined;
 }
 

@@ -99,15 +99,6 @@ export class LevelStableStore {
     );
   }
 
-  /** False while the node has yet to check whom an earlier release accepted. See node/access-upgrade.ts. */
-  get isAccessChecked(): boolean {
-    return this.contents.identity?.isAccessChecked === true;
-  }
-
-  async saveAccessChecked(isAccessChecked: boolean): Promise<void> {
-    await this.saveIdentity({ ...this.requireIdentity(), isAccessChecked }, []);
-  }
-
   /** Records that the node belongs to this cluster. Rejects if the node already belongs to another cluster. */
   async joinCluster(clusterId: string, partitions: number): Promise<void> {
     const identity = this.requireIdentity();

@@ -33,7 +33,7 @@ export const identitySchema = z.object({
   partitions: countSchema,
   /** Counts the node identities that have used this directory, starting at 1. */
   incarnation: countSchema.min(1),
-  /** Whether the node may deny access by default. Releases up to 0.7.0 did not, and ignore this field. */
+  /** Always written as true. Otherwise a node of 0.8.0 takes the directory for one of 0.7.0, and may refuse to serve. */
   isAccessChecked: z.boolean().optional(),
 });
 export type IdentityRecord = z.infer<typeof identitySchema>;

@@ -130,11 +130,6 @@ export class Policy {
     return new Set([...this.lines, ...this.roleLines].map((line) => line[0] ?? ''));
   }
 
-  /** Returns the names whose permissions the policy gives to others. */
-  roles(): Set<string> {
-    return new Set(this.roleLines.map((line) => line[1] ?? ''));
-  }
-
   hasRole(subject: string, role: string): boolean {
     return this.roleLines.length > 0 && this.enforcer.getRoleManager().syncedHasLink?.(subject, role) === true;
   }

@@ -1,7 +1,6 @@
 /** Adds to a list of accounts how each expired grant has changed since its expiry, with one query for each partition. */
 import { type Consistency } from '../../group/node-port';
 import { formatMinor } from '../../ledger/commands/amounts';
-import { LATE_CHANGES_QUERY_VERSION } from '../../ledger/commands/versions';
 import { type LateChange } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
 import { localHandle, partitionOfHandle } from '../../placement/account-placement';
@@ -12,8 +11,7 @@ import { type AccountState } from '../ledger/reads';
 import { queryPartition } from './every-partition';
 
 /**
- * Returns the changes in open periods, by the grant's handle. It lacks the grants with a long history since their expiry,
- * and all grants while a node that does not know the query may hold a partition.
+ * Returns the changes in open periods, by the grant's handle. It lacks the grants with a long history since their expiry.
  * @param accounts the caller must be allowed to read them
  */
 export async function readLateChanges(
@@ -27,7 +25,7 @@ export async function readLateChanges(
   const grants = await ledger.lookUp(remainingWorkMs(budget), (reader) =>
     accounts.flatMap(({ account: { handle, grant, ledger: view } }) => {
       const { code, scale } = view;
-      if (!grant?.expiresAt || reader.rulesVersion() < LATE_CHANGES_QUERY_VERSION) return [];
+      if (!grant?.expiresAt) return [];
       const from = Math.max(grant.expiresAt, reader.books(code).periods.at(-1)?.before ?? 0);
       return [{ handle, account: localHandle(handle), from, scale }];
     }),

@@ -10,9 +10,10 @@ import { buildRelease, missingCommit } from '../../support/released-build';
 import { testSize } from '../../support/test-size';
 import { NODES, ServingCluster } from './serving-cluster';
 
-/** The commit of 0.7.0, which is the oldest release from which a cluster can be upgraded while it serves. */
-const RELEASE = '7700932';
-const RELEASED_RULES = 8;
+/** The commit of 0.8.0, which is the oldest release from which a cluster can be upgraded while it serves. */
+const RELEASE = '61de4370';
+const RELEASED_RULES = 9;
+/** These nodes hold the rules, and go back. By day, one is enough for both. */
 const GOING_BACK = [1, 0, 2].slice(0, testSize(1, 3));
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-release-'));
@@ -45,14 +46,14 @@ testUnless(
     const databases = NODES.map((i) => (GOING_BACK.includes(i) ? postgres.url : 'off'));
     serving = await ServingCluster.start({ program: released, databases, flags });
     await serving.serveDuring([['adjust', 'post'], ['capture', 'refund', 'release'], ['reversal']], async () => {
-      await serving.restartEach(PROGRAM_PATH, RELEASED_RULES, [`--max-rules-version=${RELEASED_RULES}`]);
+      await serving.restartEach(PROGRAM_PATH, RELEASED_RULES, GOING_BACK, NODES);
       await expectCleanAudit();
       // The earlier release must then begin with a snapshot that this one has written.
       for (const i of NODES)
         expect(await serving.nodes.answer({ method: 'TakeSnapshot', request: {} }, i)).not.toHaveProperty('error');
       await serving.restartEach(released, RELEASED_RULES, [], GOING_BACK);
       await expectCleanAudit();
-      await serving.restartEach(PROGRAM_PATH, RELEASED_RULES, []);
+      await serving.restartEach(PROGRAM_PATH, RELEASED_RULES, [], GOING_BACK);
       await serving.untilRules(NEWEST_RULES_VERSION);
       await expectCleanAudit();
     });

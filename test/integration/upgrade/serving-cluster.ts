@@ -44,8 +44,11 @@ export class ServingCluster {
     await this.expectEqualAndCleanNodes();
   }
 
-  /** A node that is killed leaves its requests half done, and a node of either release may have to finish them. */
-  async restartEach(program: string, activeVersion: number, flags?: readonly string[], nodes = NODES): Promise<void> {
+  /**
+   * A node that is killed leaves its requests half done, and a node of either release may have to finish them.
+   * @param holding the nodes that hold the rules at the active version
+   */
+  async restartEach(program: string, activeVersion: number, holding: readonly number[], nodes: readonly number[]): Promise<void> {
     const { cluster } = this;
     for (const i of nodes) {
       await this.untilAllProgress();
@@ -53,7 +56,8 @@ export class ServingCluster {
       // Full load while a node starts would only slow down that start.
       this.allowScenes(1);
       await (i === 0 ? cluster.stop(i) : cluster.kill9(i));
-      Object.assign(cluster.node(i), { program }, flags && { flags: [...this.flagsOf(i), ...flags] });
+      const hold = holding.includes(i) ? [`--max-rules-version=${activeVersion}`] : [];
+      Object.assign(cluster.node(i), { program, flags: [...this.flagsOf(i), ...hold] });
       await cluster.restart(i);
     }
   }

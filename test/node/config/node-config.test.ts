@@ -63,7 +63,6 @@ describe('the configuration of a node', () => {
       insecure: false,
       oidcCheckCertificateBinding: false,
       oidcProxyChecksBinding: false,
-      acceptAccessChanges: false,
       dev: false,
     });
   });

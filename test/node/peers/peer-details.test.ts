@@ -53,9 +53,9 @@ describe('PeerDetails', () => {
     expect(pages.pageUrlOf(idOf(2))).toBe('http://127.0.0.1:9000');
   });
 
-  test('a node of a release before 0.7.0 is reported once, with what to do', async () => {
-    answers[rpcOf(2)] = { nodeId: idOf(2), rulesVersion: 7 };
-    answers[rpcOf(3)] = { nodeId: idOf(3), rulesVersion: 8, maxRulesVersion: 7 };
+  test('a node of a release before 0.8.0 is reported once, with what to do', async () => {
+    answers[rpcOf(2)] = { nodeId: idOf(2), rulesVersion: 8 };
+    answers[rpcOf(3)] = { nodeId: idOf(3), rulesVersion: 9, maxRulesVersion: 8 };
     await step();
     await step();
     expect(warn.mock.calls).toEqual([[{ node: gossiped(2).tags.name }, expect.stringContaining('stop all nodes')]]);

@@ -5,7 +5,7 @@ from google.protobuf.message import Message
 from ._field_rules import FIELD_RULES, VALUE_RULES
 
 # All nodes support a rules version before it becomes active.
-NEWEST_REQUIRED_RULES = max(*(version for version, _ in FIELD_RULES.values()), *VALUE_RULES.values())
+NEWEST_REQUIRED_RULES = max([0, *(version for version, _ in FIELD_RULES.values()), *VALUE_RULES.values()])
 
 
 def required_rules(message: Message) -> int:

@@ -5,11 +5,9 @@ from dataclasses import dataclass
 from decimal import Decimal
 from typing import Unpack
 
-from grpc import StatusCode
-
 from ._arguments import names_wrong_arguments
 from ._caller import LEDGER, Caller
-from ._errors import CallFailed, require_ok
+from ._errors import require_ok
 from ._ids import Id, id_text
 from ._inputs import Annotations, Destination, Source, add_annotations, send_request
 from ._values import Amount, amount_text
@@ -63,13 +61,7 @@ class SettlementCalls:
         request = pb.SettleRequest(reservation=id, cost=amount_text(cost), to=parties.to)
         getattr(request, "from").extend(getattr(parties, "from"))
         add_annotations(request, details)
-        try:
-            response = await self._caller.call(LEDGER + "Settle", request, pb.SettleResponse, "idempotent", timeout, id)
-        except CallFailed as error:
-            if error.code != StatusCode.UNIMPLEMENTED:
-                raise
-            message = "This node is too old to settle a reservation. Nothing was charged. Upgrade all nodes."
-            raise CallFailed(StatusCode.FAILED_PRECONDITION, "RULES_TOO_OLD", message, id=id) from error
+        response = await self._caller.call(LEDGER + "Settle", request, pb.SettleResponse, "idempotent", timeout, id)
         require_ok(response.result, id, max(len(response.transactions) - 1, 0))
         receipts = [Receipt(transaction.id, transaction.result, transaction) for transaction in response.transactions]
         return Settlement(Decimal(response.posted), Decimal(response.sent), receipts)

@@ -108,10 +108,8 @@ export const FOLLOW_UP_FIELDS = [
 ];
 
 export function transferBody(name: string, options?: BodyOptions<never>): RequestBody<TransferBody> {
-  const leadingFields = ['request_id', 'from', 'to', 'amount', 'ledger', 'code', 'user_data', 'metadata'] as const;
-  const errorOrder = [...leadingFields, 'kind', 'pending_id', 'timeout_ms', 'balancing', 'reverses'] as const;
   // `id` can replace `request_id`, but generated clients would change the type of a field that became optional.
-  return zonedBody(requestBody(name, FIELDS, { ...options, required: ['request_id'], errorOrder }));
+  return zonedBody(requestBody(name, FIELDS, { ...options, required: ['request_id'] }));
 }
 
 export function transferOf(body: TransferBody): Transfer {

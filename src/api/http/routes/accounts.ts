@@ -107,7 +107,6 @@ const AccountRequest = requestBody(
   },
   {
     required: ['name'],
-    errorOrder: ['min_balance', 'max_balance'],
     example: { name: 'Alice', ledger: 'USD', min_balance: '-100.00' },
   },
 );
@@ -144,7 +143,7 @@ const AccountUpdate = requestBody(
         'For administrators: locks or unlocks the freeze and the limits that this request names, or both if it names neither.',
       ),
   },
-  { errorOrder: ['min_balance', 'max_balance'], example: { closed: true, no_max_balance: true } },
+  { example: { closed: true, no_max_balance: true } },
 );
 
 const AccountSchema = namedSchema(

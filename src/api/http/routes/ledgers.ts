@@ -34,7 +34,6 @@ const LedgerRequest = requestBody(
   },
   {
     required: ['code', 'scale'],
-    errorOrder: ['scale', 'default_min_balance', 'default_max_balance', 'rounding'],
     example: { code: 'EUR', scale: 2, rounding: 'half_up' },
   },
 );

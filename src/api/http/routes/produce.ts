@@ -11,7 +11,7 @@ import { invalidIdempotencyKey, withIdempotencyKey } from '../idempotency-key';
 import { asObject, invalidJson } from '../body';
 import * as field from '../fields';
 import { ok, replayHeaders, type Reply } from '../reply';
-import { type BodyOf, requestBody, UNKNOWN_FIELDS } from '../request-body';
+import { type BodyOf, requestBody } from '../request-body';
 import { type HttpRequest, route, type Services } from '../route';
 import { Integer, type Json, namedSchema } from '../schemas';
 
@@ -40,7 +40,6 @@ const NewRecord = requestBody(
       'A record that is resent with the same key is appended only once.',
     ),
   },
-  { errorOrder: [UNKNOWN_FIELDS, 'value', 'value_base64', 'key', 'key_base64', 'idempotency_key'] },
 );
 
 const RecordPlaceSchema = namedSchema(
@@ -54,7 +53,7 @@ const PRODUCE_DEFINITION = {
   body: requestBody(
     'ProduceRequest',
     { records: field.listOf(NewRecord) },
-    { errorOrder: [UNKNOWN_FIELDS], example: { records: [{ value: 'paid', key: 'order-7' }] } },
+    { example: { records: [{ value: 'paid', key: 'order-7' }] } },
   ),
   maxItems: MAX_RECORDS,
   idempotencyKey: 'idempotency_key',

@@ -70,7 +70,6 @@ const FIELDS = {
 
 const AnyTransactionRequest = requestBody('TransactionRequest', FIELDS, {
   required: ['id'],
-  errorOrder: ['dry_run'],
   example: {
     id: 'sale-1',
     transfers: [
@@ -83,7 +82,6 @@ const AnyTransactionRequest = requestBody('TransactionRequest', FIELDS, {
 const TransferListRequest = requestBody(
   undefined,
   { ...FIELDS, transfers: field.listOf(TransactionMemberBody) },
-  { errorOrder: ['dry_run'] },
 );
 
 /** The body of a transaction request. It must have `transfers` unless it has `send`. */

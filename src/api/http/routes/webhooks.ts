@@ -17,7 +17,7 @@ import {
 import { invalidJson } from '../body';
 import * as field from '../fields';
 import { ok } from '../reply';
-import { type BodyOf, failWith, requestBody, UNKNOWN_FIELDS } from '../request-body';
+import { type BodyOf, failWith, requestBody } from '../request-body';
 import { type Route, route } from '../route';
 import { Integer, Microseconds, namedSchema, Text, view } from '../schemas';
 
@@ -54,7 +54,6 @@ const Filter = requestBody(
   },
   {
     description: 'A record must match one item of each list. If omitted, all records match.',
-    errorOrder: [UNKNOWN_FIELDS],
   },
 );
 
@@ -84,7 +83,6 @@ const WebhookRequest = requestBody(
   },
   {
     required: ['name', 'url'],
-    errorOrder: ['name', 'url', 'from', UNKNOWN_FIELDS],
     example: { name: 'shop', url: 'https://shop.example/ledger', filter: { accounts: ['Bob'] } },
   },
 );

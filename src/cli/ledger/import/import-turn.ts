@@ -65,7 +65,7 @@ class Turn {
     const startedAt = performance.now();
     for (let isExplained = false; ; await sleep(RETRY_MS, signal)) {
       if (signal.aborted) throw interruptedError();
-      const key = await this.claim().catch(explainOldNode);
+      const key = await this.claim();
       if (key !== '') return key;
       // A shorter wait also follows an import that was killed.
       if (isExplained || performance.now() - startedAt < this.leaseMs) continue;
@@ -104,13 +104,6 @@ class Turn {
     this.leaseMs = leaseMs;
     return key;
   }
-}
-
-function explainOldNode(error: unknown): never {
-  if (!(error instanceof LedgerError) || error.code !== 'UNIMPLEMENTED') throw error;
-  const message =
-    'A node runs a release that cannot keep imports apart, so nothing was sent. Upgrade all nodes, and import the file again.';
-  throw new LedgerError(error.code, error.reason, message, { cause: error });
 }
 
 /** The lease then expires. If the import still has rows to send, their calls renew it or report the failure. */
