@@ -651,12 +651,7 @@ export class LedgerNode {
     this.lifecycle.started('partitions of the ledger', () => ledgerGroups.stop());
   }
 
-  private openMemberParts(
-    data: DataDirectory,
-    first: GroupRuntime,
-    rpc: RpcPort,
-    cluster: ClusterView,
-  ): MemberParts {
+  private openMemberParts(data: DataDirectory, first: GroupRuntime, rpc: RpcPort, cluster: ClusterView): MemberParts {
     const { ledger } = this.backend;
     return {
       first,

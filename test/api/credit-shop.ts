@@ -12,12 +12,13 @@ export const DAY_MS = 86_400_000;
 export class CreditShop {
   private ids = 0;
 
-  private constructor(readonly shop: Shop) {}
+  constructor(readonly shop: Shop) {
+    jest.spyOn(systemClock, 'wallMicros').mockImplementation(() => this.now);
+  }
 
   /** The owner has 500. `MAY` has 100 and expires after one day, and `JUNE` has 50 and expires after two. */
   static async open(shape: (typeof SHAPES)[number], rules?: number): Promise<CreditShop> {
     const credits = new CreditShop(await Shop.open(shape, rules));
-    jest.spyOn(systemClock, 'wallMicros').mockImplementation(() => credits.now);
     await credits.shop.openAccounts([OWNER, 'used']);
     await credits.fund(OWNER, 500);
     await credits.grant(JUNE, 50, 2);

@@ -1,6 +1,7 @@
 /** The tables of docs/rules-of-money.md about `all` and grants, through the service with one and four partitions. */
 import { LimitChange, TransferKind } from '../../src/proto/generated/ledger-v1';
 import { Policy } from '../../src/security/permissions/policy';
+import { recordingOfRules8, upgradedShop } from '../old-data/rules-8';
 import { accessUnder } from '../support/policy-access';
 import { CreditShop, DAY_MS, JUNE, MAY, OWNER, paidBy, SHAPES, spendableIn } from './credit-shop';
 
@@ -179,23 +180,13 @@ describe.each(SHAPES)('with $partitions partitions', (shape) => {
 });
 
 describe.each(SHAPES)('after an upgrade from rules version 8 with $partitions partitions', (shape) => {
-  beforeEach(async () => void (credits = await CreditShop.open(shape, 8)));
-
   test('a debt of an expired grant is listed, and stored requests get their first answers', async () => {
-    await credits.shop.openAccounts(['seller'], { min_balance: '-9' });
-    const requests = [
-      credits.spending(130, { force: true, from: [{ account: MAY }] }),
-      credits.spending('all', { from: [{ account: 'seller' }] }),
-    ];
-    const sendAll = async () => [
-      paidBy(await credits.call('Send', requests[0]!)),
-      paidBy(await credits.call('Send', requests[1]!)),
-    ];
-    const first = await sendAll();
-    await credits.shop.expireAfter(DAY_MS);
-    expect(await open(PACK, { no_min_balance: true })).toBe('ok');
-    credits.shop.upgrade(9);
-    expect([first, await sendAll()]).toEqual(Array(2).fill([[`${MAY} 130`], ['seller 9']]));
+    // The log has these two sends. `MAY` has then expired, and `PACK` was opened without a minimum.
+    credits = new CreditShop(upgradedShop(recordingOfRules8('grants', shape.partitions)));
+    expect([
+      paidBy(await credits.spend(130, { force: true, from: [{ account: MAY }] })),
+      paidBy(await credits.spend('all', { from: [{ account: 'seller' }] })),
+    ]).toEqual([[`${MAY} 130`], ['seller 9']]);
     expect(await open(PACK, { no_min_balance: true })).toBe('ok');
     const listed = async () => (await balanceWithGrants()).grants.map((one) => `${one.account} ${one.posted}`);
     expect(await listed()).toEqual([`${MAY} -30`, `${JUNE} 50`, `${PACK} 0`]);
@@ -207,6 +198,7 @@ describe.each(SHAPES)('after an upgrade from rules version 8 with $partitions pa
   test.each([{ no_min_balance: true }, { min_balance: '-9' }])(
     'a grant with %j stays at or above zero',
     async (limit) => {
+      credits = await CreditShop.open(shape, 8);
       await open(PACK, limit);
       await credits.fund(PACK, 10);
       credits.shop.upgrade(9);

@@ -4,6 +4,7 @@ import { settlementIdOf } from '../../src/ledger/commands/settlement-ids';
 import { TransferKind } from '../../src/proto/generated/ledger-v1';
 import { type Access } from '../../src/security/access';
 import { Policy } from '../../src/security/permissions/policy';
+import { recordingOfRules8, upgradedShop } from '../old-data/rules-8';
 import { Shop } from '../partitions/shop';
 import { accessUnder } from '../support/policy-access';
 import { type Answer, serviceOf } from '../support/service-calls';
@@ -333,27 +334,21 @@ describe.each([{ partitions: 1 }, { partitions: 4, hasKeys: true }])('with $part
   });
 
   test('requests of rules version 8 get their first answers after the upgrade', async () => {
-    const older = await Shop.open(shape, 8);
-    const old = new Books(older);
-    await old.book('sale', 'bank>shop 100, shop>fees 15');
-    await old.book('delayed', DELAYED_SALE);
-    await old.book('loan', DEBTS);
-    await old.send('pay', 520, 'bank', REPAYMENT);
-    const refunds = async () => [
+    // The log has the transactions `sale`, `delayed` and `pay` of the tests above, and these four refunds.
+    const older = upgradedShop(recordingOfRules8('refunds', shape.partitions));
+    const old = new Books(older, '-old');
+    const refunds = [
       await old.follow('Reverse', 'sale', 115, { id: 'gross' }),
       await old.follow('Reverse', 'delayed', 40, { id: 'refused' }),
       await old.follow('Reverse', 'delayed', 40, { id: 'forced', force: true }),
       await old.follow('Reverse', 'pay', 104, { id: 'returned' }),
     ];
-    const first = await refunds();
-    expect(first).toEqual([
+    expect(refunds).toEqual([
       'fees>shop 15, shop>bank 100',
       'insufficient_funds',
       'seller>bank 36, fees>bank 4',
       'debtFees>bank 1, debtPrincipal>bank 100, overpaid>bank 3',
     ]);
-    older.upgrade(9);
-    expect(await refunds()).toEqual(first);
     expect(await old.balances('seller')).toBe('54/90');
     await older.finish();
   });

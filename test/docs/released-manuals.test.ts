@@ -37,13 +37,7 @@ const COMMIT = '61de4370';
 const LEFT_OUT = /^examples\/.+\/|^docs\/testing\.md$/;
 
 /** The changelog's required actions, as what a reader replaces in the examples of a released manual. */
-const UPGRADE_STEPS: readonly (readonly [string, string])[] = [
-  ['/transfers/invoice-1/proof', '/transfers/invoice-1/proof?whole_batch=true'],
-  ["client.proof('invoice-1')", "client.proof('invoice-1', { wholeBatch: true })"],
-  ['--ledger USD --minor-units 2', '--ledger USD --minor-units 2 --credits plus'],
-  ['{"id": "back-6", "amount": null}', '{"id": "back-6"}'],
-  ['import - --refused grants.refused', 'import - --refused grants.refused --ledger USD'],
-];
+const UPGRADE_STEPS: readonly (readonly [string, string])[] = [];
 
 const upgraded = (text: string): string => UPGRADE_STEPS.reduce((page, [from, to]) => page.replaceAll(from, to), text);
 const git = (...args: string[]): Buffer => execFileSync('git', args, { cwd: ROOT, maxBuffer: 1 << 28 });

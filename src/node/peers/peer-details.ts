@@ -78,7 +78,8 @@ export class PeerDetails {
       if (response['nodeId'] !== tags.nodeId) return;
       this.detailsByNode.set(tags.nodeId, { incarnation, url: parseOrigin(response['pageUrl']), zone });
       // The newest rules that a node supports tell its release.
-      if (Number(response['rulesVersion']) < OLDEST_SERVED_VERSION) this.options.events.warn({ node: tags.name }, OLD_PEER_WARNING);
+      if (Number(response['rulesVersion']) < OLDEST_SERVED_VERSION)
+        this.options.events.warn({ node: tags.name }, OLD_PEER_WARNING);
     } catch (error) {
       // The node is paused, busy or gone. The next step retries.
       this.options.events.debug(

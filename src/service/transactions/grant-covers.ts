@@ -1,5 +1,4 @@
 /** Lists the owners that pay what a forced split cannot take from their grants; see ledger/grants/covers.ts. */
-import { GRANT_FLOOR_VERSION } from '../../ledger/commands/versions';
 import { type AccountView, type LedgerReader } from '../../ledger/reader';
 import { type Cover, MAX_COVERS, type SplitRequest } from '../../ledger/splits/split';
 import { type Access } from '../../security/access';
@@ -23,7 +22,6 @@ export function coversOf(
   payers: readonly (AccountView | undefined)[],
   isDryRun: boolean,
 ): { covers?: readonly Cover[] } {
-  if (reader.rulesVersion() < GRANT_FLOOR_VERSION) return {};
   const covers = new Map<string, Cover>();
   for (const grant of payers) {
     const owner = grant?.grant && reader.account(grant.grant.owner);

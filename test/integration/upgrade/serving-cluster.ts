@@ -48,7 +48,12 @@ export class ServingCluster {
    * A node that is killed leaves its requests half done, and a node of either release may have to finish them.
    * @param holding the nodes that hold the rules at the active version
    */
-  async restartEach(program: string, activeVersion: number, holding: readonly number[], nodes: readonly number[]): Promise<void> {
+  async restartEach(
+    program: string,
+    activeVersion: number,
+    holding: readonly number[],
+    nodes: readonly number[],
+  ): Promise<void> {
     const { cluster } = this;
     for (const i of nodes) {
       await this.untilAllProgress();

@@ -28,19 +28,14 @@ function utf8Field(text: z.ZodString): z.ZodOptional<z.ZodString> {
   return text.refine((value) => !/\p{Surrogate}/u.test(value), 'has an unpaired surrogate').optional();
 }
 
-const NewRecord = requestBody(
-  'NewRecord',
-  {
-    value: utf8Field(field.unboundedText()),
-    value_base64: field.base64().optional().describe('Instead of `value`, for bytes that are not UTF-8.'),
-    key: utf8Field(field.unboundedText()).describe('Records with the same key are in the same partition.'),
-    key_base64: field.base64().optional().describe('Instead of `key`.'),
-    partition: field.wholeNumber.nullish().describe('By default, the key selects the partition.'),
-    idempotency_key: utf8Field(field.text()).describe(
-      'A record that is resent with the same key is appended only once.',
-    ),
-  },
-);
+const NewRecord = requestBody('NewRecord', {
+  value: utf8Field(field.unboundedText()),
+  value_base64: field.base64().optional().describe('Instead of `value`, for bytes that are not UTF-8.'),
+  key: utf8Field(field.unboundedText()).describe('Records with the same key are in the same partition.'),
+  key_base64: field.base64().optional().describe('Instead of `key`.'),
+  partition: field.wholeNumber.nullish().describe('By default, the key selects the partition.'),
+  idempotency_key: utf8Field(field.text()).describe('A record that is resent with the same key is appended only once.'),
+});
 
 const RecordPlaceSchema = namedSchema(
   'RecordPlace',

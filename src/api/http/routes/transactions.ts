@@ -79,10 +79,7 @@ const AnyTransactionRequest = requestBody('TransactionRequest', FIELDS, {
   },
 });
 
-const TransferListRequest = requestBody(
-  undefined,
-  { ...FIELDS, transfers: field.listOf(TransactionMemberBody) },
-);
+const TransferListRequest = requestBody(undefined, { ...FIELDS, transfers: field.listOf(TransactionMemberBody) });
 
 /** The body of a transaction request. It must have `transfers` unless it has `send`. */
 const TransactionRequest: typeof AnyTransactionRequest = {
