@@ -34,7 +34,7 @@ export function testAfterRelease(
     const ledger: Ledger = (command) =>
       project.exec('node1', 'ledger', '--addr', 'node1:8300', '--timeout', '2m', ...flags, ...command.split(' '));
     try {
-      chmodSync(buildRelease(RELEASE, released, ['docker', 'vendor', 'LICENSE']), 0o755);
+      chmodSync(buildRelease(RELEASE, released, ['docker', 'deploy', 'vendor', 'LICENSE']), 0o755);
       chmodSync(join(released, 'dist', 'cli', 'ledger.js'), 0o755);
       await project.up(file, released);
       await project.untilServing();
