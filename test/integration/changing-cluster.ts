@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import { freePorts } from '../../src/bench/free-ports';
 import { LedgerClient, type MemberView } from '../../src/client';
-import { NodeProcess, type NodeAddresses } from '../../src/bench/node-process';
+import { type NodeAddresses } from '../../src/bench/node-process';
 import { NodeCommand } from '../cli/node-command';
 import { STEADY } from '../support/cluster-process';
 import { auditAndKill } from '../support/final-audit';
@@ -26,28 +26,28 @@ export interface MemberOptions {
 /** A cluster whose nodes join, leave, change addresses and return. */
 export class ChangingCluster {
   readonly folder = mkdtempSync(join(tmpdir(), 'ledger-members-'));
-  private readonly nodes = new Map<string, NodeProcess>();
+  private readonly nodes = new Map<string, NodeInProcess>();
 
   /** @param processes the nodes that need a process, because the test kills them */
   constructor(private readonly processes: readonly string[]) {}
 
   /** Starts a new node, or restarts a stopped one under its old name at new addresses. */
-  async start(name: string, { flags = [], first, again }: MemberOptions = {}): Promise<NodeProcess> {
+  async start(name: string, { flags = [], first, again }: MemberOptions = {}): Promise<NodeInProcess> {
     const addresses = await this.newAddresses();
     const others = [...this.nodes.values()].filter((node) => node.name !== name).map((node) => node.addresses.gossip);
     const joining = others.length > 0 ? ['--start-join-addrs', others.join(',')] : [];
     const all = ['--database-url', 'off', ...STEADY, ...SLOW_HEARTBEATS, ...flags];
-    const Node = this.processes.includes(name) ? NodeProcess : NodeInProcess;
-    const node = new Node(name, addresses, this.folder, all, {
+    const node = new NodeInProcess(name, addresses, this.folder, all, {
       first: first ?? joining,
       again: again ?? joining,
     });
+    node.getsProcess = this.processes.includes(name);
     this.nodes.set(name, node);
     node.start();
     return node;
   }
 
-  node(name: string): NodeProcess {
+  node(name: string): NodeInProcess {
     const node = this.nodes.get(name);
     if (!node) throw new Error(`No node was named ${name}.`);
     return node;

@@ -3,10 +3,10 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type AddressInfo } from 'node:net';
 import { NGINX, type Nginx, startNginx } from '../../bench/load/nginx';
-import { NodeProcess } from '../../src/bench/node-process';
 import { LedgerClient } from '../../src/client';
 import { LoadThrottle } from '../support/load-throttle';
 import { describeUnless, missingProgram } from '../support/optional-tests';
+import { SLOW_HEARTBEATS } from '../support/slow-heartbeats';
 import { HiddenCluster } from './proxy/hidden-cluster';
 
 const TIMEOUT_MS = 120_000;
@@ -19,7 +19,7 @@ async function call({ httpPort }: Nginx, path: string, body?: object) {
 }
 
 describeUnless(missingProgram(NGINX), 'through nginx', () => {
-  const cluster = new HiddenCluster(NodeProcess);
+  const cluster = new HiddenCluster();
   let nginx: Nginx;
   let client: LedgerClient;
   let started = 0;
@@ -31,7 +31,7 @@ describeUnless(missingProgram(NGINX), 'through nginx', () => {
     });
 
   beforeAll(async () => {
-    await cluster.start([]);
+    await cluster.start(SLOW_HEARTBEATS);
     nginx = await startNginx(cluster.nodes, cluster.folder);
     client = await LedgerClient.connect({ addresses: [nginx.rpc], timeoutMs: TIMEOUT_MS });
     await untilSettled();
@@ -71,6 +71,8 @@ describeUnless(missingProgram(NGINX), 'through nginx', () => {
         const wanted = started + 20;
         await node.until('more payments', TIMEOUT_MS, async () => started >= wanted);
         await node[end]();
+        // The second case kills the nodes that the first one has started.
+        node.getsProcess = end === 'stop';
         node.start();
         await throttle.during(node.untilReady(TIMEOUT_MS));
       }

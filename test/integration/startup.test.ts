@@ -22,7 +22,7 @@ describe('how nodes start', () => {
   let paid = 0;
 
   beforeAll(async () => {
-    cluster = new ChangingCluster(THREE);
+    cluster = new ChangingCluster(['node-2', 'node-3']);
     keys = join(cluster.folder, 'keys');
     writeFileSync(keys, (await runOffline(['keygen'])).stdout);
   });
@@ -52,6 +52,7 @@ describe('how nodes start', () => {
       const hasAdvised = () => cluster.lines(name).some(({ msg }) => advice.test(String(msg)));
       await cluster.node(name).until('its second attempt', READY, () => Promise.resolve(hasAdvised()));
     }
+    first.getsProcess = true;
     first.start();
     await Promise.all(THREE.map((name) => cluster.node(name).untilReady(READY)));
     for (const name of ['node-2', 'node-3']) await cluster.untilVoter(name);
@@ -79,6 +80,7 @@ describe('how nodes start', () => {
   test('nodes that restart together without join addresses remember their peers', async () => {
     const before = await cluster.members();
     await Promise.all(THREE.map((name) => cluster.node(name).kill9()));
+    for (const name of THREE) cluster.node(name).getsProcess = false;
     for (const name of THREE) cluster.node(name).start();
     await Promise.all(THREE.map((name) => cluster.node(name).untilReady(READY)));
     await pay('node-2');

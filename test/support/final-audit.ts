@@ -68,7 +68,7 @@ async function findingsOf(audited: Audited): Promise<Findings> {
   return { differences: differences.map(({ cause, message }) => `${cause}: ${message}`), unchecked: [...unchecked] };
 }
 
-async function askProcess(node: { readonly pid: number | undefined }): Promise<Findings> {
+export async function askProcess(node: { readonly pid: number | undefined }): Promise<Findings> {
   const ended = { differences: [], unchecked: ['everything: The node is not running.'] };
   const { pid } = node;
   if (pid === undefined) return ended;

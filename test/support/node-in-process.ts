@@ -12,6 +12,7 @@ import type * as NodeModule from '../../src/node/ledger-node';
 import type * as Run from '../../src/node/run-until-stopped';
 import { auditNode, type Findings } from './audit-node.cjs';
 import { built } from './built-module';
+import { askProcess } from './final-audit';
 import { forkInProcess } from './projection-in-process';
 
 const NOT_RUNNING: Findings = { differences: [], unchecked: ['everything: The node is not running.'] };
@@ -104,9 +105,13 @@ export class RunInProcess implements NodeRun {
  * or suspended, and it stands still while the test blocks, as in `spawnSync`.
  */
 export class NodeInProcess extends NodeProcess {
+  /** Set this for just the starts that the test ends with a kill. A change takes effect at the next start. */
+  getsProcess = false;
   private run: RunInProcess | undefined;
 
   protected override launch(args: readonly string[], output: number): NodeRun {
+    this.run = undefined;
+    if (this.getsProcess) return super.launch(args, output);
     if (this.program !== PROGRAM_PATH) throw needsProcess('other program');
     if (args.includes('--dev')) throw needsProcess('--dev, which moves the clock of a whole process');
     return (this.run = new RunInProcess(args, output));
@@ -114,11 +119,12 @@ export class NodeInProcess extends NodeProcess {
 
   /** SIGINT skips the drain period. */
   override async discard(): Promise<void> {
-    this.run?.kill('SIGINT');
+    if (!this.run) return super.discard();
+    this.run.kill('SIGINT');
     await this.exitPromise;
   }
 
   async audit(): Promise<Findings> {
-    return this.run?.audit() ?? NOT_RUNNING;
+    return this.run?.audit() ?? askProcess(this);
   }
 }

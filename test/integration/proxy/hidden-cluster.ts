@@ -3,7 +3,6 @@ import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../../src/bench/free-ports';
-import { type NodeProcess } from '../../../src/bench/node-process';
 import { ClientProxy } from '../../support/client-proxy';
 import { STEADY } from '../../support/cluster-process';
 import { auditAndKill } from '../../support/final-audit';
@@ -15,11 +14,8 @@ import { NodeInProcess } from '../../support/node-in-process';
  */
 export class HiddenCluster {
   readonly folder = mkdtempSync(join(tmpdir(), 'ledger-hidden-'));
-  readonly nodes: NodeProcess[] = [];
+  readonly nodes: NodeInProcess[] = [];
   private readonly proxies: ClientProxy[] = [];
-
-  /** A test that kills the nodes passes `NodeProcess`. */
-  constructor(private readonly NodeClass: typeof NodeProcess = NodeInProcess) {}
 
   async start(flags: readonly string[], databaseUrl = 'off'): Promise<void> {
     for (const name of ['node-1', 'node-2', 'node-3']) {
@@ -33,7 +29,7 @@ export class HiddenCluster {
       const own = ['--advertise-rpc-addr', proxy.address, '--advertise-http-addr', closed];
       own.push('--database-url', name === 'node-2' ? databaseUrl : 'off');
       const first = this.nodes[0] ? ['--start-join-addrs', this.nodes[0].addresses.gossip] : ['--bootstrap'];
-      const node = new this.NodeClass(name, { rpc, gossip, http }, this.folder, [...STEADY, ...own, ...flags], {
+      const node = new NodeInProcess(name, { rpc, gossip, http }, this.folder, [...STEADY, ...own, ...flags], {
         first,
         again: [],
       });
