@@ -4,9 +4,10 @@ import { clientDefinition } from '../../src/proto/load';
 import { Findings } from '../soak/findings';
 import { SoakCluster } from '../soak/soak-cluster';
 import { SeededRandom } from '../support/seeded-random';
+import { testSize } from '../support/test-size';
 
 const LEDGER = clientDefinition('ledger.v1.Ledger');
-const ROUNDS = 3;
+const ROUNDS = testSize(1, 3);
 const READS = 20;
 const TIMEOUT_MS = 120_000;
 /** How long the old leader gets requests while it is isolated. This exceeds its maximum election timeout. */

@@ -1,31 +1,15 @@
-/** Checks what the client reports for writes without a response against the ledger. Requires `npm run build`. */
+/** Checks what the client reports for writes without a response against the ledger. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { LedgerClient } from '../../src/client';
-import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { LedgerClient } from '../../../src/client';
+import { testSize } from '../../support/test-size';
+import { client, cluster, openPair } from './three-processes';
 
 const TEST_TIMEOUT = 600_000;
 const ENOUGH = 20;
 const AT_ONCE = 100;
-const MIN_ROUNDS = 2;
+const MIN_ROUNDS = testSize(1, 2);
 /** The writers of all kinds write at the same moments, so that they queue up although the load is light. */
 const PACE_MS = 200;
-
-let cluster;
-let client;
-
-beforeAll(async () => {
-  cluster = await ClusterProcess.start({ nodes: 3, flags: STEADY });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
-  await client.openAccounts([
-    { name: 'source', ledger: 'USD', minBalance: null },
-    { name: 'target', ledger: 'USD' },
-  ]);
-}, TEST_TIMEOUT);
-
-afterAll(async () => {
-  await client?.close();
-  await cluster?.close();
-}, TEST_TIMEOUT);
 
 /** Writes of one kind with short timeouts, grouped by what the client reported for each. */
 class Writes {
@@ -61,6 +45,7 @@ class Writes {
 test(
   'writes reported as certainly not applied are not in the ledger, although leaders are killed throughout',
   async () => {
+    await openPair('source', 'target');
     const pay = { debitAccount: 'source', creditAccount: 'target', amount: '0.01' };
     const impatient = await LedgerClient.connect({
       addresses: cluster.addresses,

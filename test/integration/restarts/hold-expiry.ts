@@ -1,8 +1,7 @@
-import { ClusterProcess, STEADY } from '../support/cluster-process';
-import { WallClock } from '../support/wall-clock';
-import { decodeLedgerRecord, LedgerClient } from '../../src/client';
-import { HoldStatus, TransferKind } from '../../src/proto/generated/ledger-v1';
-import { NodeConnections } from './node-connections';
+import { decodeLedgerRecord } from '../../../src/client';
+import { HoldStatus, TransferKind } from '../../../src/proto/generated/ledger-v1';
+import { NodeConnections } from '../node-connections';
+import { client, clock, cluster, openPair } from './three-processes';
 
 const HOLDS = 20;
 /** Long enough that no hold expires before the test advances the nodes' clocks, however long the setup takes. */
@@ -10,34 +9,21 @@ const TIMEOUT_MS = 3_600_000;
 const WAIT_LIMIT_MS = 120_000;
 
 describe('holds that expire while their leader is dead', () => {
-  const clock = new WallClock();
-  let cluster: ClusterProcess;
   let apis: NodeConnections;
-  let client: LedgerClient;
+  let firstOffset: number;
 
   beforeAll(async () => {
-    Object.assign(process.env, clock.environment);
-    cluster = await ClusterProcess.start({ nodes: 3, flags: STEADY });
     apis = new NodeConnections(cluster);
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: WAIT_LIMIT_MS });
-    await client.openAccounts([
-      { name: 'funding', ledger: 'USD', minBalance: null },
-      { name: 'Alice', ledger: 'USD' },
-    ]);
-    await client.transfer({ debitAccount: 'funding', creditAccount: 'Alice', amount: String(HOLDS + 1) });
+    firstOffset = (await client.logRange()).nextOffset;
+    await openPair('issuer', 'Alice');
+    await client.transfer({ debitAccount: 'issuer', creditAccount: 'Alice', amount: String(HOLDS + 1) });
   });
 
-  afterAll(async () => {
-    await client?.close();
-    apis?.close();
-    await cluster?.close();
-    for (const name of Object.keys(clock.environment)) delete process.env[name];
-    clock.remove();
-  });
+  afterAll(() => apis.close());
 
   test('are released by the next leader, once each and in order, on every node', async () => {
     const ids = Array.from({ length: HOLDS }, (_, i) => `hold-${i}`);
-    const hold = { debitAccount: 'Alice', creditAccount: 'funding', amount: '1' };
+    const hold = { debitAccount: 'Alice', creditAccount: 'issuer', amount: '1' };
     await client.hold({ ...hold, id: 'for-ever' });
     await Promise.all(ids.map((id) => client.hold({ ...hold, id, timeoutMs: TIMEOUT_MS })));
     expect((await client.balance('Alice')).available).toBe('0.00');
@@ -69,7 +55,7 @@ describe('holds that expire while their leader is dead', () => {
 
   /** Returns the ids of the expiring holds, in order of creation and in order of release. */
   async function recordsOfHolds(): Promise<{ made: unknown[]; expiries: unknown[] }> {
-    const { firstOffset, nextOffset } = await client.logRange();
+    const { nextOffset } = await client.logRange();
     const made: unknown[] = [];
     const expiries: unknown[] = [];
     for await (const record of client.consumeStream(firstOffset)) {

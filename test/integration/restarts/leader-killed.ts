@@ -1,34 +1,19 @@
 import { randomUUID } from 'node:crypto';
 import { Client as Postgres } from 'pg';
-import { ClusterProcess, STEADY } from '../support/cluster-process';
-import { start as startPostgres, type TestPostgres } from '../support/postgres';
-import { testSize } from '../support/test-size';
-import { LedgerClient, decodeLedgerRecord, type RecordView } from '../../src/client';
-import { until } from '../support/until';
+import { testSize } from '../../support/test-size';
+import { LedgerClient, decodeLedgerRecord, type RecordView } from '../../../src/client';
+import { until } from '../../support/until';
+import { client, cluster, switchOffDatabases, urls } from './three-processes';
 
 const TRANSFERS = testSize(1_200, 9_000);
 const KILLS = testSize(2, 3);
 const IN_FLIGHT = 64;
 
+/** This suite checks the whole log and all rows, so it runs first. */
 describe(`${TRANSFERS} transfers while the leader is killed ${KILLS} times`, () => {
-  let postgres: TestPostgres;
-  let cluster: ClusterProcess;
-  let client: LedgerClient;
-  let urls: string[];
   const acknowledged = new Map<string, string>();
 
-  beforeAll(async () => {
-    postgres = await startPostgres({ migrated: true });
-    urls = [postgres.url, await postgres.createDatabase(), await postgres.createDatabase()];
-    cluster = await ClusterProcess.start({ nodes: 3, databases: urls, flags: STEADY });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
-  });
-
-  afterAll(async () => {
-    await client?.close();
-    await cluster?.close();
-    await postgres?.stop();
-  });
+  afterAll(switchOffDatabases);
 
   test('every acknowledged transfer is there once on every node and in every database, and nothing else', async () => {
     await client.openAccounts([
