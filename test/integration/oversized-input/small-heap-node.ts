@@ -1,5 +1,5 @@
 /**
- * A test file that imports this one gets a node with a heap of 512 MB. The node must refuse each oversized request,
+ * The suites of this folder share a node with a heap of 512 MB. The node must refuse each oversized request,
  * serve another caller at the same time, and have no unexpected error.
  */
 import { randomUUID } from 'node:crypto';

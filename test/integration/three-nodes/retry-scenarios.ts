@@ -1,21 +1,19 @@
-import { ClientProxy } from '../support/client-proxy';
-import { ClusterInProcess, STEADY } from '../support/cluster-process';
-import { LedgerClient, LedgerError } from '../../src/client';
-import { Connection } from '../../src/client/transport/connection';
-import { TransferKind, type TransferOut } from '../../src/proto/generated/ledger-v1';
-import { clientDefinition } from '../../src/proto/load';
-import { NodeConnections, type Outcome } from './node-connections';
+import { ClientProxy } from '../../support/client-proxy';
+import { LedgerClient, LedgerError } from '../../../src/client';
+import { Connection } from '../../../src/client/transport/connection';
+import { TransferKind, type TransferOut } from '../../../src/proto/generated/ledger-v1';
+import { clientDefinition } from '../../../src/proto/load';
+import { NodeConnections, type Outcome } from '../node-connections';
+import { cluster } from './running-cluster';
 
 const { CreateTransfers } = clientDefinition('ledger.v1.Ledger');
 const { PENDING, POST, VOID } = TransferKind;
 const NODES = [0, 1, 2];
 const RACES = 30;
 
-let cluster: ClusterInProcess;
 let apis: NodeConnections;
 
 beforeAll(async () => {
-  cluster = await ClusterInProcess.start({ nodes: 3, flags: STEADY });
   apis = new NodeConnections(cluster);
   const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
   const wallet = (name: string): { name: string; ledger: string } => ({ name, ledger: 'USD' });
@@ -24,10 +22,7 @@ beforeAll(async () => {
   await client.close();
 });
 
-afterAll(async () => {
-  apis?.close();
-  await cluster?.close();
-});
+afterAll(() => apis?.close());
 
 async function fund(account: string, amount: string): Promise<void> {
   const outcome = await apis.create(0, {

@@ -2,17 +2,11 @@
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { ClusterInProcess, STEADY } from '../support/cluster-process';
-import { ledger } from '../cli/ledger/run-command';
+import { ledger } from '../../cli/ledger/run-command';
+import { cluster } from './running-cluster';
 
 const TIMEOUT_MS = 120_000;
 const NODES = [0, 1, 2];
-let cluster: ClusterInProcess;
-
-beforeAll(async () => {
-  cluster = await ClusterInProcess.start({ nodes: 3, flags: STEADY });
-});
-afterAll(() => cluster?.close());
 
 const run = (key: string, ...args: string[]) =>
   ledger(['--addr', cluster.addresses.join(','), '--timeout', '60s', ...args], {

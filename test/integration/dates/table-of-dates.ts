@@ -8,14 +8,13 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { LedgerClient } from '../../src/client';
-import { CLEAR_ZONE_NAMES } from '../../src/projection/schema/migrations/ambiguous-zones';
-import { Calendar } from '../../src/text/calendar';
-import { ledger as runCommand } from '../cli/ledger/run-command';
-import { ClusterInProcess } from '../support/cluster-process';
+import { CLEAR_ZONE_NAMES } from '../../../src/projection/schema/migrations/ambiguous-zones';
+import { Calendar } from '../../../src/text/calendar';
+import { ledger as runCommand } from '../../cli/ledger/run-command';
+import { client, cluster } from './embedded-node';
 
 const TABLE: Record<string, [string, string, string]> = JSON.parse(
-  readFileSync(join(__dirname, '../languages/times.json'), 'utf8'),
+  readFileSync(join(__dirname, '../../languages/times.json'), 'utf8'),
 );
 const ROWS = Object.entries(TABLE).map(([name, [timeZone, local, moment]], i) => ({
   name,
@@ -27,12 +26,8 @@ const ROWS = Object.entries(TABLE).map(([name, [timeZone, local, moment]], i) =>
   ledger: `L${i}`,
   account: `L${i}:sales`,
 }));
-let cluster: ClusterInProcess;
-let client: LedgerClient;
 
 beforeAll(async () => {
-  cluster = await ClusterInProcess.start({ nodes: 1, database: 'embedded' });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
   const codes = ['WRITES', ...ROWS.map(({ ledger }) => ledger)];
   await client.createLedgers(codes.map((code) => ({ code, scale: 0, autoOpen: true, defaultMinBalance: null })));
   for (const { ledger, account, micros } of ROWS) {
@@ -40,11 +35,6 @@ beforeAll(async () => {
     await client.transfer({ ...sale, amount: '1', effectiveTime: micros - 1 });
     await client.transfer({ ...sale, amount: '20', effectiveTime: micros });
   }
-});
-
-afterAll(async () => {
-  await client.close();
-  await cluster.close();
 });
 
 function request(path: string, query: Record<string, string>, body?: object): Promise<Response> {

@@ -1,41 +1,36 @@
-import { ClusterInProcess, STEADY } from '../support/cluster-process';
-import { LedgerClient } from '../../src/client';
+import { LedgerClient } from '../../../src/client';
+import { cluster } from './running-cluster';
 
 describe('a running cluster of three', () => {
-  let cluster: ClusterInProcess;
   let client: LedgerClient;
 
   beforeAll(async () => {
-    cluster = await ClusterInProcess.start({ nodes: 3, flags: STEADY });
     client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
     await client.openAccounts([
-      { name: 'funding', ledger: 'USD', minBalance: null },
-      { name: 'Alice', ledger: 'USD' },
+      { name: 'sponsor', ledger: 'USD', minBalance: null },
+      { name: 'Bob', ledger: 'USD' },
     ]);
   });
 
-  afterAll(async () => {
-    await client?.close();
-    await cluster?.close();
-  });
+  afterAll(() => client?.close());
 
   test('each follower answers a linearizable balance right after the leader’s write', async () => {
     const readers = await Promise.all(
       cluster.addresses.map((address) => LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 })),
     );
     for (let round = 1; round <= 50; round += 1) {
-      await client.transfer({ debitAccount: 'funding', creditAccount: 'Alice', amount: '1.00' });
-      const answers = await Promise.all(readers.map((reader) => reader.balance('Alice')));
+      await client.transfer({ debitAccount: 'sponsor', creditAccount: 'Bob', amount: '1.00' });
+      const answers = await Promise.all(readers.map((reader) => reader.balance('Bob')));
       expect(answers.map((answer) => answer.posted)).toEqual(Array.from({ length: 3 }, () => `${round}.00`));
     }
     await Promise.all(readers.map((reader) => reader.close()));
   });
 
   test('a token from a write makes a read on any other node at least as new', async () => {
-    const { token } = await client.transfer({ debitAccount: 'Alice', creditAccount: 'funding', amount: '50.00' });
+    const { token } = await client.transfer({ debitAccount: 'Bob', creditAccount: 'sponsor', amount: '50.00' });
     for (const address of cluster.addresses) {
       const reader = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
-      expect((await reader.balance('Alice', { consistency: { atLeast: token } })).posted).toBe('0.00');
+      expect((await reader.balance('Bob', { consistency: { atLeast: token } })).posted).toBe('0.00');
       await reader.close();
     }
   });
@@ -63,14 +58,14 @@ describe('a running cluster of three', () => {
     // Wait for the followers to catch up, or their writes from earlier tests would be counted here.
     for (const address of cluster.addresses) {
       const one = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
-      await one.balance('Alice');
+      await one.balance('Bob');
       await one.close();
     }
     const before = await figures();
     const writes = 5_000;
     await Promise.all(
       Array.from({ length: writes }, () =>
-        client.transfer({ debitAccount: 'funding', creditAccount: 'Alice', amount: '0.01' }),
+        client.transfer({ debitAccount: 'sponsor', creditAccount: 'Bob', amount: '0.01' }),
       ),
     );
     const after = await figures();
@@ -87,7 +82,7 @@ describe('a running cluster of three', () => {
     const leader = await cluster.leader();
     const target = `node-${((leader + 1) % 3) + 1}`;
     expect(await client.transferLeadership(target)).toBe(target);
-    const outcome = await client.transfer({ debitAccount: 'funding', creditAccount: 'Alice', amount: '0.01' });
+    const outcome = await client.transfer({ debitAccount: 'sponsor', creditAccount: 'Bob', amount: '0.01' });
     expect(outcome.result).toBe('ok');
   });
 
@@ -95,7 +90,7 @@ describe('a running cluster of three', () => {
     await Promise.all(
       cluster.addresses.map(async (address) => {
         const one = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
-        await one.balance('Alice');
+        await one.balance('Bob');
         await one.close();
       }),
     );
