@@ -1,6 +1,6 @@
 import { waitForPlacement } from '../../src/bench/spread-cluster';
 import { LedgerClient, type LedgerPartitionView, partitionOfKey, uuidForPartition } from '../../src/client';
-import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { ClusterInProcess, FIRST_LEADER, STEADY } from '../support/cluster-process';
 import { pinnedClient } from '../support/pinned-client';
 import { command, eventually, failureTable } from './failures/failure-table';
 import { Caller } from './upgrade/caller';
@@ -12,7 +12,7 @@ const [lostAccount, payer, payee] = [0, 1, 2].map((i) =>
   [...'abcdefghijklmnop'].find((name) => partitionOfKey(name, 3) === i)!,
 );
 
-let cluster: ClusterProcess;
+let cluster: ClusterInProcess;
 let client: LedgerClient;
 let partition: LedgerPartitionView;
 let lost: readonly string[];
@@ -22,28 +22,27 @@ let waitingSend: Promise<unknown>;
 async function killCoordinatorUnderLoad() {
   const nodes = new GrpcNodes(cluster.addresses);
   const callers = Array.from({ length: 7 }, (_, number) => new Caller(nodes, number));
-  const coordinator = await cluster.leader();
   const kill = async () => {
     await eventually(async () => expect(callers.filter(({ scenes }) => scenes === 2).length).toBeGreaterThan(1));
-    await cluster.kill9(coordinator);
+    await cluster.kill9(FIRST_LEADER);
   };
   try {
     await Promise.all([kill(), ...callers.map((caller) => caller.run(() => caller.scenes === 2))]);
     await Promise.all(callers.slice(0, 3).map((caller) => caller.repeatAll()));
   } finally {
     nodes.close();
-    await cluster.restart(coordinator);
+    await cluster.restart(FIRST_LEADER);
   }
   for (const caller of callers) await caller.expectAnswersOfOnePartition();
 }
 
-/** Kills two nodes of partition 1, such that the other partitions keep their majorities. */
+/** Ends two nodes of partition 1, such that the other partitions keep their majorities. */
 async function losePartition() {
   const [first, ...others] = await waitForPlacement(client, 5, 120_000);
   partition = first!;
   const pairs = partition.nodes.map((survivor) => partition.nodes.filter((name) => name !== survivor));
   lost = pairs.find((pair) => others.every(({ nodes }) => !pair.every((name) => nodes.includes(name))))!;
-  await Promise.all(cluster.nodes.filter(({ name }) => lost.includes(name)).map((node) => node.kill9()));
+  await Promise.all(cluster.nodes.filter(({ name }) => lost.includes(name)).map((node) => node.discard()));
   // The send can be acknowledged only after the repair.
   waitingSend = Promise.allSettled([
     client.send({ amount: '1', from: [{ account: payer! }], to: [{ account: lostAccount! }] }, { timeoutMs: 480_000 }),
@@ -81,8 +80,9 @@ async function othersStayReadyAndRemovalIsRefused() {
 
 failureTable('five nodes with three replicas of each partition', {
   async start() {
-    cluster = await ClusterProcess.start({
+    cluster = await ClusterInProcess.start({
       nodes: 5,
+      processes: [FIRST_LEADER],
       flags: ['--partitions', '4', '--partition-replicas', '3', ...STEADY, ...SLOW_HEARTBEATS],
     });
     client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });

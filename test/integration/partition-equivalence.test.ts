@@ -5,6 +5,8 @@ import { PostgresDatabase } from '../../src/projection/postgres/postgres-databas
 import { ClusterInProcess } from '../support/cluster-process';
 import { auditAndClose } from '../support/final-audit';
 import { start, type TestPostgres } from '../support/postgres';
+import { testSize } from '../support/test-size';
+import { until } from '../support/until';
 
 const PARTITIONS = 3;
 const START_TIMEOUT_MS = 480_000;
@@ -105,16 +107,19 @@ describe('a ledger of several partitions answers like one of a single partition'
   let clusters: readonly ClusterInProcess[] = [];
   let one: Ledger;
   let several: Ledger;
+  let databaseOfSeveral: string;
 
   beforeAll(async () => {
     server = await start();
+    // The embedded Postgres runs the same statements at a much higher cost.
+    databaseOfSeveral = [await server.createDatabase(), 'embedded'][testSize(0, 1)]!;
     clusters = await Promise.all([
       ClusterInProcess.start({ nodes: 1, database: server.url }),
-      ClusterInProcess.start({ nodes: 1, database: 'embedded', flags: ['--partitions', String(PARTITIONS)] }),
+      ClusterInProcess.start({ nodes: 1, database: databaseOfSeveral, flags: ['--partitions', String(PARTITIONS)] }),
     ]);
     [one, several] = (await Promise.all(clusters.map((cluster) => Ledger.on(cluster)))) as [Ledger, Ledger];
     // On a busy machine, the start of the embedded Postgres can outlast the client's timeout.
-    await clusters[1]!.node(0).until('the embedded Postgres', START_TIMEOUT_MS, async () => {
+    await clusters[1]!.node(0).until('the projection', START_TIMEOUT_MS, async () => {
       return (await several.client.status())[0]?.status?.projection === 'running';
     });
   });
@@ -246,8 +251,8 @@ describe('a ledger of several partitions answers like one of a single partition'
       await client.void('dropped', { id: 'voided' });
       await client.hold({ ...payment, id: 'late', timeoutMs: 1 });
       const list = (filter: object): Promise<unknown[]> => ledger.list({ fromTime, ...filter });
-      // The test timeout ends this loop if the condition is never met.
-      for (const account of [payer, shop]) while ((await list({ account, kinds: ['expiry'] })).length === 0);
+      for (const account of [payer, shop])
+        await until('the expiry', async () => (await list({ account, kinds: ['expiry'] })).length > 0);
       const filters = [
         {},
         { account: payer },
@@ -322,7 +327,11 @@ describe('a ledger of several partitions answers like one of a single partition'
     await Promise.all(clusters.map((cluster) => auditAndClose(cluster.nodes, () => cluster.stop(0))));
     const node = { dataDir: clusters[1]!.node(0).dataDir, files: new NodeFiles(), onProgress: () => undefined };
     const embedded = { ...node, database: { kind: 'embedded' } } as const;
-    const report = await checkProjection(embedded);
+    const live =
+      databaseOfSeveral === 'embedded'
+        ? embedded
+        : { ...node, database: { kind: 'postgres', url: databaseOfSeveral } as const };
+    const report = await checkProjection(live);
     expect(report).toMatchObject({ differences: [], comparedFrom: 0 });
     expect(report?.transfers).toBeGreaterThan(20);
     await rebuildProjection(embedded);

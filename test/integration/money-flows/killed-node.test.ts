@@ -1,5 +1,5 @@
 import { type FlowOutcome, LedgerClient } from '../../../src/client';
-import { ClusterProcess } from '../../support/cluster-process';
+import { ClusterInProcess, FIRST_LEADER, STEADY } from '../../support/cluster-process';
 
 const ORDERS = 24;
 const PAYEES = ['seller-1', 'seller-2', 'fees', 'tax'];
@@ -9,11 +9,15 @@ const centsOf = ({ transfers }: FlowOutcome): number =>
   transfers.reduce((sum, { amountMoved }) => sum + Math.round(Number(amountMoved) * 100), 0);
 
 describe('sends and concurrent refunds on three nodes with four partitions', () => {
-  let cluster: ClusterProcess;
+  let cluster: ClusterInProcess;
   let client: LedgerClient;
 
   beforeAll(async () => {
-    cluster = await ClusterProcess.start({ nodes: 3, flags: ['--partitions', '4'] });
+    cluster = await ClusterInProcess.start({
+      nodes: 3,
+      processes: [FIRST_LEADER],
+      flags: [...STEADY, '--partitions', '4'],
+    });
     client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
   }, 180_000);
 
@@ -54,11 +58,10 @@ describe('sends and concurrent refunds on three nodes with four partitions', () 
     ]);
     // The payees have money of their own, so only the rule for refunds stops one that is too large.
     await client.transfers(PAYEES.map((creditAccount) => ({ debitAccount: 'anna', creditAccount, amount: '1000' })));
-    const leader = await cluster.leader();
     await Promise.all(
       Array.from({ length: 8 }, async (_, lane) => {
         for (let order = lane; order < ORDERS; order += 8) {
-          if (order === 11) await cluster.kill9(leader);
+          if (order === 11) await cluster.kill9(FIRST_LEADER);
           await sellAndRefund(`order-${order}`, buyers[order % buyers.length]!);
         }
       }),

@@ -1,7 +1,7 @@
 /** What docs/splits.md promises, through every API of a real node. */
 import { type FlowOutcome, LedgerClient, partitionOfKey, type SendInput } from '../../../src/client';
 import { ledgerOutput } from '../../cli/ledger/run-command';
-import { runCommand } from '../../cli/node-command';
+import { runOffline } from '../../offline/run-offline';
 import { ClusterInProcess } from '../../support/cluster-process';
 import { fetchHistory } from '../../support/fetch-history';
 import { start, type TestPostgres } from '../../support/postgres';
@@ -70,13 +70,13 @@ function ledger(...args: string[]): Promise<string> {
 
 /** Resolves to `ok`, or to the output of a command that failed. */
 async function nodeCommand(...args: string[]): Promise<string> {
-  const { code, stdout, stderr } = await runCommand(args);
+  const { code, stdout, stderr } = await runOffline(args);
   return code === 0 ? 'ok' : stdout + stderr;
 }
 
 function runNode(partitions: number, database: 'embedded' | 'server'): void {
   beforeAll(async () => {
-    if (database === 'server') running.postgres = await start();
+    if (database === 'server') running.postgres = await start({ migrated: partitions === 1 });
     running.cluster = await ClusterInProcess.start({
       nodes: 1,
       database: running.postgres?.url ?? 'embedded',
