@@ -1,6 +1,7 @@
 /** The console on three nodes, of which only the first has a projection. The tests build on each other. */
 import { untilLoaded } from './browser';
 import { amountsIn, declineOrder } from './amounts-tests';
+import { FAILOVER_AND_TENANTS } from './failover-tests';
 import { activate } from './keyboard';
 import { checkDialog } from './keyboard-tests';
 import {
@@ -124,9 +125,13 @@ function otherNodes(): void {
   });
 }
 
-describeConsole('the console on a cluster', [laggingNode, clusterPage, otherNodes], {
-  nodes: 3,
-  processes: [1, 2],
-  partitions: 2,
-  days: 2,
-});
+describeConsole(
+  'the console on a cluster',
+  { nodes: [laggingNode, clusterPage, otherNodes], 'failover and tenants': FAILOVER_AND_TENANTS },
+  {
+    nodes: 3,
+    processes: [1, 2],
+    partitions: 2,
+    days: 2,
+  },
+);

@@ -1,8 +1,9 @@
-/** The part of controls.test.ts about freezes, spending limits, forced transfers, open holds, labels and events. */
+/** Freezes, spending limits, forced transfers, open holds, labels and events. The tests build on each other. */
 import { untilLoaded } from './browser';
 import { activate, enter, untilFocused } from './keyboard';
 import {
   button,
+  checkPage,
   client,
   cluster,
   field,
@@ -18,7 +19,7 @@ import {
   visit,
 } from './session';
 
-export const WALLET = 'customers:w81:cash';
+const WALLET = 'customers:w81:cash';
 export const FORCE = 'Force it, ignoring limits and freezes';
 const TO_BANK = { debitAccount: WALLET, creditAccount: 'bank:eur' };
 
@@ -29,7 +30,7 @@ async function save(): Promise<void> {
   await page.getByRole('dialog').waitFor({ state: 'detached' });
 }
 
-export function accountControls(): void {
+function accountControls(): void {
   test('spending limits are set, and show what the open holds have left', async () => {
     // In this zone, midnight is hours away.
     const zone = (new Date().getUTCHours() + 6) % 24 < 12 ? 'Etc/GMT+12' : 'Etc/GMT+1';
@@ -93,7 +94,7 @@ export function accountControls(): void {
   });
 }
 
-export function forcedFollowUps(): void {
+function forcedFollowUps(): void {
   test('a forced capture exceeds its hold, and a forced refund takes back money that was spent', async () => {
     for (const [id, action, amount] of [
       ['auth-1', 'Capture', '55'],
@@ -123,7 +124,7 @@ export function forcedFollowUps(): void {
   });
 }
 
-export function labelsAndEvents(): void {
+function labelsAndEvents(): void {
   test('labels are set and deleted on all transfers of a transaction', async () => {
     const to = [WALLET, 'income:fees'].map((account) => ({ account, share: '50%' }));
     const labels = { draft: 'yes', note: MARKUP };
@@ -161,6 +162,26 @@ export function labelsAndEvents(): void {
   });
 }
 
+function walletPages(): void {
+  test.each(['', 'transactions', `accounts/${WALLET}`, `events?account=${WALLET}`])(
+    'the page "%s" is accessible in light and dark, and fits on a phone',
+    checkPage,
+  );
+
+  test.each([
+    ['', 'Latest transactions', 2],
+    ['transactions?account=income:fees', 'Transactions', 2],
+    ['events?type=transfer.posted', 'Events', 2],
+    ['accounts/expenses:bonuses', 'Statement', 1],
+  ])('on a phone, the list of "%s" begins on the first screen, with its accounts', async (route, name, accounts) => {
+    await page.setViewportSize({ width: 390, height: 760 });
+    await visit(route);
+    const first = table(name).locator('tbody tr').first();
+    expect((await first.boundingBox())!.y).toBeLessThan(720);
+    expect(await first.locator('a.account:visible').count()).toBe(accounts);
+  });
+}
+
 /** A busy node ends its pages early, so their number varies. */
 export async function loadAllEvents(): Promise<void> {
   await heading('Events');
@@ -172,3 +193,5 @@ export async function loadAllEvents(): Promise<void> {
     await button('Working…').waitFor({ state: 'detached' });
   }
 }
+
+export const CONTROLS = [accountControls, forcedFollowUps, labelsAndEvents, walletPages];

@@ -1,8 +1,9 @@
-/** Searches, reports and links in the console, with over a month of data. The tests build on each other. */
+/** Lists, searches, reports and links in the console, with over a month of data. The tests build on each other. */
 import { type Locator } from 'playwright-core';
 import { formatAmount } from '../../src/console/format/money';
 import { untilLoaded } from './browser';
 import { activate, enter, untilFocused } from './keyboard';
+import { LISTS } from './lists-tests';
 import {
   button,
   client,
@@ -130,5 +131,9 @@ function navigation(): void {
   });
 }
 
-// This many days reach into last month, and include order 1234.
-describeConsole('the history in the console', [jobs, closedPeriod, navigation], { days: 36 });
+// This many days reach into last month, include order 1234, and have more than a thousand transfers.
+describeConsole(
+  'the history in the console',
+  { lists: LISTS, 'searches and reports': [jobs, closedPeriod, navigation] },
+  { days: 36 },
+);

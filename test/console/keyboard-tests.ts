@@ -1,4 +1,4 @@
-/** The part of payments.test.ts about the order, the return and the visibility of the focus. */
+/** Tests of the order, the return and the visibility of the focus. */
 import { accessibilityViolations } from './browser';
 import { activate, enter, tabTo, untilFocused } from './keyboard';
 import { BANK_PAGE, button, field, link, page, table, visit } from './session';

@@ -1,11 +1,15 @@
-/** Fills the pages of the console, and checks how they look. The tests build on each other. */
+/** The pages and the forms of the console, on one node with a week of demo data. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { BOOKS } from './books-tests';
 import { accessibilityViolations } from './browser';
+import { CONTROLS } from './controls-tests';
+import { CREDITS } from './credits-tests';
 import { activate, untilFocused } from './keyboard';
+import { PAYMENTS } from './payments-tests';
 import { webhooks } from './webhooks-tests';
-import { button, checkPage, client, closeLastMonth, describeConsole, field, page, visit } from './session';
+import { button, checkPage, client, describeConsole, field, page, visit } from './session';
 
 test('the console is smaller than 200 kB when gzipped', () => {
   const folder = join(__dirname, '..', '..', 'dist', 'console', 'assets');
@@ -14,14 +18,13 @@ test('the console is smaller than 200 kB when gzipped', () => {
   expect(sizes[0]! + sizes[1]!).toBeLessThan(200_000);
 });
 
-function refundAndClose(): void {
+function refundedOrder(): void {
   beforeAll(async () => {
     expect(await client.reverseTransaction('order-1002', { amount: '1.00' })).toMatchObject({ result: 'ok' });
-    await closeLastMonth();
   });
 }
 
-/** controls.test.ts, partitions.test.ts and cluster.test.ts check the other pages. */
+/** controls-tests.ts, partitions.test.ts and cluster.test.ts check the other pages. */
 const PAGES = [
   'transactions/order-1002',
   'transfers/bonus-c120',
@@ -64,4 +67,14 @@ function everyPage(): void {
   });
 }
 
-describeConsole('the pages of the console', [refundAndClose, webhooks, everyPage]);
+describeConsole(
+  'the console on one node',
+  {
+    payments: PAYMENTS,
+    books: BOOKS,
+    controls: CONTROLS,
+    pages: [refundedOrder, webhooks, everyPage],
+    credits: CREDITS,
+  },
+  { flags: ['--placement-keys'] },
+);

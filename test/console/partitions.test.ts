@@ -1,7 +1,10 @@
 /** The pages of the console that combine what several partitions have recorded. */
 import { refusedOrders } from './amounts-tests';
+import { balancesOfTenant, byBalance } from './by-balance-tests';
 import { loadAllEvents } from './controls-tests';
+import { FIGURES, figuresOfTenant } from './figures-tests';
 import { checkPage, client, describeConsole, page, row, table, visit } from './session';
+import { SUMS_BY_LABEL, sumsOfTenant } from './sums-tests';
 
 function logsAndConsumers(): void {
   test('further pages of events continue where the last one ended', async () => {
@@ -43,4 +46,14 @@ function logsAndConsumers(): void {
   );
 }
 
-describeConsole('partitions in the console', [refusedOrders, logsAndConsumers], { partitions: 4, days: 2 });
+describeConsole(
+  'the console on four partitions',
+  {
+    'orders and logs': [refusedOrders, logsAndConsumers],
+    figures: FIGURES,
+    sums: SUMS_BY_LABEL,
+    'accounts by balance': [byBalance],
+    tenants: [figuresOfTenant, sumsOfTenant, balancesOfTenant],
+  },
+  { processes: [0], partitions: 4, days: 2, flags: ['--placement-keys'] },
+);

@@ -23,6 +23,7 @@ export let page: Page;
 let postgres: TestPostgres;
 let browser: Browser;
 let archive: string;
+let rootKey: string | undefined;
 const errors: string[] = [];
 
 export const urlOf = (node: number): string => `http://${cluster.node(node).addresses.http}/`;
@@ -32,11 +33,46 @@ export const field = (name: string) => page.getByLabel(name, { exact: true }).la
 export const heading = (name: string | RegExp) => page.getByRole('heading', { level: 1, name }).waitFor();
 export const row = (name: string | RegExp) => page.getByRole('row', { name }).first();
 export const table = (name: string) => page.getByRole('table', { name, exact: true });
+export const oneLine = (text: string): string => text.replaceAll(/\s+/g, ' ').trim();
+export const textOf = async (selector: string) => oneLine(await page.locator(selector).innerText());
 export const posted = async (account: string): Promise<string> => (await client.balance(account)).posted;
 
 export async function visit(route: string): Promise<void> {
   await page.goto(`${urlOf(0)}#/${route}`);
   await untilLoaded(page);
+}
+
+export async function api(path: string, body?: object): Promise<any> {
+  const response = await fetch(`${urlOf(0)}api/v1/${path}`, body && { method: 'POST', body: JSON.stringify(body) });
+  if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
+  return response.json();
+}
+
+/** With CONSOLE_PICTURES=FOLDER, saves a screenshot. */
+export async function picture(name: string, fullPage = false): Promise<void> {
+  const folder = process.env['CONSOLE_PICTURES'];
+  if (folder) await page.screenshot({ path: `${folder}/${name}.png`, fullPage });
+}
+
+/** Opens a page as a new tenant who may read these accounts. From then on, the cluster refuses anonymous callers. */
+export async function visitAsTenant(name: string, accounts: readonly string[], route: string): Promise<void> {
+  rootKey ??= await client.createAccessKey('root');
+  const root = await LedgerClient.connect({
+    addresses: cluster.addresses,
+    accessToken: rootKey,
+    timeoutMs: TIMEOUT_MS,
+  });
+  try {
+    const key = await root.createAccessKey(name);
+    const rules = accounts.map((account) => `p, ${name}, account/${account}, read\n`);
+    await root.setAccessPolicy(`p, root, *, admin\n${rules.join('')}`);
+    // This page has the console's origin, but does not start the console.
+    await page.goto(`${urlOf(0)}healthz`);
+    await page.evaluate(`sessionStorage.setItem('token', ${JSON.stringify(key)})`);
+  } finally {
+    await root.close();
+  }
+  await visit(route);
 }
 
 export async function reviewAndConfirm(): Promise<void> {
@@ -119,11 +155,27 @@ async function stopAll(): Promise<void> {
   expect(errors).toEqual([]);
 }
 
-/** Runs groups of tests in Chromium, on a new cluster with the demo data. */
-export function describeConsole(title: string, groups: readonly (() => void)[], layout: Layout = {}): void {
+async function resetTab(): Promise<void> {
+  await page.goto('about:blank');
+  await page.setViewportSize({ width: 1280, height: 720 });
+  await page.emulateMedia({ colorScheme: 'light' });
+}
+
+/**
+ * Runs tests in Chromium, on a new cluster with the demo data. The subjects share that cluster and run in order. Each
+ * begins with an empty tab, and the groups of tests within it build on each other.
+ */
+export function describeConsole(
+  title: string,
+  subjects: Readonly<Record<string, readonly (() => void)[]>>,
+  layout: Layout = {},
+): void {
   describeUnless(CHROMIUM ? undefined : 'there is no Chromium on PATH', title, () => {
     beforeAll(() => startAll(layout));
     afterAll(stopAll);
-    for (const define of groups) define();
+    describe.each(Object.entries(subjects))('%s', (_, groups) => {
+      beforeAll(resetTab);
+      for (const define of groups) define();
+    });
   });
 }

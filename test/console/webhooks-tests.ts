@@ -1,4 +1,4 @@
-/** The part of pages.test.ts about webhooks. */
+/** Webhooks in the console. */
 import { HttpReceiver } from '../support/http-receiver';
 import { client, page, row, visit } from './session';
 

@@ -3,20 +3,7 @@ import { sum } from '../../src/console/format/money';
 import { printedAmounts } from './amounts-tests';
 import { activate, enter, untilFocused } from './keyboard';
 import { checkDialog, keyboard } from './keyboard-tests';
-import {
-  button,
-  client,
-  describeConsole,
-  field,
-  heading,
-  link,
-  page,
-  posted,
-  reviewAndConfirm,
-  row,
-  table,
-  visit,
-} from './session';
+import { button, client, field, heading, link, page, posted, reviewAndConfirm, row, table, visit } from './session';
 
 function actions(): void {
   test('a hold shows its amount, and is captured in part and then voided', async () => {
@@ -71,4 +58,4 @@ function manyRefunds(): void {
   });
 }
 
-describeConsole('payments in the console', [keyboard, actions, manyRefunds, printedAmounts]);
+export const PAYMENTS = [keyboard, actions, manyRefunds, printedAmounts];

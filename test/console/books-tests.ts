@@ -1,8 +1,21 @@
-/** The part of books.test.ts about reconciling a bank statement. */
+/** Accounts, reconciliation and the end of a month in the console. The tests build on each other. */
 import { accessibilityViolations, rightEdge } from './browser';
 import { activate, enter, untilFocused } from './keyboard';
 import { checkDialog } from './keyboard-tests';
-import { button, client, download, field, link, MARKUP, page, posted, table, visit } from './session';
+import {
+  button,
+  client,
+  closeLastMonth,
+  download,
+  field,
+  heading,
+  link,
+  MARKUP,
+  page,
+  posted,
+  table,
+  visit,
+} from './session';
 
 const ACCOUNT = 'sellers:savings:payable';
 const TODAY = new Date().toISOString().slice(0, 10);
@@ -20,7 +33,30 @@ async function compare(content: string): Promise<void> {
   await activate(button('Compare'));
 }
 
-export function reconciliation(): void {
+function administration(): void {
+  beforeAll(closeLastMonth);
+
+  test('an account is opened, given a limit and closed', async () => {
+    await visit('accounts');
+    await activate(button('Open account'));
+    await enter(field('Name'), 'customers:c121:cash');
+    await activate(button('Open'));
+    await activate(button('Change limits'));
+    await enter(field('Maximum balance'), '1500');
+    await activate(button('Save'));
+    await page.getByText('1,500.00 EUR').waitFor();
+    await activate(button('Close account'));
+    await activate(button('Close'));
+    await heading('customers:c121:cash Closed');
+    await untilFocused(button('Reopen account'));
+    await visit('accounts');
+    for (const branch of ['customers', 'customers:c101']) await activate(button(branch));
+    await link('customers:c101:cash').waitFor();
+    await link('customers:c121:cash').waitFor();
+  });
+}
+
+function reconciliation(): void {
   test('a statement whose balances do not add up is refused with its line', async () => {
     await client.openAccounts([{ name: ACCOUNT, ledger: 'EUR' }]);
     for (const [id, amount] of Object.entries({ 'inv-7001': '1200', 'card-1': '80', 'cheque-1': '33' }))
@@ -84,7 +120,7 @@ export function reconciliation(): void {
   });
 }
 
-export function monthEnd(): void {
+function monthEnd(): void {
   test('a person undoes a match, is told about a wrong one, and makes the right one', async () => {
     for (const name of ['Decide line 3', 'Save']) await activate(button(name));
     await page.getByText('2 of 3 lines matched.').waitFor();
@@ -150,3 +186,5 @@ async function chooseZone(current: string, next: string): Promise<void> {
   await page.getByRole('dialog').getByRole('combobox').selectOption(next);
   await Promise.all([page.waitForEvent('load'), button('Use this zone').click()]);
 }
+
+export const BOOKS = [administration, reconciliation, monthEnd];

@@ -1,35 +1,33 @@
-/** The sums by label and the whole trial balance in the console, on four partitions. The tests build on each other. */
-import { LedgerClient } from '../../src/client';
-import { rightEdge, untilLoaded } from './browser';
+/** The sums by label and the whole trial balance in the console. The tests build on each other. */
+import { rightEdge } from './browser';
 import {
   button,
   checkPage,
   client,
-  cluster,
-  describeConsole,
   download,
   field,
   link,
   MARKUP,
+  oneLine,
   page,
+  picture,
   table,
-  TIMEOUT_MS,
   urlOf,
   visit,
+  visitAsTenant,
 } from './session';
 
 const PHONE = { width: 360, height: 740 };
-const SUMS = 'books/sums?ledger=GBP&pattern=sales:*&labels=product';
+const SUMS = 'books/sums?ledger=NOK&pattern=sales:*&labels=product';
 const MANY = 103;
 
-const oneLine = (text: string): string => text.replaceAll(/\s+/g, ' ').trim();
 const stats = async () => oneLine(await page.locator('.stats').innerText());
 const rowsOf = async (name: string) => (await table(name).locator('tbody tr').allInnerTexts()).map(oneLine);
 
 async function pay(id: string, from: string, to: string, amount: string, day: string, product?: string): Promise<void> {
   const transfer = {
     id,
-    ledger: 'GBP',
+    ledger: 'NOK',
     debitAccount: from,
     creditAccount: to,
     amount,
@@ -37,12 +35,6 @@ async function pay(id: string, from: string, to: string, amount: string, day: st
   };
   const { result } = await client.transfer({ ...transfer, ...(product !== undefined && { labels: { product } }) });
   expect(result).toBe('ok');
-}
-
-/** With CONSOLE_PICTURES=FOLDER, saves a screenshot. */
-async function picture(name: string): Promise<void> {
-  const folder = process.env['CONSOLE_PICTURES'];
-  if (folder) await page.screenshot({ path: `${folder}/${name}.png` });
 }
 
 /** Returns the sum of the listed changes in pence. */
@@ -53,35 +45,35 @@ async function listedChange(): Promise<number> {
 
 function sums(): void {
   beforeAll(async () => {
-    await client.createLedgers([{ code: 'GBP', scale: 2, autoOpen: true, defaultMinBalance: null }]);
+    await client.createLedgers([{ code: 'NOK', scale: 2, autoOpen: true, defaultMinBalance: null }]);
     await pay('pro', 'cards', 'sales:web', '50', '2026-05-02', 'pro');
     await pay('moved', 'sales:web', 'sales:app', '7', '2026-05-03', 'pro');
     await pay('refund', 'sales:app', 'cards', '10', '2026-05-05', 'pro');
     await pay('markup', 'sales:web', 'cards', '12', '2026-05-05', MARKUP);
     await pay('empty', 'cards', 'sales:web', '3', '2026-05-09', '');
     await pay('bare', 'cards', 'sales:app', '5', '2026-05-09');
-    await client.hold({ ledger: 'GBP', debitAccount: 'cards', creditAccount: 'sales:web', amount: '99' });
+    await client.hold({ ledger: 'NOK', debitAccount: 'cards', creditAccount: 'sales:web', amount: '99' });
     await Promise.all(
       Array.from({ length: MANY }, (_, i) => pay(`s${i}`, 'cards', `sales:${i % 9}`, '1', '2026-06-01', 'basic')),
     );
-    await client.accounting.closePeriod('GBP', '2026-06-01', { accept: ['uncovered_accounts'] });
+    await client.accounting.closePeriod('NOK', '2026-06-01', { accept: ['uncovered_accounts'] });
     await client.labelTransfer('pro', { product: 'basic' });
   });
 
   test('the table and the chart have each month and label, as text', async () => {
-    await visit('books/sums?ledger=GBP');
+    await visit('books/sums?ledger=NOK');
     await field('Accounts').fill('sales:*');
     await field('Sum by labels').fill('product');
     await field('Sum by labels').press('Enter');
     await link('Jun 2026 · basic').waitFor();
     expect(await rowsOf('Sums')).toEqual([
-      'May 2026 (empty) 1 0.00 GBP 3.00 GBP 3.00 GBP',
-      expect.stringMatching(/^May 2026 =<img src=x onerror=alert\(1\)> 1 12.00 GBP 0.00 GBP .12.00 GBP$/),
-      'May 2026 pro 3 17.00 GBP 57.00 GBP 40.00 GBP',
-      'May 2026 (no label) 1 0.00 GBP 5.00 GBP 5.00 GBP',
-      'Jun 2026 basic 103 0.00 GBP 103.00 GBP 103.00 GBP',
+      'May 2026 (empty) 1 0.00 NOK 3.00 NOK 3.00 NOK',
+      expect.stringMatching(/^May 2026 =<img src=x onerror=alert\(1\)> 1 12.00 NOK 0.00 NOK .12.00 NOK$/),
+      'May 2026 pro 3 17.00 NOK 57.00 NOK 40.00 NOK',
+      'May 2026 (no label) 1 0.00 NOK 5.00 NOK 5.00 NOK',
+      'Jun 2026 basic 103 0.00 NOK 103.00 NOK 103.00 NOK',
     ]);
-    expect(await stats()).toBe('Change 139.00 GBP Debits 29.00 GBP Credits 168.00 GBP Transfers 109');
+    expect(await stats()).toBe('Change 139.00 NOK Debits 29.00 NOK Credits 168.00 NOK Transfers 109');
     expect(await page.locator('.bars li').count()).toBe(5);
     await picture('sums');
   });
@@ -98,15 +90,15 @@ function sums(): void {
     expect(await table('Transfers').locator('.id a').allInnerTexts()).toEqual(ids);
     expect(await listedChange()).toBe(change);
     if (ids.length === 1) return;
-    expect(await stats()).toBe('Change 40.00 GBP Debits 17.00 GBP Credits 57.00 GBP Transfers 3');
-    expect((await rowsOf('Transfers')).at(-1)).toMatch(/^2 May 2026.* pro sales:web cards \+50.00 GBP$/);
+    expect(await stats()).toBe('Change 40.00 NOK Debits 17.00 NOK Credits 57.00 NOK Transfers 3');
+    expect((await rowsOf('Transfers')).at(-1)).toMatch(/^2 May 2026.* pro sales:web cards \+50.00 NOK$/);
     await picture('entries');
   });
 }
 
 function pagesAndLayout(): void {
   test('the pages of a row keep their moment, and have each transfer once', async () => {
-    const path = `${urlOf(0)}api/v1/sums/entries?ledger=GBP&pattern=sales:*&sum_by=month&values=["2026-06"]&page_size=40`;
+    const path = `${urlOf(0)}api/v1/sums/entries?ledger=NOK&pattern=sales:*&sum_by=month&values=["2026-06"]&page_size=40`;
     const ids: string[] = [];
     for (let token = '', i = 0; i === 0 || (token !== '' && i < 5); i++) {
       const body: any = await (await fetch(`${path}&page_token=${token}`)).json();
@@ -130,7 +122,7 @@ function pagesAndLayout(): void {
   });
 
   test('days are drawn over time, and the pages are accessible and fit on a phone', async () => {
-    await visit('books/sums?ledger=GBP&pattern=sales&subaccounts=true&period=day&to=2026-05-31');
+    await visit('books/sums?ledger=NOK&pattern=sales&subaccounts=true&period=day&to=2026-05-31');
     await page.getByRole('img', { name: 'Change per day' }).waitFor();
     expect(await rowsOf('Sums')).toHaveLength(4);
     await picture('days');
@@ -140,11 +132,11 @@ function pagesAndLayout(): void {
   });
 }
 
-function trialBalanceAndTenant(): void {
+function trialBalance(): void {
   test('a trial balance that is too large for a report is downloaded whole', async () => {
-    await visit('books/trial-balance?ledger=GBP&to=2026-12-31');
+    await visit('books/trial-balance?ledger=NOK&to=2026-12-31');
     const small = await download('Export CSV');
-    await page.route(/trial-balance.*ledger=GBP$/, (route) =>
+    await page.route(/trial-balance.*ledger=NOK$/, (route) =>
       route.fulfill({ status: 400, json: { code: 'report_too_large', message: 'Too many rows.' } }),
     );
     const [streamed] = await Promise.all([download('Export CSV'), page.waitForRequest(/format=csv/)]);
@@ -152,19 +144,12 @@ function trialBalanceAndTenant(): void {
     expect(await download('CSV with labels')).toMatch(/^name,.*,closing,ledger,description,labels,period,line\ncards,/);
     await page.unrouteAll({ behavior: 'wait' });
   });
+}
 
+export function sumsOfTenant(): void {
   test('a tenant on a phone sums its own account, and no other', async () => {
-    const accessToken = await client.createAccessKey('root');
-    const admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken, timeoutMs: TIMEOUT_MS });
-    const key = await admin.createAccessKey('app');
-    await admin
-      .setAccessPolicy('p, root, *, admin\np, app, account/GBP/sales:app, read\n')
-      .finally(() => admin.close());
     await page.setViewportSize(PHONE);
-    await page.evaluate(`sessionStorage.setItem('token', ${JSON.stringify(key)})`);
-    await visit('books/sums?ledger=GBP&pattern=sales:app&labels=product&period=none');
-    await page.reload();
-    await untilLoaded(page);
+    await visitAsTenant('app', ['NOK/sales:app'], 'books/sums?ledger=NOK&pattern=sales:app&labels=product&period=none');
     await link('pro').click();
     await table('Transfers').waitFor();
     expect(await listedChange()).toBe(-300);
@@ -175,4 +160,4 @@ function trialBalanceAndTenant(): void {
   });
 }
 
-describeConsole('sums in the console', [sums, pagesAndLayout, trialBalanceAndTenant], { partitions: 4, days: 1 });
+export const SUMS_BY_LABEL = [sums, pagesAndLayout, trialBalance];

@@ -9,7 +9,6 @@ import {
   button,
   client,
   cluster,
-  describeConsole,
   field,
   heading,
   link,
@@ -146,8 +145,4 @@ function tenantControls(): void {
   });
 }
 
-describeConsole('failover and tenants in the console', [slowNode, failuresAndTenants, tenantControls], {
-  nodes: 3,
-  processes: [1],
-  days: 2,
-});
+export const FAILOVER_AND_TENANTS = [slowNode, failuresAndTenants, tenantControls];

@@ -1,38 +1,24 @@
-/** Grants, `up_to`, a customer's page and several currencies in the console, on one node. */
-import { readFileSync } from 'node:fs';
-import { type Browser, type Page } from 'playwright-core';
+/** Grants, `up_to`, a customer's page and several currencies in the console. */
 import { addCredits } from '../../src/cli/demo/credits-data';
-import { LedgerClient } from '../../src/client';
-import { ClusterInProcess, STEADY } from '../support/cluster-process';
-import { describeUnless } from '../support/optional-tests';
-import { start as startPostgres, type TestPostgres } from '../support/postgres';
-import { testSize } from '../support/test-size';
-import { accessibilityViolations, CHROMIUM, HEADLESS_SHELL, openBrowser, rightEdge, untilLoaded } from './browser';
+import { accessibilityViolations, rightEdge, untilLoaded } from './browser';
+import {
+  api,
+  button,
+  client,
+  download,
+  field,
+  oneLine,
+  page,
+  picture,
+  textOf,
+  visit as navigate,
+  visitAsTenant,
+} from './session';
 
 const DESKTOP = { width: 1280, height: 860 };
 const PHONE = { width: 375, height: 800 };
 const ACME = encodeURIComponent('{acme}');
 
-let postgres: TestPostgres;
-let cluster: ClusterInProcess;
-let client: LedgerClient;
-let browser: Browser;
-let page: Page;
-const errors: string[] = [];
-
-const urlOf = (path: string): string => `http://${cluster.node(0).addresses.http}/${path}`;
-
-async function api(path: string, body?: object): Promise<any> {
-  const init = body && { method: 'POST', body: JSON.stringify(body) };
-  const response = await fetch(urlOf(`api/v1/${path}`), init);
-  if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
-  return response.json();
-}
-
-const button = (name: string) => page.getByRole('button', { name, exact: true }).last();
-const field = (name: string) => page.getByLabel(name, { exact: true }).last();
-const oneLine = (text: string): string => text.replaceAll(/\s+/g, ' ').trim();
-const textOf = async (selector: string) => oneLine(await page.locator(selector).innerText());
 const rowsOf = async (name: string) =>
   (await page.locator(`table[aria-label="${name}"] tbody tr`).allInnerTexts()).map(oneLine);
 const untilHeading = (name: string | RegExp) => page.getByRole('heading', { level: 1, name, exact: true }).waitFor();
@@ -40,8 +26,14 @@ const balancesOf = (...names: string[]) => Promise.all(names.map(async (name) =>
 
 async function visit(route: string): Promise<void> {
   await page.goto('about:blank');
-  await page.goto(urlOf(`#/${route}`));
-  await untilLoaded(page);
+  await navigate(route);
+}
+
+/** Leaves the current page and its dialog. This costs less than `visit`, which starts the console again. */
+async function switchTo(route: string): Promise<void> {
+  await navigate('nothing');
+  await page.getByRole('dialog').waitFor({ state: 'detached' });
+  await navigate(route);
 }
 
 async function fill(values: Record<string, string>): Promise<void> {
@@ -66,12 +58,11 @@ async function confirm(): Promise<void> {
 
 /** Checks accessibility, and the width on a phone. With CONSOLE_PICTURES=FOLDER, also saves both screenshots. */
 async function checkLooks(name: string, within = 'html'): Promise<void> {
-  const folder = process.env['CONSOLE_PICTURES'];
   expect(await page.locator('.failure').allTextContents()).toEqual([]);
   expect(await accessibilityViolations(page, within)).toEqual([]);
   for (const size of [PHONE, DESKTOP]) {
     await page.setViewportSize(size);
-    if (folder) await page.screenshot({ path: `${folder}/${name}-${size.width}.png`, fullPage: within === 'html' });
+    await picture(`${name}-${size.width}`, within === 'html');
     expect(await rightEdge(page)).toBeLessThanOrEqual(size.width);
   }
 }
@@ -109,15 +100,14 @@ function customers(): void {
     ]);
     expect((await rowsOf('Statement'))[1]).toMatch(/^acme-job-2 .* −400 CREDITS 5,910 CREDITS$/);
     await checkLooks('customer');
-    const [file] = await Promise.all([page.waitForEvent('download'), button('Export CSV').click()]);
-    expect(readFileSync(await file.path(), 'utf8')).toMatch(/acme-trial[^]*acme-purchase/);
+    expect(await download('Export CSV')).toMatch(/acme-trial[^]*acme-purchase/);
   });
 
   test('an owner shows what it can spend, and a grant its terms and its customer', async () => {
     await visit(`accounts/${ACME}`);
     await page.getByText('Spendable5,550 CREDITS').waitFor();
     await checkLooks('owner');
-    await visit(`accounts/${ACME}:trial`);
+    await switchTo(`accounts/${ACME}:trial`);
     await untilHeading('{acme}:trial Expired grant');
     expect(await textOf('.card-note')).toMatch(/still has 60 CREDITS.*ledger sweep/);
     await checkLooks('grant');
@@ -190,7 +180,7 @@ function grants(): void {
     await visit('transactions/acme-job-3');
     await button('Capture').click();
     expect(await page.locator('dialog [name=force]').count()).toBe(0);
-    await visit('transfers/acme-job-1');
+    await switchTo('transfers/acme-job-1');
     await button('Refund').click();
     await review();
     expect(await textOf('dialog')).toContain('expired grant, where its owner cannot spend it: {acme}:trial');
@@ -269,8 +259,8 @@ function currencies(): void {
   });
 
   test('an exchange on hold is voided and captured by an amount', async () => {
-    await exchange('held', { kind: 'pending' });
-    await visit('transactions/held');
+    await exchange('quoted', { kind: 'pending' });
+    await visit('transactions/quoted');
     await enterAmount('Void', 'EUR', '50');
     await review();
     await confirm();
@@ -278,7 +268,7 @@ function currencies(): void {
     await enterAmount('Capture', 'JPY', '5000');
     await review();
     await confirm();
-    expect(await balancesOf('held:jpy')).toEqual(['5000']);
+    expect(await balancesOf('quoted:jpy')).toEqual(['5000']);
   });
 
   test('a delayed exchange is refunded by an amount as the API would divide it', async () => {
@@ -334,7 +324,7 @@ function sentGrants(): void {
 
 function sentPayments(): void {
   test('each payee gets its own part and limit, and only an owner of grants spends them', async () => {
-    await visit('accounts/credits:sold');
+    await switchTo('accounts/credits:sold');
     await button('New payment').click();
     await field('Fill the payees only up to a balance').check();
     for (const index of [1, 2, 3]) await addPayee(index);
@@ -359,7 +349,7 @@ function sentPayments(): void {
   });
 
   test('funding a grant names it only as the first payee, and one limit is enough to need a payee for the rest', async () => {
-    await visit(`accounts/${ACME}:plan`);
+    await switchTo(`accounts/${ACME}:plan`);
     await button('Fund').click();
     await addPayee(1);
     expect([await field('To account').inputValue(), await field('To account 2').inputValue()]).toEqual([
@@ -410,7 +400,7 @@ async function bookSales(): Promise<void> {
 /** These cases end with the dry run, so they share their transactions. */
 function sentFollowUps(): void {
   const begin = async (id: string, action = 'Refund'): Promise<void> => {
-    await visit(`transactions/${id}`);
+    await switchTo(`transactions/${id}`);
     await button(action).click();
   };
   beforeAll(bookSales);
@@ -500,8 +490,7 @@ function baseCurrency(): void {
       ...['CHF-a', 'CHF-b', 'GBP-a', 'GBP-b', 'Rounding'].map((name) => `${name} 0.01 GBP`),
     ]);
     await checkLooks('base-currency');
-    const [file] = await Promise.all([page.waitForEvent('download'), button('Export CSV').click()]);
-    expect(readFileSync(await file.path(), 'utf8')).toContain('cash:CHF-a,asset,0.01,GBP,"CHF:1.4,GBP:1"');
+    expect(await download('Export CSV')).toContain('cash:CHF-a,asset,0.01,GBP,"CHF:1.4,GBP:1"');
     await field('Ledger').selectOption('CHF');
     await page
       .getByRole('alert')
@@ -510,15 +499,9 @@ function baseCurrency(): void {
   });
 }
 
-async function checkPartialReader(): Promise<void> {
-  const accessToken = await client.createAccessKey('root');
-  const admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken, timeoutMs: 60_000 });
-  try {
-    const key = await admin.createAccessKey('desk');
-    const rules = ['{acme}', '{acme}:plan'].map((name) => `p, desk, account/CREDITS/${name}, read\n`);
-    await admin.setAccessPolicy(`p, root, *, admin\np, root, *, read\n${rules.join('')}`);
-    await page.addInitScript(`if (location.host) sessionStorage.setItem('token', ${JSON.stringify(key)})`);
-    await visit(`accounts/${ACME}/subaccounts`);
+function partialReader(): void {
+  test('a caller who may read only some accounts of a customer sees those, and no totals', async () => {
+    await visitAsTenant('desk', ['CREDITS/{acme}', 'CREDITS/{acme}:plan'], `accounts/${ACME}/subaccounts`);
     await page.getByText('You may read only 2 accounts of {acme}').waitFor();
     expect(await page.locator('.stats').count()).toBe(0);
     await field('Show the holds and the statement of').selectOption('{acme}:plan');
@@ -529,42 +512,34 @@ async function checkPartialReader(): Promise<void> {
     await checkLooks('customer-partial');
     await visit(`accounts/${ACME}`);
     await page.getByText('has grants that you may not read').waitFor();
-  } finally {
-    await admin.close();
-  }
+  });
 }
 
-describeUnless(CHROMIUM ? undefined : 'there is no Chromium on PATH', 'credits and currencies in the console', () => {
+function creditsData(): void {
   beforeAll(async () => {
-    postgres = await startPostgres();
-    const flags = [...STEADY, '--partitions', String(testSize(1, 4)), '--placement-keys'];
-    cluster = await ClusterInProcess.start({ nodes: 1, database: postgres.url, flags });
-    browser = await openBrowser([], HEADLESS_SHELL);
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
     await addCredits(client);
-    for (const [code, scale] of Object.entries({ EUR: 2, JPY: 0 })) await api('ledgers', { code, scale });
-    page = await browser.newPage({ reducedMotion: 'reduce', locale: 'en-US', viewport: DESKTOP });
-    page.setDefaultTimeout(60_000);
-    page.on('pageerror', (error) => errors.push(error.message));
+    // The demo's chart does not know the accounts of the exchanges and loans.
+    await client.accounting.setChart('EUR', { strict: false, accounts: [] });
+    await api('ledgers', { code: 'JPY', scale: 0 });
+    await page.setViewportSize(DESKTOP);
   });
+}
 
-  afterAll(async () => {
-    await browser?.close();
-    await client?.close();
-    await cluster?.close();
-    await postgres?.stop();
-    expect(errors).toEqual([]);
-  });
-
-  customers();
-  grants();
-  repayments();
-  currencies();
+function sentRequests(): void {
   describe('what the forms send', () => {
     sentGrants();
     sentPayments();
     sentFollowUps();
   });
-  baseCurrency();
-  test('a caller who may read only some accounts of a customer sees those, and no totals', checkPartialReader);
-});
+}
+
+export const CREDITS = [
+  creditsData,
+  customers,
+  grants,
+  repayments,
+  currencies,
+  sentRequests,
+  baseCurrency,
+  partialReader,
+];

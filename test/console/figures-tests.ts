@@ -1,22 +1,24 @@
-/** The figures of the console agree with each other and with the ledger, on four partitions. The tests build on each other. */
+/** The figures of the console agree with each other and with the ledger. The tests build on each other. */
 import { addCredits } from '../../src/cli/demo/credits-data';
-import { LedgerClient } from '../../src/client';
-import { rightEdge, untilLoaded } from './browser';
+import { rightEdge } from './browser';
 import {
+  api,
   button,
   client,
   cluster,
-  describeConsole,
   download,
   field,
   heading,
   link,
+  oneLine,
   page,
+  picture,
   row,
   table,
-  TIMEOUT_MS,
+  textOf,
   urlOf,
   visit,
+  visitAsTenant,
 } from './session';
 
 const PHONE = { width: 360, height: 740 };
@@ -24,23 +26,9 @@ const DESKTOP = { width: 1280, height: 800 };
 const ACME = encodeURIComponent('{acme}');
 const LONG_NAME = `people:${'Wolfeschlegelsteinhausen'.repeat(3)}`;
 
-async function api(path: string, body?: object): Promise<any> {
-  const response = await fetch(`${urlOf(0)}api/v1/${path}`, body && { method: 'POST', body: JSON.stringify(body) });
-  if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
-  return response.json();
-}
-
-const oneLine = (text: string): string => text.replaceAll(/\s+/g, ' ').trim();
-const textOf = async (selector: string) => oneLine(await page.locator(selector).innerText());
 const rowsOf = async (name: string) => (await table(name).locator('tbody tr').allInnerTexts()).map(oneLine);
 const pay = (from: string, to: string, amount: string, more = {}) =>
   api('transfers', { id: crypto.randomUUID(), from, to, amount, ledger: 'GBP', ...more });
-
-/** With CONSOLE_PICTURES=FOLDER, saves a screenshot. */
-async function picture(name: string): Promise<void> {
-  const folder = process.env['CONSOLE_PICTURES'];
-  if (folder) await page.screenshot({ path: `${folder}/${name}.png` });
-}
 
 async function review(action: string, values: Record<string, string> = {}): Promise<string> {
   await button(action).click();
@@ -291,7 +279,7 @@ function otherPages(): void {
   });
 }
 
-function restartAndTenant(): void {
+function restart(): void {
   test('an open page recovers from a restart of its node', async () => {
     await visit('accounts/people:old');
     await cluster.kill9(0);
@@ -309,18 +297,12 @@ function restartAndTenant(): void {
     expect(await textOf('.stats')).toContain('Balance 16,531.00 GBP');
     expect(await page.locator('.failure').count()).toBe(0);
   });
+}
 
+export function figuresOfTenant(): void {
   test('a tenant on a phone finds its part of a sale, and sees its holds and its statement', async () => {
-    const accessToken = await client.createAccessKey('root');
-    const admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken, timeoutMs: TIMEOUT_MS });
-    const key = await admin.createAccessKey('seller');
-    const policy = 'p, root, *, admin\np, seller, account/GBP/people:long-order-seller, read\n';
-    await admin.setAccessPolicy(policy).finally(() => admin.close());
     await page.setViewportSize(PHONE);
-    await page.evaluate(`sessionStorage.setItem('token', ${JSON.stringify(key)})`);
-    await visit('accounts/people:long-order-seller');
-    await page.reload();
-    await untilLoaded(page);
+    await visitAsTenant('seller', ['GBP/people:long-order-seller'], 'accounts/people:long-order-seller');
     expect(await textOf('.stats')).toMatch(/^Balance 84.60 GBP Available 0.00 GBP Outgoing holds 84.60 GBP/);
     expect(await rowsOf('Open holds')).toHaveLength(2);
     expect(await rightEdge(page)).toBe(PHONE.width);
@@ -335,9 +317,4 @@ function restartAndTenant(): void {
   });
 }
 
-describeConsole('the figures of the console', [oneMoment, reports, previews, otherPages, restartAndTenant], {
-  processes: [0],
-  partitions: 4,
-  days: 1,
-  flags: ['--placement-keys'],
-});
+export const FIGURES = [oneMoment, reports, previews, otherPages, restart];

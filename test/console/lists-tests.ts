@@ -8,7 +8,6 @@ import {
   button,
   client,
   cluster,
-  describeConsole,
   download,
   field,
   heading,
@@ -131,5 +130,4 @@ function lists(): void {
   });
 }
 
-// This many days have more than a thousand transfers.
-describeConsole('the lists of the console', [repeatedActions, lists], { days: 36 });
+export const LISTS = [repeatedActions, lists];
