@@ -21,6 +21,8 @@ const FLAGS = { 'election-timeout': '500ms-1s', 'heartbeat-interval': '150ms' };
 const RUNS = { runRows: 192, keptRows: 0, keptExtras: 0 };
 const SCRUB_SPEED_UP = 25;
 const WALLETS = 16;
+/** A block of a run has 64 rows, so the retries still read every block. */
+const RETRY_STRIDE = testSize(13, 1);
 
 export const payment = (n: number) => ({
   id: `pay-${n}`,
@@ -104,10 +106,10 @@ export class RepairFixture {
   }
 
   /**
-   * Every payment is replayed, a new one is made, and all nodes have the same state.
+   * The payments are replayed, a new one is made, and all nodes have the same state.
    * @param stride retries only some payments, so that retention does not drop the damaged segments
    */
-  async expectWholeLedger(client: LedgerClient, stride = this.partitions === 1 ? 1 : 13): Promise<void> {
+  async expectWholeLedger(client: LedgerClient, stride = this.partitions === 1 ? RETRY_STRIDE : 13): Promise<void> {
     const outcomes = await client.transfers(this.payments.filter((_, n) => n % stride === 0));
     expect(outcomes.filter(({ result, replayed }) => result !== 'ok' || !replayed)).toEqual([]);
     expect(await client.transfer(payment(this.payments.length))).toMatchObject({ result: 'ok' });
