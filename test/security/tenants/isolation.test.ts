@@ -10,6 +10,8 @@ const REPEAT = `ISOLATION_SEED=${seed} npm test -- test/security/tenants/isolati
 const ROUNDS = testSize(1, 20);
 /** More than a list scans in one step. At night, it is also more than the tail of the log that a search reads. */
 const BULK = { accounts: 21_000, transfers: testSize(12_000, 120_000) };
+/** By day, only the ledger with one partition gets all these rows. */
+const SPREAD_BULK = { accounts: testSize(3_000, BULK.accounts), transfers: testSize(2_000, BULK.transfers) };
 const [PENDING, EFFECTIVE] = [1, 1];
 const PAST = 1_600_000_000_000_000;
 const VOUCHERS = ['GIFT-1', 'GIFT-2', 'GIFT-31'];
@@ -47,7 +49,7 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
   let cluster: TenantCluster;
 
   beforeAll(async () => {
-    postgres = await start();
+    postgres = await start({ migrated: partitions === 1 });
     cluster = new TenantCluster({ partitions, databaseUrl: postgres.url });
     await cluster.start();
     await open(times(5, (i) => [`a:${i}`, `b:${i}`]).flat());
@@ -89,8 +91,9 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
   }
 
   async function writeBulk(): Promise<void> {
-    for (let done = 0; done < BULK.accounts; done += 3_000) await open(times(3_000, (i) => `b:bulk-${done + i}`));
-    for (let done = 0; done < BULK.transfers; done += 2_000) {
+    const bulk = partitions === 1 ? BULK : SPREAD_BULK;
+    for (let done = 0; done < bulk.accounts; done += 3_000) await open(times(3_000, (i) => `b:bulk-${done + i}`));
+    for (let done = 0; done < bulk.transfers; done += 2_000) {
       const fields = { debit_account: 'b:0', credit_account: 'b:1', amount: '0.01', labels: voucher('GIFT-1') };
       const transfers = times(2_000, (i) => ({ ...fields, id: String(done + i), effective_time: i % 2 && PAST + i }));
       await cluster.as('b').must('CreateTransfers', { transfers });

@@ -1,8 +1,11 @@
-/** What one tenant's ids, names and labels mean for another tenant, and what a lock leaves to a tenant. */
+/** What one tenant's transfers, ids, names and labels mean for another tenant, and what a lock leaves to a tenant. */
 import { start, type TestPostgres } from '../../support/postgres';
-import { TenantCluster } from './tenant-cluster';
+import { testRefusedSends } from './refused-send-tests';
+import { linesOfTenant, TenantCluster } from './tenant-cluster';
+import { testTransferLists } from './transfer-list-tests';
 
 const POLICY = [
+  ...['c', 'p'].flatMap(linesOfTenant),
   'p, a, account/USD/a:*, open',
   ...['debit', 'credit'].map((side) => `p, a, ${side}/F/a:*, transfer`),
   ...['debit', 'credit'].map((side) => `p, e, ${side}/E/*, transfer`),
@@ -156,10 +159,10 @@ function testForeignSends(): void {
 
 describe.each([1, 4])('with %i partitions', (partitions) => {
   beforeAll(async () => {
-    postgres = await start();
+    postgres = await start({ migrated: partitions === 1 });
     cluster = new TenantCluster({ partitions, databaseUrl: postgres.url });
     await cluster.start();
-    cluster.keys['e'] = (await cluster.root.must('CreateAccessKey', { name: 'e' })).key;
+    for (const name of ['c', 'e', 'p']) cluster.keys[name] = (await cluster.root.must('CreateAccessKey', { name })).key;
     await cluster.setPolicy(POLICY);
     await ask('root', 'ledgers', { code: 'E', scale: 2, auto_open: true });
     for (const name of ['a:1', 'a:2', 'b:1', 'b:2', 'b:3', 'e:1', 'e:2'])
@@ -172,6 +175,7 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     await postgres?.stop();
   });
 
+  describe('the total of a refused send', () => testRefusedSends(() => cluster));
   describe('refusals that concern a foreign id', testForeignIds);
   describe('after another ledger has taken a name that a send left unused', testTakenNames);
   describe('the sends of other callers', testForeignSends);
@@ -223,4 +227,6 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     expect(await update('root', { closed: true })).toMatchObject({ closed: true });
     expect(await update('a', { closed: false })).toMatchObject({ frozen: 'debits', freeze_locked: true });
   });
+
+  describe('the lists of transfers', () => testTransferLists(() => cluster));
 });

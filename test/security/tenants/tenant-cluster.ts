@@ -15,12 +15,13 @@ export const TENANTS: readonly Tenant[] = ['a', 'b'];
 export const START_TIMEOUT_MS = 180_000;
 
 /** Root may do everything. A tenant may pay every account, and debit and read those whose names begin with its own. */
-export const TENANT_POLICY = [
-  ...ACTIONS.map((action) => `p, root, *, ${action}`),
-  ...TENANTS.flatMap((tenant) => [`p, ${tenant}, credit/*, transfer`, ...linesFor(tenant, `${tenant}:*`)]),
-];
+export const TENANT_POLICY = [...ACTIONS.map((action) => `p, root, *, ${action}`), ...TENANTS.flatMap(linesOfTenant)];
 
-export function linesFor(tenant: Tenant, accounts: string): string[] {
+export function linesOfTenant(tenant: string): string[] {
+  return [`p, ${tenant}, credit/*, transfer`, ...linesFor(tenant, `${tenant}:*`)];
+}
+
+export function linesFor(tenant: string, accounts: string): string[] {
   return [`p, ${tenant}, debit/USD/${accounts}, transfer`, `p, ${tenant}, account/USD/${accounts}, read`];
 }
 
