@@ -7,6 +7,7 @@ import { FolderStore } from '../../src/archive/store/folder-store';
 import { type LedgerClient } from '../../src/client';
 import { RowMaker } from '../../src/bench/load/row-maker';
 import { runOffline } from '../offline/run-offline';
+import { start as startPostgres } from '../support/postgres';
 import { fillLog, firstIndexes, restoreInto, SHORT_RETENTION, TIMEOUT_MS, withNode } from './restored-node';
 import { eventually } from '../support/until';
 
@@ -113,11 +114,15 @@ test(
       await untilTrimmed(client, firstIndex + 12);
       expect((await client.proof('new')).id).toBe('new');
     });
-    const dataDir = ['--data-dir', join(folder, 'second')];
-    mkdirSync(join(folder, 'second', 'projection'), { recursive: true });
-    expect((await runOffline(['rebuild-projection', ...dataDir])).stderr).toContain('--archive-url');
-    expect(await runOffline(['rebuild-projection', ...dataDir, '--archive-url', archive])).toMatchObject({ code: 0 });
-    expect(await runOffline(['verify', ...dataDir, '--projection'])).toMatchObject({ code: 0 });
+    const postgres = await startPostgres({ migrated: true });
+    try {
+      const rows = ['--data-dir', join(folder, 'second'), '--database-url', postgres.url];
+      expect((await runOffline(['rebuild-projection', ...rows])).stderr).toContain('--archive-url');
+      expect(await runOffline(['rebuild-projection', ...rows, '--archive-url', archive])).toMatchObject({ code: 0 });
+      expect(await runOffline(['verify', ...rows, '--projection'])).toMatchObject({ code: 0 });
+    } finally {
+      await postgres.stop();
+    }
     const { code, stderr } = await runOffline(['verify', '--from', archive]);
     expect([code, stderr]).toEqual([
       1,

@@ -1,6 +1,7 @@
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
 import { waitForPlacement } from '../../src/bench/spread-cluster';
 import { LedgerClient } from '../../src/client';
 import { runOffline } from '../offline/run-offline';
@@ -38,6 +39,8 @@ async function payAndArchive(round: number): Promise<void> {
   await pay(round);
   const groups = (await client.status()).flatMap(({ status }) => status?.groups ?? []);
   const isArchived = async (): Promise<boolean> => {
+    // The nodes upload once a second, and each check replays the whole archive.
+    await setTimeout(1_000);
     const { stdout } = await runOffline(['verify', '--from', archive, '--json']);
     const archived = JSON.parse(stdout.trim().split('\n').at(-1)!).groups as { lastIndex: number }[];
     return groups.every(({ group, appliedIndex }) => archived[group]!.lastIndex >= appliedIndex);

@@ -20,7 +20,8 @@ const OF_FOLDERS = ['rename', 'rmdir', 'rm'] as const;
 /**
  * Simulates a process that is killed after a given number of disk changes. Earlier changes persist, and no later change
  * takes effect, even in a `catch` block. A change is a write to a file or directory entry, a whole write to the stable
- * store, or a rename or removal of a directory that bypasses `FileSystem`.
+ * store, or a rename or removal of a directory that bypasses `FileSystem`. A sync counts as a change, but is not
+ * carried out, because a killed process loses nothing that it has written.
  */
 export class CrashingProcess implements FileSystem {
   changes = 0;
@@ -66,9 +67,8 @@ export class CrashingProcess implements FileSystem {
     await this.files.makeDirectory(directory);
   }
 
-  async syncDirectory(directory: string): Promise<void> {
+  async syncDirectory(): Promise<void> {
     this.change();
-    await this.files.syncDirectory(directory);
   }
 
   readSync(path: string, into: Buffer, position: number): number {
@@ -108,14 +108,8 @@ export class CrashingProcess implements FileSystem {
         change();
         await file.write(parts, position);
       },
-      datasync: async () => {
-        change();
-        await file.datasync();
-      },
-      sync: async () => {
-        change();
-        await file.sync();
-      },
+      datasync: async () => change(),
+      sync: async () => change(),
       truncate: async (length) => {
         change();
         await file.truncate(length);

@@ -7,10 +7,12 @@ import { NodeFiles } from '../../../src/platform/node-files';
 import { BackupReader, type BackupSource, writeBackup } from '../../../src/raft/backup';
 import { NodesInProcess } from '../node-in-process';
 import { portOf } from './streams';
+import { testSize } from '../../support/test-size';
 import { eventually } from '../../support/until';
 
 const PARTITIONS = 3;
 const WORKERS = 12;
+const BACKUPS = testSize(2, 5);
 /** For each partition, a payer that may go negative and a payee. */
 const PAIRS = Array.from({ length: PARTITIONS }, (_, partition) => {
   const names = Array.from({ length: 50 }, (_, i) => `account-${i}`);
@@ -95,7 +97,7 @@ describe('a backup of a ledger with several partitions', () => {
     };
     const workers = Array.from({ length: WORKERS }, worker);
     const backups: (readonly [Buffer, readonly Payment[]])[] = [];
-    for (let i = 1; i <= 5; i++) {
+    for (let i = 1; i <= BACKUPS; i++) {
       await eventually('more transfers', () => done.length >= 60 * i);
       const acknowledged = [...done];
       const backup = await portOf(nodes.node('a')).cluster.backup(60_000);

@@ -127,7 +127,7 @@ function testHistory(): void {
   });
 }
 
-export function testExpiry(): void {
+function testExpiry(): void {
   test('expiry keeps every restore point, and finishes an interrupted run', async () => {
     const copy = copyOfArchive();
     for (const id of [oldId, newId]) {
@@ -162,7 +162,7 @@ export function testExpiry(): void {
   });
 }
 
-export function testRenaming(): void {
+function testRenaming(): void {
   test('a copy with the same cluster name does not take the archive from the running original', async () => {
     const flags = ['--archive-url', url, '--archive-interval', '1s', '--database-url', 'off'];
     cpSync(at('new'), at('twin/new'), { recursive: true });
@@ -199,7 +199,7 @@ export function testRenaming(): void {
 }
 
 /** @param testMore adds the tests that need to run with only one number of partitions */
-export function describeRestoredCluster(partitions: number, testMore: () => void): void {
+function describeRestoredCluster(partitions: number, testMore: () => void): void {
   describe(`a restored cluster with ${partitions} partitions`, () => {
     beforeAll(() => writeHistory(partitions));
     afterAll(() => rmSync(folder, { recursive: true, force: true }));
@@ -207,3 +207,6 @@ export function describeRestoredCluster(partitions: number, testMore: () => void
     testMore();
   });
 }
+
+describeRestoredCluster(1, testRenaming);
+describeRestoredCluster(4, testExpiry);

@@ -1,3 +1,0 @@
-import { describeRestoredCluster, testExpiry } from './after-restore';
-
-describeRestoredCluster(4, testExpiry);

@@ -1,3 +1,0 @@
-import { describeRestoredCluster, testRenaming } from './after-restore';
-
-describeRestoredCluster(1, testRenaming);
