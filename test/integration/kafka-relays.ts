@@ -1,6 +1,8 @@
 /** A node and a Kafka broker that checks permissions, shared by the tests of a file. */
 import { type StreamValue } from '../../src/client/types';
+import { type CommandResult, ledger } from '../cli/ledger/run-command';
 import { KafkaAdmin, type SecuredKafka, securedKafka } from '../support/kafka';
+import { until } from '../support/until';
 import { type Arrived, optionsOf, Relays } from './relays';
 
 export let relays: Relays;
@@ -22,19 +24,31 @@ export async function prepare(
   for await (const _ of relays.client.stream(name).produceAll(records));
 }
 
-export function startRelay(name: string, login = optionsOf('kafka', kafka.broker), group = 'relay') {
-  return relays.start([...login, '--stream', name, '--topic', name, '--group', group]);
+function relayArguments(name: string, login = optionsOf('kafka', kafka.broker), group = 'relay'): string[] {
+  return [...login, '--stream', name, '--topic', name, '--group', group];
+}
+
+export function startRelay(name: string) {
+  return relays.start(relayArguments(name));
+}
+
+/** Each process would load the Kafka client again, which costs more than most tests. */
+function relayInProcess(args: readonly string[], signal?: AbortSignal): Promise<CommandResult> {
+  return ledger(['--addr', relays.addresses, 'relay', ...args], { signal });
 }
 
 export async function relayAll(name: string, count: number, login?: readonly string[], group?: string): Promise<void> {
-  const relay = startRelay(name, login, group);
-  await relays.untilPassed(relay, name, count, group);
-  expect(await relay.stop('SIGINT')).toBe(0);
+  const stop = new AbortController();
+  let hasEnded = false;
+  const relay = relayInProcess(relayArguments(name, login, group), stop.signal).finally(() => (hasEnded = true));
+  const isDone = async () => hasEnded || (await relays.passed(name, group)) >= count;
+  await until(`${count} records of ${name} to be relayed`, isDone).finally(() => stop.abort());
+  expect({ ...(await relay), passed: await relays.passed(name, group) }).toMatchObject({ exitCode: 0, passed: count });
 }
 
 export async function expectFailure(name: string, login: readonly string[] | undefined, says: RegExp): Promise<void> {
-  const relay = startRelay(name, login);
-  expect([await relay.ended, relay.stderr]).toEqual([1, expect.stringMatching(says)]);
+  const { exitCode, stderr } = await relayInProcess(relayArguments(name, login));
+  expect([exitCode, stderr]).toEqual([1, expect.stringMatching(says)]);
   expect(await relays.passed(name)).toBe(0);
 }
 

@@ -92,7 +92,13 @@ function messageTests(): void {
 
   test('a missing topic is named, although the broker would create it', async () => {
     await relays.client.createStream('missing', 1);
-    await expectFailure('missing', undefined, /Kafka has no topic "missing". Create it first./);
+    // A process shows that nothing keeps a failed relay alive.
+    const relay = startRelay('missing');
+    expect([await relay.ended, relay.stderr]).toEqual([
+      1,
+      expect.stringMatching(/Kafka has no topic "missing". Create it first./),
+    ]);
+    expect(await relays.passed('missing')).toBe(0);
   });
 }
 
@@ -118,7 +124,7 @@ function operationTests(): void {
     await pause(1_000);
     // A client that polls wakes up every millisecond or two.
     expect(wakeUps() - before).toBeLessThan((performance.now() - start) / 10);
-    await relay.stop();
+    expect(await relay.stop('SIGINT')).toBe(0);
   });
 }
 
