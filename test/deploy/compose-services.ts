@@ -22,14 +22,11 @@ export function describeServices(file: string, hasTls: boolean): void {
       const flags = files.flatMap(([flag, name]) => [flag, `${CLIENT_FOLDER}/${name}`]);
       const ledger = (...words: string[]): Promise<string> =>
         project.exec('node1', 'ledger', '--addr', 'node1:8300', ...flags, ...words);
-      const untilThreeVoters = async (): Promise<void> => {
-        await project.untilServing();
-        await eventually('three voters', async () => (await ledger('members')).match(/\bvoter\b/g)?.length === 3);
-      };
 
       await project.up(file);
       expect(project.nodes).toEqual(['node1', 'node2', 'node3']);
-      await untilThreeVoters();
+      await project.untilServing();
+      await eventually('three voters', async () => (await ledger('members')).match(/\bvoter\b/g)?.length === 3);
       if (hasTls) expect(await ledger('policy', 'get')).toContain('p, reader, *, read');
       const contents = files.map(async ([, name]) => [
         name,
@@ -48,14 +45,13 @@ export function describeServices(file: string, hasTls: boolean): void {
       await payments.finish();
 
       const { id } = payments.acknowledged.at(-1)!;
-      expect(await project.down()).toMatchObject({ node1: 0, node2: 0, node3: 0 });
-      await project.up(file);
-      await untilThreeVoters();
       // The statement comes from Postgres.
       await eventually('the last payment in the history', async () =>
         (await ledger('statement', 'shop', '--newest-first')).includes(id),
       );
       expect(await project.exec('node1', 'ls', '/var/lib/ledger-archive')).not.toBe('');
+      // compose-volumes.test.ts and compose-volumes-tls.test.ts start all services again on their volumes.
+      expect(await project.down()).toMatchObject({ node1: 0, node2: 0, node3: 0 });
     });
   });
 }

@@ -1,10 +1,14 @@
 /** Three machines with TLS, whose certificates, settings and command are those of the manual and of the systemd unit. */
-import { readdirSync, rmSync } from 'node:fs';
+import { once } from 'node:events';
+import { readdirSync, readFileSync, rmSync } from 'node:fs';
+import { get } from 'node:https';
 import { join } from 'node:path';
+import { json } from 'node:stream/consumers';
+import { connect } from 'node:tls';
 import { commandBlocks } from '../docs/command-blocks';
 import { read } from '../docs/documents';
 import { describeUnless } from '../support/optional-tests';
-import { until } from '../support/until';
+import { eventually, until } from '../support/until';
 import type { Container, Sandbox } from './harness/container';
 import { IMAGE_USER_ID, ledgerImage } from './harness/image';
 import { CHECKOUT, missingForHarness, Platform } from './harness/platform';
@@ -68,10 +72,21 @@ describeUnless(missingForHarness(), 'three machines with --bootstrap', () => {
       WAIT_MS,
     );
 
+  /** Each run of `ledger` is a new container, so the waits use HTTP. */
+  async function countVoters(): Promise<number> {
+    const file = (name: string): Buffer => readFileSync(join(platform.folder, 'work/certs/clients/root', name));
+    const tls = { ca: file('ca.crt'), cert: file('client.crt'), key: file('client.key') };
+    const { address } = machines[0]!;
+    const stream = connect({ ...tls, host: address, socket: await platform.network.connect(address, 8000) });
+    await once(stream, 'secureConnect');
+    const request = get(`https://${address}:8000/api/v1/cluster`, { createConnection: () => stream });
+    const { members } = (await json((await once(request, 'response'))[0])) as { members: { suffrage: string }[] };
+    return members.filter(({ suffrage }) => suffrage === 'voter').length;
+  }
+
   async function untilThreeVoters(): Promise<void> {
     for (const i of [0, 1, 2]) await untilLogged(i, '"serving"');
-    const hasThree = async () => (await ledger(0, '--timeout 2m members')).match(/\bvoter\b/g)?.length === 3;
-    await until('three voters', hasThree, () => platform.logs(), WAIT_MS);
+    await eventually('three voters', async () => (await countVoters()) === 3, WAIT_MS);
   }
 
   async function loseFirstDisk(): Promise<void> {
@@ -136,6 +151,7 @@ describeUnless(missingForHarness(), 'three machines with --bootstrap', () => {
     async () => {
       [0, 1, 2].forEach(start);
       await untilThreeVoters();
+      expect((await ledger(0, '--timeout 2m members')).match(/\bvoter\b/g)).toHaveLength(3);
       expectOneLedger();
     },
     TIMEOUT_MS,

@@ -1,5 +1,6 @@
 /** A load of payments from an application in the private network, over HTTP and with the TypeScript client. */
 import { join } from 'node:path';
+import { testSize } from '../../support/test-size';
 import { until } from '../../support/until';
 import type { ClientFiles } from './chart-certificates';
 import type { Container } from './container';
@@ -31,7 +32,7 @@ export interface Acknowledgement {
 
 /** The application may need this long to finish the payments that are in flight. */
 const STOP_SECONDS = 150;
-const DEFAULT_REST_MS = 250;
+const DEFAULT_REST_MS = testSize(1_000, 250);
 
 export class Payments {
   /** In the order of their arrival. The list grows in `untilMore` and `finish`. */
@@ -50,8 +51,10 @@ export class Payments {
     return payments;
   }
 
-  /** Resolves when this many more payments have been acknowledged in each way. */
-  async untilMore(count = 20): Promise<void> {
+  /** Resolves when several more payments have been acknowledged in each way. */
+  async untilMore(): Promise<void> {
+    // A slow load would otherwise keep the nodes running for many seconds.
+    const count = (this.target.restMs ?? DEFAULT_REST_MS) < 1_000 ? 20 : 8;
     const before = this.read().length;
     const hasMore = (): boolean => {
       if (!this.payer.isRunning) throw new Error(`The payments have failed.\n${this.target.platform.logs()}`);
