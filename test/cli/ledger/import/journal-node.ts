@@ -13,7 +13,7 @@ export class JournalNode {
 
   constructor(partitions: number) {
     beforeAll(async () => {
-      this.postgres = await start();
+      this.postgres = await start({ migrated: partitions === 1 });
       const flags = [...STEADY, '--partitions', String(partitions)];
       this.cluster = await ClusterInProcess.start({ nodes: 1, flags, database: this.postgres.url });
       this.client = await LedgerClient.connect({ addresses: this.cluster.addresses, timeoutMs: 120_000 });

@@ -144,21 +144,6 @@ let folder: string;
 /** A fake broker that closes every connection immediately. */
 const broker = createServer((socket) => socket.destroy());
 
-beforeAll(async () => {
-  folder = mkdtempSync(join(tmpdir(), 'commands-'));
-  cluster = await guardedCluster();
-  await new Promise<void>((resolve) => broker.listen(0, '127.0.0.1', resolve));
-  expect(await run('leaver', 'account', 'open', 'Alice', 'Bob', '--ledger', 'USD')).toMatchObject({ exitCode: 0 });
-  expect(await run('root', 'token', 'revoke', 'leaver')).toMatchObject({ exitCode: 0 });
-});
-
-afterAll(async () => {
-  await cluster.apiCluster.close();
-  rmSync(folder, { recursive: true });
-  broker.close();
-  expect(cluster.apiCluster.unexpectedErrors).toEqual([]);
-});
-
 async function run(who: Subject | undefined, ...args: string[]): Promise<CommandResult> {
   const token = who === undefined ? undefined : cluster.keys[who];
   const ended = new AbortController();
@@ -186,22 +171,39 @@ async function commandsOf(...parents: string[]): Promise<string[]> {
   return (await Promise.all(names.map((name) => commandsOf(...parents, name)))).flat();
 }
 
-test('these tests cover every command', async () => {
-  expect((await commandsOf()).sort()).toEqual([...LOCAL, ...COMMANDS.map(([command]) => command)].sort());
-});
+describe('permissions', () => {
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'commands-'));
+    cluster = await guardedCluster();
+    await new Promise<void>((resolve) => broker.listen(0, '127.0.0.1', resolve));
+    expect(await run('leaver', 'account', 'open', 'Alice', 'Bob', '--ledger', 'USD')).toMatchObject({ exitCode: 0 });
+    expect(await run('root', 'token', 'revoke', 'leaver')).toMatchObject({ exitCode: 0 });
+  });
 
-test.each(COMMANDS)('%s %s', async (command, values) => {
-  const reasonFor = async (who?: Subject): Promise<unknown[]> => {
-    const given = values.split(' ').filter((value) => value !== '');
-    const to = `nats://127.0.0.1:${(broker.address() as AddressInfo).port}`;
-    const args = given.map((value) => (value in FILES ? newFile(value) : value === 'BROKER' ? to : value));
-    const { exitCode, stderr } = await run(who, ...command.split(' '), ...args);
-    const reason = REFUSED.exec(stderr)?.[1];
-    // Status 1 is also accepted, because a single in-memory node refuses the operations that it does not support.
-    return reason === undefined && exitCode <= 1 ? [] : [exitCode, reason ?? stderr];
-  };
-  expect(await reasonFor()).toEqual([1, 'credentials_required']);
-  expect(await reasonFor('leaver')).toEqual([1, 'credentials_invalid']);
-  expect(await reasonFor('nobody')).toEqual(command in FOR_ANY_AUTHENTICATED ? [] : [1, 'not_permitted']);
-  expect(await reasonFor('root')).toEqual([]);
+  afterAll(async () => {
+    await cluster.apiCluster.close();
+    rmSync(folder, { recursive: true });
+    broker.close();
+    expect(cluster.apiCluster.unexpectedErrors).toEqual([]);
+  });
+
+  test('these tests cover every command', async () => {
+    expect((await commandsOf()).sort()).toEqual([...LOCAL, ...COMMANDS.map(([command]) => command)].sort());
+  });
+
+  test.each(COMMANDS)('%s %s', async (command, values) => {
+    const reasonFor = async (who?: Subject): Promise<unknown[]> => {
+      const given = values.split(' ').filter((value) => value !== '');
+      const to = `nats://127.0.0.1:${(broker.address() as AddressInfo).port}`;
+      const args = given.map((value) => (value in FILES ? newFile(value) : value === 'BROKER' ? to : value));
+      const { exitCode, stderr } = await run(who, ...command.split(' '), ...args);
+      const reason = REFUSED.exec(stderr)?.[1];
+      // Status 1 is also accepted, because a single in-memory node refuses the operations that it does not support.
+      return reason === undefined && exitCode <= 1 ? [] : [exitCode, reason ?? stderr];
+    };
+    expect(await reasonFor()).toEqual([1, 'credentials_required']);
+    expect(await reasonFor('leaver')).toEqual([1, 'credentials_invalid']);
+    expect(await reasonFor('nobody')).toEqual(command in FOR_ANY_AUTHENTICATED ? [] : [1, 'not_permitted']);
+    expect(await reasonFor('root')).toEqual([]);
+  });
 });

@@ -1,13 +1,13 @@
 /** Statement imports that depend on the chart or on the account's history, on real nodes. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { LedgerClient, type ListedTransfer } from '../../src/client';
-import { camt, mt940, ofx } from '../cli/ledger/import/bank-files';
-import { type Statement } from '../cli/ledger/import/random-statement';
-import { ledger } from '../cli/ledger/run-command';
-import { ClusterInProcess, STEADY } from '../support/cluster-process';
-import { start, type TestPostgres } from '../support/postgres';
-import { testSize } from '../support/test-size';
+import { LedgerClient, type ListedTransfer } from '../../../../src/client';
+import { camt, mt940, ofx } from './bank-files';
+import { type Statement } from './random-statement';
+import { ledger } from '../run-command';
+import { ClusterInProcess, STEADY } from '../../../support/cluster-process';
+import { start, type TestPostgres } from '../../../support/postgres';
+import { testSize } from '../../../support/test-size';
 
 /** Rows are separated by `|`, and their dates have no year. */
 const csv = (header: string) => (rows: string) => [header, ...rows.split('|').map((row) => `2025-${row}`)].join('\n');
@@ -221,7 +221,7 @@ describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions
   }
 
   beforeAll(async () => {
-    postgres = await start();
+    postgres = await start({ migrated: partitions === 1 });
     cluster = await ClusterInProcess.start({
       nodes: 1,
       flags: [...STEADY, '--partitions', String(partitions)],
