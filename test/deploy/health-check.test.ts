@@ -1,13 +1,15 @@
-import { spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { basename, join } from 'node:path';
 import { read, ROOT } from '../docs/documents';
-import { ClusterProcess } from '../support/cluster-process';
+import { ClusterInProcess } from '../support/cluster-process';
 
 const SCRIPT = 'docker/health-check.cjs';
 
-function check(address: string): number | null {
+async function check(address: string): Promise<number | null> {
   const env = { ...process.env, LEDGER_NODE_HTTP_ADDR: address };
-  return spawnSync(process.execPath, [join(ROOT, SCRIPT)], { env }).status;
+  const [status] = await once(spawn(process.execPath, [join(ROOT, SCRIPT)], { env, stdio: 'ignore' }), 'exit');
+  return status;
 }
 
 test('the image has the health check and runs it', () => {
@@ -19,12 +21,12 @@ test('the image has the health check and runs it', () => {
 test.each([false, true])(
   'the health check passes only while the node runs (TLS: %s)',
   async (tls) => {
-    const cluster = await ClusterProcess.start({ nodes: 1, tls });
+    const cluster = await ClusterInProcess.start({ nodes: 1, tls });
     try {
       const { http } = cluster.node(0).addresses;
-      expect([check(http), check(http.replace('127.0.0.1', '0.0.0.0'))]).toEqual([0, 0]);
-      await cluster.node(0).kill9();
-      expect(check(http)).toBe(1);
+      expect([await check(http), await check(http.replace('127.0.0.1', '0.0.0.0'))]).toEqual([0, 0]);
+      await cluster.node(0).discard();
+      expect(await check(http)).toBe(1);
     } finally {
       await cluster.close();
     }
