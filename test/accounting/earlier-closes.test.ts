@@ -1,7 +1,7 @@
 import { readdirSync, statSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { LedgerClient, verifyBalanceProof } from '../../src/client';
-import { ClusterProcess } from '../support/cluster-process';
+import { ClusterInProcess } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
 import { day } from './random-books';
 
@@ -9,13 +9,13 @@ const CLOSES = [day('2024-02-01'), day('2024-03-01')];
 const nameOf = (i: number): string => `c:${String(i).padStart(3, '0')}`;
 
 let postgres: TestPostgres;
-let cluster: ClusterProcess;
+let cluster: ClusterInProcess;
 let client: LedgerClient;
 
 /** Of 900 accounts, every third is paid in January, and all are paid in February. */
 beforeAll(async () => {
   postgres = await start();
-  cluster = await ClusterProcess.start({ nodes: 1, database: postgres.url, flags: ['--partitions', '2'] });
+  cluster = await ClusterInProcess.start({ nodes: 1, database: postgres.url, flags: ['--partitions', '2'] });
   client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
   await client.createLedgers([{ code: 'EUR', scale: 0, autoOpen: true, defaultMinBalance: null }]);
   for (const [month, before] of CLOSES.entries()) {
@@ -64,7 +64,7 @@ test('balances of several closes are proved without building their trees again, 
   // Every build replaces a file.
   const writeTimes = () => outlineFiles().map((file) => statSync(file).mtimeMs);
   const before = writeTimes();
-  await cluster.kill9(0);
+  await cluster.stop(0);
   await cluster.restart(0);
   await expectProofs();
   expect([before.length, writeTimes()]).toEqual([2, before]);

@@ -1,17 +1,11 @@
 /** Every way to read a past figure gives the same one, at the midnights of two weeks in which summer time ends. */
-import { resolve } from 'node:path';
-import { LedgerClient } from '../../src/client';
-import { startTemporaryNode, type TemporaryNode } from '../../src/client/temporary-node';
 import { Calendar } from '../../src/text/calendar';
-import { ROOMY_POOL } from '../accounting/roomy-pool';
 import { fetch } from '../api/http/documented-fetch';
 import { ledger } from '../cli/ledger/run-command';
-import { start, type TestPostgres } from '../support/postgres';
 import { SeededRandom } from '../support/seeded-random';
-import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
+import { keys, node, root } from './statements-node';
 
-const SEED = testSeed('LEDGER_TEST_SEED');
 const MINUTES = 300_000;
 const HOUR_MS = 3_600_000;
 const FIRST_MS = Date.UTC(new Date().getUTCFullYear() + 1, 9, 24);
@@ -25,14 +19,8 @@ const SHARES = [
   { account: 'b:fees', share: '12%' },
   { account: 'b:tax', share: 'remaining' },
 ];
-const POLICY = ['p, root, *, admin', 'p, root, *, read', 'p, a, account/EUR/a:*, read', 'p, b, account/EUR/b:*, read'];
 
 const cents = (amount: string): bigint => BigInt(amount.replace('.', ''));
-
-let postgres: TestPostgres;
-let node: TemporaryNode;
-let root: LedgerClient;
-const keys: Record<string, string> = {};
 
 async function get(who: string, path: string, query: Record<string, string>): Promise<any> {
   const url = `${node.url}/api/v1/${path}?${new URLSearchParams(query).toString()}`;
@@ -70,10 +58,9 @@ async function writeRandomRequest(random: SeededRandom, id: string): Promise<voi
   if (kind === 3) await client.reverseTransaction(id, { id: `refund-${id}`, ...dated });
 }
 
-async function writeHistory(): Promise<void> {
+export async function writeOrders(seed: number): Promise<void> {
   const { client } = node;
-  const random = new SeededRandom(SEED);
-  await client.createLedgers([{ code: 'EUR', scale: 2 }]);
+  const random = new SeededRandom(seed);
   const names = ['bank', 'a:frozen', ...WALLETS, ...SHARES.map(({ account }) => account)];
   await client.openAccounts(names.map((name) => ({ name, ledger: 'EUR', minBalance: null })));
   await client.updateAccounts([{ account: 'a:frozen', frozen: 'debits' }]);
@@ -126,26 +113,7 @@ async function expectAgreement(account: string, by: string, time_zone: string): 
   }
 }
 
-describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- test/statements)`, (partitions) => {
-  beforeAll(async () => {
-    postgres = await start({ migrated: partitions === 1, settings: { jit: 'off' } });
-    process.env['LEDGER_TEST_SERVER'] = resolve(__dirname, '../../dist/cli/ledger-node.js');
-    const flags = [...ROOMY_POOL, '--partitions', String(partitions), '--database-url', postgres.url];
-    node = await startTemporaryNode({ flags });
-    await writeHistory();
-    keys['root'] = await node.client.createAccessKey('root');
-    root = await LedgerClient.connect({ addresses: [node.address], accessToken: keys['root'], timeoutMs: MINUTES });
-    for (const name of ['a', 'b']) keys[name] = await root.createAccessKey(name);
-    await root.setAccessPolicy(POLICY.join('\n'));
-    await root.accounting.totals('EUR', 'a:*');
-  }, MINUTES);
-
-  afterAll(async () => {
-    await root?.close();
-    await node?.stop();
-    await postgres?.stop();
-  }, MINUTES);
-
+export function agreementTests(partitions: number): void {
   // The code for time zones is the same in both layouts, so by day they share the cases.
   const cases = ZONES.flatMap((zone) => ['posting', 'effective'].map((by) => [by, zone]));
   describe.each(testSize(0, 1) ? cases : partitions === 1 ? [cases[1]!] : cases.slice(2))(
@@ -162,7 +130,7 @@ describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- 
 
   describe('a grouped statement', groupedStatements);
   describe('refusals and the command', refusalsAndCommand);
-});
+}
 
 async function expectPatternAgreement(by: string, time_zone: string): Promise<void> {
   const accounts = { ledger: 'EUR', pattern: 'b:*', by, time_zone };

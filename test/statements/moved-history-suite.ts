@@ -1,32 +1,15 @@
 /** Reads of history that was booked long after its dates, by a team west of UTC. */
-import { resolve } from 'node:path';
-import { startTemporaryNode, type TemporaryNode } from '../../src/client/temporary-node';
 import { ledger } from '../cli/ledger/run-command';
-import { start, type TestPostgres } from '../support/postgres';
-import { until } from '../support/until';
-
-jest.setTimeout(120_000);
-
-let postgres: TestPostgres;
-let node: TemporaryNode;
+import { node } from './statements-node';
 
 const environment = { LEDGER_TIME_ZONE: 'America/Los_Angeles' };
 const run = (...args: string[]) => ledger(['--addr', node.address, '--timeout', '60s', ...args], { environment });
 const runLine = (line: string) => run(...line.split(' '));
 
-describe.each([1, 2])('with %i partitions', (partitions) => {
+export function movedHistoryTests(): void {
   beforeAll(async () => {
-    postgres = await start({ settings: { jit: 'off' } });
-    process.env['LEDGER_TEST_SERVER'] = resolve(__dirname, '../../dist/cli/ledger-node.js');
-    node = await startTemporaryNode({ flags: ['--partitions', String(partitions), '--database-url', postgres.url] });
-    const sent = await runLine('send 9 --id old --ledger USD --from bank --to fees --effective-time 2024-05-31T23:00');
+    const sent = await runLine('send 9 --id old --ledger USD --from till --to fees --effective-time 2024-05-31T23:00');
     expect(sent).toMatchObject({ exitCode: 0 });
-    await until('the projection', async () => (await runLine('transfers')).exitCode === 0);
-  });
-
-  afterAll(async () => {
-    await node?.stop();
-    await postgres?.stop();
   });
 
   test.each(['balance fees', 'totals fees --ledger USD'])('%s points to the effective time', async (command) => {
@@ -53,4 +36,4 @@ describe.each([1, 2])('with %i partitions', (partitions) => {
     expect(await rowIn('--time-zone', 'Asia/Kolkata')).toEqual(['0', '2024-06-01 00:00:00+05:30']);
     expect((await node.client.sql('SHOW TimeZone')).rows).toEqual(rows);
   });
-});
+}

@@ -1,16 +1,9 @@
 /** An account's newest page finds reversals among its own rows, and every other page searches for them. Both must agree. */
-import { resolve } from 'node:path';
-import { LedgerClient } from '../../src/client';
-import { startTemporaryNode, type TemporaryNode } from '../../src/client/temporary-node';
 import { fetch } from '../api/http/documented-fetch';
-import { start, type TestPostgres } from '../support/postgres';
+import { keys, node, root } from './statements-node';
 
-const MINUTES = 300_000;
-const WALLETS = ['a', 'b', 'c', 'd'];
+const WALLETS = ['e', 'f', 'g', 'h'];
 const LABELS = { note: 'a "b", \\ é' };
-
-let postgres: TestPostgres;
-let node: TemporaryNode;
 
 async function get(path: string, key?: string): Promise<any> {
   const response = await fetch(
@@ -37,20 +30,11 @@ async function writeRefunds(from: string, to: string): Promise<void> {
   expect((await client.reverse(id, { id: `${id} refused`, amount: '9' })).result).not.toBe('ok');
 }
 
-describe.each([1, 4])('with %i partitions', (partitions) => {
+export function listedReversalTests(): void {
   beforeAll(async () => {
-    postgres = await start({ migrated: partitions === 1 });
-    process.env['LEDGER_TEST_SERVER'] = resolve(__dirname, '../../dist/cli/ledger-node.js');
-    node = await startTemporaryNode({ flags: ['--partitions', String(partitions), '--database-url', postgres.url] });
-    await node.client.createLedgers([{ code: 'EUR', scale: 2 }]);
     await node.client.openAccounts(WALLETS.map((name) => ({ name, ledger: 'EUR', minBalance: null })));
-    for (const other of WALLETS.slice(1)) await Promise.all([writeRefunds('a', other), writeRefunds(other, 'a')]);
-  }, MINUTES);
-
-  afterAll(async () => {
-    await node?.stop();
-    await postgres?.stop();
-  }, MINUTES);
+    for (const other of WALLETS.slice(1)) await Promise.all([writeRefunds('e', other), writeRefunds(other, 'e')]);
+  });
 
   test.each(['', '&result=any'])('the newest page is the end of the whole list%s', async (filter) => {
     for (const account of WALLETS) {
@@ -63,25 +47,18 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
   });
 
   test('a payment has its texts and reversals, on the newest page and in a search by label', async () => {
-    for (const query of ['account=b&newest_first=true', `label=${encodeURIComponent(`note=${LABELS.note}`)}`]) {
+    for (const query of ['account=g&newest_first=true', `label=${encodeURIComponent(`note=${LABELS.note}`)}`]) {
       const { transfers } = await get(`transfers?${query}`);
-      for (const id of ['a\t,"b\tt', 'b\t,"a\tt'])
+      for (const id of ['e\t,"g\tt', 'g\t,"e\tt'])
         expect(transfers.filter((transfer: any) => transfer.id === id)).toMatchObject([
           { labels: LABELS, reversed_by: [`${id} first`, `${id} second`] },
         ]);
     }
   });
+}
 
-  // This comes last, because the first key makes every later request need one.
-  test('only the payments of an authenticated caller have a subject', async () => {
-    const accessToken = await node.client.createAccessKey('root');
-    const root = await LedgerClient.connect({ addresses: [node.address], accessToken, timeoutMs: MINUTES });
-    try {
-      await root.transfer({ debitAccount: 'a', creditAccount: 'b', amount: '1' });
-      const { transfers } = await get('transfers?account=a&newest_first=true&page_size=2', accessToken);
-      expect(transfers).toMatchObject([{ subject: 'root' }, { subject: null }]);
-    } finally {
-      await root.close();
-    }
-  });
-});
+export async function listedSubjects(): Promise<void> {
+  await root.transfer({ debitAccount: 'e', creditAccount: 'g', amount: '1' });
+  const { transfers } = await get('transfers?account=e&newest_first=true&page_size=2', keys['root']);
+  expect(transfers).toMatchObject([{ subject: 'root' }, { subject: null }]);
+}

@@ -1,30 +1,21 @@
 /** Sums by label, day and month agree with a list of the money that a random history has moved, and with the reports. */
-import { resolve } from 'node:path';
-import { LedgerClient, type SumsOptions } from '../../src/client';
-import { startTemporaryNode, type TemporaryNode } from '../../src/client/temporary-node';
+import { type SumsOptions } from '../../src/client';
 import { fetch } from '../api/http/documented-fetch';
 import { ledger } from '../cli/ledger/run-command';
-import { start, type TestPostgres } from '../support/postgres';
 import { SeededRandom } from '../support/seeded-random';
-import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
+import { keys, node, root } from './statements-node';
 
-const SEED = testSeed('LEDGER_TEST_SEED');
 const HOUR = 3_600_000_000;
-const YEAR = new Date().getUTCFullYear() + 1;
+/** The clock cannot go back, and the orders of agreement-suite.ts are in the year before. */
+const YEAR = new Date().getUTCFullYear() + 2;
 /** The history passes the end of summer time and of a month. */
 const FIRST = Date.UTC(YEAR, 9, 24) * 1000;
 const CLOSES = [FIRST + 72 * HOUR, FIRST + 192 * HOUR];
 const LAST = FIRST + 330 * HOUR;
 const ZONES = ['UTC', 'Europe/Berlin', 'America/Havana', '+05:30'];
-const ACCOUNTS = ['bank', 'c:1', 'c:1:bonus', 'c:2', 'c:3', 'income:a', 'income:b'];
+const ACCOUNTS = ['vault', 'c:1', 'c:1:bonus', 'c:2', 'c:3', 'income:a', 'income:b'];
 const VALUES = { product: ['basic', 'pro', '', '=1+1'], model: ['s', 'x,"y"'], day: ['off'] };
-const POLICY = [
-  'p, root, *, admin',
-  'p, root, *, read',
-  'p, ann, account/EUR/c:1, read',
-  'p, ann, account/EUR/c:1:*, read',
-];
 
 interface Moved {
   readonly id: string;
@@ -38,11 +29,7 @@ interface Moved {
 }
 
 const decimal = (cents: number) => (cents / 100).toFixed(2);
-let postgres: TestPostgres;
-let node: TemporaryNode;
-let root: LedgerClient;
 let moved: Moved[];
-const keys: Record<string, string> = {};
 
 function drawLabels(random: SeededRandom): Record<string, string> {
   const drawn = Object.entries(VALUES).filter(() => random.chance(0.6));
@@ -87,25 +74,25 @@ async function writeRandomRequest(random: SeededRandom, id: string, closedBefore
   }
 }
 
-async function writeHistory(): Promise<void> {
+export async function writeLabelledTransfers(seed: number): Promise<void> {
   const { client } = node;
-  const random = new SeededRandom(SEED);
+  const random = new SeededRandom(seed);
   moved = [];
   await client.createLedgers([
-    { code: 'EUR', scale: 2 },
+    { code: 'CHF', scale: 2 },
     { code: 'JPY', scale: 0 },
   ]);
   await client.openAccounts([
-    ...ACCOUNTS.map((name) => ({ name, ledger: 'EUR', minBalance: null })),
+    ...ACCOUNTS.map((name) => ({ name, ledger: 'CHF', minBalance: null })),
     ...['yen', 'income:yen'].map((name) => ({ name, ledger: 'JPY', minBalance: null })),
-    { name: 'c:empty', ledger: 'EUR' },
+    { name: 'c:empty', ledger: 'CHF' },
   ]);
   const closes = [...CLOSES];
   for (let time = FIRST, closedBefore = FIRST, n = 0; time < LAST; time += (1 + random.below(20)) * HOUR) {
     await node.advanceClock(new Date(time / 1000));
     if (time > (closes[0] ?? Infinity) + 24 * HOUR) {
       closedBefore = closes.shift()!;
-      await client.accounting.closePeriod('EUR', closedBefore, { accept: ['uncovered_accounts'] });
+      await client.accounting.closePeriod('CHF', closedBefore, { accept: ['uncovered_accounts'] });
       for (const one of moved) if (one.effective < closedBefore) one.labelsAtClose ??= one.labels;
     }
     for (let i = 0; i < testSize(4, 20); i++) await writeRandomRequest(random, `t${n++}`, closedBefore);
@@ -142,31 +129,19 @@ function get(who: string, query: string): Promise<Response> {
 const command = (...args: string[]) =>
   ledger(['--addr', node.address, '--access-token', keys['root']!, 'totals', ...args]);
 
-describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- label-sums)`, (partitions) => {
-  beforeAll(async () => {
-    postgres = await start({ migrated: partitions === 1, settings: { jit: 'off' } });
-    process.env['LEDGER_TEST_SERVER'] = resolve(__dirname, '../../dist/cli/ledger-node.js');
-    node = await startTemporaryNode({ flags: ['--partitions', String(partitions), '--database-url', postgres.url] });
-    await writeHistory();
-    keys['root'] = await node.client.createAccessKey('root');
-    root = await LedgerClient.connect({ addresses: [node.address], accessToken: keys['root'], timeoutMs: 300_000 });
-    keys['ann'] = await root.createAccessKey('ann');
-    await root.setAccessPolicy(POLICY.join('\n'));
-  });
+export function labelSumTests(seed: number): void {
+  describe('figures', () => figures(seed));
+  describe('tenants, refusals and the command', interfaces);
+}
 
-  afterAll(async () => {
-    await root?.close();
-    await node?.stop();
-    await postgres?.stop();
-  });
-
+function figures(seed: number): void {
   test('random questions get the sums of the moved money', async () => {
-    const random = new SeededRandom(SEED + 1);
+    const random = new SeededRandom(seed + 1);
     const selections = [
       ['income:*', false, /^income:/],
       ['c:*', false, /^c:\w+$/],
       ['c:1', true, /^c:1/],
-      ['bank', false, /^bank$/],
+      ['vault', false, /^vault$/],
     ] as const;
     const drawTime = () => (random.chance(0.5) ? random.pick(CLOSES) : random.pick(moved).posting + random.below(2));
     for (let i = 0; i < testSize(60, 1_000); i++) {
@@ -182,7 +157,7 @@ describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- 
         ...(random.chance(0.6) && { to: to! }),
         ...(random.chance(0.2) && { labels: { product: random.pick(VALUES.product) } }),
       };
-      const { rows } = await root.accounting.sums('EUR', pattern, options);
+      const { rows } = await root.accounting.sums('CHF', pattern, options);
       const lines = rows.map((row) =>
         [JSON.stringify(row.values), row.count, row.debits, row.credits, row.change].join(' '),
       );
@@ -194,8 +169,8 @@ describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- 
   test.each([{}, { rates: { JPY: '0.0061' } }])("the total is the report's row, with %j", async (conversion) => {
     for (const range of [{}, { from: CLOSES[0]!, to: CLOSES[1]! }, { from: CLOSES[1]!, by: 'posting' as const }]) {
       const options = { ...range, ...conversion };
-      const sums = await root.accounting.sums('EUR', 'income:*', { ...options, sumBy: ['product', 'day'] });
-      const [row] = (await root.accounting.trialBalance('EUR', { ...options, prefix: 'income:', depth: 1 })).rows;
+      const sums = await root.accounting.sums('CHF', 'income:*', { ...options, sumBy: ['product', 'day'] });
+      const [row] = (await root.accounting.trialBalance('CHF', { ...options, prefix: 'income:', depth: 1 })).rows;
       const change = Number(row!.credits) * 100 - Number(row!.debits) * 100;
       // A trial balance rounds its closing balance, and sums round their change.
       expect(Math.abs(Number(sums.total.change) * 100 - change)).toBeLessThan('rates' in options ? 1.5 : 0.5);
@@ -207,30 +182,32 @@ describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- 
 
   test('converted rows are rounded once, and a ledger without a rate is refused', async () => {
     const options = { sumBy: ['product'], rates: { JPY: '0.0061' }, ledgers: ['JPY'] };
-    const { rows, rounding, total } = await root.accounting.sums('EUR', 'income:*', options);
+    const { rows, rounding, total } = await root.accounting.sums('CHF', 'income:*', options);
     expect([...rows, rounding!, total].map(({ change }) => change)).toEqual(['0.01', '0.01', '0.01', '-0.01', '0.02']);
-    await expect(root.accounting.sums('EUR', 'income:*', { sumBy: ['day'], rates: {} })).rejects.toMatchObject({
+    await expect(root.accounting.sums('CHF', 'income:*', { sumBy: ['day'], rates: {} })).rejects.toMatchObject({
       reason: 'RATE_MISSING',
     });
   });
+}
 
+function interfaces(): void {
   test('a tenant sums its own accounts over HTTP, and no others', async () => {
     const own = await get('ann', 'pattern=c:1&subaccounts=true&sum_by=model,month&time_zone=Europe/Berlin');
     const options = { subaccounts: true, sumBy: ['model', 'month'], timeZone: 'Europe/Berlin' };
-    expect(await own.json()).toMatchObject(await root.accounting.sums('EUR', 'c:1', options));
-    for (const query of ['ledger=EUR&pattern=c:*', 'pattern=c:2&subaccounts=true', 'base=EUR&pattern=c:*'])
+    expect(await own.json()).toMatchObject(await root.accounting.sums('CHF', 'c:1', options));
+    for (const query of ['ledger=CHF&pattern=c:*', 'pattern=c:2&subaccounts=true', 'base=CHF&pattern=c:*'])
       expect([query, (await get('ann', `${query}&sum_by=day`)).status]).toEqual([query, 403]);
   });
 
   test('a tenant converts the sums of its own accounts, and of no others', async () => {
     for (const subaccounts of [false, true]) {
-      const own = await get('ann', `base=EUR&pattern=c:1&subaccounts=${subaccounts}&sum_by=model`);
+      const own = await get('ann', `base=CHF&pattern=c:1&subaccounts=${subaccounts}&sum_by=model`);
       expect(await own.json()).toMatchObject(
-        await root.accounting.sums('EUR', 'c:1', { subaccounts, sumBy: ['model'] }),
+        await root.accounting.sums('CHF', 'c:1', { subaccounts, sumBy: ['model'] }),
       );
     }
     for (const query of ['pattern=c:2', 'pattern=c:10', 'pattern=c&subaccounts=true', 'pattern=c:1&rates=JPY:1'])
-      expect([query, (await get('ann', `base=EUR&${query}&sum_by=day`)).status]).toEqual([query, 403]);
+      expect([query, (await get('ann', `base=CHF&${query}&sum_by=day`)).status]).toEqual([query, 403]);
   });
 
   test.each([
@@ -244,7 +221,7 @@ describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- 
     ['sum_by=day&from=2030-01-02&to=2030-01-01', 'later than'],
     ['sum_by=day&group_by=a', 'group_by'],
   ])('the query %j is refused', async (query, advice) => {
-    const response = await get('root', `ledger=EUR&pattern=c:*&${query}`);
+    const response = await get('root', `ledger=CHF&pattern=c:*&${query}`);
     expect([response.status, await response.text()]).toEqual([400, expect.stringContaining(advice)]);
   });
 
@@ -261,7 +238,7 @@ describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- 
     const csv = await command(
       '*',
       '--ledger',
-      'EUR',
+      'CHF',
       '--sum-by',
       'product',
       '--label',
@@ -270,6 +247,6 @@ describe.each([1, 4])(`with %i partitions (LEDGER_TEST_SEED=${SEED} npm test -- 
       'csv',
     );
     expect(csv.stdout).toMatch(/^product,count,debits,credits,change\n"?'=1\+1"?,\d+,[^\n]*\n$/);
-    expect((await command('*', '--ledger', 'EUR', '--from', '2026-01-01')).stderr).toContain('--from needs --sum-by');
+    expect((await command('*', '--ledger', 'CHF', '--from', '2026-01-01')).stderr).toContain('--from needs --sum-by');
   });
-});
+}

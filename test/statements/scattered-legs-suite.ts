@@ -1,19 +1,11 @@
 /** Statements and lists of requests whose legs differ in their partitions, times or labels. */
-import { resolve } from 'node:path';
-import { startTemporaryNode, type TemporaryNode } from '../../src/client/temporary-node';
 import { fetch } from '../api/http/documented-fetch';
 import { ledger } from '../cli/ledger/run-command';
-import { start, type TestPostgres } from '../support/postgres';
-import { testSize } from '../support/test-size';
 import { until } from '../support/until';
+import { node } from './statements-node';
 
-const TIMEOUT_MS = 120_000;
 const HOUR_MS = 3_600_000;
 const SOURCES = ['a', 'b', 'c', 'd'];
-jest.setTimeout(TIMEOUT_MS);
-
-let postgres: TestPostgres;
-let node: TemporaryNode;
 
 async function call(path: string, body?: object): Promise<any> {
   return (await fetch(`${node.url}/api/v1/${path}`, body && { method: 'POST', body: JSON.stringify(body) })).json();
@@ -45,29 +37,18 @@ const cents = (amount: string): bigint => BigInt(amount.replace('.', ''));
 const expiriesIn = (rows: any[]): any[] => rows.filter(({ kind }) => kind === 'expiry');
 const sumOf = (rows: any[], field: string): bigint => rows.reduce((sum, row) => sum + cents(row[field]), 0n);
 
-// By day, agreement.test.ts has the grouped statements, refusals and daily balances of one partition.
-describe.each([4, 1].slice(0, testSize(1, 2)))('with %i partitions', (partitions) => {
+export function scatteredLegTests(): void {
   beforeAll(async () => {
-    postgres = await start({ migrated: partitions === 1, settings: { jit: 'off' } });
-    process.env['LEDGER_TEST_SERVER'] = resolve(__dirname, '../../dist/cli/ledger-node.js');
-    node = await startTemporaryNode({ flags: ['--partitions', String(partitions), '--database-url', postgres.url] });
-    await node.client.createLedgers([{ code: 'EUR', scale: 2 }]);
     const names = [...SOURCES, 'shop', 'hotel', 'buyer', 'old:1'];
     await node.client.openAccounts(names.map((name) => ({ name, ledger: 'EUR', minBalance: null })));
     await node.client.openAccounts([{ name: 'poor', ledger: 'EUR' }]);
-    await until('the projection', async () => 'transfers' in (await call('transfers')));
-  });
-
-  afterAll(async () => {
-    await node?.stop();
-    await postgres?.stop();
   });
 
   describe('a grouped statement', groupedStatements);
   test('a sale with a reserve shows the new hold', saleWithReserve);
   describe('refusals', refusals);
   describe('daily balances', dailyBalances);
-});
+}
 
 async function untilExpired(account: string, count: number): Promise<void> {
   await until('the expiries', async () => expiriesIn(await entriesOf(account, 'by=posting')).length === count);
@@ -141,12 +122,12 @@ function groupedStatements(): void {
   test('finds labels that are on different legs', async () => {
     for (const [n, keys] of ['pq', 'pp', 'qp', 'qq', 'pp', 'pp', 'qq', 'pq', 'qp', 'pq', 'pp'].entries()) {
       const transfers = keys.split('').map((key, i) => leg('buyer', SOURCES[i]!, '1', { labels: { [key]: '1' } }));
-      await call('transactions', { id: `order-${n}`, transfers });
+      await call('transactions', { id: `basket-${n}`, transfers });
     }
     for (const by of ['posting', 'effective']) {
       const rows = await groupedRows('buyer', `label=p=1&label=q=1&by=${by}`);
       expect(rows.map((row) => [row.request_id, row.change, row.balance])).toEqual(
-        [0, 2, 7, 8, 9].map((n) => [`order-${n}`, '-2.00', by === 'posting' ? `-${2 * n + 2}.00` : null]),
+        [0, 2, 7, 8, 9].map((n) => [`basket-${n}`, '-2.00', by === 'posting' ? `-${2 * n + 2}.00` : null]),
       );
     }
     expect(await groupedRows('buyer', 'label=p=1&label=q=2')).toEqual([]);
@@ -170,7 +151,7 @@ function refusals(): void {
   });
 
   test("are in the payer's list with the failed leg, and in its events with the whole order", async () => {
-    await call('transactions', { id: 'declined', transfers: [leg('poor', 'a', '42.4'), leg('poor', 'b', '7.5')] });
+    await call('transactions', { id: 'too-much', transfers: [leg('poor', 'a', '42.4'), leg('poor', 'b', '7.5')] });
     expect((await call('transfers?result=refused&account=poor')).transfers).toMatchObject([{ amount: '42.40' }]);
     const { events } = await call('events?type=transaction.refused&account=poor');
     expect(events).toMatchObject([{ data: { requested: { amount: '49.90', ledger: 'EUR' } } }]);
@@ -179,7 +160,7 @@ function refusals(): void {
 
 function dailyBalances(): void {
   test('the command points to the other time only if that has other balances', async () => {
-    await call('transfers', leg('old:1', 'a', '9', { id: 'backdated', effective_time: '2024-05-02' }));
+    await call('transfers', leg('old:1', 'a', '9', { id: 'early', effective_time: '2024-05-02' }));
     const notesOf = async (name: string, to: string): Promise<string> =>
       (await ledger(['--addr', node.address, 'daily-balances', ...name.split(' '), '--from', '2024-05-01', '--to', to]))
         .stderr;
