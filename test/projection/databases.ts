@@ -54,9 +54,28 @@ function resetsOf(open: () => Promise<Database>): Pick<TestDatabase, 'empty' | '
   return { empty: () => run('DROP SCHEMA IF EXISTS ledger CASCADE'), clear: () => run(CLEAR_SQL) };
 }
 
+/** What the suites of a file share after {@link shareDatabases}. */
+let shared: { server?: TestPostgres; embedded?: TestDatabase } | undefined;
+
+/**
+ * Makes the suites of a file start each kind of database only once. Each suite then gets its own database on the server,
+ * and they take turns in one embedded database, which stays open. They must not restart or configure the server,
+ * or retire history, which `clear` does not undo.
+ */
+export function shareDatabases(): void {
+  shared = {};
+  afterAll(async () => {
+    await shared?.server?.stop();
+    await shared?.embedded?.remove();
+  });
+}
+
 /** A server begins empty, and an embedded database with the migrated schema of one partition. */
 export async function makeTestDatabase(kind: ProjectionTarget['kind']): Promise<TestDatabase> {
-  return kind === 'postgres' ? postgresPlace() : embeddedPlace();
+  if (kind === 'postgres') return postgresPlace();
+  if (!shared) return embeddedPlace();
+  const place = (shared.embedded ??= keptOpen(embeddedPlace()));
+  return { ...place, remove: place.clear };
 }
 
 /**
@@ -65,7 +84,10 @@ export async function makeTestDatabase(kind: ProjectionTarget['kind']): Promise<
  */
 export async function makeWarmTestDatabase(kind: ProjectionTarget['kind']): Promise<TestDatabase> {
   const place = await makeTestDatabase(kind);
-  if (kind === 'postgres') return place;
+  return kind === 'postgres' || shared ? place : keptOpen(place);
+}
+
+function keptOpen(place: TestDatabase): TestDatabase {
   let kept: Database | undefined;
   const open = async (): Promise<Database> => {
     const database = (kept ??= await place.open());
@@ -88,9 +110,16 @@ export async function makeWarmTestDatabase(kind: ProjectionTarget['kind']): Prom
   };
 }
 
-async function postgresPlace(): Promise<TestDatabase> {
+async function serverOfSuite(): Promise<TestPostgres> {
   // Tables without statistics look large, so Postgres would spend more time compiling statements than running them.
-  const server = await start({ settings: { jit: 'off' } });
+  const startServer = () => start({ settings: { jit: 'off' } });
+  if (!shared) return startServer();
+  const server = (shared.server ??= await startServer());
+  return { ...server, url: await server.createDatabase(), stop: async () => undefined };
+}
+
+async function postgresPlace(): Promise<TestDatabase> {
+  const server = await serverOfSuite();
   const open = () => PostgresDatabase.connect(server.url);
   return {
     target: { kind: 'postgres', url: server.url },

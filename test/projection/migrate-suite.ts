@@ -8,7 +8,7 @@ import { RunningProjector } from './running-projector';
 import { testSeed } from '../support/test-seed';
 
 const SEED = testSeed('LEDGER_TEST_SEED');
-const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/migrate.test.ts`;
+const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/rows.test.ts`;
 const MINUTES = 600_000;
 /** The last schema version that supports only plain transfers. */
 const PLAIN_ONLY_VERSION = 2;

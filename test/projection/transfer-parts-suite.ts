@@ -11,7 +11,7 @@ import { testSize } from '../support/test-size';
 
 const MINUTES = 600_000;
 const SEED = testSeed('LEDGER_TEST_SEED');
-const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/transfer-parts.test.ts`;
+const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/rows.test.ts`;
 const IDENTITY = { clusterId: CLUSTER, group: 0, projector: 'parts' };
 const PART = 128;
 const INDEXES = 18;
@@ -27,8 +27,8 @@ describe.each(KINDS)('transfers in parts (%s)', (kind) => {
   beforeEach(() => {
     history = new RandomHistory(SEED);
     history.pollTimeoutMs = 1;
-    history.grow(50);
-    // Some random histories are short, and the test needs several full parts.
+    history.grow(testSize(1, 50));
+    // The tests need several full parts.
     while (history.state.nextOffset < 5 * PART) history.grow(1);
   });
 
@@ -132,6 +132,9 @@ describe.each(KINDS)('transfers in parts (%s)', (kind) => {
     },
     MINUTES,
   );
+
+  // The remaining tests repeat the same statements in several sessions, so by day they have only the server.
+  if (kind === 'embedded' && testSize(0, 1) === 0) return;
 
   test(
     `one database handles catching up, keeping up and catching up again (${REPEAT})`,

@@ -9,8 +9,6 @@ import { transfer } from './two-logs';
 
 const INDEX = 'ledger.transfers_0_labels';
 
-jest.setTimeout(120_000);
-
 async function optionsIn(database: Database): Promise<unknown> {
   const { rows } = await database.query(
     `SELECT reloptions[1] AS option FROM pg_class WHERE oid = '${INDEX}'::regclass`,

@@ -15,7 +15,7 @@ import { testSeed } from '../../support/test-seed';
 import { testSize } from '../../support/test-size';
 
 const SEED = testSeed('LEDGER_TEST_SEED');
-const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/history/balance-by-effect.test.ts`;
+const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/history/queries.test.ts`;
 const MINUTES = 600_000;
 const BATCHES = 60;
 /** Number of list positions at which each account's balance is checked. */

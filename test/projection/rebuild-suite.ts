@@ -4,7 +4,7 @@ import { SEED, useProjectedHistory } from './projected-database';
 import { CLUSTER, RunningProjector } from './running-projector';
 
 const MINUTES = 600_000;
-const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/rebuild.test.ts`;
+const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/rows.test.ts`;
 
 describe.each(KINDS)('a projection into %s', (kind) => {
   const fixture = useProjectedHistory(kind);

@@ -12,7 +12,7 @@ import { testSize } from '../support/test-size';
 
 const MINUTES = 600_000;
 const SEED = testSeed('LEDGER_TEST_SEED');
-const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/compare-log.test.ts`;
+const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/rows.test.ts`;
 const BATCHES = testSize(20, 80);
 /** Both databases run the same statements, so by day only the server has every column changed. */
 const SAMPLES_EMBEDDED = testSize(1, 0) === 1;

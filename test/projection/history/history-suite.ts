@@ -17,7 +17,7 @@ import { testSeed } from '../../support/test-seed';
 import { testSize } from '../../support/test-size';
 
 const SEED = testSeed('LEDGER_TEST_SEED');
-const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/history/history.test.ts`;
+const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/history/queries.test.ts`;
 const MINUTES = 240_000;
 const TIMEOUT_MS = 60_000;
 const BATCHES = testSize(25, 100);

@@ -11,7 +11,7 @@ import { History } from './history';
 import { CLUSTER, RunningProjector } from './running-projector';
 
 const SEED = testSeed('LEDGER_TEST_SEED');
-const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/provisional-accounts.test.ts`;
+const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/restores-and-rebuilds.test.ts`;
 const TIMEOUT_MS = 300_000;
 
 describe(`rows of overlapping cross-partition transfers (${REPEAT})`, () => {

@@ -68,68 +68,70 @@ async function expectRefusals(): Promise<void> {
   expect(finding).toMatchObject({ cause: 'projection_paused', message: inSql.message });
 }
 
-beforeAll(async () => {
-  place = await makeTestDatabase('postgres');
-  database = await place.open();
-  queries = new ServerHistory(place.server!.url);
-  const first = new RunningProjector(place, history, CLUSTER, 'one', 0, { partOffsets: 4 });
-  await first.reaches(history.lastIndex).finally(() => first.stop());
-});
-beforeEach(startProjector);
-afterEach(async () => {
-  await projector.stop();
-  expect(await balanceInSql('idle')).toBe('100.00');
-});
-afterAll(async () => {
-  await Promise.all([database.close(), queries.close()]);
-  await place.remove();
-});
-
-test('a detached part stops the reads that need it until it is attached again', async () => {
-  await database.script(DETACH);
-  await expectRefusals();
-  await projector.stop();
-  await expect(rebuildRows()).rejects.toThrow('ledger.transfers_0 was detached');
-  projector = new RunningProjector(place, history);
-  await projector.waitForReport(CAUSE);
-  await database.script(ATTACH);
-  await projector.reaches(history.lastIndex);
-});
-
-test('a cancelled DETACH CONCURRENTLY counts as a missing part', async () => {
-  const [reader, detacher] = [await place.open(), await place.open()];
-  await reader.transaction(async (transaction) => {
-    await transaction.query('TABLE ledger.transfers');
-    const detaching = expect(detacher.query(`${DETACH} CONCURRENTLY`)).rejects.toThrow('canceling');
-    const cancelSql = `SELECT pg_cancel_backend(pid) FROM pg_stat_activity
-      WHERE query LIKE 'ALTER%CONCURRENTLY' AND EXISTS (SELECT FROM pg_inherits WHERE inhdetachpending)`;
-    await eventually('the cancellation', async () => (await database.query(cancelSql)).affected > 0);
-    await detaching;
+describe('missing parts', () => {
+  beforeAll(async () => {
+    place = await makeTestDatabase('postgres');
+    database = await place.open();
+    queries = new ServerHistory(place.server!.url);
+    const first = new RunningProjector(place, history, CLUSTER, 'one', 0, { partOffsets: 4 });
+    await first.reaches(history.lastIndex).finally(() => first.stop());
   });
-  await Promise.all([reader.close(), detacher.close()]);
-  await expectRefusals();
-  await database.script(`${DETACH} FINALIZE; ${ATTACH}`);
-  await projector.reaches(history.lastIndex);
-});
+  beforeEach(startProjector);
+  afterEach(async () => {
+    await projector.stop();
+    expect(await balanceInSql('idle')).toBe('100.00');
+  });
+  afterAll(async () => {
+    await Promise.all([database.close(), queries.close()]);
+    await place.remove();
+  });
 
-test('a rebuild brings back a dropped part', async () => {
-  await database.script('DROP TABLE ledger.transfers_0');
-  await expectRefusals();
-  await projector.stop();
-  await rebuildRows();
-  await startProjector();
-});
+  test('a detached part stops the reads that need it until it is attached again', async () => {
+    await database.script(DETACH);
+    await expectRefusals();
+    await projector.stop();
+    await expect(rebuildRows()).rejects.toThrow('ledger.transfers_0 was detached');
+    projector = new RunningProjector(place, history);
+    await projector.waitForReport(CAUSE);
+    await database.script(ATTACH);
+    await projector.reaches(history.lastIndex);
+  });
 
-test('the parts of an older release join the list, and one that was removed before is noticed', async () => {
-  const parts = await attachedParts(database);
-  await projector.stop();
-  // These are the totals of a part that had the offsets from 2^21 on.
-  await database.script(`${partListSql([])};
+  test('a cancelled DETACH CONCURRENTLY counts as a missing part', async () => {
+    const [reader, detacher] = [await place.open(), await place.open()];
+    await reader.transaction(async (transaction) => {
+      await transaction.query('TABLE ledger.transfers');
+      const detaching = expect(detacher.query(`${DETACH} CONCURRENTLY`)).rejects.toThrow('canceling');
+      const cancelSql = `SELECT pg_cancel_backend(pid) FROM pg_stat_activity
+      WHERE query LIKE 'ALTER%CONCURRENTLY' AND EXISTS (SELECT FROM pg_inherits WHERE inhdetachpending)`;
+      await eventually('the cancellation', async () => (await database.query(cancelSql)).affected > 0);
+      await detaching;
+    });
+    await Promise.all([reader.close(), detacher.close()]);
+    await expectRefusals();
+    await database.script(`${DETACH} FINALIZE; ${ATTACH}`);
+    await projector.reaches(history.lastIndex);
+  });
+
+  test('a rebuild brings back a dropped part', async () => {
+    await database.script('DROP TABLE ledger.transfers_0');
+    await expectRefusals();
+    await projector.stop();
+    await rebuildRows();
+    await startProjector();
+  });
+
+  test('the parts of an older release join the list, and one that was removed before is noticed', async () => {
+    const parts = await attachedParts(database);
+    await projector.stop();
+    // These are the totals of a part that had the offsets from 2^21 on.
+    await database.script(`${partListSql([])};
     INSERT INTO ledger.group_totals VALUES (130, now(), 1, false, 0, 0, 5, 5)`);
-  projector = new RunningProjector(place, history);
-  await projector.waitForReport('transfers_2097152 of the history');
-  await projector.stop();
-  await database.script(`${partListSql([])}; DELETE FROM ledger.group_totals WHERE span = 130`);
-  await startProjector();
-  expect(await listedParts(database)).toEqual(parts);
+    projector = new RunningProjector(place, history);
+    await projector.waitForReport('transfers_2097152 of the history');
+    await projector.stop();
+    await database.script(`${partListSql([])}; DELETE FROM ledger.group_totals WHERE span = 130`);
+    await startProjector();
+    expect(await listedParts(database)).toEqual(parts);
+  });
 });

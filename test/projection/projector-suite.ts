@@ -12,7 +12,7 @@ import { encodePackedRows } from '../support/record-bytes';
 import { testSeed } from '../support/test-seed';
 
 const SEED = testSeed('LEDGER_TEST_SEED');
-const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/projector.test.ts`;
+const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/rows.test.ts`;
 const MINUTES = 600_000;
 /** The start time of test histories, and the length of an hour, in microseconds. */
 const START_TIME = 1_700_000_000_000_000;

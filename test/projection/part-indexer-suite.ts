@@ -7,11 +7,12 @@ import { PartFeed } from './part-feed';
 import { RandomHistory } from './random-history';
 import { CLUSTER } from './running-projector';
 import { testSeed } from '../support/test-seed';
+import { testSize } from '../support/test-size';
 import { until } from '../support/until';
 
 const MINUTES = 600_000;
 const SEED = testSeed('LEDGER_TEST_SEED');
-const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/part-indexer.test.ts`;
+const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/projection/rows.test.ts`;
 const IDENTITY = { clusterId: CLUSTER, group: 0, projector: 'parts' };
 const PART = 128;
 
@@ -26,8 +27,8 @@ describe('indexes that are built while the next part is filled', () => {
   beforeEach(() => {
     history = new RandomHistory(SEED);
     history.pollTimeoutMs = 1;
-    history.grow(50);
-    // Some random histories are short, and the test needs several full parts.
+    history.grow(testSize(1, 50));
+    // The tests need several full parts.
     while (history.state.nextOffset < 5 * PART) history.grow(1);
   });
 

@@ -1,0 +1,173 @@
+import { Client } from 'pg';
+import { type Database } from '../../src/projection/database';
+import { ServerHistory } from '../../src/projection/history/server-history';
+import { ServerReadService } from '../../src/projection/read-service';
+import { rebuild } from '../../src/projection/rebuild';
+import { migrate } from '../../src/projection/schema/migrate';
+import { NamedSchema } from '../../src/projection/schema/named-schema';
+import { schemaSteps } from '../../src/projection/schema/schema';
+import { createUnionViews } from '../../src/projection/schema/union-schema';
+import { createLedger, openAccount, transfer } from '../ledger/ledger-under-test';
+import { makeTestDatabase, type TestDatabase } from './databases';
+import { History } from './history';
+import { CLUSTER, RunningProjector } from './running-projector';
+
+const TAKEN_BACK = `ledger.taken_back_${CLUSTER}`;
+const OLD_STEPS = schemaSteps('LOGGED').slice(0, 16);
+
+let place: TestDatabase;
+let database: Database;
+
+function historyOf(...names: string[]): History {
+  const history = new History();
+  history.appendCommands(createLedger('USD'), openAccount('bank', { min: 'none' }));
+  for (const name of names)
+    history.appendCommands(openAccount(name), transfer({ id: name, from: 'bank', to: name, amount: '1' }));
+  return history;
+}
+
+function rebuildFrom(source: History): Promise<unknown> {
+  const identity = { clusterId: CLUSTER, projector: 'rebuilder' };
+  return rebuild({ identity, target: place.target, source, onProgress: () => undefined });
+}
+
+async function project(source: History, clusterId?: string): Promise<void> {
+  const projector = new RunningProjector(place, source, clusterId);
+  await projector.reaches(source.lastIndex).finally(() => projector.stop());
+}
+
+function addPolicy(): Promise<void> {
+  return database.script(`
+    ALTER TABLE ledger.transfers ENABLE ROW LEVEL SECURITY; CREATE POLICY one ON ledger.transfers USING (id = 'ann')`);
+}
+
+/** Returns the number of rows that each role sees. */
+async function visibleRows(relation: string): Promise<Record<string, number | 'denied'>> {
+  const client = new Client({ connectionString: place.server!.url });
+  const counts: Record<string, number | 'denied'> = {};
+  await client.connect();
+  try {
+    for (const role of ['clerk', 'reader', 'backup']) {
+      await client.query(`SET ROLE ${role}`);
+      counts[role] = await client.query(`SELECT FROM ${relation}`).then(
+        ({ rows }) => rows.length,
+        (error: Error) => (error.message.startsWith('permission denied') ? 'denied' : Promise.reject(error)),
+      );
+    }
+  } finally {
+    await client.end();
+  }
+  return counts;
+}
+
+describe('access rules', () => {
+  beforeAll(async () => {
+    place = await makeTestDatabase('postgres');
+    database = await place.open();
+    await database.script(`
+    CREATE ROLE clerk; CREATE ROLE backup BYPASSRLS; CREATE ROLE reader IN ROLE pg_read_all_data;
+    ALTER DEFAULT PRIVILEGES GRANT USAGE ON SCHEMAS TO clerk, backup;
+    ALTER DEFAULT PRIVILEGES GRANT SELECT ON TABLES TO clerk, backup`);
+  });
+  afterEach(() => database.script('DROP SCHEMA IF EXISTS ledger, ledger_0, ledger_1, ledger_rebuild CASCADE'));
+  afterAll(async () => {
+    await database.close();
+    await place.remove();
+  });
+
+  test.each([
+    ['a policy', addPolicy, { clerk: 'denied', reader: 0, backup: 2 }],
+    [
+      'a revoked privilege',
+      () => database.script('REVOKE ALL ON ledger.transfers FROM clerk'),
+      { clerk: 'denied', reader: 2, backup: 2 },
+    ],
+    ['no limit', () => Promise.resolve(), { clerk: 2, reader: 2, backup: 2 }],
+  ])('a new part and the rows that a restore takes back follow %s on the transfers', async (_, limit, expected) => {
+    await migrate(database);
+    await limit();
+    const [old, restored] = [historyOf('ann', 'bob', 'cy', 'dan'), historyOf('ann', 'bob')];
+    await project(old);
+    restored.appendRestore(old);
+    await project(restored, 'a'.repeat(32));
+    expect(await visibleRows('ledger.transfers_0')).toEqual(expected);
+    expect(await visibleRows(TAKEN_BACK)).toEqual(expected);
+  });
+
+  test('a rebuild shows no hidden rows in its scratch schema, or in a view that it recreates', async () => {
+    const history = historyOf('ann', 'bob');
+    await rebuildFrom(history);
+    await addPolicy();
+    await database.script(`
+    DROP VIEW ledger.account_statement;
+    CREATE FUNCTION ledger.interrupt() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RAISE ''interrupted''; END';
+    CREATE TRIGGER interrupt BEFORE UPDATE ON ledger.checkpoint EXECUTE FUNCTION ledger.interrupt()`);
+    await expect(rebuildFrom(history)).rejects.toThrow('interrupted');
+    expect((await database.query('SELECT FROM ledger_rebuild.transfers')).affected).toBe(2);
+    for (const name of ['transfers', 'transfers_0', 'transfer_history'])
+      expect(await visibleRows(`ledger_rebuild.${name}`)).toEqual({ clerk: 'denied', reader: 0, backup: 'denied' });
+    await database.script('DROP TRIGGER interrupt ON ledger.checkpoint');
+    await rebuildFrom(history);
+    expect(await visibleRows('ledger.transfers')).toEqual({ clerk: 1, reader: 1, backup: 2 });
+    expect(await visibleRows('ledger.account_statement')).toMatchObject({ clerk: 'denied', backup: 4 });
+  });
+
+  test.each([
+    [true, 'denied'],
+    [false, 0],
+  ])('a view that an upgrade adds follows row security (%s)', async (hasPolicy, clerk) => {
+    await migrate(database, OLD_STEPS);
+    if (hasPolicy) await addPolicy();
+    await migrate(database);
+    expect(await visibleRows('ledger.events')).toMatchObject({ clerk, backup: 0 });
+    expect(await visibleRows('ledger.transfer_history')).toMatchObject({ clerk: 0 });
+  });
+
+  test('functions keep their own security and settings when they are replaced', async () => {
+    const partitions = ['ledger_0', 'ledger_1'].map((schema) => new NamedSchema(database, schema));
+    const settingsOf = async (name: string) =>
+      (await database.table(`SELECT prosecdef, proconfig FROM pg_proc WHERE oid = '${name}'::regproc`)).rows.flat();
+    const define = (name: string) =>
+      database.script(
+        `ALTER FUNCTION ${name} SECURITY DEFINER SET search_path = ledger, "o'ther" SET work_mem = '8MB'`,
+      );
+    for (const partition of partitions) await migrate(partition, OLD_STEPS);
+    for (const name of ['ledger_0.balance_at', 'ledger_0.offset_at']) await define(name);
+    const defined = await settingsOf('ledger_0.balance_at');
+    expect(defined).toEqual(['t', expect.stringContaining('search_path=ledger, ')]);
+    for (const partition of partitions) await migrate(partition);
+    await createUnionViews(database, 2);
+    expect(await settingsOf('ledger_0.balance_at')).toEqual(defined);
+    expect(await settingsOf('ledger.offset_at')).toEqual(['f', null]);
+
+    for (const name of ['ledger.balance_at', 'ledger.balance_before']) await define(name);
+    await database.script(`COMMENT ON SCHEMA ledger IS 'All partitions of the ledger, version 16'`);
+    await createUnionViews(database, 2);
+    for (const name of ['ledger.balance_at', 'ledger.balance_before']) expect(await settingsOf(name)).toEqual(defined);
+  });
+
+  test("forced row security fails the node's own reads, and filters a user's statement", async () => {
+    await project(historyOf('ann', 'bob'));
+    await addPolicy();
+    await database.script(`
+    CREATE ROLE node LOGIN PASSWORD 'node' IN ROLE pg_read_all_data;
+    ALTER TABLE ledger.transfers OWNER TO node, FORCE ROW LEVEL SECURITY`);
+    const url = Object.assign(new URL(place.server!.url), { username: 'node', password: 'node' }).href;
+    const [history, reads] = [new ServerHistory(url), new ServerReadService(url)];
+    const sql = 'SELECT id FROM ledger.transfers';
+    const request = { sql, parameters: [], maxRows: 10, timeoutMs: 60_000 };
+    const ownReads = [
+      () => history.rows({ name: 'ids', sql }, []),
+      () => history.scan(sql, []),
+      async () => (await reads.read(request)).rows,
+    ];
+    try {
+      expect((await reads.read({ ...request, isUserStatement: true })).rows).toEqual([['ann']]);
+      for (const read of ownReads) await expect(read()).rejects.toThrow('row-level security');
+      await database.script('ALTER TABLE ledger.transfers NO FORCE ROW LEVEL SECURITY');
+      for (const read of ownReads) expect(await read()).toHaveLength(2);
+    } finally {
+      await Promise.all([history.close(), reads.close()]);
+    }
+  });
+});
