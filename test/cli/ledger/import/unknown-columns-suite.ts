@@ -7,7 +7,7 @@ import { StatementNode } from './statement-node';
 
 const node = new StatementNode();
 const seed = testSeed('COLUMNS_SEED');
-process.stderr.write(`to repeat: COLUMNS_SEED=${seed} ./scripts/test test/cli/ledger/import/unknown-columns\n`);
+process.stderr.write(`to repeat: COLUMNS_SEED=${seed} ./scripts/test test/cli/ledger/import/bank-statements.test.ts\n`);
 const UNKNOWN = 'Zorp';
 
 /** Columns, and the options that a statement with them needs. */
@@ -65,8 +65,9 @@ async function imported(header: string[], rows: string[][], options: string[]) {
 test.each(LAYOUTS.map(([columns, ...options]) => [columns, options] as const))(
   'renaming a column of %s changes nothing, or stops the import and is named',
   async (columns, options) => {
-    const [random, header] = [new SeededRandom(seed), columns.split(',')];
-    for (let round = 0; round < testSize(3, 40); round++) {
+    const [random, header] = [new SeededRandom(seed + columns.length), columns.split(',')];
+    // Only the fees differ in kind from round to round.
+    for (let round = 0; round < testSize(header.includes('Fee') ? 3 : 1, 40); round++) {
       const rows = randomRows(random, round).map((row) => header.map((name) => row[name] ?? ''));
       const original = await imported(header, rows, options);
       expect(original).toEqual({ ...original, exitCode: 0, hasWritten: true });

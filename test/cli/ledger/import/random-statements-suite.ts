@@ -63,7 +63,7 @@ test(
     for (let seed = SEED; seed < SEED + ROUNDS; seed++) {
       let file = '';
       await round(seed, (path) => (file = path)).catch((error: Error) => {
-        const command = `IMPORT_SEED=${seed} IMPORT_ROUNDS=1 npm test -- test/cli/ledger/import/random-statements`;
+        const command = `IMPORT_SEED=${seed} IMPORT_ROUNDS=1 npm test -- test/cli/ledger/import/bank-statements.test.ts`;
         const text = file === '' ? '' : readFileSync(file, 'utf8').replaceAll('\0', '').slice(0, 2000);
         throw new Error(`${error.message}\n${text}\nRepeat it with: ${command}`, { cause: error });
       });

@@ -39,7 +39,7 @@ test('a random file pays each of its new rows once, or nothing at all', async ()
       const input = isPiped ? ['-', '--refused', `${node.file('')}.refused`] : [node.file(stdin)];
       const { exitCode, stderr } = await node.runWith({ stdin }, 'import', ...input, ...USD);
       if (!hasConflict) for (const [id, amount] of amounts) paid.set(id, amount);
-      const repeat = `IMPORT_SEED=${seed} IMPORT_ROUNDS=1 npm test -- test/cli/ledger/import/id-conflicts`;
+      const repeat = `IMPORT_SEED=${seed} IMPORT_ROUNDS=1 npm test -- test/cli/ledger/import/bank-statements.test.ts`;
       expect({ repeat, exitCode, stderr, posted: Number(node.posted(payee)), offset: node.offset }).toMatchObject({
         repeat,
         posted: [...paid.values()].reduce((sum, amount) => sum + amount, 0),
