@@ -7,7 +7,7 @@ import { ROOT } from './source-lines';
 const OPTIONS: ts.CompilerOptions = {
   target: ts.ScriptTarget.ES2025,
   module: ts.ModuleKind.Node16,
-  lib: ['lib.es2025.d.ts'],
+  lib: ['lib.es2025.d.ts', 'lib.esnext.array.d.ts', 'lib.esnext.collection.d.ts', 'lib.esnext.error.d.ts'],
   types: ['node'],
   typeRoots: [join(ROOT, 'node_modules/@types')],
   strict: true,
