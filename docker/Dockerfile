@@ -1,5 +1,5 @@
 # The first stage builds with `npm ci` and `npm run build`. The second contains only the runtime files.
-FROM node:26-bookworm-slim AS build
+FROM node:26-trixie-slim AS build
 WORKDIR /src
 COPY package.json package-lock.json .npmrc ./
 COPY vendor vendor
@@ -7,7 +7,7 @@ RUN npm ci
 COPY . .
 RUN npm run build && npm prune --omit=dev
 
-FROM node:26-bookworm-slim
+FROM node:26-trixie-slim
 RUN useradd --system --home-dir /var/lib/ledger-node --create-home ledger \
   && install --directory --owner ledger --mode 700 /var/lib/ledger-archive
 WORKDIR /opt/ledger-node

@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 360
     container:
-      image: node:26-bookworm
+      image: node:26-trixie
       # The tests mount small disks, and wait until killed processes have been reaped.
       options: --privileged --init
     steps:
@@ -68,7 +68,7 @@ jobs:
           - { job: systemd, packages: debootstrap iproute2 systemd-container }
           - { job: arm, packages: qemu-user }
     container:
-      image: node:26-bookworm
+      image: node:26-trixie
       # systemd-nspawn creates namespaces and cgroups.
       options: --privileged --init
     steps:

@@ -13,7 +13,7 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 90
     container:
-      image: node:26-bookworm
+      image: node:26-trixie
       # The tests mount small disks, and wait until killed processes have been reaped.
       options: --privileged --init
     steps:
