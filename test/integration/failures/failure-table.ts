@@ -2,6 +2,7 @@
  * Injects failures into real processes. After each one, either the cluster heals, or `ledger health` names the cause
  * and a shipped alert fires. The rows of a table share one cluster, which is healthy before and after each row.
  */
+import { setTimeout as pause } from 'node:timers/promises';
 import { type HealthProblem } from '../../../src/client';
 import { ledger } from '../../cli/ledger/run-command';
 import { type ClusterProcess } from '../../support/cluster-process';
@@ -10,6 +11,8 @@ import { type ScrapedNode, ShippedAlerts } from './shipped-alerts';
 import { eventually as eventuallyFound } from '../../support/until';
 
 const WAIT_MS = 120_000;
+/** Each `ledger health` opens connections and asks every node, and a failure lasts until the test repairs it. */
+const HEALTH_PAUSE_MS = 600;
 
 /** A ClusterProcess, or other nodes that a test has started. */
 export interface WatchedCluster extends Pick<ClusterProcess, 'addresses' | 'credentials'> {
@@ -79,7 +82,7 @@ async function runRow(
   const untilReported = async ({ cause, message = /./, alert }: Report) => {
     const problem = { cause, message: expect.stringMatching(message), advice: expect.stringMatching(/\w/) };
     const problems = expect.arrayContaining([expect.objectContaining(problem)]);
-    await eventually(async () => expect(await health(cluster)).toMatchObject({ exitCode: 1, problems }));
+    await untilHealth(cluster, (found) => expect(found).toMatchObject({ exitCode: 1, problems }));
     await eventually(async () => expect([alert, await isFiring(alert)]).toEqual([alert, true]));
   };
   await eventually(async () => expect([await alerts.has('up'), await isFiring()]).toEqual([true, false]));
@@ -111,7 +114,15 @@ export async function health(cluster: WatchedCluster) {
 }
 
 export function untilHealthy(cluster: WatchedCluster): Promise<void> {
-  return eventually(async () => expect(await health(cluster)).toEqual({ exitCode: 0, stderr: '', problems: [] }));
+  return untilHealth(cluster, (found) => expect(found).toEqual({ exitCode: 0, stderr: '', problems: [] }));
+}
+
+function untilHealth(cluster: WatchedCluster, assertion: (found: object) => void): Promise<void> {
+  let attempts = 0;
+  return eventually(async () => {
+    if (attempts++ > 0) await pause(HEALTH_PAUSE_MS);
+    assertion(await health(cluster));
+  });
 }
 
 /** Repeats an assertion until it holds, and resolves to its result. */

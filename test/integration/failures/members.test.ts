@@ -2,9 +2,10 @@ import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '../../../src/bench/free-ports';
 import { httpGet } from '../../../src/bench/http-get';
-import { NodeProcess } from '../../../src/bench/node-process';
+import { type NodeProcess } from '../../../src/bench/node-process';
 import { LedgerClient } from '../../../src/client';
-import { ClusterProcess } from '../../support/cluster-process';
+import { ClusterInProcess } from '../../support/cluster-process';
+import { NodeInProcess } from '../../support/node-in-process';
 import { command, eventually, type FailureRow, failureTable } from './failure-table';
 import { SLOW_HEARTBEATS } from '../../support/slow-heartbeats';
 
@@ -15,7 +16,7 @@ const TIMEOUT_MS = 120_000;
 const PAYEES = Array.from({ length: 8 }, (_, i) => `shop:${i}`);
 const nodeOptions = process.env['NODE_OPTIONS'] ?? '';
 
-let cluster: ClusterProcess;
+let cluster: ClusterInProcess;
 let client: LedgerClient;
 let rounds = 0;
 let hung: NodeProcess;
@@ -44,10 +45,17 @@ async function untilSpreadOverZones(): Promise<void> {
   await cluster.untilSettled();
 }
 
+/** Only a node with a process has the faulty disk. */
+async function leaderWithFaultyDisk(): Promise<NodeProcess> {
+  const node = cluster.node(1);
+  await eventually(async () => expect(await client.transferLeadership(node.name)).toBe(node.name));
+  return node;
+}
+
 async function startCopyOf(original: NodeProcess): Promise<NodeProcess> {
   const [rpc = '', gossip = '', http = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
   const flags = [...FLAGS, '--database-url', 'off'];
-  const node = new NodeProcess(original.name, { rpc, gossip, http }, join(cluster.folder, 'copy'), flags, {
+  const node = new NodeInProcess(original.name, { rpc, gossip, http }, join(cluster.folder, 'copy'), flags, {
     first: [],
     again: [],
   });
@@ -63,7 +71,7 @@ const rows: FailureRow[] = [
   {
     failure: "the leader's disk hangs",
     async inject() {
-      hung = cluster.node(await cluster.leader());
+      hung = await leaderWithFaultyDisk();
       writeFileSync(`${hung.dataDir}.hung`, '');
       await payAll();
       await payAll();
@@ -83,7 +91,7 @@ const rows: FailureRow[] = [
   {
     failure: "a sync hangs on the leader's main thread",
     async inject() {
-      hung = cluster.node(await cluster.leader());
+      hung = await leaderWithFaultyDisk();
       writeFileSync(`${hung.dataDir}.frozen`, '');
       await payAll();
     },
@@ -136,7 +144,7 @@ failureTable('four nodes in three zones', {
       '--replace-failed-after',
       '3s',
     ];
-    cluster = await ClusterProcess.start({ nodes: ZONES.length, zones: ZONES, flags });
+    cluster = await ClusterInProcess.start({ nodes: ZONES.length, processes: [1], zones: ZONES, flags });
     client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
     await client.openAccounts(['bank', ...PAYEES].map((name) => ({ name, ledger: 'USD', minBalance: null })));
     expect(await command(cluster, 'stream', 'create', 'orders', '--partitions', '2')).toMatchObject({ exitCode: 0 });
@@ -146,7 +154,7 @@ failureTable('four nodes in three zones', {
   async stop() {
     process.env['NODE_OPTIONS'] = nodeOptions;
     await client?.close();
-    await copy?.kill9();
+    await copy?.discard();
     await cluster?.close();
   },
   checkAnswers: (mayRefuse) => (mayRefuse ? Promise.resolve() : payAll()),

@@ -28,7 +28,7 @@ function shareWithGroup(folder: string) {
 failureTable('three nodes with four partitions', {
   async start() {
     const flags = ['--partitions', '4', '--election-timeout', '2s-4s', '--catch-up-bytes', '1MiB'];
-    cluster = await ClusterInProcess.start({ nodes: 3, processes: [0, 1], flags: [...flags, ...SLOW_HEARTBEATS] });
+    cluster = await ClusterInProcess.start({ nodes: 3, processes: [0], flags: [...flags, ...SLOW_HEARTBEATS] });
     client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
     await client.createLedgers([{ code: 'EUR', scale: 0, autoOpen: true, defaultMinBalance: null }]);
     await pay(1);
@@ -78,7 +78,7 @@ failureTable('three nodes with four partitions', {
     },
     {
       failure: 'a majority is down',
-      inject: () => Promise.all([cluster.kill9(0), cluster.kill9(1)]),
+      inject: () => Promise.all([cluster.kill9(0), cluster.node(1).discard()]),
       reported: { cause: 'no_leader', message: /partitions 0, 1, 2, 3 of the ledger/, alert: 'LedgerHasNoLeader' },
       async meanwhile() {
         const stderr = expect.stringContaining('Start node-1, node-2.');
