@@ -14,7 +14,7 @@ import { DamagedCluster } from '../damage/damaged-cluster';
 import { NodesInProcess } from '../node/node-in-process';
 import { ClusterInProcess, type ClusterOptions, ClusterProcess, STEADY } from '../support/cluster-process';
 import { lateFailures } from '../support/final-audit';
-import { start } from '../support/postgres';
+import { start, type TestPostgres } from '../support/postgres';
 import { eventually } from '../support/until';
 import { BootstrapMembers } from './bootstrap-members';
 
@@ -73,13 +73,13 @@ describe('ClusterProcess', () => {
   });
 
   test('finds wrong books without a majority', async () => {
-    const failures = await failuresAfter('plant:extra-credit', { nodes: 3 }, async (cluster) => {
+    const failures = await failuresAfter('plant:extra-credit', { nodes: 2 }, async (cluster) => {
       const read = async () =>
-        (await fetch(`http://${cluster.node(2).addresses.http}/api/v1/accounts/c/balance`)).text();
+        (await fetch(`http://${cluster.node(1).addresses.http}/api/v1/accounts/c/balance`)).text();
       await eventually('the last node to apply the bug', async () => (await read()).match(/"posted": ?"[1-9]/));
-      await Promise.all([cluster.kill9(0), cluster.kill9(1)]);
+      await cluster.kill9(0);
     });
-    expect(failures).toContain('node-3: ledger_unbalanced');
+    expect(failures).toContain('node-2: ledger_unbalanced');
   });
 
   test('accepts books that are broken on purpose', async () => {
@@ -89,22 +89,26 @@ describe('ClusterProcess', () => {
   });
 });
 
-test.each([
-  ['ClusterProcess finds a wrong balance in Postgres', ClusterProcess, false, /projection_differs/],
-  ['ClusterProcess leaves out a Postgres that has stopped', ClusterProcess, true, /^$/],
-  ['ClusterInProcess finds a wrong balance in Postgres', ClusterInProcess, false, /projection_differs/],
-])('%s', async (_name, harness, stops, expected) => {
-  const postgres = await start();
-  const options = { nodes: 1, database: postgres.url };
-  const breakBalances = async (cluster: ClusterProcess): Promise<void> => {
-    await untilAuditPasses(cluster);
-    const sql = new Client(postgres.url);
-    await sql.connect();
-    await sql.query('UPDATE ledger.balances SET credits_posted = credits_posted + 3').finally(() => sql.end());
-    if (stops) await postgres.kill9();
-  };
-  const failures = failuresAfter('good', options, breakBalances, () => harness.start(options));
-  expect(await failures.finally(() => postgres.stop())).toMatch(expected);
+describe('with Postgres', () => {
+  let postgres: TestPostgres;
+  beforeAll(async () => void (postgres = await start({ migrated: true })));
+  afterAll(() => postgres?.stop());
+
+  test.each([
+    ['ClusterProcess finds a wrong balance', ClusterProcess, false, /projection_differs/],
+    ['ClusterInProcess finds a wrong balance', ClusterInProcess, false, /projection_differs/],
+    ['ClusterProcess leaves out a server that has stopped', ClusterProcess, true, /^$/],
+  ])('%s', async (_name, harness, stops, expected) => {
+    const options = { nodes: 1, database: await postgres.createDatabase() };
+    const breakBalances = async (cluster: ClusterProcess): Promise<void> => {
+      await untilAuditPasses(cluster);
+      const sql = new Client(options.database);
+      await sql.connect();
+      await sql.query('UPDATE ledger.balances SET credits_posted = credits_posted + 3').finally(() => sql.end());
+      if (stops) await postgres.kill9();
+    };
+    expect(await failuresAfter('good', options, breakBalances, () => harness.start(options))).toMatch(expected);
+  });
 });
 
 test('a cluster of NodeProcess finds wrong books', async () => {

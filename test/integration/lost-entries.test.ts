@@ -1,16 +1,26 @@
 /** One partition goes back in time, as after a restore from disk snapshots. Then the steps of docs/recovery.md follow. */
-import { spawnSync } from 'node:child_process';
 import { cpSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { PROGRAM_PATH } from '../../src/bench/node-process';
 import { LedgerClient } from '../../src/client';
+import { runOffline } from '../offline/run-offline';
 import { ClusterProcess } from '../support/cluster-process';
+import { NodeInProcess } from '../support/node-in-process';
 import { eventually } from '../support/until';
 
 const TIMEOUT_MS = 120_000;
 /** Of two partitions, a is in 0 and b is in 1. */
 const pay = (id: string) => ({ id, debitAccount: 'b', creditAccount: 'a', amount: '5' });
 let cluster: ClusterProcess;
+
+/** Only the first two runs of each node end with a kill. */
+let needsProcesses = true;
+
+class Node extends NodeInProcess {
+  override start(): void {
+    this.getsProcess = needsProcesses;
+    super.start();
+  }
+}
 
 afterAll(() => cluster?.close());
 
@@ -32,6 +42,7 @@ async function losePayment(): Promise<void> {
   });
   await whileStopped((dataDir) => cpSync(join(dataDir, 'groups/1'), `${dataDir}.image`, { recursive: true }));
   await withClient((client) => client.transfer(pay('late')));
+  needsProcesses = false;
   await whileStopped((dataDir) => {
     // The node's database has a copy of the vote. If the two disagreed, the node would rejoin with a new identity.
     cpSync(join(dataDir, 'groups/1/vote'), join(`${dataDir}.image`, 'vote'));
@@ -41,8 +52,7 @@ async function losePayment(): Promise<void> {
 }
 
 test('the cluster reports lost entries and refuses writes, until it is recovered', async () => {
-  cluster = await ClusterProcess.start({ nodes: 3, flags: ['--partitions', '2'] });
-  await cluster.untilSettled();
+  cluster = await ClusterProcess.start({ nodes: 3, flags: ['--partitions', '2'], nodeClassOf: () => Node });
   await losePayment();
   await withClient(async (client) => {
     const isReported = async () => (await client.health()).problems.some(({ cause }) => cause === 'entries_lost');
@@ -57,8 +67,8 @@ test('the cluster reports lost entries and refuses writes, until it is recovered
   await Promise.all(cluster.nodes.map((node) => node.stop()));
   const [first, ...others] = cluster.nodes.map(({ dataDir }) => dataDir);
   const flags = ['--force-new-cluster', '--yes', '--data-dir', first!, '--partitions-from', ...others];
-  const recovery = spawnSync(process.execPath, [PROGRAM_PATH, 'recover', ...flags], { encoding: 'utf8' });
-  expect(recovery).toMatchObject({ status: 0, stdout: expect.stringContaining('are left out') });
+  const recovery = await runOffline(['recover', ...flags]);
+  expect(recovery).toMatchObject({ code: 0, stdout: expect.stringContaining('are left out') });
   for (const directory of others) renameSync(directory, `${directory}.old`);
   await cluster.restart(0);
   await Promise.all([1, 2].map((i) => cluster.restart(i)));

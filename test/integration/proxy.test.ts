@@ -8,6 +8,7 @@ import { type CommandResult, ledger } from '../cli/ledger/run-command';
 import { CHROMIUM, openBrowser } from '../console/browser';
 import { describeUnless, missingProgram, testUnless } from '../support/optional-tests';
 import { start, type TestPostgres } from '../support/postgres';
+import { SLOW_HEARTBEATS } from '../support/slow-heartbeats';
 import { HiddenCluster } from './proxy/hidden-cluster';
 import { NGINX, type Nginx, startNginx } from '../../bench/load/nginx';
 
@@ -17,6 +18,7 @@ const cluster = new HiddenCluster();
 let postgres: TestPostgres;
 let follower: NodeProcess;
 let admin: LedgerClient;
+let browser: Awaited<ReturnType<typeof openBrowser>> | undefined;
 
 function connect(address: string): Promise<LedgerClient> {
   return LedgerClient.connect({ addresses: [address], timeoutMs: TIMEOUT_MS });
@@ -37,7 +39,10 @@ async function firstOf<T>(items: AsyncIterable<T>): Promise<T> {
 
 beforeAll(async () => {
   postgres = await start();
-  await cluster.start(['--partitions', '4', '--http-allowed-hosts', 'ledger.example'], postgres.url);
+  await cluster.start(
+    ['--partitions', '4', '--http-allowed-hosts', 'ledger.example', ...SLOW_HEARTBEATS],
+    postgres.url,
+  );
   follower = cluster.nodes[1]!;
   admin = await connect(follower.addresses.rpc);
   await follower.until('three voters everywhere, and the projection', 2 * TIMEOUT_MS, async () => {
@@ -53,6 +58,7 @@ beforeAll(async () => {
 });
 
 afterAll(async () => {
+  await browser?.close();
   await admin?.close();
   await cluster.close();
   await postgres?.stop();
@@ -132,9 +138,9 @@ function commandTests(id: string, address: () => string): void {
 }
 
 async function payInConsole(port: number): Promise<void> {
-  const browser = await openBrowser(['--host-resolver-rules=MAP ledger.example 127.0.0.1', '--no-proxy-server']);
+  browser ??= await openBrowser(['--host-resolver-rules=MAP ledger.example 127.0.0.1', '--no-proxy-server']);
+  const page = await browser.newPage();
   try {
-    const page = await browser.newPage();
     page.setDefaultTimeout(TIMEOUT_MS);
     await page.goto(`http://ledger.example:${port}/#/accounts/bank`);
     await page.getByRole('button', { name: 'New payment' }).click();
@@ -144,7 +150,7 @@ async function payInConsole(port: number): Promise<void> {
     await page.getByRole('button', { name: 'Confirm' }).click();
     await page.getByRole('heading', { name: '2.50 EUR Succeeded' }).waitFor();
   } finally {
-    await browser.close();
+    await page.close();
   }
 }
 

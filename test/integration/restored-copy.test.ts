@@ -5,7 +5,7 @@ import { Client } from 'pg';
 import { type LedgerClient } from '../../src/client';
 import { withNode } from '../archive/restored-node';
 import { ledger } from '../cli/ledger/run-command';
-import { runCommand } from '../cli/node-command';
+import { runOffline } from '../offline/run-offline';
 import { HttpReceiver, type Received } from '../support/http-receiver';
 import { start, type TestPostgres } from '../support/postgres';
 import { until } from '../support/until';
@@ -18,7 +18,7 @@ const pathsOf = (id: string) => posts.filter(({ body }) => body.includes(id)).ma
 const pay = (client: LedgerClient, id: string) =>
   client.transfer({ id, debitAccount: 'bank', creditAccount: 'shop', amount: '999' });
 const restore = (name: string, ...flags: string[]) =>
-  runCommand(['restore', '--from', archive, '--data-dir', join(folder, name), '--node-name', name, ...flags]);
+  runOffline(['restore', '--from', archive, '--data-dir', join(folder, name), '--node-name', name, ...flags]);
 
 let postgres: TestPostgres;
 let flags: string[];
@@ -60,7 +60,7 @@ beforeAll(async () => {
       accounts: (await client.listAccounts({ pageSize: 1 })).nextPageToken,
       transfers: (await client.listTransfers({ pageSize: 1 })).nextPageToken,
     };
-    await until('the archive', async () => (await runCommand(['verify', '--from', archive])).code === 0);
+    await until('the archive', async () => (await runOffline(['verify', '--from', archive])).code === 0);
   });
 });
 

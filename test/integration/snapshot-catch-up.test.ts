@@ -1,7 +1,10 @@
 import { ClusterInProcess, STEADY } from '../support/cluster-process';
 import { LedgerClient, packTransfers } from '../../src/client';
+import { testSize } from '../support/test-size';
 
 const ROWS_PER_BATCH = 8_000;
+/** Twelve batches fill several segments, and cause several snapshots. */
+const BATCHES = testSize(12, 40);
 
 describe('a node that was away for longer than the log is kept', () => {
   let cluster: ClusterInProcess;
@@ -41,7 +44,7 @@ describe('a node that was away for longer than the log is kept', () => {
     const missing = Number(
       /^ledger_raft_last_index\{group="0"\} (\d+)$/m.exec(await cluster.node(leader).metrics())?.[1],
     );
-    for (let round = 0; round < 40; round += 1) await batch();
+    for (let round = 0; round < BATCHES; round += 1) await batch();
     await cluster.node(leader).until('all nodes to have dropped what it misses', 120_000, async () => {
       const groups = (await client.status()).flatMap(({ status }) => status?.groups ?? []);
       return groups.length === 2 && groups.every(({ firstIndex }) => firstIndex > missing + 1);
@@ -49,7 +52,7 @@ describe('a node that was away for longer than the log is kept', () => {
     await cluster.restart(away);
 
     const back = await LedgerClient.connect({ addresses: [cluster.addresses[away] as string], timeoutMs: 60_000 });
-    expect((await back.balance('Alice')).posted).toBe(((40 * ROWS_PER_BATCH) / 100).toFixed(2));
+    expect((await back.balance('Alice')).posted).toBe(((BATCHES * ROWS_PER_BATCH) / 100).toFixed(2));
     expect(cluster.node(away).log(1 << 20)).toContain('installed a snapshot from the leader');
     const transfer = await back.getTransfer('00000000-0000-4000-8000-000000000001');
     expect(transfer.amount).toBe('0.01');

@@ -6,7 +6,7 @@ import { Client } from 'pg';
 import { decodeLedgerRecord, LedgerClient, partitionOfKey } from '../../src/client';
 import { restoreInto, TIMEOUT_MS, withNode } from '../archive/restored-node';
 import { ledger } from '../cli/ledger/run-command';
-import { runCommand } from '../cli/node-command';
+import { runOffline } from '../offline/run-offline';
 import { type CreditHistory, JUNE, makeCreditHistory } from '../offline/credit-history';
 import { ClusterInProcess, STEADY } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
@@ -114,7 +114,7 @@ test('a copy has the grants in their order, although their owner has had more th
 test('a backup and the archive restore the grants and the answers, also from a snapshot', async () => {
   const backup = join(folder, 'backup');
   await client.takeSnapshot();
-  expect(await runCommand(['backup', '--addr', cluster.addresses[0]!, '--to', backup])).toMatchObject({ code: 0 });
+  expect(await runOffline(['backup', '--addr', cluster.addresses[0]!, '--to', backup])).toMatchObject({ code: 0 });
   await cluster.stop(0);
   for (const [name, source] of Object.entries({ restored: backup, archived: archive })) {
     await restoreInto(folder, name, ['--from', source]);
@@ -129,12 +129,12 @@ test('verify compares the terms with the log, and a rebuild corrects them', asyn
   await cluster.stop(0);
   const place = ['--data-dir', cluster.node(0).dataDir, '--database-url', postgres.url];
   await sql.query(`UPDATE ${TERMS} SET grant_priority = 7 WHERE ${IS_NAMED_SQL}`, ['{c7}:june']);
-  const { code, stdout } = await runCommand(['verify', '--projection', '--json', ...place]);
+  const { code, stdout } = await runOffline(['verify', '--projection', '--json', ...place]);
   expect([code, stdout.split('\n').filter((line) => line.includes('"damage"'))]).toEqual([
     1,
     [expect.stringContaining('has grant_priority 7 in the rows; the state has grant_priority 50')],
   ]);
-  expect(await runCommand(['rebuild-projection', ...place])).toMatchObject({ code: 0 });
+  expect(await runOffline(['rebuild-projection', ...place])).toMatchObject({ code: 0 });
   const { rows } = await sql.query(`SELECT grant_priority FROM ledger.grant_balances WHERE account = '{c7}:june'`);
   expect(rows).toEqual([{ grant_priority: 50 }]);
 });
