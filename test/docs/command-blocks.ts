@@ -38,16 +38,16 @@ const of = (page: string, ...headings: string[]) => headings.map((heading) => `$
 const numbered = (name: string, count: number) =>
   Array.from({ length: count }, (_, i) => (i === 0 ? name : `${name} ${i + 1}`));
 
-/** The tests that take these blocks from their pages. */
+/** The tests, or the suites that tests import, that take these blocks from their pages. */
 export const READ_BY_TESTS: Record<string, string[]> = {
-  'docs/operations-procedures': of('docs/members.md', 'Three nodes by hand', 'Remove a node'),
-  'docs/backup-procedures': [
+  'docs/procedures/operations': of('docs/members.md', 'Three nodes by hand', 'Remove a node'),
+  'docs/procedures/backup': [
     ...of('docs/backup.md', 'Take a backup', 'Test a backup'),
     'docs/recovery.md#Restore a backup',
   ],
-  'docs/majority-procedures': ['docs/recovery.md#Recover from a lost majority'],
+  'docs/procedures/majority': ['docs/recovery.md#Recover from a lost majority'],
   'docs/data-procedures': numbered('docs/recovery.md#Restore from the archive', 3),
-  'docs/partition-procedures': [
+  'docs/procedures/partitions': [
     'docs/members.md#Start all nodes with the same flags',
     'docs/recovery.md#A partition has lost entries',
     ...numbered('docs/recovery.md#Every node ends at the same entry', 2),
@@ -61,6 +61,7 @@ export const READ_BY_TESTS: Record<string, string[]> = {
   ),
   'deploy/scaling': ['docs/kubernetes.md#Add and remove nodes 2'],
   'security/tenants/lock-out': numbered('docs/security.md#If you are locked out', 2),
+  'languages/first-payment': ['docs/python.md#Install'],
   'languages/tools/main-job': numbered('README.md#A log and a ledger on three nodes', 2),
   'languages/tools/installed-server': numbered('docs/deployment.md#Install the server', 2),
 };

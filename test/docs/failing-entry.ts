@@ -68,9 +68,11 @@ export async function recoverBeforeFailingEntry(operator: Operator, partitions: 
     const refusal = await operator.attempt([...typed(recover, before), '--yes']);
     expect(refusal).toMatchObject({ status: 2, stderr: expect.stringContaining(reason) });
   }
+  // An offline command has the bug only in a process of its own.
+  operator.ownProcesses = 'all';
   expect(await operator.run(typed(recover))).toContain('are left out');
-  await operator.run(typed(start));
   operator.ownProcesses = [];
+  await operator.run(typed(start));
   await operator.addWithEmptyDisks('node-2', 'node-3');
 
   await operator.withClient(async (client) => {

@@ -3,10 +3,8 @@
  * and accounts that collide show up here.
  */
 import { rmSync } from 'node:fs';
-import { LedgerClient } from '../../src/client';
-import { DevNode } from '../support/dev-node';
+import { type DevNode } from '../support/dev-node';
 import { HttpReceiver } from '../support/http-receiver';
-import { start as startPostgres, type TestPostgres } from '../support/postgres';
 import { documents, examples } from './documents';
 import {
   checkHttp,
@@ -15,11 +13,13 @@ import {
   projectFolder,
   type Setting,
 } from './example-runners';
+import { startReaderNode, useDatabases } from './reader-node';
 
 const pagesWith = (info: string): string[] => documents().filter((page) => examples(page, info).length > 0);
 
 /** Receives the webhooks that the examples create. */
 const receiver = new HttpReceiver();
+const newDatabase = useDatabases();
 
 beforeAll(() => receiver.listen());
 afterAll(() => receiver.close());
@@ -35,22 +35,15 @@ describe.each([
   ],
 ])('the %s examples', (_language, info, check) => {
   let cwd: string;
-  let postgres: TestPostgres;
   let node: DevNode;
 
   beforeAll(async () => {
     cwd = projectFolder();
-    // The embedded Postgres has a low priority, so it can take minutes to start beside other tests.
-    postgres = await startPostgres();
-    const flags = [`--database-url=${postgres.url}`, '--webhook-allow=127.0.0.1'];
-    node = await DevNode.start({ hasDatabase: true, flags });
-    const client = await LedgerClient.connect({ addresses: [node.rpc], timeoutMs: TIMEOUT_MS });
-    await client.accounting.trialBalance('USD').finally(() => client.close());
+    node = await startReaderNode(await newDatabase(), ['--webhook-allow=127.0.0.1']);
   }, TIMEOUT_MS);
 
   afterAll(async () => {
     await node.stop();
-    await postgres.stop();
     rmSync(cwd, { recursive: true });
   }, TIMEOUT_MS);
 

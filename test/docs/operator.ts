@@ -5,13 +5,16 @@ import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../../src/bench/free-ports';
 import { LedgerClient, type MemberView } from '../../src/client';
+import type * as Machine from '../../src/group/ledger-machine';
 import { ledger } from '../cli/ledger/run-command';
 import { runOffline } from '../offline/run-offline';
+import { built } from '../support/built-module';
 import { auditAndClose } from '../support/final-audit';
 import { mountSmallDisk, type SmallDisk } from '../support/small-disk';
 import { eventually, until } from '../support/until';
 import { fences, read, ROOT } from './documents';
-import { StartedNode } from './started-node';
+import { type NodeStart, StartedNode } from './started-node';
+import { plantStateFaults } from './state-faults.cjs';
 
 export const WAIT_MS = 120_000;
 export const DISK_BYTES = 2 ** 30;
@@ -78,8 +81,9 @@ export class Operator {
    * nodes and the offline commands run in this process.
    */
   ownProcesses: readonly string[] | 'all' = 'all';
-  /** Whether `inject` works on the processes that are started from now on. */
+  /** Whether `inject` works on the nodes that are started from now on. Those in this process get only state-faults.cjs. */
   hasFaults = false;
+  private removeFaults: (() => void) | undefined;
   private readonly nodes = new Map<string, StartedNode>();
   private readonly earlierLogs = new Map<string, string>();
   private readonly outsiders = new Set<string>();
@@ -188,7 +192,7 @@ export class Operator {
     const node =
       this.ownProcesses === 'all' || this.ownProcesses.includes(name)
         ? StartedNode.asProcess({ name, args: this.commandLine(all), settings, logFile }, this.folder)
-        : StartedNode.inThisProcess({ name, args: this.withAbsolutePaths([...all, ...directory]), settings, logFile });
+        : this.launchInProcess({ name, args: this.withAbsolutePaths([...all, ...directory]), settings, logFile });
     this.nodes.set(name, node);
     return name;
   }
@@ -201,6 +205,13 @@ export class Operator {
 
   async start(name: string, ...flags: string[]): Promise<void> {
     await this.untilReady(this.launch(['--node-name', name, ...flags]));
+  }
+
+  /** Starts one run of a node in a process of its own, so that it can be killed. */
+  async startAsProcess(name: string): Promise<void> {
+    const { ownProcesses } = this;
+    this.ownProcesses = [name];
+    await this.start(name).finally(() => (this.ownProcesses = ownProcesses));
   }
 
   async startAll(names: readonly string[]): Promise<void> {
@@ -438,8 +449,18 @@ export class Operator {
   async close(): Promise<void> {
     const audited = this.running().map((name) => this.nodes.get(name)!.audited);
     await auditAndClose(audited, () => this.killAll());
+    this.removeFaults?.();
     for (const disk of this.disks.values()) disk.unmount();
     rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  private launchInProcess(start: NodeStart): StartedNode {
+    if (this.hasFaults) {
+      const { LedgerMachine } = built<typeof Machine>('group/ledger-machine');
+      // The nodes in this process share the class, so a machine finds its faults beside its data directory.
+      this.removeFaults ??= plantStateFaults(LedgerMachine, ({ ids }) => ids?.options.directory.split('/groups/')[0]);
+    }
+    return StartedNode.inThisProcess(start);
   }
 
   private running(): string[] {
@@ -458,7 +479,8 @@ export class Operator {
   private withAbsolutePaths(words: readonly string[]): string[] {
     return this.localize(words).map((word, at) => {
       const option = words.slice(0, at + 1).findLast((one) => one.startsWith('--')) ?? '';
-      return word !== option && PATH_OPTIONS.includes(option) ? resolve(this.folder, word) : word;
+      const isOffset = words[0] === 'dump' && option === '--from';
+      return word !== option && PATH_OPTIONS.includes(option) && !isOffset ? resolve(this.folder, word) : word;
     });
   }
 

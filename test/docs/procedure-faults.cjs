@@ -2,38 +2,23 @@
 
 /**
  * Preloaded into ledger-node to put it on a faulty machine. A file `data/NODE.FAULT` starts a fault:
- * - `flip`: the next batch flips that bit of the credits of `shop`, once.
- * - `no-expiry`: from the next batch until its restart, the node overlooks expired holds.
  * - `memory`: the process grows to that many resident bytes, and does so again after a restart.
  * - `sync`: syncs fail with EIO.
- * - `apply`: applying a batch that contains that text fails.
+ * - those of state-faults.cjs.
  * - those of faulty-disk.cjs, if the node has `--data-dir`.
  */
 const { setImmediate, setInterval } = require('node:timers');
 const fs = require('node:fs');
 const { basename } = require('node:path');
 require('../support/faulty-disk.cjs');
+const { plantStateFaults } = require('./state-faults.cjs');
 
-const CREDITS = 4;
 const isNode = process.argv[2].startsWith('--');
 /** An offline command runs on the machine of the node whose directory it gets. */
 const node = basename(process.argv[process.argv.indexOf(isNode ? '--node-name' : '--data-dir') + 1]);
 const pathOf = (fault) => `data/${node}.${fault}`;
 const has = (fault) => fs.existsSync(pathOf(fault));
 const valueOf = (fault) => fs.readFileSync(pathOf(fault), 'utf8');
-
-function injectFaults({ accounts, expiries }, batch) {
-  if (has('apply') && batch.includes(valueOf('apply'))) throw new TypeError('a planted bug');
-  if (has('flip')) {
-    const shop = accounts.findText('shop');
-    accounts.hot.writablePageOf(shop)[accounts.hot.startOf(shop) + CREDITS] ^= 1 << Number(valueOf('flip'));
-    fs.rmSync(pathOf('flip'));
-  }
-  if (has('no-expiry')) {
-    expiries.first = () => 0;
-    fs.rmSync(pathOf('no-expiry'));
-  }
-}
 
 const held = [];
 setInterval(() => {
@@ -49,13 +34,7 @@ fs.fdatasyncSync = (fd) => {
   fdatasyncSync(fd);
 };
 
-function plantFaults({ LedgerMachine: { prototype } }) {
-  const { decide } = prototype;
-  prototype.decide = function (batch, header) {
-    injectFaults(this.state.tables, batch);
-    return decide.call(this, batch, header);
-  };
-}
+const plantFaults = ({ LedgerMachine }) => plantStateFaults(LedgerMachine, () => `data/${node}`);
 
 if (isNode) {
   // A node has its own copy of the class in its bundle, which audit-preload.cjs passes to this function.

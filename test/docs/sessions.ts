@@ -4,6 +4,8 @@ export interface Step {
   readonly block: string;
   /** Whether the running nodes are stopped first. */
   readonly stopsNodes?: boolean;
+  /** The name of a node with a new cluster and a database, which replaces the running nodes before the step. */
+  readonly newNode?: string;
   readonly usesCertificates?: boolean;
   /** Commands that create what the page assumes. */
   readonly before?: string;
@@ -15,7 +17,6 @@ export interface Step {
 }
 
 interface Session {
-  /** The name of its test file in sessions/. */
   readonly title: string;
   readonly programs?: readonly string[];
   readonly hasPostgres?: boolean;
@@ -89,8 +90,8 @@ const PAYMENTS = [
 ];
 
 const BOOKS = [
-  step('configuration.md#Configuration of `ledger-node`', /node-1/, { after: 'ledger members' }),
   step('accounting.md#Ending a year', /0\.00/, {
+    newNode: 'original',
     before: `ledger create-ledger EUR\nledger account open unsorted --ledger EUR\n${save('chart.yaml', 'accounting.md', 'ledger: EUR')}ledger chart set chart.yaml`,
   }),
   step('reconciliation.md#Reconciliation', /40\.00/, {
@@ -103,19 +104,19 @@ ledger import sales.csv\n${camt('november.xml', '2026-11-10')}`,
   step('reports.md#Exporting a journal', /40\.00/, { after: 'hledger -f books.journal balance' }),
   step('exporting.md#Export', /sale-7/, { after: 'cat transfers.csv' }),
   step('exporting.md#Copy to another cluster', /posted +40\.00/, {
-    stopsNodes: true,
-    before: 'ledger-node --bootstrap --node-name copy\nledger create-ledger EUR',
+    newNode: 'copy',
+    before: 'ledger create-ledger EUR',
     after: 'ledger balance sellers:7:payable',
   }),
 ];
 
 const BANK_FILES = [
   step('importing-bank-files.md#Importing bank files', /bank:checking +1000\.00 +400\.00 +850\.00 +850\.00/, {
-    before: 'ledger-node --bootstrap',
+    newNode: 'first',
   }),
   step('importing-bank-files.md#CAMT.053, MT940 and OFX', /25\.00.*40\.00/s, {
-    stopsNodes: true,
-    before: `ledger-node --bootstrap --node-name second\nledger create-ledger EUR --auto-open --min-balance none
+    newNode: 'second',
+    before: `ledger create-ledger EUR --auto-open --min-balance none
 ${camt('may.xml', '2026-05-21')}
 ${file('may.sta', ':20:MAY\n:25:4711\n:28C:5\n:60F:C260501EUR0,00\n:61:2605040504C25,00NTRFNONREF//B1\n:86:Wages\n:62F:C260531EUR25,00')}`,
   }),
@@ -129,7 +130,8 @@ const ORDER = 'send 5 --id order-1 --from wallets:w81 --to shop=remaining';
 const DECLINED = 'transfer shop wallets:w81 9 --id declined-1';
 const PERSONAL_DATA = [
   step(ERASURE, /wallets:w81.*order-1.*refund-1/s, {
-    before: `ledger-node --bootstrap --node-name original\n${SHOW_STATUS}
+    newNode: 'original',
+    before: `${SHOW_STATUS}
 ledger shell > /dev/null <<'END'
 account open wallets:w81 --ledger USD --min-balance none ${EMAIL}
 account open shop --ledger USD --min-balance 0
@@ -145,8 +147,7 @@ END`,
     'exporting.md#Copy to another cluster',
     /posted +5\.00.*exists_with_different_transfers.*exists_with_different_debit_account.*^found in original$/ms,
     {
-      stopsNodes: true,
-      before: 'ledger-node --bootstrap --node-name copy',
+      newNode: 'copy',
       values: { 'ledger chart': ': chart', 'ledger period close': ': period close' },
       after: `${SHOW_STATUS}\nledger balance shop\nledger ${ORDER}
 ledger transfer wallets:w81 shop 4\nledger ${DECLINED}
@@ -187,6 +188,7 @@ ledger create-ledger EUR --auto-open --min-balance none\nledger transfer u17 u42
   // The nodes of these sessions run without a projection, so the embedded Postgres has no folder yet.
   step('offline.md#rebuild-projection', /\w/, { before: 'mkdir -p data/node-1/projection' }),
   step('archive.md#Expire old snapshots', /snapshot/, { before: 'ARCHIVE=file://$PWD/archive' }),
+  step('configuration.md#Configuration of `ledger-node`', /node-1/, { ...NEW_CLUSTER, after: 'ledger members' }),
   step('limits.md#Size limits and quotas', /voter/, { ...NEW_CLUSTER, after: 'ledger members' }),
   step('partitions.md#A model that scales', /^0 /m, { ...NEW_CLUSTER, after: 'ledger partition list' }),
   step('partitions.md#Three nodes for each partition', /^0 /m, NEW_CLUSTER),
@@ -205,11 +207,6 @@ const INSTALLATION = [
 HOME=$PWD zsh -e <<'END'\nautoload compinit && compinit -u`,
     after: `END\nsource .local/share/bash-completion/completions/ledger\ncomplete -p ledger`,
   }),
-  step('python.md#Install', /Successfully installed.*Successfully installed/s, {
-    before:
-      'pip() { "$CHECKOUT/scripts/clients" python -m pip "$@" --no-index --no-deps --no-build-isolation --upgrade --target packages; }',
-    values: { '/CHECKOUT#': '$CHECKOUT#', ' CHECKOUT/': ' "$CHECKOUT"/' },
-  }),
   step('testing.md#Testing your application', /\d+\.\d+\.\d+/, {
     before: 'export npm_config_prefix=$PWD/usr npm_config_ignore_scripts=true\ncd "$CHECKOUT"',
     values: { 'npm ci': ':' },
@@ -219,10 +216,15 @@ HOME=$PWD zsh -e <<'END'\nautoload compinit && compinit -u`,
 
 export const SESSIONS: readonly Session[] = [
   { title: 'payments', programs: ['curl', 'grpcurl'], hasPostgres: true, repeatsCommands: true, steps: PAYMENTS },
-  { title: 'books', programs: ['hledger'], hasPostgres: true, repeatsCommands: true, steps: BOOKS },
-  { title: 'bank-files-and-flows', programs: ['curl', 'hledger'], hasPostgres: true, steps: [...BANK_FILES, ...FLOWS] },
-  { title: 'personal-data', hasPostgres: true, repeatsCommands: true, steps: PERSONAL_DATA },
+  { title: 'books', programs: ['hledger'], repeatsCommands: true, steps: BOOKS },
+  {
+    title: 'bank-files-and-flows',
+    programs: ['curl', 'hledger'],
+    repeatsCommands: true,
+    steps: [...BANK_FILES, ...FLOWS],
+  },
+  { title: 'personal-data', repeatsCommands: true, steps: PERSONAL_DATA },
   { title: 'security', steps: SECURITY },
-  { title: 'nodes', steps: NODES },
-  { title: 'installation', programs: ['zsh', 'python3'], steps: INSTALLATION },
+  { title: 'nodes', repeatsCommands: true, steps: NODES },
+  { title: 'installation', programs: ['zsh'], steps: INSTALLATION },
 ];

@@ -10,6 +10,7 @@ import { runProgram } from '../support/run-program';
 import { until } from '../support/until';
 import type { CommandServer } from './command-server';
 import { ROOT } from './documents';
+import { StartedNode } from './started-node';
 
 const WAIT_MS = 500_000;
 /** The gRPC, gossip and HTTP ports of the manual's three nodes. */
@@ -17,7 +18,7 @@ const PORTS = [8300, 8301, 8000, 8310, 8311, 8010, 8320, 8321, 8020];
 /** A command that starts a node, with its continuation lines. */
 const NODE_COMMAND = /^ *((?:npx )?ledger-node +--(?!version)(?:.*\\\n)*.*)$/m;
 
-export interface StartedNode {
+export interface TypedNode {
   readonly command: string;
   readonly postgres: TestPostgres | undefined;
   child?: ChildProcess;
@@ -27,10 +28,10 @@ export interface StartedNode {
 export class Terminal {
   readonly folder = mkdtempSync(join(tmpdir(), 'ledger-terminal-'));
   readonly env: NodeJS.ProcessEnv;
-  readonly nodes: StartedNode[] = [];
-  /** Whether new nodes get a Postgres server. The embedded one can take minutes to start beside other tests. */
+  readonly nodes: TypedNode[] = [];
+  /** Whether typed nodes get a Postgres server. The embedded one can take minutes to start beside other tests. */
   hasPostgres = false;
-  private commands: CommandServer | undefined;
+  private nodeInProcess: StartedNode | undefined;
 
   private constructor(private readonly ports: readonly number[]) {
     const bin = join(this.folder, 'bin');
@@ -90,17 +91,13 @@ export class Terminal {
   /**
    * Saves starts of the built `ledger`: it runs each command, such as `import`, only once, and this process runs the
    * repetitions. These get no other variable than `LEDGER_ADDR`, and their output appears only when they end.
-   * @param known the commands that other tests run on the built program
+   * @param seen a folder with a subfolder for each command that the built program has run
    */
-  async runRepeatsInProcess(known: readonly string[]): Promise<void> {
-    // Loading all commands is costly, and most terminals do not need them.
-    this.commands = new (await import('./command-server')).CommandServer();
-    await this.commands.listen();
-    const [program, seen] = [join(this.folder, 'bin/ledger'), join(this.folder, 'bin/seen')];
+  runRepeatsInProcess(commands: CommandServer, seen: string): void {
+    const program = join(this.folder, 'bin/ledger');
     renameSync(program, `${program}-built`);
-    for (const name of ['', ...known]) mkdirSync(join(seen, name), { recursive: true });
     const script = String.raw`#!/usr/bin/env bash
-      ${this.commands.shellFunction}
+      ${commands.shellFunction}
       name_of() { while [[ $1 == --* ]]; do shift 2 || return; done; echo "$1"; }
       name=$(name_of "$@") && ! mkdir "${seen}/$name" 2> /dev/null || exec "${program}-built" "$@"
       # The test's process has another working folder.
@@ -132,7 +129,7 @@ export class Terminal {
     return `${client}/ca.crt`;
   }
 
-  async start(node: StartedNode): Promise<void> {
+  async start(node: TypedNode): Promise<void> {
     const env = { ...this.env, LEDGER_NODE_DATABASE_URL: node.postgres?.url ?? 'off' };
     // The final audit needs the address as a flag.
     const command = node.command.includes('--rpc-addr')
@@ -155,7 +152,28 @@ export class Terminal {
     if (child.exitCode !== null) throw new Error(`${node.command} has ended: ${log}`);
   }
 
-  async stop({ child }: StartedNode, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
+  /** Starts the node that a page assumes, at the default addresses. It runs in this process, which is much cheaper. */
+  async bootstrap(name: string, databaseUrl: string): Promise<void> {
+    const settings = {
+      CLUSTER_NAME: this.env['LEDGER_NODE_CLUSTER_NAME']!,
+      RPC_ADDR: this.localize('localhost:8300'),
+      BIND_ADDR: this.localize('localhost:8301'),
+      HTTP_ADDR: this.localize('localhost:8000'),
+      DATABASE_URL: databaseUrl,
+    };
+    const args = ['--bootstrap', '--node-name', name, '--data-dir', join(this.folder, 'data', name)];
+    const node = StartedNode.inThisProcess({ name, args, settings, logFile: join(this.folder, `${name}.log`) });
+    this.nodeInProcess = node;
+    await until(
+      'the node to serve',
+      () => node.log.includes('serving') || !node.isRunning,
+      () => node.log,
+      WAIT_MS,
+    );
+    if (!node.isRunning) throw new Error(`${name} has ended: ${node.log}`);
+  }
+
+  async stop({ child }: TypedNode, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
     if (child?.kill(signal)) await once(child, 'exit');
   }
 
@@ -164,10 +182,12 @@ export class Terminal {
     const audited = nodes.map(({ command, child }) => auditedChild(command, child!));
     await auditAndClose(audited, () => Promise.all(nodes.map((node) => this.stop(node))));
     for (const { postgres } of nodes) await postgres?.stop();
+    const own = this.nodeInProcess;
+    this.nodeInProcess = undefined;
+    if (own) await auditAndClose([own.audited], () => own.discard());
   }
 
   async close(): Promise<void> {
-    this.commands?.close();
     await this.stopNodes();
     rmSync(this.folder, { recursive: true, force: true });
   }

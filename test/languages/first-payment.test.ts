@@ -3,6 +3,7 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } fr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
+import { commandBlocks } from '../docs/command-blocks';
 import { fences, read } from '../docs/documents';
 import { DevNode } from '../support/dev-node';
 import { testUnless } from '../support/optional-tests';
@@ -54,24 +55,18 @@ test('TypeScript makes the first payment', async () => {
   );
 });
 
+/** The first command installs from a path, and the second from a git URL. */
+const PIP_COMMANDS = commandBlocks().get('docs/python.md#Install')!.block.text.split('\n');
+
 describe.each(['path', 'git URL'])('installed from a %s,', (source) => {
   testUnless(MISSING_PYTHON, 'Python makes the first payment', async () => {
     const cwd = mkdtempSync(join(folder, 'python-'));
     const python = (await runProgram(CLIENTS_SCRIPT, ['python', '-c', 'import sys; print(sys.executable)'])).trim();
-    const from =
-      source === 'path' ? join(repository, 'clients/python') : `git+file://${repository}#subdirectory=clients/python`;
+    expect(PIP_COMMANDS).toHaveLength(2);
+    const command = PIP_COMMANDS[source === 'path' ? 0 : 1]!.replace(/\/?CHECKOUT/, repository);
     // The pinned environment supplies the dependencies, so that a new release of one cannot change the result.
-    await runProgram(python, [
-      '-m',
-      'pip',
-      'install',
-      '--no-index',
-      '--no-deps',
-      '--no-build-isolation',
-      '--target',
-      cwd,
-      from,
-    ]);
+    const pip = `pip() { "${python}" -m pip "$@" --no-index --no-deps --no-build-isolation --target .; }`;
+    expect(await runProgram('bash', ['-ec', `${pip}\n${command}`], { cwd })).toContain('Successfully installed');
     expect(await runProgram(python, ['-c', program('python')], { cwd })).toBe(OUTPUT);
   });
 

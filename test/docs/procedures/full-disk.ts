@@ -1,13 +1,12 @@
 /** Follows "Disk full" in docs/recovery.md, on a real disk of node-1. The steps build on each other. */
 import { cpSync, existsSync, statfsSync, unlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { LedgerError } from '../../src/client';
-import { describeUnless } from '../support/optional-tests';
-import { mountSmallDisk, type SmallDisk } from '../support/small-disk';
-import { eventually, until } from '../support/until';
-import { missingMount, Operator, STEADY_LEADER, THREE, WAIT_MS } from './operator';
+import { LedgerError } from '../../../src/client';
+import { describeUnless } from '../../support/optional-tests';
+import { mountSmallDisk, type SmallDisk } from '../../support/small-disk';
+import { eventually, until } from '../../support/until';
+import { missingMount, Operator, STEADY_LEADER, THREE, WAIT_MS } from '../operator';
 
-jest.setTimeout(4 * WAIT_MS);
 const MIB = 1 << 20;
 /** Timeout for a write that a full disk refuses. All other writes must complete within it too. */
 const HURRY = { timeoutMs: 15_000 };
@@ -70,6 +69,7 @@ describeUnless(missingMount(), 'a single node', () => {
 
   test('makes room without any write when it restarts with a retention limit', async () => {
     operator = await Operator.create({ SEGMENT_BYTES: '4MiB' });
+    operator.ownProcesses = [];
     await operator.start('node-1', '--bootstrap');
     await operator.pay(10);
     await operator.withClient(async (client) => {
@@ -165,6 +165,7 @@ describeUnless(missingMount(), 'a node whose disk fills up', () => {
     // After this read, node-1 has every payment.
     await eventually('node-1 to catch up', async () => (await http('/api/v1/accounts/shop')).status === 200, WAIT_MS);
     await operator.killAll();
+    operator.ownProcesses = [];
     shrinkToContents();
     cpSync(disk().path, operator.disk('larger'), { recursive: true });
     await operator.run(['ledger-node', 'recover', '--force-new-cluster', '--data-dir', 'data/larger']);

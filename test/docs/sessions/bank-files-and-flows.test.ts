@@ -1,3 +1,0 @@
-import { describeSession } from './describe-session';
-
-describeSession('bank-files-and-flows');
