@@ -1,6 +1,7 @@
 import { LedgerClient } from '../../src/client';
 import { pagesOf } from '../../src/client/pages';
 import { ClusterInProcess } from '../support/cluster-process';
+import { start as startPostgres, type TestPostgres } from '../support/postgres';
 
 const NAMES = Array.from({ length: 7 }, (_, i) => `shop:${i}`);
 
@@ -17,11 +18,13 @@ test('no page is read after the loop has ended', async () => {
 });
 
 describe.each(['1', '4'])('with %s partitions', (partitions) => {
+  let postgres: TestPostgres;
   let cluster: ClusterInProcess;
   let client: LedgerClient;
 
   beforeAll(async () => {
-    cluster = await ClusterInProcess.start({ nodes: 1, database: 'embedded', flags: ['--partitions', partitions] });
+    postgres = await startPostgres({ migrated: partitions === '1' });
+    cluster = await ClusterInProcess.start({ nodes: 1, database: postgres.url, flags: ['--partitions', partitions] });
     client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
     await client.createLedgers([{ code: 'EUR', scale: 2, defaultMinBalance: null }]);
     await client.openAccounts(['bank', ...NAMES].map((name) => ({ name, ledger: 'EUR' })));
@@ -31,6 +34,7 @@ describe.each(['1', '4'])('with %s partitions', (partitions) => {
   afterAll(async () => {
     await client?.close();
     await cluster?.close();
+    await postgres?.stop();
   });
 
   test('iterateAccounts yields each matching account once', async () => {
