@@ -54,27 +54,49 @@ afterAll(async () => {
   await postgres?.stop();
 });
 
-/** Returns the last row of each class in which the audit misses a change of the column. */
+interface Row {
+  readonly partition: number;
+  readonly key: string;
+  readonly value: string | null;
+  readonly class: string;
+}
+
+/** Takes one row of each class, and makes pairs of rows from different partitions where it can. */
+function pairsOf(rows: readonly Row[]): Row[][] {
+  const chosen: [Row[], Row[]] = [[], []];
+  for (const options of Map.groupBy(rows, (row) => row.class).values()) {
+    const row = options.at(chosen[0].length <= chosen[1].length ? 0 : -1)!;
+    chosen[row.partition]!.push(row);
+  }
+  const length = Math.max(chosen[0].length, chosen[1].length);
+  return Array.from({ length }, (_, i) => chosen.flatMap((own) => own[i] ?? []));
+}
+
+/** Returns the classes of rows in which the audit misses a change of the column. */
 async function unnoticed(table: string, column: string, key: string, classSql: string, where = 'true') {
   const from = [0, 1].map(
     (n) => `SELECT partition, ${key} AS key, ${column}::text AS value, concat_ws(' ', ${classSql}) AS class
                                     FROM ledger_${n}.${table} WHERE ${where}`,
   );
-  const { rows } = await sql.query(
-    `SELECT DISTINCT ON (class) * FROM (${from.join(' UNION ALL ')}) r ORDER BY class, key DESC`,
+  const { rows } = await sql.query<Row>(
+    `SELECT DISTINCT ON (class, partition) * FROM (${from.join(' UNION ALL ')}) r ORDER BY class, partition, key DESC`,
   );
-  expect(rows.length).toBeGreaterThan(1);
+  expect(new Set(rows.map((row) => row.class)).size).toBeGreaterThan(1);
+  const set = (row: Row, value: string, ...more: unknown[]) =>
+    sql.query(`UPDATE ledger_${row.partition}.${table} SET ${column} = ${value} WHERE ${key} = $1`, [row.key, ...more]);
   const missed: string[] = [];
-  for (const row of rows) {
-    const set = (value: string, ...more: unknown[]) =>
-      sql.query(`UPDATE ledger_${row.partition}.${table} SET ${column} = ${value} WHERE ${key} = $1`, [
-        row.key,
-        ...more,
-      ]);
-    await set(`coalesce(${column}, 0) + 1`);
-    const { differences, unchecked } = await client.audit().finally(() => set('$2', row.value));
+  // The audit checks the history of each partition from that partition's tables alone, so one audit can test two rows.
+  for (const pair of pairsOf(rows)) {
+    for (const row of pair) await set(row, `coalesce(${column}, 0) + 1`);
+    const restore = async () => {
+      for (const row of pair) await set(row, '$2', row.value);
+    };
+    const { differences, unchecked } = await client.audit().finally(restore);
     expect(unchecked).toEqual([]);
-    if (!differences.some(({ cause }) => cause === 'projection_differs')) missed.push(row.class);
+    const messages = differences.filter(({ cause }) => cause === 'projection_differs').map(({ message }) => message);
+    for (const row of pair)
+      if (!messages.some((text) => text.startsWith(`The history of partition ${row.partition} `)))
+        missed.push(row.class);
   }
   return missed;
 }

@@ -13,6 +13,9 @@ import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
 import { day, decimal } from './random-books';
 import { ROOMY_POOL } from './roomy-pool';
+import { runJobsInProcess } from './jobs-in-process';
+
+runJobsInProcess();
 
 const seed = testSeed('YEAR_END_SEED');
 process.stderr.write(`to repeat: YEAR_END_SEED=${seed} ./scripts/test test/accounting/year-end.test.ts\n`);

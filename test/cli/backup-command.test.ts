@@ -2,6 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../src/bench/free-ports';
+import { runOffline } from '../offline/run-offline';
 import { NodeCommand, runCommand } from './node-command';
 
 const MINUTES = 180_000;
@@ -9,14 +10,16 @@ const CA = '--ca certs/clients/root/ca.crt';
 const CERTIFICATE = '--cert certs/clients/root/client.crt --key certs/clients/root/client.key';
 
 describe('the backup of a node that requires credentials', () => {
+  const firstFolder = process.cwd();
   let folder: string;
   let address: string;
   let node: NodeCommand;
 
-  const run = (line: string, env: Record<string, string> = {}) => runCommand(line.split(' '), { cwd: folder, env });
+  const run = (line: string, env: Record<string, string> = {}) => runOffline(line.split(' '), { env });
 
   beforeAll(async () => {
     folder = mkdtempSync(join(tmpdir(), 'ledger-backup-'));
+    process.chdir(folder);
     address = `127.0.0.1:${(await freePorts(1))[0]}`;
     await run('certs node n1=127.0.0.1');
     await run('certs client root');
@@ -32,6 +35,7 @@ describe('the backup of a node that requires credentials', () => {
   afterAll(async () => {
     node.signal('SIGKILL');
     await node.ended;
+    process.chdir(firstFolder);
     rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   });
 
@@ -57,7 +61,7 @@ describe('the backup of a node that requires credentials', () => {
       const backup = `backup --addr ${address} --to variables.backup`;
       writeFileSync(join(folder, 'wrong.key'), 'wrong', { mode: 0o600 });
       expect((await run(`${backup} --access-token-file wrong.key`, env)).code).toBe(1);
-      expect(await run(backup, env)).toMatchObject({ code: 0, stderr: '' });
+      expect(await runCommand(backup.split(' '), { cwd: folder, env })).toMatchObject({ code: 0, stderr: '' });
     },
     MINUTES,
   );

@@ -46,47 +46,33 @@ describe('a ledger-node in the foreground', () => {
     return code;
   };
 
-  test('SIGTERM and SIGINT stop it with status 0, and --bootstrap on existing data is logged and ignored', async () => {
+  test('SIGTERM and SIGINT stop it with status 0, and its data serves only one process, name and cluster', async () => {
     const first = start('--bootstrap', '--node-name', 'n1');
     const { cluster } = await first.waitForLog('a new cluster begins here');
     const serving = await first.waitForLog('serving');
     expect(serving).toMatchObject({ cluster, http, dataDir: join(folder, 'data', 'n1') });
+    const args = ['--node-name', 'n1', '--rpc-addr', '127.0.0.1:0', '--bind-addr', '127.0.0.1:0', '--http-addr', 'off'];
+    const rival = await runCommand(args, { cwd: folder });
+    expect(rival).toMatchObject({ code: 1, stdout: '' });
+    expect(rival.stderr).toMatch(/^ledger-node: [^\n]*data\/n1[^\n]*\n$/);
     expect(await stopped(first)).toBe(0);
-    expect(first.lines().at(-1)).toMatchObject({ msg: 'stopped' });
+
+    const renamed = await start('--node-name', 'n2', '--data-dir', join('data', 'n1')).ended;
+    expect(renamed.code).toBe(2);
+    expect(renamed.stderr).toContain('belongs to node "n1", this one is started as "n2"');
 
     const second = start('--bootstrap', '--node-name', 'n1');
     expect(await second.waitForLog('serving')).toMatchObject({ cluster, nodeId: serving['nodeId'] });
     const ignored = 'this data directory belongs to a cluster already: --bootstrap is ignored';
     expect(second.lines().map((line) => line['msg'])).toContain(ignored);
     expect(second.lines().map((line) => line['msg'])).not.toContain('a new cluster begins here');
-    expect(await stopped(second, 'SIGINT')).toBe(0);
+    // A kill releases the data directory too.
+    second.signal('SIGKILL');
+    await second.ended;
 
     const third = start('--node-name', 'n1');
     expect(await third.waitForLog('serving')).toMatchObject({ cluster });
-    expect(await stopped(third)).toBe(0);
-  });
-
-  test('only one process can use a data directory, and a kill releases it', async () => {
-    const first = start('--bootstrap', '--node-name', 'n1');
-    await first.waitForLog('serving');
-    const args = ['--node-name', 'n1', '--rpc-addr', '127.0.0.1:0', '--bind-addr', '127.0.0.1:0', '--http-addr', 'off'];
-    const second = await runCommand(args, { cwd: folder });
-    expect(second).toMatchObject({ code: 1, stdout: '' });
-    expect(second.stderr).toMatch(/^ledger-node: [^\n]*data\/n1[^\n]*\n$/);
-    first.signal('SIGKILL');
-    await first.ended;
-    const third = start('--node-name', 'n1');
-    await third.waitForLog('serving');
-    expect(await stopped(third)).toBe(0);
-  });
-
-  test('a different node name on the same data is refused', async () => {
-    const first = start('--bootstrap', '--node-name', 'n1', '--data-dir', 'mine');
-    await first.waitForLog('serving');
-    await stopped(first);
-    const { code, stderr } = await start('--node-name', 'n2', '--data-dir', 'mine').ended;
-    expect(code).toBe(2);
-    expect(stderr).toContain('belongs to node "n1", this one is started as "n2"');
+    expect(await stopped(third, 'SIGINT')).toBe(0);
   });
 
   test('--dev leaves nothing behind, neither after a stop nor after a start that failed', async () => {

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LedgerClient, partitionOfKey } from '../../../src/client';
 import { ledger } from '../../cli/ledger/run-command';
-import { ClusterProcess, STEADY } from '../../support/cluster-process';
+import { ClusterInProcess, STEADY } from '../../support/cluster-process';
 import { fetch } from './documented-fetch';
 
 const PARTITIONS = 4;
@@ -20,12 +20,12 @@ const TILLS = Array.from({ length: PARTITIONS }, (_, partition) => {
   return names.find((name) => partitionOfKey(name, PARTITIONS) === partition)!;
 });
 
-let cluster: ClusterProcess;
+let cluster: ClusterInProcess;
 let root: LedgerClient;
 const keys: Record<string, string> = {};
 
 beforeAll(async () => {
-  cluster = await ClusterProcess.start({ nodes: 3, flags: [...STEADY, '--partitions', String(PARTITIONS)] });
+  cluster = await ClusterInProcess.start({ nodes: 3, flags: [...STEADY, '--partitions', String(PARTITIONS)] });
   const connect = (accessToken?: string) =>
     LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, accessToken });
   const anonymous = await connect();

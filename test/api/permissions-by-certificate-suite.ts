@@ -41,55 +41,6 @@ let http: HttpTestServer;
 let grpc: GrpcServer;
 let listener: Server;
 
-beforeAll(async () => {
-  const authority = await Authority.create('clients', 30);
-  const other = await Authority.create('others', 30);
-  const client = (commonName: string) => ({ commonName, uses: ['clientAuth'], days: 10 }) as const;
-  const server = await authority.issue({ commonName: 'n1', uses: ['serverAuth'], hosts: ['localhost'], days: 10 });
-  const files = { cert: join(folder, 'cert'), key: join(folder, 'key'), ca: join(folder, 'ca') };
-  writeFileSync(files.cert, server.cert);
-  writeFileSync(files.key, server.key, { mode: 0o600 });
-  writeFileSync(files.ca, authority.pair.cert);
-  const events = { info: () => undefined, warn: () => undefined };
-  const certificates = await LiveCertificates.open({ use: 'server', files, nodeName: 'n1', events, now: Date.now });
-  const granted = new Permissions(await Policy.read(ACTIONS.map((action) => `p, root, *, ${action}`).join('\n')));
-  const admission = new Admission({
-    authentication: new Authentication({ tls: true, isRequired: () => true }),
-    policy: { permissions: () => granted, ensureCaughtUp: () => undefined },
-    clock: systemClock,
-    log: events,
-  });
-  const port = new SingleNodePort();
-  port.createUsd();
-  grpc = createGrpcServer(port.backend, { admission, onUnexpectedError: () => undefined });
-  const onConnection = (socket: Parameters<GrpcServer['injectConnection']>[0]) => grpc.injectConnection(socket);
-  const acceptor = new TlsAcceptor({ certificates, protocols: ['h2'], onConnection });
-  listener = createServer((socket) => acceptor.accept(socket));
-  await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
-  http = await new HttpTestServer(port, { admission, tls: certificates }).listen();
-  const connect = (who: string, pair?: KeyPair): void => {
-    const secureContext = createSecureContext({ ca: authority.pair.cert, ...pair });
-    agents.set(who, new Agent({ keepAlive: true, secureContext }));
-    const [key, cert] = pair ? [Buffer.from(pair.key), Buffer.from(pair.cert)] : [null, null];
-    const secure = credentials.createSsl(Buffer.from(authority.pair.cert), key, cert);
-    const options = { 'grpc.ssl_target_name_override': 'localhost', 'grpc.use_local_subchannel_pool': 1 };
-    clients.set(who, new Client(`127.0.0.1:${(listener.address() as AddressInfo).port}`, secure, options));
-  };
-  connect('root', await authority.issue(client('root')));
-  connect('nobody', await authority.issue(client('nobody')));
-  connect('expired', await authority.issue({ ...client('root'), from: Date.now() - 20 * DAY_MS }));
-  connect('of another authority', await other.issue(client('root')));
-  connect('without');
-});
-
-afterAll(async () => {
-  for (const client of clients.values()) client.close();
-  for (const agent of agents.values()) agent.destroy();
-  await Promise.all([grpc.close(1000), http.close()]);
-  await new Promise((resolve) => listener.close(resolve));
-  rmSync(folder, { recursive: true });
-});
-
 function statusOf(method: MethodDefinition<object, object>, client: Client): Promise<number> {
   const { path, requestSerialize: encode, responseDeserialize: decode } = method;
   return new Promise((resolve) => {
@@ -132,12 +83,63 @@ function check(call: string, who: string, code: number, [unknown, denied]: reado
   else expect([who, code]).toEqual([who, who === 'nobody' ? denied : unknown]);
 }
 
-test.each(METHODS)('%s', async (call, method) => {
-  for (const [who, client] of clients) {
-    check(call, who, await statusOf(method, client), [status.UNAUTHENTICATED, status.PERMISSION_DENIED]);
-  }
-});
+describe('permissions by certificate', () => {
+  beforeAll(async () => {
+    const authority = await Authority.create('clients', 30);
+    const other = await Authority.create('others', 30);
+    const client = (commonName: string) => ({ commonName, uses: ['clientAuth'], days: 10 }) as const;
+    const server = await authority.issue({ commonName: 'n1', uses: ['serverAuth'], hosts: ['localhost'], days: 10 });
+    const files = { cert: join(folder, 'cert'), key: join(folder, 'key'), ca: join(folder, 'ca') };
+    writeFileSync(files.cert, server.cert);
+    writeFileSync(files.key, server.key, { mode: 0o600 });
+    writeFileSync(files.ca, authority.pair.cert);
+    const events = { info: () => undefined, warn: () => undefined };
+    const certificates = await LiveCertificates.open({ use: 'server', files, nodeName: 'n1', events, now: Date.now });
+    const granted = new Permissions(await Policy.read(ACTIONS.map((action) => `p, root, *, ${action}`).join('\n')));
+    const admission = new Admission({
+      authentication: new Authentication({ tls: true, isRequired: () => true }),
+      policy: { permissions: () => granted, ensureCaughtUp: () => undefined },
+      clock: systemClock,
+      log: events,
+    });
+    const port = new SingleNodePort();
+    port.createUsd();
+    grpc = createGrpcServer(port.backend, { admission, onUnexpectedError: () => undefined });
+    const onConnection = (socket: Parameters<GrpcServer['injectConnection']>[0]) => grpc.injectConnection(socket);
+    const acceptor = new TlsAcceptor({ certificates, protocols: ['h2'], onConnection });
+    listener = createServer((socket) => acceptor.accept(socket));
+    await new Promise<void>((resolve) => listener.listen(0, '127.0.0.1', resolve));
+    http = await new HttpTestServer(port, { admission, tls: certificates }).listen();
+    const connect = (who: string, pair?: KeyPair): void => {
+      const secureContext = createSecureContext({ ca: authority.pair.cert, ...pair });
+      agents.set(who, new Agent({ keepAlive: true, secureContext }));
+      const [key, cert] = pair ? [Buffer.from(pair.key), Buffer.from(pair.cert)] : [null, null];
+      const secure = credentials.createSsl(Buffer.from(authority.pair.cert), key, cert);
+      const options = { 'grpc.ssl_target_name_override': 'localhost', 'grpc.use_local_subchannel_pool': 1 };
+      clients.set(who, new Client(`127.0.0.1:${(listener.address() as AddressInfo).port}`, secure, options));
+    };
+    connect('root', await authority.issue(client('root')));
+    connect('nobody', await authority.issue(client('nobody')));
+    connect('expired', await authority.issue({ ...client('root'), from: Date.now() - 20 * DAY_MS }));
+    connect('of another authority', await other.issue(client('root')));
+    connect('without');
+  });
 
-test.each(ROUTES.map(({ call }) => call))('%s', async (call) => {
-  for (const who of agents.keys()) check(call, who, await httpStatusOf(call, who), [401, 403]);
+  afterAll(async () => {
+    for (const client of clients.values()) client.close();
+    for (const agent of agents.values()) agent.destroy();
+    await Promise.all([grpc.close(1000), http.close()]);
+    await new Promise((resolve) => listener.close(resolve));
+    rmSync(folder, { recursive: true });
+  });
+
+  test.each(METHODS)('%s', async (call, method) => {
+    for (const [who, client] of clients) {
+      check(call, who, await statusOf(method, client), [status.UNAUTHENTICATED, status.PERMISSION_DENIED]);
+    }
+  });
+
+  test.each(ROUTES.map(({ call }) => call))('%s', async (call) => {
+    for (const who of agents.keys()) check(call, who, await httpStatusOf(call, who), [401, 403]);
+  });
 });
