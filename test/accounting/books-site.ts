@@ -8,11 +8,13 @@ import { start, type TestPostgres } from '../support/postgres';
 
 /** A cluster with the ledger EUR for the tests of a `describe`. With one partition, it has the embedded database. */
 export class BooksSite {
+  readonly partitions: number;
   cluster!: ClusterInProcess;
   client!: LedgerClient;
   private postgres: TestPostgres | undefined;
 
   constructor({ partitions, nodes }: { partitions: number; nodes: number }) {
+    this.partitions = partitions;
     beforeAll(async () => {
       this.postgres = partitions > 1 ? await start() : undefined;
       const flags = [...STEADY, '--partitions', String(partitions)];

@@ -1,4 +1,4 @@
-/** Charts, totals, reports, journals and closes on real nodes. The tests of one cluster build on each other. */
+/** Charts, totals, reports, journals, closes and reconciliation on real nodes. The tests of one cluster build on each other. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { LedgerClient } from '../../src/client';
 import { runOffline } from '../offline/run-offline';
@@ -8,18 +8,16 @@ import { runProgram } from '../support/run-program';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
-import { BooksSite } from './books-site';
+import { SITES } from './books-layouts';
 import { ACCOUNTS, CHART, day, decimal, RandomBooks } from './random-books';
+// Its tests run first, because those of this file end by requiring keys and stopping the node.
+import './reconciliation-suite';
 
 const seed = testSeed('BOOKS_SEED');
 process.stderr.write(`to repeat: BOOKS_SEED=${seed} ./scripts/test test/accounting/books.test.ts\n`);
 const [JANUARY, FEBRUARY, MARCH, APRIL] = [day('2024-01-01'), day('2024-02-01'), day('2024-03-01'), day('2024-04-01')];
 
-describe.each([
-  { partitions: 1, nodes: 1 },
-  { partitions: 4, nodes: testSize(1, 2) },
-])('with $partitions partitions', (layout) => {
-  const site = new BooksSite(layout);
+describe.each(SITES)('with $partitions partitions', (site) => {
   const { run, file, http } = site;
   let client: LedgerClient;
   let books: RandomBooks;
@@ -127,7 +125,7 @@ describe.each([
   });
 
   // By day, year-end.test.ts gives these programs the journals of four partitions.
-  if (layout.partitions <= testSize(1, 4)) {
+  if (site.partitions <= testSize(1, 4)) {
     testUnless(
       missingProgram('hledger'),
       "hledger accepts the journal, and its balances are the trial balance's",

@@ -1,18 +1,12 @@
-/** Reconciliation on real nodes. By day, month-end.test.ts has four partitions, and this file the embedded database. */
+/** Reconciliation on real nodes. By day, month-end.test.ts has four partitions, and this suite the embedded database. */
 import { gzipSync } from 'node:zlib';
 import { type LedgerClient } from '../../src/client';
 import { fetchHistory } from '../support/fetch-history';
 import { testSize } from '../support/test-size';
-import { BooksSite } from './books-site';
+import { SITES } from './books-layouts';
 import { day } from './random-books';
 
-const LAYOUTS = [
-  { partitions: 1, nodes: 1 },
-  { partitions: 4, nodes: 2 },
-];
-
-describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (layout) => {
-  const site = new BooksSite(layout);
+describe.each(SITES.slice(0, testSize(1, 2)))('reconciliation with $partitions partitions', (site) => {
   const { run, file } = site;
   let client: LedgerClient;
 
@@ -24,13 +18,14 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
 
   beforeAll(async () => {
     client = site.client;
-    await client.openAccounts([{ name: 'costs', ledger: 'EUR', minBalance: null }]);
-    await client.accounting.trialBalance('EUR');
+    await client.createLedgers([{ code: 'GBP', scale: 2 }]);
+    await client.openAccounts([{ name: 'outlay', ledger: 'GBP', minBalance: null }]);
+    await client.accounting.trialBalance('GBP');
   });
 
   test.each(['debit', 'credit'])('reconciles a statement whose money comes in as a %s, once', async (side) => {
     const bank = `checking:${side}`;
-    await client.openAccounts([bank, `suspense:${side}`].map((name) => ({ name, ledger: 'EUR', minBalance: null })));
+    await client.openAccounts([bank, `suspense:${side}`].map((name) => ({ name, ledger: 'GBP', minBalance: null })));
     const moves = {
       'order-7': [40, 9],
       twin1: [5, 11],
@@ -40,7 +35,7 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
       late: [8, 15],
     } as const;
     for (const [id, [amount, date]] of Object.entries(moves)) {
-      const [debitAccount, creditAccount] = amount > 0 === (side === 'debit') ? [bank, 'costs'] : ['costs', bank];
+      const [debitAccount, creditAccount] = amount > 0 === (side === 'debit') ? [bank, 'outlay'] : ['outlay', bank];
       const labels: Record<string, string> = id === 'order-7' ? { order: 'A-77' } : {};
       const effectiveTime = day(`2024-04-${String(date).padStart(2, '0')}`);
       await client.transfer({
@@ -97,8 +92,8 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
 
   test('an upload over HTTP is booked once, even after a run whose bookings were refused', async () => {
     await client.openAccounts([
-      { name: 'till', ledger: 'EUR', minBalance: null },
-      { name: 'float', ledger: 'EUR' },
+      { name: 'till', ledger: 'GBP', minBalance: null },
+      { name: 'float', ledger: 'GBP' },
     ]);
     const rows = Array.from({ length: 1010 }, (_, i) => `02.05.2024;Sale ${i};${i % 2 ? '1,00' : '１，００'}`);
     const statement = gzipSync(['Tag;Text;Betrag', ...rows].join('\n'));
@@ -107,7 +102,7 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
       map: { effective_time: 'Tag', metadata_text: 'Text', amount: 'Betrag' },
     });
     const path = `till/reconcile?apply=true&book=float&money_in=credit&options=${encodeURIComponent(options)}`;
-    await client.transfer({ debitAccount: 'costs', creditAccount: 'float', amount: '1008' });
+    await client.transfer({ debitAccount: 'outlay', creditAccount: 'float', amount: '1008' });
     const first = await upload(path, statement);
     expect(first).toMatchObject({
       status: 200,
@@ -117,7 +112,7 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
       only_in_ledger: [],
     });
     expect(first.matched).toHaveLength(1008);
-    await client.transfer({ debitAccount: 'costs', creditAccount: 'float', amount: '10' });
+    await client.transfer({ debitAccount: 'outlay', creditAccount: 'float', amount: '10' });
     expect(await upload(path, statement)).toMatchObject({
       applied: { booked: 2 },
       refused: [],
@@ -126,12 +121,12 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
   });
 
   test('a line is not booked if an earlier run matched it to a transfer of a distant date', async () => {
-    await client.openAccounts([{ name: 'safe', ledger: 'EUR', minBalance: null }]);
+    await client.openAccounts([{ name: 'safe', ledger: 'GBP', minBalance: null }]);
     const effectiveTime = Date.UTC(2024, 3, 15) * 1000;
-    await client.transfer({ debitAccount: 'costs', creditAccount: 'safe', amount: '100', effectiveTime });
+    await client.transfer({ debitAccount: 'outlay', creditAccount: 'safe', amount: '100', effectiveTime });
     const statement = Buffer.from('Date,Description,Amount\n2024-08-01,Late payment,100.00\n');
     expect(await upload('safe/reconcile?apply=true&days=120', statement)).toMatchObject({ applied: { labelled: 1 } });
-    expect(await upload('safe/reconcile?apply=true&book=costs&money_in=credit', statement)).toMatchObject({
+    expect(await upload('safe/reconcile?apply=true&book=outlay&money_in=credit', statement)).toMatchObject({
       applied: { booked: 0 },
       matched: [{ line: 2, by: 'earlier' }],
     });
@@ -139,8 +134,8 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
   });
 
   test('a batch and instalments stay matched, and a line for an open hold is not booked', async () => {
-    await client.openAccounts([{ name: 'giro', ledger: 'EUR', minBalance: null }]);
-    const common = { debitAccount: 'costs', creditAccount: 'giro', effectiveTime: day('2024-05-02') };
+    await client.openAccounts([{ name: 'giro', ledger: 'GBP', minBalance: null }]);
+    const common = { debitAccount: 'outlay', creditAccount: 'giro', effectiveTime: day('2024-05-02') };
     for (const [id, amount] of Object.entries({ 'INV/1': '10', 'INV/2': '20', 'INV/3': '90' }))
       await client.transfer({ ...common, id, amount });
     await client.transfer({ ...common, id: 'held-1', amount: '7', kind: 'pending' });
@@ -148,7 +143,7 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
     const apply = (count: number) =>
       client.accounting.reconcile('giro', ['Date,Description,Amount', ...rows.slice(0, count)].join('\n'), {
         apply: true,
-        book: 'costs',
+        book: 'outlay',
       });
     expect(await apply(4)).toMatchObject({
       applied: { labelled: 3, booked: 0 },
@@ -161,15 +156,15 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
   });
 
   test('the refund of a reconciled payment is matched to its own line, although it inherits the label', async () => {
-    await client.openAccounts([{ name: 'drawer', ledger: 'EUR', minBalance: null }]);
+    await client.openAccounts([{ name: 'drawer', ledger: 'GBP', minBalance: null }]);
     const may = (day: number) => Date.UTC(2024, 4, day) * 1000;
     const { id } = await client.transfer({
-      debitAccount: 'costs',
+      debitAccount: 'outlay',
       creditAccount: 'drawer',
       amount: '40',
       effectiveTime: may(2),
     });
-    const path = 'drawer/reconcile?apply=true&book=costs&money_in=credit';
+    const path = 'drawer/reconcile?apply=true&book=outlay&money_in=credit';
     const paid = 'Date,Description,Amount\n2024-05-02,Payment,40.00\n';
     expect(await upload(path, paid)).toMatchObject({ applied: { labelled: 1, booked: 0 } });
     expect((await client.reverse(id, { effectiveTime: may(9) })).result).toBe('ok');
@@ -179,7 +174,7 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
     expect((await client.balance('drawer')).posted).toBe('0.00');
   });
 
-  if (layout.partitions === 1) {
+  if (site.partitions === 1) {
     test('a caller runs two jobs at once, and a job that is abandoned frees its place', async () => {
       const abandoned = new AbortController();
       const slow = `Date,Amount\n${'2024-05-01,1\n'.repeat(190_000)}`;
@@ -212,7 +207,7 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
         'statement_too_large',
       ],
       ['too many bytes', '', () => Buffer.alloc(15 * 2 ** 20 + 1), 413, 'body_too_large'],
-      ['book without apply', '?book=costs', () => 'Date,Amount\n', 400, 'filter_invalid'],
+      ['book without apply', '?book=outlay', () => 'Date,Amount\n', 400, 'filter_invalid'],
     ])('an upload with %s is refused', async (_, query, body, status, code) => {
       const refusal = await upload(`till/reconcile${query}`, body());
       expect(refusal).toMatchObject({ status, code, message: expect.not.stringContaining('ledger-job-') });
