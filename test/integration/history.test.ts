@@ -6,7 +6,9 @@ import { clientDefinition } from '../../src/proto/load';
 import { ledger } from '../cli/ledger/run-command';
 import { ClusterInProcess, STEADY } from '../support/cluster-process';
 import { fetchHistory } from '../support/fetch-history';
+import { describeUnless } from '../support/optional-tests';
 import { type TestPostgres, start } from '../support/postgres';
+import { findPostgres } from '../support/postgres-binaries';
 import { eventually } from '../support/until';
 
 type Answered = GetBalanceResponse;
@@ -19,7 +21,10 @@ const JANUARY = Date.UTC(2024, 0, 1) * 1000;
 const FEBRUARY = Date.UTC(2024, 1, 1) * 1000;
 const HOUR = 3_600_000_000;
 
-describe('history in a cluster of three nodes with an external, an embedded and no Postgres', () => {
+// The quick tier has this file, and must pass on a machine that has only Node.js.
+const MISSING = findPostgres().length === 0 ? 'there is no Postgres server with "initdb"' : undefined;
+
+describeUnless(MISSING, 'history in a cluster of three nodes with an external, an embedded and no Postgres', () => {
   let postgres: TestPostgres;
   let cluster: ClusterInProcess;
   let client: LedgerClient;
