@@ -1,17 +1,19 @@
-/** Tests the client against a cluster of real processes. Requires `npm run build`. */
+/** Tests the client against a real cluster, whose first node has a process of its own. Requires `npm run build`. */
 import { LedgerClient, LedgerError, packTransfers } from '../../src/client';
-import { ClusterProcess } from '../support/cluster-process';
+import { ClusterInProcess } from '../support/cluster-process';
 import { LoadThrottle } from '../support/load-throttle';
+import { eventually } from '../support/until';
 
 /** Starting processes can be slow on a busy machine. */
 const TEST_TIMEOUT = 240_000;
 const LEDGER = 'USD';
+const VICTIM = 0;
 
-let cluster: ClusterProcess;
+let cluster: ClusterInProcess;
 let client: LedgerClient;
 
 beforeAll(async () => {
-  cluster = await ClusterProcess.start({ nodes: 3 });
+  cluster = await ClusterInProcess.start({ nodes: 3, processes: [VICTIM] });
   client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
   await client.openAccounts([
     { name: 'source', ledger: LEDGER, minBalance: null },
@@ -37,6 +39,15 @@ async function handOver(): Promise<void> {
   }
 }
 
+async function lead(node: number): Promise<number> {
+  await eventually(`node ${node} to lead`, async () => {
+    if ((await cluster.leader()) === node) return true;
+    await client.transferLeadership(cluster.node(node).name);
+    return false;
+  });
+  return node;
+}
+
 const cents = (amount: string): number => Math.round(Number(amount) * 100);
 
 test(
@@ -60,7 +71,7 @@ test(
       while (acknowledged < until) await new Promise((resolve) => setTimeout(resolve, 5));
     };
     await progress();
-    const killed = await cluster.leader();
+    const killed = await lead(VICTIM);
     await cluster.kill9(killed);
     await progress();
     await throttle.during(cluster.restart(killed));
@@ -79,7 +90,7 @@ test(
   'transfers continue when the leader hangs with its connection open',
   async () => {
     const before = cents((await client.balance('target')).posted);
-    const suspended = await cluster.leader();
+    const suspended = await lead(VICTIM);
     cluster.node(suspended).suspend();
     const transfer = { debitAccount: 'source', creditAccount: 'target', amount: '0.01' };
     const outcomes = await Promise.all(Array.from({ length: 50 }, () => client.transfer(transfer)));
@@ -103,6 +114,7 @@ test(
         return count;
       });
     const first = await Promise.all(Array.from({ length: 10 }, batch));
+    await lead(VICTIM);
     await handOver();
     const second = Promise.all(Array.from({ length: 10 }, batch));
     const stopped = await cluster.leader();
@@ -128,12 +140,12 @@ test(
       }
       return seen;
     })();
-    const follower = (await cluster.leader()) === 0 ? 1 : 0;
+    await lead(VICTIM + 1);
     for (const [i, value] of values.entries()) {
       // The idempotency key lets the client retry after an election without creating a duplicate.
       await client.produce(value, { idempotencyKey: value });
-      if (i === 20) await cluster.kill9(follower);
-      if (i === 40) await cluster.restart(follower);
+      if (i === 20) await cluster.kill9(VICTIM);
+      if (i === 40) await cluster.restart(VICTIM);
     }
     expect(await reading).toEqual(values);
   },

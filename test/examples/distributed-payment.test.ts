@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { Level } from 'level';
 import { freePorts } from '../../src/bench/free-ports';
 import { ROOT } from '../docs/documents';
-import { ClusterProcess } from '../support/cluster-process';
+import { ClusterInProcess } from '../support/cluster-process';
 import { SeededRandom } from '../support/seeded-random';
 import { KilledPrograms } from './killed-programs';
 import { testSeed } from '../support/test-seed';
@@ -16,6 +16,10 @@ const EXAMPLE = join(ROOT, 'examples', 'distributed-payment');
 const SECONDS = Number(process.env['PAYMENT_SECONDS'] ?? testSize(4, 8));
 const SEED = testSeed('PAYMENT_SEED');
 const REPEAT = `PAYMENT_SEED=${SEED} PAYMENT_SECONDS=${SECONDS} npm test -- test/examples/distributed-payment`;
+/** The first node begins as the leader. */
+const KILLED_NODES = [0, 1, 2].slice(0, testSize(1, 3));
+/** Callers at full speed would use both processors for as long as the kills last. */
+const PAUSE_MS = testSize(50, 0);
 const PARTITIONS = [0, 1];
 const ORIGINAL = { request_id: 'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11', from: 'Alice', amount: '0.50', to: 'Bob' };
 /**
@@ -29,7 +33,7 @@ describe('the distributed payment', () => {
   let cluster, programs, url;
 
   beforeAll(async () => {
-    cluster = await ClusterProcess.start({ nodes: 3 });
+    cluster = await ClusterInProcess.start({ nodes: 3, processes: KILLED_NODES });
     const [port] = await freePorts(1);
     url = `http://localhost:${port}/api/v1/transfers`;
     const data = `-data=${folder}`;
@@ -79,7 +83,6 @@ describe('the distributed payment', () => {
   ])('answers %j with %d', async (body, status, text) => {
     const response = await send(body);
     expect([response.status, await response.text()]).toEqual([status, `${text}\n`]);
-    await programs.kill9('server');
   });
 
   test("answers with the original's 96 bytes, of which the last is a newline", async () => {
@@ -97,7 +100,7 @@ describe('the distributed payment', () => {
       for (const end = performance.now() + SECONDS * 1_000; performance.now() < end; await pause(random.below(600))) {
         const victim = random.below(programs.names.length + 1);
         if (victim < programs.names.length) await programs.kill9(programs.names[victim]);
-        else await cluster.kill9(random.below(3)).then(() => restartAll());
+        else await cluster.kill9(random.below(KILLED_NODES.length)).then(() => restartAll());
       }
       over.abort();
       // The last requests may need a server that was killed a moment ago.
@@ -128,6 +131,7 @@ describe('the distributed payment', () => {
       accepted.push(request);
       if (n % 3 === 0) expect((await send(request)).headers.get('idempotency-replayed')).toBe('true');
       if (n % 4 === 0) expect((await send({ ...request, to: 'Mallory' })).status).toBe(409);
+      await pause(PAUSE_MS);
     }
     return accepted;
   }

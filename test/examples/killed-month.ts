@@ -4,10 +4,12 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { LedgerClient } from '../../src/client';
 import { fences, read } from '../docs/documents';
-import { ClusterProcess, STEADY } from '../support/cluster-process';
+import { ClusterInProcess, type ClusterProcess, FIRST_LEADER, STEADY } from '../support/cluster-process';
 import { start as startPostgres } from '../support/postgres';
 import { type SeededRandom } from '../support/seeded-random';
+import { SLOW_HEARTBEATS } from '../support/slow-heartbeats';
 import { testSize } from '../support/test-size';
+import { eventually } from '../support/until';
 
 export const MONTH_TIMEOUT_MS = 900_000;
 
@@ -23,14 +25,16 @@ export function shownLines(example: string): string[] {
     .text.split('\n');
 }
 
+/** Only the first node is killed, so the others need a process only if they need a clock of their own. */
 export async function withThreeNodes(
-  partitions: number,
+  { partitions, movesClock = false }: { partitions: number; movesClock?: boolean },
   work: (cluster: ClusterProcess, client: LedgerClient) => Promise<void>,
 ): Promise<void> {
-  const postgres = await startPostgres();
+  const postgres = await startPostgres({ migrated: partitions === 1 });
   try {
-    const flags = [...STEADY, '--partitions', String(partitions), '--placement-keys'];
-    const cluster = await ClusterProcess.start({ nodes: 3, flags, database: postgres.url });
+    const flags = [...STEADY, ...SLOW_HEARTBEATS, '--partitions', String(partitions), '--placement-keys'];
+    const processes = movesClock ? [0, 1, 2] : [FIRST_LEADER];
+    const cluster = await ClusterInProcess.start({ nodes: 3, flags, database: postgres.url, processes });
     try {
       const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
       await work(cluster, client).finally(() => client.close());
@@ -40,6 +44,16 @@ export async function withThreeNodes(
   } finally {
     await postgres.stop();
   }
+}
+
+interface Plan {
+  /** The whole output, of which every run must print a beginning. */
+  readonly expected: readonly string[];
+  /** The index of the line that is printed before the application starts to close the month. */
+  readonly closeAt: number;
+  readonly random: SeededRandom;
+  /** By day, a costly application is killed only once, and the run that loses its leader in the close finishes the month. */
+  readonly isCostly?: boolean;
 }
 
 /** The indexes of the output lines after which the leader and the application are killed. */
@@ -53,13 +67,15 @@ interface Kills {
  * Each run starts the month again and gets further than the one before, so that the kills interrupt new writes. The last
  * kills hit the close. Then one run finishes the month, and another repeats it.
  */
-function drawKills(closeAt: number, random: SeededRandom): Kills[] {
+function drawKills({ closeAt, random, isCostly = false }: Plan): Kills[] {
   const quarter = Math.floor(closeAt / 4);
   const [first, second, third] = [1, 2, 3].map((n) => n * quarter - random.below(3)) as [number, number, number];
   // A line is printed between two requests, so a short delay moves the kill into the next one.
+  const both = { leader: first + 1, application: second, delayMs: random.below(10) };
+  if (isCostly && testSize(0, 1) === 0) return [both, { leader: closeAt }, {}];
   return [
     { application: first, delayMs: random.below(10) },
-    { leader: first + 1, application: second, delayMs: random.below(10) },
+    both,
     ...[{ leader: second + 1, application: third, delayMs: random.below(10) }].slice(0, testSize(0, 1)),
     { leader: closeAt, application: closeAt, delayMs: random.below(1_000) },
     {},
@@ -67,24 +83,32 @@ function drawKills(closeAt: number, random: SeededRandom): Kills[] {
   ];
 }
 
-/**
- * @param expected the whole output, of which every run must print a beginning
- * @param closeAt the index of the line that is printed before the application starts to close the month
- * @param applicationFor gets the index of the current leader
- */
+async function returnLeadership(cluster: ClusterProcess, client: LedgerClient): Promise<void> {
+  await eventually('the first node to lead', async () => {
+    if ((await cluster.leader()) === FIRST_LEADER) return true;
+    await client.transferLeadership(cluster.node(FIRST_LEADER).name);
+    return false;
+  });
+}
+
+/** @param applicationFor gets the number of leaders that earlier runs have killed */
 export async function runWithKills(
   cluster: ClusterProcess,
-  { expected, closeAt, random }: { expected: readonly string[]; closeAt: number; random: SeededRandom },
-  applicationFor: (leader: number, run: number) => Application,
+  client: LedgerClient,
+  plan: Plan,
+  applicationFor: (killedLeaders: number) => Application,
 ): Promise<void> {
-  for (const [run, kills] of drawKills(closeAt, random).entries()) {
-    const leader = await cluster.leader();
+  const { expected, closeAt } = plan;
+  let killedLeaders = 0;
+  for (const [run, kills] of drawKills(plan).entries()) {
+    if (kills.leader !== undefined) await returnLeadership(cluster, client);
     let failover: Promise<void> | undefined;
-    const { lines, ending, errors } = await runOnce(applicationFor(leader, run), (index, kill) => {
-      if (index === kills.leader) failover = cluster.kill9(leader).then(() => cluster.restart(leader));
+    const { lines, ending, errors } = await runOnce(applicationFor(killedLeaders), (index, kill) => {
+      if (index === kills.leader) failover = cluster.kill9(FIRST_LEADER).then(() => cluster.restart(FIRST_LEADER));
       if (index === kills.application) setTimeout(kill, kills.delayMs);
     });
     await failover;
+    if (failover) killedLeaders += 1;
     // A fast close can be over before its kill.
     const isKilled = kills.application === closeAt ? ending !== 0 : kills.application !== undefined;
     if (ending !== (isKilled ? 'SIGKILL' : 0))

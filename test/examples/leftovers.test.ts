@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { LedgerClient, newKsuid } from '../../src/client';
 import { ROOT } from '../docs/documents';
-import { DevNode } from '../support/dev-node';
+import { ClusterInProcess } from '../support/cluster-process';
 import { start as startPostgres } from '../support/postgres';
 import { KilledPrograms } from './killed-programs';
 
@@ -81,14 +81,15 @@ test('stored positions and balances of one cluster are not used with the next', 
     const pgport = `-pgport=${new URL(postgres.url).port}`;
     await run(example('distributed-signup/schema'), [pgport]);
     for (const username of ['carl', 'dora']) {
-      const node = await DevNode.start();
-      const client = await LedgerClient.connect({ addresses: [node.rpc], timeoutMs: 60_000 });
+      const cluster = await ClusterInProcess.start({ nodes: 1 });
+      const address = cluster.addresses[0]!;
+      const client = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
       try {
-        expect(await signUp(client, node.rpc, pgport, username)).toMatchObject({ username, success: true });
-        expect(await payOnce(client, { ...process.env, LEDGER_ADDR: node.rpc })).toBe('Dora balance: 1.00 USD\n');
+        expect(await signUp(client, address, pgport, username)).toMatchObject({ username, success: true });
+        expect(await payOnce(client, { ...process.env, LEDGER_ADDR: address })).toBe('Dora balance: 1.00 USD\n');
       } finally {
         await client.close();
-        await node.stop();
+        await cluster.close();
       }
     }
   } finally {

@@ -2,6 +2,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ROOT } from '../docs/documents';
+import { FIRST_LEADER } from '../support/cluster-process';
 import { describeUnless, missingProgram } from '../support/optional-tests';
 import { runProgram } from '../support/run-program';
 import { SeededRandom } from '../support/seeded-random';
@@ -60,21 +61,23 @@ describeUnless(missingProgram('curl') ?? missingProgram('jq'), 'the lender', () 
   test.each([1, 4].slice(0, testSize(1, 2)))(
     `has exact books after kills, with %d partitions (LEDGER_SEED=${SEED})`,
     (partitions) =>
-      withThreeNodes(partitions, async (cluster, client) => {
+      withThreeNodes({ partitions }, async (cluster, client) => {
         const expected = shownLines('lender');
         const plan = {
           expected,
           closeAt: expected.indexOf('June is closed with this balance sheet'),
           random: new SeededRandom(SEED),
+          // A month starts curl and jq hundreds of times.
+          isCostly: true,
         };
         // A killed script leaves its response file behind.
         const TMPDIR = mkdtempSync(join(tmpdir(), 'ledger-lender-'));
         const envFor = (node: number) => ({ TMPDIR, LEDGER_URL: `http://${cluster.node(node).addresses.http}` });
         try {
           // The first killed leader is the script's own node. At the later kills, the script uses a follower.
-          await runWithKills(cluster, plan, (leader, attempt) => ({
+          await runWithKills(cluster, client, plan, (killedLeaders) => ({
             command: [join(FOLDER, 'month.sh')],
-            env: envFor(attempt < 2 ? leader : (leader + 1) % 3),
+            env: envFor(killedLeaders === 0 ? FIRST_LEADER : 1),
           }));
           const late = ['-c', 'source lender.sh; repay 2025-06-30 payment-5 ada 1.00'];
           const options = { cwd: FOLDER, env: { ...process.env, ...envFor(0) } };

@@ -6,30 +6,38 @@ import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
 import { ROOT } from '../docs/documents';
-import { DevNode } from '../support/dev-node';
+import { ClusterInProcess } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
 import { testSize } from '../support/test-size';
 
 const EXAMPLE = join(ROOT, 'examples', 'marketplace');
 const bank = mkdtempSync(join(tmpdir(), 'ledger-bank-'));
 let postgres: TestPostgres;
-let node: DevNode;
+let cluster: ClusterInProcess;
+let address: string;
 let client: LedgerClient;
 
 jest.setTimeout(300_000);
 
 beforeAll(async () => {
-  postgres = await start();
-  const flags = [`--database-url=${postgres.url}`, '--partitions', String(testSize(1, 4))];
-  node = await DevNode.start({ hasDatabase: true, flags });
-  client = await LedgerClient.connect({ addresses: [node.rpc], timeoutMs: 60_000 });
+  const partitions = testSize(1, 4);
+  postgres = await start({ migrated: partitions === 1 });
+  cluster = await ClusterInProcess.start({
+    nodes: 1,
+    database: postgres.url,
+    flags: ['--partitions', String(partitions)],
+  });
+  address = cluster.addresses[0]!;
+  client = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
+  // This waits until the projection has started.
+  await client.listTransfers();
   await client.createLedgers([{ code: 'EUR', scale: 2 }]);
-  expect((await ledger(['--addr', node.rpc, 'chart', 'set', join(EXAMPLE, 'chart.yaml')])).stderr).toBe('');
+  expect((await ledger(['--addr', address, 'chart', 'set', join(EXAMPLE, 'chart.yaml')])).stderr).toBe('');
 });
 
 afterAll(async () => {
   await client?.close();
-  await node?.stop();
+  await cluster?.close();
   await postgres?.stop();
   rmSync(bank, { recursive: true });
 });
@@ -44,7 +52,7 @@ async function sell(seller: string, amount: string, day: string): Promise<string
 /** Resolves to the signal that has ended the job, or to its status. */
 async function runJob(day = '2025-12-01'): Promise<string | number> {
   const program = ['--import', join(__dirname, 'killed-after-effect.mjs'), join(EXAMPLE, 'lib', 'pay-out.mjs')];
-  const job = spawn(process.execPath, [...program, '--addr', node.rpc, '--day', day, '--bank', bank], {
+  const job = spawn(process.execPath, [...program, '--addr', address, '--day', day, '--bank', bank], {
     env: { ...process.env, EXAMPLE_TIMEOUT_MS: '60000' },
     stdio: ['ignore', 'ignore', 'inherit'],
   });
@@ -76,7 +84,7 @@ test('a payout job that is killed after each of its effects pays each seller onc
 
 /** Runs the job to its end, and resolves to what the seller has been paid in all, and has on hold. */
 async function payOut(day: string, seller: string, status = 0): Promise<unknown> {
-  const program = [join(EXAMPLE, 'lib', 'pay-out.mjs'), '--addr', node.rpc, '--day', day, '--bank', bank];
+  const program = [join(EXAMPLE, 'lib', 'pay-out.mjs'), '--addr', address, '--day', day, '--bank', bank];
   const job = spawn(process.execPath, program, {
     env: { ...process.env, EXAMPLE_TIMEOUT_MS: '60000' },
     stdio: 'inherit',

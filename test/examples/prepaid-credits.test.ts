@@ -74,10 +74,10 @@ describeUnless(MISSING_PYTHON, 'the credits product', () => {
       const [clock, environment] = [new WallClock(), process.env];
       process.env = { ...environment, ...clock.environment };
       try {
-        await withThreeNodes(partitions, async (cluster, client) => {
+        await withThreeNodes({ partitions, movesClock: true }, async (cluster, client) => {
           const expected = shownLines('prepaid-credits');
           const plan = { expected, closeAt: expected.indexOf('2050-07-01'), random: new SeededRandom(SEED) };
-          await runWithKills(cluster, plan, () => ({
+          await runWithKills(cluster, client, plan, () => ({
             command: [CLIENTS_SCRIPT, 'python', '-u', '-c', ON_A_CLUSTER, ...cluster.addresses],
             env: { PATH },
           }));
