@@ -1,6 +1,7 @@
 import type { SeededRandom } from '../support/seeded-random';
 import { FaultInjector, type FaultTargets } from './fault-injector';
 import { TimedCrashes } from './timed-crashes';
+import { DeposedLeader } from './deposed-leader';
 import { DiskFaults } from './disk-faults';
 import { JointSplit } from './joint-split';
 import { LaggingReader } from './lagging-reader';
@@ -68,7 +69,7 @@ type RandomKind = (typeof RANDOM_KINDS)[number];
 
 /**
  * All kinds of faults that a run can be told to skip. Those that are not random are separate phases that follow the
- * random faults, except that runs with `lasting` faults have no others.
+ * random faults, except that runs with `lasting` faults or with `deposed-leader` have no others.
  */
 export const FAULT_KINDS = [
   ...RANDOM_KINDS,
@@ -77,11 +78,18 @@ export const FAULT_KINDS = [
   'leaderless',
   'hung-leader',
   'lasting',
+  'deposed-leader',
 ] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
 /** These faults write directly to one log, without the routing that a partitioned ledger needs. */
-const NEED_ONE_PARTITION: readonly FaultKind[] = ['overtaken', 'late-word', 'slow-look-up', 'lagging-reader'];
+const NEED_ONE_PARTITION: readonly FaultKind[] = [
+  'overtaken',
+  'late-word',
+  'slow-look-up',
+  'lagging-reader',
+  'deposed-leader',
+];
 
 /** Returns the kinds of faults that do not apply to this number of partitions. */
 export function kindsNotFor(partitions: number): readonly FaultKind[] {
@@ -109,6 +117,7 @@ export class FaultPlan extends FaultInjector {
   private lateWord: LateReadConfirmation | undefined;
   private slowLookUp: SlowLookUp | undefined;
   private laggingReader: LaggingReader | undefined;
+  private deposedLeader: DeposedLeader | undefined;
 
   constructor(
     targets: FaultTargets,
@@ -134,6 +143,7 @@ export class FaultPlan extends FaultInjector {
     this.lateWord = new LateReadConfirmation(this.targets, this.random, client('reader'));
     this.slowLookUp = new SlowLookUp(this.targets, this.random, client('repeater'));
     this.laggingReader = new LaggingReader(this.targets, this.random, client('payer'));
+    this.deposedLeader = new DeposedLeader(this.targets, this.random, client('witness'));
     if (!this.without.has('weather')) this.network.changeWeather();
     if (!this.without.has('late-steps')) this.lateSteps.start();
     if (!this.without.has('upgrade') && this.targets.beginsUpgrade) this.orders.upgrade(durationMicros / 2);
@@ -154,8 +164,10 @@ export class FaultPlan extends FaultInjector {
   }
 
   private get scenes(): Scene[] {
-    const { seesaw, jointSplit, overtaken, lateWord, slowLookUp, laggingReader } = this;
-    return [seesaw, jointSplit, overtaken, lateWord, slowLookUp, laggingReader].filter((scene) => scene !== undefined);
+    const { seesaw, jointSplit, overtaken, lateWord, slowLookUp, laggingReader, deposedLeader } = this;
+    return [seesaw, jointSplit, overtaken, lateWord, slowLookUp, laggingReader, deposedLeader].filter(
+      (scene) => scene !== undefined,
+    );
   }
 
   /** Draws this run's mix of faults. Some runs have no network partitions, and others have nothing else. */
@@ -219,6 +231,8 @@ export class FaultPlan extends FaultInjector {
       [12, () => machines.restart((node) => orders.start(node, UPGRADES))],
       [6, () => machines.resume()],
     ];
+    if (!this.without.has('deposed-leader') && RANDOM_KINDS.every((kind) => this.without.has(kind)))
+      return [[1, () => this.deposedLeader?.start()]];
     return [...drawn, ...mending];
   }
 

@@ -49,6 +49,12 @@ test.each([1, 4])(
   },
 );
 
+test('a deposed leader answers no read, although messages of its term still reach it', async () => {
+  const options = ['--partitions', 1, '--seconds', 3, '--only', 'deposed-leader'];
+  const text = await simulateCleanly('--seed', 3, '--seeds', testSize(1, 10), ...options);
+  expect(totalOf(text, 'old messages reach a deposed leader')).toBeGreaterThan(0);
+});
+
 describe('the command', () => {
   test('omits the excluded kinds of faults, and starts no seed after its time limit', async () => {
     const text = await simulateCleanly('--seeds', 9, '--minutes', 1e-9, '--seconds', 2, '--only', 'clock');

@@ -32,6 +32,19 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     ],
   },
   {
+    name: 'request-for-a-read-taken-as-a-vote',
+    runs: ['--partitions', '1', '--only', 'deposed-leader'],
+    source: '6.4',
+    breaks: 'A deposed leader takes a delayed request for a read as proof that its sender still follows it.',
+    edits: [
+      {
+        file: READ_INDEX,
+        original: `(r.progress.get(id)?.readRound ?? 0),`,
+        replacement: `Math.max(r.progress.get(id)?.readRound ?? 0, r.reads.isInNewestRound(id) ? ownRound : 0),`,
+      },
+    ],
+  },
+  {
     name: 'read-by-a-lease-in-ticks',
     source: '6.4.1; etcd#20418',
     breaks: 'A leader answers reads under a lease counted in ticks, which stop while the process is paused.',
