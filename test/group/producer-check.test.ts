@@ -1,9 +1,13 @@
+import { isDeepStrictEqual } from 'node:util';
 import { MAX_IDEMPOTENCY_KEYS, MAX_PRODUCERS, ProducerCheck } from '../../src/group/producer-check';
 import { LedgerState } from '../../src/ledger/state';
 import { MAX_OLDER_RUNS, PRODUCER_RETENTION_MICROS } from '../../src/ledger/metadata/producer-table';
 import { payloadOf, type BatchHeader } from '../../src/log/batch';
 import { DERIVED_KEY_PREFIX, encodeProducedChunk, NO_KEY, type ProducedRecord } from '../../src/log/produced-record';
 import type { AppendDecision } from '../../src/raft/replica/append-check';
+import { SeededRandom } from '../support/seeded-random';
+import { testSeed } from '../support/test-seed';
+import { testSize } from '../support/test-size';
 import { ListMachine } from '../support/list-machine';
 import { type Member, ReplicaCluster } from '../raft/replica/cluster';
 
@@ -52,12 +56,12 @@ class Leader {
     return 'replayed' in judgement ? judgement.replayed : judgement.refused.reason;
   }
 
-  apply(): void {
-    for (const { payload, count } of this.log.splice(0)) {
+  apply(entries = this.log.length): void {
+    for (const { payload, count } of this.log.splice(0, entries)) {
       this.time += 1;
       this.state.apply({ time: this.time, baseOffset: this.state.nextOffset, kind: 'records', count }, payload);
     }
-    this.appliedIndex = this.lastIndex;
+    this.appliedIndex = this.lastIndex - this.log.length;
     this.appliedTerm = this.term;
   }
 
@@ -156,6 +160,52 @@ test('a record whose append failed can be sent again', () => {
   expect([leader.judge(numbered(0)), leader.judge(numbered(1))]).toEqual(['append', 'append']);
   leader.drop();
   expect(leader.append(numbered(0))).toBe('append');
+});
+
+/** What a leader must answer to one record, after these records in its log, of which some are applied. */
+function expectedAnswer(record: ProducedRecord, log: readonly ProducedRecord[], applied: number): string | number {
+  const { producer, idempotencyKey } = record;
+  const own = log.flatMap((other) => (other.producer && other.producer.id === producer?.id ? other.producer : []));
+  const newest = own.at(-1);
+  if (producer && newest && producer.epoch < newest.epoch) return 'PRODUCER_SHUT_OUT';
+  const at = log.findIndex(
+    (other) => other.idempotencyKey === idempotencyKey && isDeepStrictEqual(other.producer, producer),
+  );
+  if (at >= applied) return 'wait';
+  if (at >= 0) return log[at]!.value.equals(record.value) ? at : 'IDEMPOTENCY_KEY_REUSED';
+  if (!producer || producer.sequence === (newest?.epoch === producer.epoch ? newest.sequence + 1 : 0)) return 'append';
+  return newest ? 'SEQUENCE_GAP' : 'PRODUCER_UNKNOWN';
+}
+
+const SEED = testSeed('LEDGER_SEED');
+
+test(`random calls get the answers of a list of records, with many entries in flight (LEDGER_SEED=${SEED})`, () => {
+  const random = new SeededRandom(SEED);
+  const seen = new Set<string>();
+  for (let run = 0; run < testSize(40, 1_000); run++) {
+    const leader = new Leader(4);
+    const log: ProducedRecord[] = [];
+    let applied = 0;
+    for (let step = 0; step < 80; step++) {
+      const record = random.chance(0.5)
+        ? { ...keyed(`key ${random.below(3 + step / 4)}`), value: random.chance(0.8) ? value : Buffer.from('w') }
+        : numbered(random.below(4), 1 + random.below(1 + step / 30), BigInt(1 + random.below(3)));
+      const expected = expectedAnswer(record, log, applied);
+      expect([run, step, leader.append(record)]).toEqual([run, step, expected]);
+      seen.add(typeof expected === 'number' ? 'replayed' : expected);
+      if (expected === 'append') log.push(record);
+      if (random.chance(0.15)) {
+        const entries = random.below(log.length - applied + 1);
+        leader.apply(entries);
+        applied += entries;
+      } else if (random.chance(0.02)) {
+        leader.electedAgain();
+        leader.apply();
+        log.length = applied;
+      }
+    }
+  }
+  expect(seen.size).toBe(7);
 });
 
 test('there is a limit on producers', () => {

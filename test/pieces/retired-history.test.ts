@@ -18,7 +18,7 @@ import { nameIn, ProjectedNode, Projection } from './projected-node';
 
 const SEED = testSeed('LEDGER_TEST_SEED');
 const REPEAT = `LEDGER_TEST_SEED=${SEED} npm test -- test/pieces/retired-history.test.ts`;
-const [PERIODS, REQUESTS, READS] = [testSize(2, 5), testSize(45, 90), testSize(30, 200)];
+const [PERIODS, REQUESTS, READS] = [testSize(2, 5), testSize(45, 90), testSize(20, 200)];
 const HOUR = 3_600_000_000;
 const START = Date.UTC(2024, 0, 1) * 1_000;
 const random = new SeededRandom(SEED);
@@ -32,6 +32,8 @@ let closes: readonly RetiredClose[] = [];
 const names = [0, 1, 0, 1, 0, 1].map((partition, i) => nameIn(partition, `${i < 2 ? 'bank' : 'users'}:${i}`));
 /** It has transfers only in the first period. */
 const IDLE = nameIn(0, 'users:idle');
+/** Their parents get new subaccounts later. The first is in one partition, and the second has no retired rows. */
+const [LOCAL, UNUSED] = [nameIn(0, 'local:old'), nameIn(0, 'unused:old')];
 const [payments, holds, orders]: [string[], string[], string[]] = [['first'], ['open'], []];
 let requests = 0;
 
@@ -124,10 +126,11 @@ beforeAll(async () => {
     retirement: { closes: () => closes, labelsOf: (heirs) => inheritedLabels(partitions.ledger, partition, heirs) },
   }));
   await client.createLedgers(['L', 'UNUSED'].map((code) => ({ code, scale: 0, defaultMinBalance: null })));
-  await client.openAccounts([...names, IDLE].map((name) => ({ name, ledger: 'L' })));
+  await client.openAccounts([...names, IDLE, LOCAL, UNUSED].map((name) => ({ name, ledger: 'L' })));
   const toIdle = { debitAccount: names[0]!, creditAccount: IDLE, amount: '100', labels: { tag: 't0' } };
   await client.transfer({ ...toIdle, id: 'idle' });
   await client.transfer({ ...toIdle, id: 'first', creditAccount: names[2]! });
+  for (const id of ['local-1', 'local-2']) await client.transfer({ ...toIdle, id, creditAccount: LOCAL });
   await client.hold({ ...toIdle, id: 'open', creditAccount: names[3]! });
 });
 
@@ -216,6 +219,48 @@ function someRead(): [string, boolean] {
   ]);
 }
 
+type Subject = readonly [account: string, hasSubaccounts: boolean, isNew: boolean];
+
+/** Opens accounts below old parents and below a new one, and returns the subjects of lists. */
+async function openAfterRetirement(period: number): Promise<Subject[]> {
+  const late = `late${period}`;
+  const opened = [
+    ...['users', late, 'unused'].flatMap((parent) => [0, 1].map((at) => nameIn(at, `${parent}:new${period}`))),
+    nameIn(0, `local:new${period}`),
+  ];
+  await node.client.openAccounts(opened.map((name) => ({ name, ledger: 'L' })));
+  for (const [i, creditAccount] of opened.entries())
+    await node.client.transfer({ ...someTransfer(`new${period}-${i}`), debitAccount: names[i % 2]!, creditAccount });
+  const oldParents = ['bank', 'users', 'local', 'unused', ...(period > 1 ? [`late${period - 1}`] : [])];
+  return [
+    [names[2]!, false, false],
+    [opened[0]!, false, true],
+    [late, true, true],
+    ...oldParents.map((parent): Subject => [parent, true, false]),
+  ];
+}
+
+/** Random reads rarely combine these choices, and each combination decides anew whether rows are missing. */
+async function compareListsOf(account: string, hasSubaccounts: boolean, isNew: boolean): Promise<void> {
+  const tree = hasSubaccounts ? '&subaccounts=true&ledger=L' : '';
+  const statements = ['transfer', 'transaction'].map((group) => `accounts/${account}/statement?group=${group}`);
+  const lists = [`transfers?account=${account}`, ...statements].flatMap((path) =>
+    ['posting', 'effective'].map((by) => `${path}${tree}&by=${by}`),
+  );
+  for (const start of [undefined, START, horizon()]) {
+    const from = start ? `&from=${horizonText(start)}` : '';
+    const mustAnswer = start === horizon() || (isNew && !start);
+    for (const isNewestFirst of [false, true])
+      await compare(`${random.pick(lists)}${from}&newest_first=${isNewestFirst}`, mustAnswer);
+    if (isNew || mustAnswer) continue;
+    // Retired rows may stay in the database for a while, so even a first page that would be right must be refused.
+    for (const list of lists) {
+      const [first] = await pagesOf(retiring, `${list}${from}`);
+      expect({ list, from, code: first?.['code'] }).toEqual({ list, from, code: 'history_retired' });
+    }
+  }
+}
+
 async function compareSql(sql: string, mustAnswer: boolean): Promise<void> {
   const { rows } = await whole.reads.query(sql);
   const answer = await retiring.reads.query(sql).then(
@@ -251,14 +296,16 @@ async function compareAllSql(): Promise<void> {
 
 test.each(Array.from({ length: PERIODS }, (_, i) => i + 1))(
   `reads agree after period %i is retired (${REPEAT})`,
-  async () => {
+  async (period) => {
     for (let i = 0; i < REQUESTS; i++) await request();
     await closeAndRetire();
+    const subjects = await openAfterRetirement(period);
     for (let i = 0; i < REQUESTS / 3; i++) await request();
     await Promise.all([whole.catchUp(), retiring.catchUp()]);
     const answers: boolean[] = [];
     for (let i = 0; i < READS; i++) answers.push(await compare(...someRead()));
     expect(new Set(answers).size).toBe(2);
+    for (const subject of subjects) await compareListsOf(...subject);
     await compareAllSql();
     node.projection = retiring;
     for (const partition of [0, 1]) expect(await checkHistory(node.context, partition)).toEqual([]);

@@ -3,7 +3,7 @@ import { idMemoryFor } from '../../src/node/memory/id-budget';
 import { IdHashes } from '../../src/row-store/id-hashes';
 import { IdLevel } from '../../src/row-store/levels/id-level';
 import { IdMemory } from '../../src/row-store/levels/id-memory';
-import { IdTimes } from '../../src/row-store/levels/id-times';
+import { IdTimes, TimeCollector } from '../../src/row-store/levels/id-times';
 import { nextLevelMerge } from '../../src/row-store/levels/level-plan';
 import { PLANES } from '../../src/row-store/levels/ribbon-filter';
 import { ShardBuilder } from '../../src/row-store/levels/shard-builder';
@@ -72,6 +72,23 @@ test('with too many intervals, the times of the near future stay exact, and none
   expect(joined.bounds).toHaveLength(2 * 1_024);
   expect(times.filter((time) => !joined.has(time))).toEqual([]);
   expect(times.slice(2_002, 3_000).filter((time) => joined.has(time + 1))).toEqual([]);
+});
+
+test('a level keeps the times of ids from several days, in any order', () => {
+  const random = new SeededRandom(1);
+  const start = Date.UTC(2026, 0);
+  const collector = new TimeCollector(2 ** 30);
+  const times = Array.from({ length: 200_000 }, () => start + random.below(30 * 86_400_000));
+  for (let from = 0; from < times.length; from += 1_000) {
+    const hashes = new IdHashes(1_000, 1);
+    hashes.times.set(times.slice(from, from + 1_000));
+    hashes.isUuidV7.fill(1);
+    hashes.count = 1_000;
+    collector.add(hashes);
+  }
+  const collected = collector.finish();
+  expect(times.filter((time) => !collected.has(time)).length).toBe(0);
+  expect(collected.has(start - 1)).toBe(false);
 });
 
 test('--id-memory defaults to an eighth of the memory, and may be half of it', () => {

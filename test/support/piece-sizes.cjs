@@ -25,6 +25,9 @@ const PIECE_SIZES = {
   'projection/rows/group-catch-up.ts': { ACCOUNTS_PER_STEP: 7, OFFSETS_PER_STEP: 50 },
   'projection/compare/': { PAGE_SIZE: 4, SPANS_PER_QUERY: 2, OFFSETS_PER_STATEMENT: 16 },
 
+  'projection/retirement/': { PAGES_PER_STEP: 1, MAX_MERGED_ROWS: 16 },
+  'node/history-retention.ts': { TRANSFERS_PER_TURN: 2 },
+
   // Seals, statements and lists
   'service/accounting/period-sealer.ts': { ACCOUNTS_PER_QUERY: 3, ACCOUNTS_PER_TURN: 2 },
   'projection/history/label-sums-query.ts': { MAX_LOOKED_UP_ACCOUNTS: 3 },
@@ -36,7 +39,9 @@ const PIECE_SIZES = {
     MAX_ROWS_PER_PAGE: 8,
     CANDIDATES_PER_READ: 2,
     BALANCES_PER_READ: 2,
+    ACCOUNTS_PER_GENERATION: 3,
   },
+  'service/history/': { PARTS_PER_READ: 3, WINDOW_ROWS: 4 },
   'service/ledger/account-pages.ts': { SCAN_STEP: 2 },
   'cli/ledger/commands/': { MAX_PAGE_SIZE: 16, PAGE_SIZE: 16 },
 
@@ -49,23 +54,55 @@ const PIECE_SIZES = {
   'partitions/ledger-setup.ts': { MAX_LEDGERS_PER_WRITE: 2 },
   'offline/': { PAGE_SIZE: 2, MAX_CLAIMS_PER_ENTRY: 2, MAX_COMMANDS_PER_ENTRY: 2 },
 
+  // The indexes and levels of ids
+  'row-store/': { ENTRIES_PER_WRITE: 64, VERIFIED_BLOCKS_PER_READ: 1, IDS_PER_FILTER: 64 },
+  'row-store/levels/': { MAX_PENDING_SECONDS: 8, PROBE_BLOCK_IDS: 4, PAGES_PER_READ: 2, PAGES_PER_PARITY_PAGE: 4 },
+
   // The archive
   'archive/': { LIST_PAGE_SIZE: 3, FIRST_PAGE_SIZE: 2 },
+};
+
+/**
+ * The pages and caches of the ledger's state, which small-tables.ts lowers alone. With the real sizes, a short history
+ * fills none of them, and each new state allocates megabytes.
+ * @type {Record<string, Record<string, number>>}
+ */
+const TABLE_SIZES = {
+  'ledger/containers/': { ARENA_PAGE_BYTES: 16_384, CHAIN_PAGE_SHIFT: 6 },
+  'ledger/containers/paged-rows.ts': { BLOCK_ROWS: 8 },
+  'ledger/tables/': {
+    HOT_PAGE_SHIFT: 6,
+    COLD_PAGE_SHIFT: 6,
+    EXTRAS_PAGE_BYTES: 16_384,
+    BLOCK_SHIFT: 7,
+    HOLD_PAGE_SHIFT: 5,
+    LIMIT_PAGE_SHIFT: 6,
+    NOTE_PAGE_SHIFT: 5,
+    REVERSAL_PAGE_SHIFT: 5,
+    SPENDING_PAGE_SHIFT: 5,
+    TRANSACTION_PAGE_SHIFT: 5,
+    TRANSFER_PAGE_SHIFT: 7,
+    MIN_CLEANUP_HEAP_SIZE: 4,
+    MAX_ADDITIONS_WITHOUT_LOOKUP: 4,
+  },
+  'ledger/spending/': { MAX_POLICIES: 4, MAX_CACHED_SETTINGS: 4 },
+  'ledger/splits/shares.ts': { MAX_KNOWN_SHARES: 4 },
 };
 
 const SOURCES = join(__dirname, '..', '..', 'src');
 
 const definitionOf = (name) => new RegExp(`^(?:export )?const ${name} = `, 'm');
 
-/** Makes the constants of a source file take their small values if the global `hasSmallPieces` is set. */
-function withPieceSizes(source, path) {
-  return Object.entries(PIECE_SIZES)
+/** Makes the constants of a source file take their small values if the global `flag` is set. */
+function withSizes(source, path, sizesByPlace, flag) {
+  return Object.entries(sizesByPlace)
     .filter(([place]) => path.startsWith(join(SOURCES, place)))
     .flatMap(([, sizes]) => Object.entries(sizes))
-    .reduce(
-      (text, [name, size]) => text.replace(definitionOf(name), `$&globalThis.hasSmallPieces ? ${size} : `),
-      source,
-    );
+    .reduce((text, [name, size]) => text.replace(definitionOf(name), `$&globalThis.${flag} ? ${size} : `), source);
 }
 
-module.exports = { definitionOf, PIECE_SIZES, SOURCES, withPieceSizes };
+function withPieceSizes(source, path) {
+  return withSizes(withSizes(source, path, PIECE_SIZES, 'hasSmallPieces'), path, TABLE_SIZES, 'hasSmallTables');
+}
+
+module.exports = { definitionOf, PIECE_SIZES, SOURCES, TABLE_SIZES, withPieceSizes };

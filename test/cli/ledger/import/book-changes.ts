@@ -23,10 +23,10 @@ export class BookDrawer {
     readonly pairAccounts: readonly BookAccount[],
   ) {}
 
-  /** All books have a voided transaction, two identical ones, and one with a pair of the other accounts. */
+  /** All books have a voided transaction, two identical ones, and one with equal entries and a pair of the other accounts. */
   books(hasPlans: boolean): Books {
     const { random } = this;
-    const [repeated, paired] = [this.sale(), this.sale()];
+    const [repeated, paired] = [this.sale(), this.withEqualEntries(this.sale())];
     const books = [
       { ...this.sale(), isVoided: true },
       repeated,
@@ -48,6 +48,15 @@ export class BookDrawer {
       .map((cents) => ({ account: random.pick(this.accounts), cents }));
     if (random.chance(0.4)) entries = this.withPair(entries, this.pairAccounts);
     return { id: ++this.lastId, day, type: 'Sale', isVoided: false, entries };
+  }
+
+  /** Makes one of the entries twice, as two equal items of an invoice are. One further entry balances the repeated one. */
+  withEqualEntries(transaction: BookTransaction): BookTransaction {
+    // Each balancing entry is different from all others, so the result never looks like two copies of a transaction.
+    const [account, other] = this.shuffled(this.accounts);
+    const item = { account: account!, cents: 777 };
+    const added = [item, item, { account: other!, cents: -2 * item.cents }];
+    return { ...transaction, entries: added.reduce((all, one) => this.inserted(all, one), transaction.entries) };
   }
 
   twinOf(transaction: BookTransaction): BookTransaction {

@@ -108,8 +108,8 @@ class Round {
     }
     this.step = 'hidden rows';
     await this.hideOne();
-    this.step = 'exported twice';
-    if (!this.layout.withoutIds) await this.exportOneTwice();
+    this.step = 'exported several times';
+    if (!this.layout.withoutIds) await this.exportCopies();
   }
 
   private insert(sale: Books[number]): void {
@@ -158,11 +158,13 @@ class Round {
     const found: string[] = [];
     let file = since(this.books, firstDay);
     let trialBalance: string[] = [];
+    // With ids of entries, a copy needs no answer, so any export may have one.
+    const copied = this.layout.hasEntryIds && file.length > 0 ? [this.random.pick(file)] : [];
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       const isWhole = file.length === this.books.length;
       const before = await this.transfers();
       const { exitCode, stderr } = await this.import(
-        file,
+        [...file, ...copied],
         ...[...answers].map((one) => `--overlap=${one}`),
         ...trialBalance,
       );
@@ -245,10 +247,13 @@ class Round {
     ]);
   }
 
-  private async exportOneTwice(): Promise<void> {
-    const sale = { ...this.drawer.sale(), id: 9998 };
-    this.books = byDay([...this.books, sale]);
-    const rows = this.drawer.inserted(this.books, sale);
+  private async exportCopies(): Promise<void> {
+    const { drawer } = this;
+    const plain = { ...drawer.sale(), id: 9997 };
+    const itemized = { ...drawer.withEqualEntries(drawer.sale()), id: 9998 };
+    this.books = byDay([...this.books, plain, itemized]);
+    const copies = [plain, itemized, ...(this.random.chance(0.5) ? [itemized] : [])];
+    const rows = copies.reduce((all, copy) => drawer.inserted(all, copy), this.books);
     const answers = ['--overlap', 'skip'];
     if (!this.layout.hasEntryIds) {
       expect(await this.import(rows, ...answers)).toMatchObject({ stderr: expect.stringMatching(/appears again/) });
