@@ -294,16 +294,16 @@ export class LedgerUnderTest {
   /**
    * Replays all batches on a new state machine, checks that the outcomes are identical, and returns that state machine.
    */
-  replayed(hashSeed = 0): LedgerState {
+  replayed(hashSeed = 0, batches = this.batches.length): LedgerState {
     const state = new LedgerState(new Tables(hashSeed));
     state.switchRules(this.rules);
-    this.replayOn(state, 0);
+    this.replayOn(state, 0, batches);
     return state;
   }
 
   /** Applies the batches from index `first` on to another state machine, and expects identical outcomes. */
-  replayOn(state: LedgerState, first: number): void {
-    for (const { payload, outcomes, ...batch } of this.batches.slice(first)) {
+  replayOn(state: LedgerState, first: number, end?: number): void {
+    for (const { payload, outcomes, ...batch } of this.batches.slice(first, end)) {
       expect(state.apply(batch, payload).equals(outcomes)).toBe(true);
     }
   }

@@ -1,4 +1,5 @@
 /** Data of rules versions 3 and 4 is opened, and requests are repeated. Each must get the answer that 0.7.0 gives it. */
+import '../support/small-tables';
 import { type OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { RoutedWriter } from '../../src/partitions/routed-writer';

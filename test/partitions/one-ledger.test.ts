@@ -1,4 +1,5 @@
 /** Several partitions keep the guarantees of one. Each test delays a step so that the critical order is certain. */
+import '../support/small-tables';
 import { NodeError } from '../../src/errors/node-error';
 import { setImmediate } from 'node:timers/promises';
 import { partitionOfKey, uuidForPartition } from '../../src/client';

@@ -12,10 +12,15 @@ export function outcomeAt(rows: Buffer, i: number): ModelOutcome {
   return { result: resultName(row.result), replayed, amount, effect, hold, offset, time };
 }
 
-/** Throws an Error that describes the difference if the values are not equal. */
-export function expectEqual(found: unknown, expected: unknown, what: string): void {
+/**
+ * Throws an Error that describes the difference if the values are not equal.
+ * @param what a function if the text is costly
+ */
+export function expectEqual(found: unknown, expected: unknown, what: string | (() => string)): void {
+  if (found === expected) return;
   const [left, right] = [text(found), text(expected)];
-  if (left !== right) throw new Error(`It must be ${right}, but is ${left}: ${what}.`);
+  if (left !== right)
+    throw new Error(`It must be ${right}, but is ${left}: ${typeof what === 'string' ? what : what()}.`);
 }
 
 function text(value: unknown): string {

@@ -60,15 +60,15 @@ export class ComparedLedgers {
     const sent = commandsFor(one.state.reader);
     const expected = this.applyToOne(sent);
     const accounts = this.accountsInModel();
-    expectEqual(this.accountsIn(one.state.reader), accounts, `after ${textOf(sent)}`);
+    expectEqual(this.accountsIn(one.state.reader), accounts, () => `after ${textOf(sent)}`);
     if (this.usesFour) {
       const commands = commandsFor(four.ledger.reader).map((command) => this.withHandlesOfFour(command));
       const { outcomes } = await four.run(four.ledger.submit(commands, { subject: '', timeoutMs: 8_000 }));
       await four.settle();
       const summary = (row: OutcomeRow) => [row.result, row.replayed, row.amount, row.effect];
-      const what = `four partitions on ${textOf(commands)}`;
+      const what = (): string => `four partitions on ${textOf(commands)}`;
       expectEqual((outcomes as OutcomeRow[]).map(summary), expected.map(summary), what);
-      expectEqual(this.accountsIn(four.ledger.reader), accounts, `the accounts of ${what}`);
+      expectEqual(this.accountsIn(four.ledger.reader), accounts, () => `the accounts of ${what()}`);
     }
     return resultName(expected[0]!.result);
   }
@@ -86,7 +86,7 @@ export class ComparedLedgers {
     const rows = one.do(...commands);
     const { baseOffset, outcomes, time } = one.batches.at(-1)!;
     model.applyAll(commands, baseOffset, time).forEach((expected, i) => {
-      expectEqual(outcomeAt(outcomes, i), expected, `outcome ${i} of ${textOf(commands)}`);
+      expectEqual(outcomeAt(outcomes, i), expected, () => `outcome ${i} of ${textOf(commands)}`);
       this.seen.add(expected.hold !== 0 && expected.effect === 'none' ? 'late post' : expected.result);
     });
     if (rows[0]!.result === ResultCode.OK && !rows[0]!.replayed) this.succeeded.push(...commands);
@@ -120,4 +120,19 @@ export class ComparedLedgers {
         .map(({ transfer }) => transfer),
     ]);
   }
+}
+
+type Drawn = Pick<ComparedLedgers, 'seen' | 'succeeded'>;
+
+/** Lets several tests share what the history of a seed has drawn, without keeping its ledgers. */
+export function oncePerSeed(run: (seed: number) => Promise<Drawn>): (seed: number) => Promise<Drawn> {
+  const runs = new Map<number, Promise<Drawn>>();
+  return (seed) => {
+    if (!runs.has(seed))
+      runs.set(
+        seed,
+        run(seed).then(({ seen, succeeded }) => ({ seen, succeeded })),
+      );
+    return runs.get(seed)!;
+  };
 }

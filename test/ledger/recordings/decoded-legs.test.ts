@@ -7,7 +7,7 @@ import { DecodedLeg } from '../../../src/ledger/splits/decoded-leg';
 import { decidedRecord } from '../../../src/ledger/splits/leg-records';
 import { LedgerState } from '../../../src/ledger/state';
 import { iterateChunks } from '../../../src/log/chunk';
-import { type LogEntry, readRecording } from './recording';
+import { type EntryResult, type LogEntry, recordedLogs } from './recording';
 
 /** Returns the legs of an entry with the consumers' values, and then overwrites the bytes that they were read from. */
 function legsOf(state: LedgerState, { rules, facts, time, kind, payload: hex }: LogEntry): [DecodedLeg, Buffer][] {
@@ -35,11 +35,18 @@ function legsOf(state: LedgerState, { rules, facts, time, kind, payload: hex }: 
   return legs;
 }
 
+function hasLeg({ outcomes }: EntryResult): boolean {
+  const rows = Buffer.from(outcomes, 'hex');
+  for (let at = 0; at < rows.length; at += OUTCOME_ROW_BYTES) if (isLegRow(rows, at)) return true;
+  return false;
+}
+
 test("each recorded leg equals the consumers' value, and keeps nothing of its batch", () => {
-  const logs = RULES_VERSIONS.flatMap(({ version }) => readRecording(version).histories.flatMap((one) => one.logs));
-  const legs = logs.flatMap((log) => {
+  const logs = RULES_VERSIONS.flatMap(({ version }) => recordedLogs(version));
+  const legs = logs.flatMap(({ entries, results }) => {
     const state = new LedgerState();
-    return log.flatMap((entry) => legsOf(state, entry));
+    // Most of a replay's time would go into logs without legs.
+    return entries.slice(0, results.findLastIndex(hasLeg) + 1).flatMap((entry) => legsOf(state, entry));
   });
   expect(legs.length).toBeGreaterThan(100);
   for (const [leg, value] of legs) {

@@ -1,4 +1,5 @@
 /** Four partitions whose numbers leap to 2^31, 2^32 and beyond answer like the model, and like one that counts from zero. */
+import '../../support/small-tables';
 import { testSeed } from '../../support/test-seed';
 import { testSize } from '../../support/test-size';
 import { ControlHistory } from '../controls/control-history';

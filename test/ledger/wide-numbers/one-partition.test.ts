@@ -1,4 +1,5 @@
 /** Replays random histories with numbers that leap to 2^31, 2^32 and beyond, and compares them with those from zero. */
+import '../../support/small-tables';
 import { allIdsOf } from '../../../src/ledger/commands/access-set';
 import { decodeCommands } from '../../../src/ledger/codecs/command-codec';
 import { accessOf } from '../../../src/ledger/commands/definitions';
@@ -15,7 +16,7 @@ import { Operations } from '../long-history/operations';
 import { BOUNDARIES } from './boundaries';
 
 const SEED = testSeed('LEDGER_SEED');
-const SEEDS = Array.from({ length: testSize(2, 20) }, (_, i) => SEED + i);
+const SEEDS = Array.from({ length: testSize(1, 20) }, (_, i) => SEED + i);
 const FIRST_OFFSET = 2 ** 32 - 100;
 
 /** Applies the batches of a ledger that counts from zero, and translates its answers. */
@@ -84,24 +85,26 @@ class WideReplay {
 }
 
 describe.each(SEEDS)('LEDGER_SEED=%i npm test -- wide-numbers/one-partition', (seed) => {
-  const keptRows = seed % 2 === 0 ? 0 : 256;
+  const replay = (ledger: LedgerUnderTest): void => {
+    for (const keptRows of [0, 256]) new WideReplay(ledger).run(keptRows);
+  };
 
   test('transfers, holds, reversals and transactions in large batches', () => {
     const [ledger, operations] = [new LedgerUnderTest(), new Operations(seed)];
     ledger.do(...operations.start());
     for (let i = 0; i < 39; i++) ledger.do(...operations.batch(100));
-    new WideReplay(ledger).run(keptRows);
+    replay(ledger);
   });
 
   test('sends, refunds, forced posts, spending limits and labels', async () => {
     const history = new ControlHistory(seed, false);
     await history.run(400);
-    new WideReplay(history.one).run(keptRows);
+    replay(history.one);
   });
 
   test('grants and settlements', async () => {
     const history = new CreditHistory(seed, false);
     await history.run(200);
-    new WideReplay(history.one).run(keptRows);
+    replay(history.one);
   });
 });

@@ -13,7 +13,7 @@ export function expectModel({ leader, log }: Partition): void {
     for (const { batch, payload, outcomes } of log) {
       const commands = iterateChunks(payload).flatMap(({ body }) => decodeCommands(body));
       for (const [i, expected] of model.applyAll(commands, batch.baseOffset, batch.time).entries())
-        expectEqual(outcomeAt(outcomes, i), expected, `outcome ${i} of ${show(commands)}`);
+        expectEqual(outcomeAt(outcomes, i), expected, () => `outcome ${i} of ${show(commands)}`);
     }
     expectFacts(leader.state.reader, model.facts);
   } catch (error) {

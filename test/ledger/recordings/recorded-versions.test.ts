@@ -27,14 +27,6 @@ function expectSameResults(log: readonly LogEntry[], recorded: readonly EntryRes
   state.assertInvariants();
 }
 
-/** Defines the tests of some versions. Together, all versions would exceed the time budget of one file. */
-export function describeRecordings(first: number, last = Infinity): void {
-  const versions = RULES_VERSIONS.map(({ version }) => version).filter(
-    (version) => version >= first && version <= last,
-  );
-  describe.each(versions)('the recording of rules version %i', testRecording);
-}
-
 function testRecording(version: number): void {
   const recording = readRecording(version);
 
@@ -55,3 +47,5 @@ function testRecording(version: number): void {
     },
   );
 }
+
+describe.each(RULES_VERSIONS.map(({ version }) => version))('the recording of rules version %i', testRecording);

@@ -1,30 +1,39 @@
-/** Random sends with `up_to` and grants, and follow-ups with an amount in one ledger, against the model. */
+/**
+ * Random sends with `up_to` and grants, and follow-ups with an amount in one ledger, against the model.
+ * drawn-fields.test.ts runs these tests.
+ */
 import { LedgerState } from '../../../src/ledger/state';
 import { checkBooks } from '../../partitions/races/race';
 import { testSeed } from '../../support/test-seed';
 import { testSize } from '../../support/test-size';
+import { oncePerSeed } from '../model/compared-ledgers';
 import { CREDIT_HISTORIES_IN_CI, CREDIT_SITUATIONS, CREDIT_STEPS, CreditHistory } from './credit-history';
 
 const SEED = testSeed('LEDGER_SEED');
 const seedsOf = (count: number): number[] => Array.from({ length: count }, (_, i) => SEED + i);
-const REPEAT = 'LEDGER_SEED=%i npm test -- random-credits';
+const REPEAT = 'LEDGER_SEED=%i npm test -- drawn-fields -t credits';
 
-describe('with one partition', () => {
+/** Compares a history with the model, on one partition. Each seed runs only once. */
+export const comparedCredits = oncePerSeed(async (seed) => {
+  const history = new CreditHistory(seed, false);
+  const { one } = history;
+  await history.run(CREDIT_STEPS);
+  const next = Math.floor(one.batches.length / 2);
+  const restored = LedgerState.restore(one.replayed(0, next).snapshot());
+  if (seed === SEED) await history.reachLimit();
+  one.replayOn(restored, next);
+  restored.assertInvariants();
+  expect([restored.hash(), one.replayed(7).hash()]).toEqual([one.state.hash(), one.state.hash()]);
+  return history;
+});
+
+describe('random credits with one partition', () => {
   const seen = new Set<string>();
 
   test.each(seedsOf(testSize(CREDIT_HISTORIES_IN_CI, 200)))(
     `a history matches the model, and replays (${REPEAT})`,
     async (seed) => {
-      const history = new CreditHistory(seed, false);
-      const { one } = history;
-      await history.run(CREDIT_STEPS / 2);
-      const [restored, next] = [LedgerState.restore(one.state.snapshot()), one.batches.length];
-      await history.continue(CREDIT_STEPS / 2);
-      if (seed === SEED) await history.reachLimit();
-      one.replayOn(restored, next);
-      restored.assertInvariants();
-      expect([restored.hash(), one.replayed(7).hash()]).toEqual([one.state.hash(), one.state.hash()]);
-      for (const situation of history.seen) seen.add(situation);
+      for (const situation of (await comparedCredits(seed)).seen) seen.add(situation);
     },
   );
 
@@ -42,7 +51,7 @@ describe('with one partition', () => {
 });
 
 test.each(seedsOf(testSize(2, 30)))(
-  `four partitions match the model, also after a restart (${REPEAT})`,
+  `random credits on four partitions match the model, also after a restart (${REPEAT})`,
   async (seed) => {
     const history = new CreditHistory(seed);
     const { one, four } = history;

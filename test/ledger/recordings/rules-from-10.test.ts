@@ -1,3 +1,0 @@
-import { describeRecordings } from './recorded-versions';
-
-describeRecordings(10);
