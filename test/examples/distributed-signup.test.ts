@@ -6,7 +6,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import pg from 'pg';
 import { freePorts } from '../../src/bench/free-ports';
 import { fences, read, ROOT } from '../docs/documents';
-import { ClusterProcess } from '../support/cluster-process';
+import { ClusterInProcess } from '../support/cluster-process';
 import { start as startPostgres } from '../support/postgres';
 import { SeededRandom } from '../support/seeded-random';
 import { KilledPrograms } from './killed-programs';
@@ -17,6 +17,10 @@ const EXAMPLE = join(ROOT, 'examples', 'distributed-signup');
 const SECONDS = Number(process.env['SIGNUP_SECONDS'] ?? testSize(4, 8));
 const SEED = testSeed('SIGNUP_SEED');
 const REPEAT = `SIGNUP_SEED=${SEED} SIGNUP_SECONDS=${SECONDS} npm test -- test/examples/distributed-signup`;
+/** The first node begins as the leader. */
+const KILLED_NODES = [0, 1, 2].slice(0, testSize(1, 3));
+/** Callers at full speed would use both processors for as long as the kills last. */
+const PAUSE_MS = testSize(50, 0);
 const PARTITIONS = [0, 1, 2];
 
 test('prints what its README says', async () => {
@@ -33,7 +37,7 @@ describe('while servers and nodes are killed', () => {
   let cluster, databases, servers;
 
   beforeAll(async () => {
-    cluster = await ClusterProcess.start({ nodes: 3 });
+    cluster = await ClusterInProcess.start({ nodes: 3, processes: KILLED_NODES });
     databases = await Promise.all(PARTITIONS.map(() => startPostgres()));
     const ports = databases.map(({ url }) => `-pgport=${new URL(url).port}`);
     for (const port of ports) execFileSync(join(EXAMPLE, 'schema'), [port]);
@@ -60,6 +64,7 @@ describe('while servers and nodes are killed', () => {
       const { value } = await answers.next();
       expect(value).toMatch(new RegExp(`^\\d:\\d+ \\w{27} name ${n} (✅|❌)$`));
       if (value.endsWith('✅')) won.push(`name ${n}`);
+      await pause(PAUSE_MS);
     }
     child.stdin.end();
     const [status] = child.exitCode === null ? await once(child, 'exit') : [child.exitCode];
@@ -77,7 +82,7 @@ describe('while servers and nodes are killed', () => {
         const victim = random.below(servers.names.length + 1);
         if (victim < servers.names.length) await servers.kill9(servers.names[victim]);
         else {
-          const node = random.below(3);
+          const node = random.below(KILLED_NODES.length);
           await cluster.kill9(node);
           await cluster.restart(node);
         }

@@ -43,16 +43,16 @@ export class ScenarioCluster {
   /** @param subjects the callers that get an access token */
   constructor(private readonly subjects: readonly string[]) {}
 
-  /** Only a process has a clock of its own. The first node always gets one, because it leads and is killed. */
-  async start(partitions: number, movesClock: boolean): Promise<void> {
+  /** Only a process can be killed, and has a clock of its own. */
+  async start(partitions: number, needsProcesses: boolean): Promise<void> {
     this.issuer = await TokenIssuer.create();
-    this.postgres = await startPostgres();
+    this.postgres = await startPostgres({ migrated: partitions === 1 });
     for (const proxy of this.proxies) await proxy.listen();
     const oidc = this.issuer.nodeFlags(...this.subjects);
     const environment = jest.replaceProperty(process, 'env', { ...process.env, ...this.clock.environment });
     this.processes = await ClusterInProcess.start({
       nodes: 3,
-      processes: movesClock ? [0, 1, 2] : [0],
+      processes: needsProcesses ? [0, 1, 2] : [],
       tls: true,
       databases: ['off', this.postgres.url, 'off'],
       flags: [

@@ -16,29 +16,30 @@ type Script = Record<'connection' | 'setup', Step[]> & {
 
 export const SCRIPT: Script = parse(readFileSync(join(__dirname, 'scenarios.yaml'), 'utf8'));
 
+/** The drivers outlive a cluster, so each run gets names that no earlier run had. */
+let number = 0;
+
 const disturbsOthers = ([, steps]: Scenario): boolean =>
   steps.some(({ event, call, times }) => event || call === 'connect' || times === 'over-quota');
 
 const hasEvent = ([, steps]: Scenario, pattern: RegExp): boolean =>
   steps.some(({ event }) => pattern.test(event ?? ''));
 
-/** Each kind has a test file. The first scenario counts as calm, because it must precede those. */
-export function scenariosOf(kind: 'calm' | 'faults' | 'callers'): Scenario[] {
-  return Object.entries(SCRIPT.scenarios).filter((scenario, i) => {
-    if (i === 0 || !disturbsOthers(scenario)) return kind === 'calm';
-    return kind === (hasEvent(scenario, /lost|unreachable|killed/) ? 'faults' : 'callers');
-  });
+/** The first scenario counts as calm, because it must precede those. */
+export function scenariosOf(kind: 'calm' | 'disturbing'): Scenario[] {
+  const isCalm = (scenario: Scenario, i: number): boolean => i === 0 || !disturbsOthers(scenario);
+  return Object.entries(SCRIPT.scenarios).filter((scenario, i) => isCalm(scenario, i) === (kind === 'calm'));
 }
 
 /** The list is complete once the first test of the file runs. */
-export function useDrivers(pythonModes: readonly ('asyncio' | 'blocking')[] = ['asyncio', 'blocking']): Driver[] {
+export function useDrivers(): Driver[] {
   const drivers: Driver[] = [typescriptDriver()];
   if (MISSING_GO) reportSkipped('the scenarios with the Go client', MISSING_GO);
   if (MISSING_PYTHON) reportSkipped('the scenarios with the Python clients', MISSING_PYTHON);
 
   beforeAll(async () => {
     if (!MISSING_GO) drivers.push(goDriver());
-    for (const mode of MISSING_PYTHON ? [] : pythonModes) drivers.push(await pythonDriver(mode));
+    for (const mode of MISSING_PYTHON ? [] : (['blocking', 'asyncio'] as const)) drivers.push(await pythonDriver(mode));
   });
 
   afterAll(async () => {
@@ -47,17 +48,16 @@ export function useDrivers(pythonModes: readonly ('asyncio' | 'blocking')[] = ['
   return drivers;
 }
 
-export function testScenarios(drivers: readonly Driver[], partitions: number, scenarios: Scenario[]): void {
+export function testScenarios(driversOf: () => readonly Driver[], partitions: number, scenarios: Scenario[]): void {
   const { connection, setup } = SCRIPT;
   const [first, ...later] = scenarios;
   let cluster: ScenarioCluster;
-  let number = 0;
 
   beforeAll(async () => {
-    cluster = new ScenarioCluster(drivers.map(({ name }) => name));
+    cluster = new ScenarioCluster(driversOf().map(({ name }) => name));
     await cluster.start(
       partitions,
-      scenarios.some((each) => hasEvent(each, /tokens expire/)),
+      scenarios.some((each) => hasEvent(each, /tokens expire|killed/)),
     );
   });
 
@@ -65,7 +65,7 @@ export function testScenarios(drivers: readonly Driver[], partitions: number, sc
 
   function newRuns(): ScenarioRun[] {
     number += 1;
-    return drivers.map((driver) => new ScenarioRun(cluster, driver, number));
+    return driversOf().map((driver) => new ScenarioRun(cluster, driver, number));
   }
 
   async function take(runs: readonly ScenarioRun[], steps: readonly Step[]): Promise<void> {

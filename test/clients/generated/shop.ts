@@ -5,7 +5,7 @@ import { parse } from 'yaml';
 import { LedgerClient } from '../../../src/client';
 import { ACTIONS } from '../../../src/security/permissions/objects';
 import { fences, read, ROOT } from '../../docs/documents';
-import { ClusterProcess } from '../../support/cluster-process';
+import { ClusterInProcess } from '../../support/cluster-process';
 import { missingProgram } from '../../support/optional-tests';
 import { start as startPostgres, type TestPostgres } from '../../support/postgres';
 import { runProgram } from '../../support/run-program';
@@ -29,7 +29,7 @@ const FURTHER_CALLS = [
 ];
 export const EXPECTED_LINES = [...MONTH, ...FURTHER_CALLS];
 
-export let cluster: ClusterProcess;
+export let cluster: ClusterInProcess;
 let postgres: TestPostgres;
 
 export async function stopShop(): Promise<void> {
@@ -40,8 +40,8 @@ export async function stopShop(): Promise<void> {
 /** Starts a node that demands an access key, and writes the inputs into its folder. Returns the program's variables. */
 export async function startShop(partitions: number): Promise<Record<string, string>> {
   const flags = ['--partitions', String(partitions), '--placement-keys'];
-  postgres = await startPostgres();
-  cluster = await ClusterProcess.start({ nodes: 1, database: postgres.url, flags });
+  postgres = await startPostgres({ migrated: partitions === 1 });
+  cluster = await ClusterInProcess.start({ nodes: 1, database: postgres.url, flags });
   const options = { addresses: cluster.addresses, timeoutMs: 120_000 };
   const anonymous = await LedgerClient.connect(options);
   // This waits until the projection has started.

@@ -4,8 +4,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as clientOfServer from '../../../src/client';
 import { ROOT } from '../../docs/documents';
-import { ClusterProcess } from '../../support/cluster-process';
+import { ClusterInProcess } from '../../support/cluster-process';
 import { runProgram } from '../../support/run-program';
+import { testSize } from '../../support/test-size';
 
 const PACKAGE = join(ROOT, 'clients', 'typescript');
 const folder = mkdtempSync(join(tmpdir(), 'ledger-client-package-'));
@@ -26,7 +27,7 @@ const PROGRAMS = {
     runShop(${NAMES}, ...process.argv.slice(2));`,
 };
 
-let cluster: ClusterProcess;
+let cluster: ClusterInProcess;
 
 beforeAll(async () => {
   cpSync(join(__dirname, 'shop.cjs'), join(project, 'shop.cjs'));
@@ -35,7 +36,7 @@ beforeAll(async () => {
   }
   const [{ filename }] = JSON.parse(await npm('pack', '--json', PACKAGE));
   await npm('install', '--prefer-offline', '--no-audit', '--no-fund', `./${filename}`);
-  cluster = await ClusterProcess.start({ nodes: 1 });
+  cluster = await ClusterInProcess.start({ nodes: 1 });
 });
 
 afterAll(async () => {
@@ -125,7 +126,8 @@ test('the types compile in both kinds of module, and refuse a misspelt result or
   const right = typedProgram((name) => name);
   const files = { 'right.cts': right, 'right.mts': right, 'wrong.mts': typedProgram((name) => name.slice(1)) };
   for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text);
-  const compiler = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc');
+  // TypeScript 7 is ten times as fast, so the earlier compiler runs only at night.
+  const compiler = join(ROOT, 'node_modules', testSize(0, 1) ? 'typescript' : 'typescript-native', 'bin', 'tsc');
   const output = await node(
     compiler,
     '--noEmit',

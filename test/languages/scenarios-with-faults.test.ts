@@ -1,9 +1,0 @@
-/** The scenarios with lost responses, unreachable nodes and a killed leader. */
-import { testSize } from '../support/test-size';
-import { scenariosOf, testScenarios, useDrivers } from './scenario-suite';
-
-const drivers = useDrivers();
-
-describe.each([1, 4].slice(0, testSize(1, 2)))('every client, with %i ledger partitions,', (partitions) =>
-  testScenarios(drivers, partitions, scenariosOf('faults')),
-);
