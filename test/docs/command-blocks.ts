@@ -63,7 +63,7 @@ export const READ_BY_TESTS: Record<string, string[]> = {
   'security/tenants/lock-out': numbered('docs/security.md#If you are locked out', 2),
   'languages/first-payment': ['docs/python.md#Install'],
   'languages/tools/main-job': numbered('README.md#A log and a ledger on three nodes', 2),
-  'languages/tools/installed-server': numbered('docs/deployment.md#Install the server', 2),
+  'embedded/installed-package': numbered('docs/deployment.md#Install the server', 2),
 };
 
 /** The tests that run the programs of these blocks with their own folders, addresses and credentials. */

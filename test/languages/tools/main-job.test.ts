@@ -99,7 +99,7 @@ async function checkBalances(at: number, payments: number): Promise<void> {
 async function runJob(): Promise<void> {
   terminal = await Terminal.open();
   terminal.hasPostgres = true;
-  // By day, installed-server.test.ts tests the installation.
+  // By day, installed-package.test.ts tests the installation.
   const folder = testSize(0, 1) ? await installServer(terminal) : ROOT;
   await follow(blocks.get(BY_HAND)!);
   const installed = createRequire(__filename)(folder);
