@@ -42,7 +42,7 @@ const DESCRIPTIONS: Record<FaultKind, string> = {
   'joint-split': 'The network separates the two halves of a joint configuration.',
   overtaken: 'A former leader receives a snapshot that covers the writes for which its clients are waiting.',
   'late-word': "A former leader's read confirmations arrive after the follower has restarted (needs --nodes 5).",
-  'deposed-leader': "Messages of a former leader's term reach it late, while its clients read (needs --only).",
+  'deposed-leader': "Messages of a former leader's term reach it late, while its clients read.",
   'slow-look-up': 'Entries are replaced while a follower is reading old ids (needs --nodes 5).',
   'lagging-reader': 'A consumer reads from a lagging node, which fetches the records from a peer.',
   'full-disk': 'A disk fills up.',

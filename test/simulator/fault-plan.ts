@@ -64,12 +64,13 @@ const RANDOM_KINDS = [
   'misplaced-blocks',
   'lost-write',
   'pages',
+  'deposed-leader',
 ] as const;
 type RandomKind = (typeof RANDOM_KINDS)[number];
 
 /**
  * All kinds of faults that a run can be told to skip. Those that are not random are separate phases that follow the
- * random faults, except that runs with `lasting` faults or with `deposed-leader` have no others.
+ * random faults, except that runs with `lasting` faults have no others.
  */
 export const FAULT_KINDS = [
   ...RANDOM_KINDS,
@@ -78,7 +79,6 @@ export const FAULT_KINDS = [
   'leaderless',
   'hung-leader',
   'lasting',
-  'deposed-leader',
 ] as const;
 export type FaultKind = (typeof FAULT_KINDS)[number];
 
@@ -217,6 +217,7 @@ export class FaultPlan extends FaultInjector {
       'late-word': [4, () => this.lateWord?.start()],
       'slow-look-up': [6, () => this.slowLookUp?.start()],
       'lagging-reader': [4, () => this.laggingReader?.start()],
+      'deposed-leader': [4, () => this.deposedLeader?.start()],
       'full-disk': [1.5, () => machines.fillDisk()],
       'hung-disk': [0.5, () => machines.hangDisk()],
       'late-steps': [8, () => this.lateSteps.silenceOne()],
@@ -231,8 +232,6 @@ export class FaultPlan extends FaultInjector {
       [12, () => machines.restart((node) => orders.start(node, UPGRADES))],
       [6, () => machines.resume()],
     ];
-    if (!this.without.has('deposed-leader') && RANDOM_KINDS.every((kind) => this.without.has(kind)))
-      return [[1, () => this.deposedLeader?.start()]];
     return [...drawn, ...mending];
   }
 

@@ -43,8 +43,8 @@ export interface ClientWorld {
 }
 
 /**
- * A client that moves money. It sends one request at a time to any node, and retries with the same id if it gets no
- * response.
+ * A client that moves money. It sends its requests to any node, and retries with the same id if it gets no response,
+ * and sometimes before.
  */
 export class SimClient {
   private ids = 0;
@@ -66,7 +66,8 @@ export class SimClient {
     while (!stopped()) {
       await this.world.requests.time.sleep(this.random.below(60 * MILLISECOND));
       const dice = this.random.next();
-      if (dice < 0.4) await this.transfer(1);
+      if (dice < 0.33) await this.transfer(1);
+      else if (dice < 0.4) await this.transferTwiceAtOnce();
       else if (dice < 0.5) await this.transfer(2 + this.random.below(20));
       else if (dice < 0.55) await this.openAccount(`${this.name}-${(this.ids += 1)}`, 0n, 5_000n);
       else if (dice < 0.6) await this.repeat();
@@ -152,6 +153,24 @@ export class SimClient {
     if (this.random.chance(0.5)) await this.readBalance(node);
     await first;
     await this.readStale(1 + this.random.below(40), node);
+  }
+
+  /** Sends a transfer again before its answer has arrived, with another transfer between the two copies. */
+  private async transferTwiceAtOnce(): Promise<void> {
+    const { time } = this.world.requests;
+    const operation = this.drawTransfer(this.random.chance(0.4));
+    // Either copy may be the one that has the effect.
+    operation.doubtful = true;
+    const first = this.submit([operation]);
+    await time.sleep(this.random.below(MILLISECOND));
+    const between = this.transfer(1);
+    await time.sleep(this.random.below(MILLISECOND));
+    const copy = this.write([command(operation)], () => undefined, this.random.chance(0.5));
+    const [answer] = await Promise.all([copy, first, between]);
+    if (!answer || !operation.outcome) return;
+    const { result, offset } = decodeOutcomeRow(answer.outcomes);
+    if (result !== operation.outcome.result || offset !== operation.outcome.offset)
+      violated('idempotency', `two copies of ${operation.id} got different answers`);
   }
 
   private drawTransfer(hasUuid = false): TransferOperation {

@@ -21,12 +21,25 @@ const ATTEMPT_MS = 1_000;
 /** Number of calls that the server remembers for each producer. */
 const REMEMBERED = 5;
 const MAX_RECORDS = 3;
+/** A producer may have at most as many calls in flight as the server remembers. */
+const MAX_IN_FLIGHT = 4;
+/** Calls and their copies follow each other within about the time of a commit, so that other records get between them. */
+const MAX_STAGGER = 2 * MILLISECOND;
+const MAX_PAUSE = 20 * MILLISECOND;
 /** The simulated producers behave correctly, so they must never get these errors. */
-const WRONG = /^(PRODUCER|SEQUENCE|PARTLY)_/;
+const WRONG = /^(PRODUCER|SEQUENCE|PARTLY|IDEMPOTENCY)_/;
+/** A call gets one of these if it overtakes an earlier call of its producer. */
+const TOO_EARLY = /^(SEQUENCE_GAP|PRODUCER_UNKNOWN)$/;
+
+interface Call {
+  readonly records: readonly ProducedRecord[];
+  /** Resolves when the calls with lower sequence numbers are answered. It is undefined from then on. */
+  earlier?: Promise<unknown> | undefined;
+}
 
 /**
- * A producer that gives its records sequence numbers or idempotency keys, and resends them until it gets a response,
- * often twice concurrently.
+ * A producer that gives its records sequence numbers or idempotency keys, and resends them until it gets a response. It
+ * often has several calls in flight, and several copies of each.
  */
 export class SimProducer {
   private sequence = 0;
@@ -45,11 +58,11 @@ export class SimProducer {
   /** Runs until `stopped` returns true, and finishes the operation in progress. */
   async run(stopped: () => boolean): Promise<void> {
     while (!stopped()) {
-      await this.world.requests.time.sleep(this.random.below(100 * MILLISECOND));
+      await this.world.requests.time.sleep(this.random.below(200 * MILLISECOND));
       const dice = this.random.next();
       if (dice < 0.1) this.startAnew();
       else if (dice < 0.3) await this.repeat();
-      else await this.produce(dice < 0.6);
+      else await this.produce();
     }
   }
 
@@ -60,13 +73,22 @@ export class SimProducer {
     this.answered = [];
   }
 
-  private async produce(isKeyed: boolean): Promise<void> {
-    const count = 1 + this.random.below(MAX_RECORDS);
-    const records = Array.from({ length: count }, () => this.newRecord(isKeyed));
-    const offset = await this.send(records);
-    // Records with idempotency keys don't count toward the server's limit of remembered calls, so they are not tracked
-    // here.
-    if (!isKeyed) this.answered = [...this.answered, { records, offset }].slice(-REMEMBERED);
+  private async produce(): Promise<void> {
+    const { random } = this;
+    const numbered: Promise<{ records: readonly ProducedRecord[]; offset: number }>[] = [];
+    const keyed: Promise<number>[] = [];
+    for (let calls = 1 + random.below(MAX_IN_FLIGHT); calls > 0; calls -= 1) {
+      const isKeyed = random.chance(0.5);
+      const records = Array.from({ length: 1 + random.below(MAX_RECORDS) }, () => this.newRecord(isKeyed));
+      const call: Call = { records };
+      if (!isKeyed && numbered.length > 0) call.earlier = Promise.all(numbered).then(() => (call.earlier = undefined));
+      const sending = this.send(call);
+      if (isKeyed) keyed.push(sending);
+      else numbered.push(sending.then((offset) => ({ records, offset })));
+    }
+    // Records with idempotency keys don't count toward the server's limit of remembered calls.
+    const [answered] = await Promise.all([Promise.all(numbered), ...keyed]);
+    this.answered = [...this.answered, ...answered].slice(-REMEMBERED);
   }
 
   private newRecord(isKeyed: boolean): ProducedRecord {
@@ -80,28 +102,33 @@ export class SimProducer {
   private async repeat(): Promise<void> {
     const old = this.answered[this.random.below(this.answered.length)];
     if (!old) return;
-    const offset = await this.send(old.records);
+    const offset = await this.send({ records: old.records });
     if (offset !== old.offset) violated('first offsets', `${this.name} was told ${old.offset}, and then ${offset}`);
   }
 
   /** Resolves to the offset of the first record. */
-  private async send(records: readonly ProducedRecord[]): Promise<number> {
+  private async send(call: Call): Promise<number> {
     const { produced, trace } = this.world;
-    const values = records.map(({ value }) => value.toString());
+    const values = call.records.map(({ value }) => value.toString());
     for (;;) {
-      const tries = this.random.chance(0.3) ? 2 : 1;
-      const offsets = await Promise.all(Array.from({ length: tries }, () => this.attempt(records)));
+      const copies = this.random.pick([1, 1, 2, 3]);
+      const offsets = await Promise.all(Array.from({ length: copies }, () => this.attempt(call)));
       const known = offsets.filter((offset) => offset !== undefined);
       for (const offset of known) produced.expectAt(this.name, offset, values);
-      if (known[0] === undefined) continue;
-      trace.add(this.name, `${values.join(' ')} at offset ${known[0]}`);
-      return known[0];
+      if (known[0] !== undefined) {
+        trace.add(this.name, `${values.join(' ')} at offset ${known[0]}`);
+        return known[0];
+      }
+      await call.earlier;
+      await this.world.requests.time.sleep(this.random.below(MAX_PAUSE));
     }
   }
 
-  private async attempt(records: readonly ProducedRecord[]): Promise<number | undefined> {
+  private async attempt({ records, earlier }: Call): Promise<number | undefined> {
     const { nodes, requests } = this.world;
-    const node = nodes[this.random.below(nodes.length)]!;
+    await requests.time.sleep(this.random.below(MAX_STAGGER));
+    const leaders = nodes.filter(({ running }) => running?.replica.isLeader);
+    const node = this.random.pick(leaders.length > 0 && this.random.chance(0.5) ? leaders : nodes);
     const chunk = encodeProducedChunk(records);
     const request = { type: 0, kind: 'records', chunk, count: records.length, subject: '' } as const;
     const attempt = await requests.attempt(node, ATTEMPT_MS, async ({ service, writes, storage }) => {
@@ -110,9 +137,8 @@ export class SimProducer {
       throw new NodeError('RULES_TOO_OLD', 'Nobody knows such records yet.');
     });
     if (attempt.kind === 'answer') return attempt.value.baseOffset;
-    if (attempt.kind === 'refused' && WRONG.test(attempt.reason)) {
+    if (attempt.kind === 'refused' && WRONG.test(attempt.reason) && !(earlier && TOO_EARLY.test(attempt.reason)))
       violated('repeats are recognised', `${this.name} was refused: ${attempt.reason}`);
-    }
     return undefined;
   }
 }

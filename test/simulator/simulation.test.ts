@@ -1,8 +1,8 @@
 /** These searches share a file, so that one process bundles and optimizes the code. */
 import { testSize } from '../support/test-size';
-import { faultsIn, simulate, simulateCleanly, totalOf, tracesIn } from './simulate-command';
+import { cleanOutputOf, faultsIn, runScript, simulate, simulateCleanly, totalOf, tracesIn } from './simulate-command';
 
-const SECONDS = 5;
+const SECONDS = testSize(3, 5);
 
 describe('simulated clusters of 3 and 5 nodes, with 1 and 3 partitions', () => {
   let text: string;
@@ -49,10 +49,12 @@ test.each([1, 4])(
   },
 );
 
-test('a deposed leader answers no read, although messages of its term still reach it', async () => {
-  const options = ['--partitions', 1, '--seconds', 3, '--only', 'deposed-leader'];
-  const text = await simulateCleanly('--seed', 3, '--seeds', testSize(1, 10), ...options);
-  expect(totalOf(text, 'old messages reach a deposed leader')).toBeGreaterThan(0);
+test('a seed has the same trace in another process, and whether or not other seeds ran before it', async () => {
+  // These seeds have one partition and two.
+  const argv = ['--seed', 2, '--seeds', 2, '--nodes', testSize(3, 5), '--seconds', testSize(1, 5)];
+  const traces = tracesIn(await simulateCleanly(...argv));
+  expect(traces).toEqual([expect.stringContaining('1 partition:'), expect.stringContaining('2 partitions:')]);
+  expect(tracesIn(cleanOutputOf(await runScript([...argv, '--jobs', 2])))).toEqual(traces);
 });
 
 describe('the command', () => {

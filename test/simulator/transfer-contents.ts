@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
+import { EPOCH_MICROS } from './process-life';
 
 const NOTHING = Buffer.alloc(0);
 const MAX_BYTES = 120;
@@ -21,8 +22,16 @@ export function contentsOf(id: string): TransferContents {
   return { userData, metadata: hasMetadata ? Buffer.alloc(bytes, `of ${id}; `) : NOTHING };
 }
 
-/** Derives a UUID from a name. Its first word is never all zeros or all ones, because such ids are reserved. */
+/**
+ * Derives a UUID from a name. Its first word is never all zeros or all ones, because such ids are reserved. Half of them
+ * are a UUIDv7 of the days before the run, which the levels of ids also find by its time.
+ */
 export function uuidOf(name: string): string {
   const hex = createHash('sha256').update(name).digest('hex');
-  return ['a1' + hex.slice(2, 8), hex.slice(8, 12), hex.slice(12, 16), hex.slice(16, 20), hex.slice(20, 32)].join('-');
+  const time = EPOCH_MICROS / 1000 - Number.parseInt(hex.slice(32, 39), 16);
+  const digits =
+    hex[39]! < '8'
+      ? `${time.toString(16).padStart(12, '0')}7${hex.slice(13, 16)}8${hex.slice(17, 32)}`
+      : `a1${hex.slice(2, 32)}`;
+  return digits.replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }

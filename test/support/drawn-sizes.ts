@@ -14,7 +14,7 @@ export function drawSizes(random: SeededRandom): void {
 
 /** Replaces FIRST_NUMBER until the next `drawSizes`. Outside a bundle, it stays 0. */
 export function countFrom(firstNumber: number): void {
-  variableSizes()['FIRST_NUMBER']?.[1](firstNumber);
+  variableSizes()['FIRST_NUMBER in first-number.ts']?.[1](firstNumber);
 }
 
 function variableSizes(): Record<string, [choices: number[], set: (size: number) => void]> {

@@ -15,4 +15,16 @@ export const ROW_MUTATIONS: readonly Mutation[] = [
       },
     ],
   },
+  {
+    name: 'level-keeps-only-its-last-times',
+    source: 'this program’s contract',
+    breaks: 'A level with UUIDv7 ids of many different seconds drops the earlier times, and no longer finds those ids.',
+    edits: [
+      {
+        file: 'src/row-store/levels/id-times.ts',
+        original: `if (this.bySecond.size > MAX_PENDING_SECONDS) this.finish();`,
+        replacement: `if (this.bySecond.size > MAX_PENDING_SECONDS) this.bySecond.clear();`,
+      },
+    ],
+  },
 ];

@@ -17,6 +17,18 @@ export const STREAM_MUTATIONS: readonly Mutation[] = [
     ],
   },
   {
+    name: 'keys-of-earlier-calls-under-way-forgotten',
+    source: 'this program’s contract',
+    breaks: 'Of the calls that are being committed, the leader remembers the idempotency keys of only the last one.',
+    edits: [
+      {
+        file: CHECK,
+        original: `this.unappliedBatches.some(({ keys }) => keys.has(key))`,
+        replacement: `this.unappliedBatches.slice(-1).some(({ keys }) => keys.has(key))`,
+      },
+    ],
+  },
+  {
     name: 'repeats-judged-by-an-old-state',
     source: 'this program’s contract',
     breaks: 'A new leader judges records before it has applied those of the leader before.',
