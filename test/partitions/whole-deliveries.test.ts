@@ -71,7 +71,7 @@ test(`an undone delivery leaves no trace: LEDGER_SEED=${SEED} npm test -- whole-
         ),
         1,
       );
-      const isSkipped = outcomes.every(({ replayed }) => replayed) && tried.reader.rounds.status().refusedDelivery! > 0;
+      const isSkipped = outcomes.every(({ replayed }) => replayed) && tried.reader.rounds.status().refusedDelivery > 0;
       Object.assign(control['tables'].rounds, { refusedDelivery: tried.reader.rounds.status().refusedDelivery });
       const isUndone = tried.hash() === control.hash();
       const [results, hashes] = [
@@ -129,7 +129,7 @@ test('a partition that cannot apply a delivery stops until it can, and the other
   const briefly = async (...commands: typeof order): Promise<string[]> =>
     (await partitions.ledger.submit(commands, { subject: '', timeoutMs: 300 })).outcomes.map(nameOf);
   const first = partitions.results(...order);
-  await until('the delivery is refused', () => status().refusedDelivery! > 0);
+  await until('the delivery is refused', () => status().refusedDelivery > 0);
   const { reader } = partitions.groups[2]!;
   expect(reader.balance(reader.account('c')!.handle)!.posted).toBe(10_000n);
   expect(await partitions.balances('d', 'c')).toEqual(['8500/0/0', '11500/0/0']);

@@ -1,4 +1,13 @@
-import fs, { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import fs, {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statfsSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -147,7 +156,11 @@ describe('the old database stays', () => {
 
   test('if a new row differs in one character', async () => {
     const { importRows } = EmbeddedDatabase.prototype;
-    jest.spyOn(EmbeddedDatabase.prototype, 'importRows').mockImplementation(async function (this: EmbeddedDatabase, table, rows) {
+    jest.spyOn(EmbeddedDatabase.prototype, 'importRows').mockImplementation(async function (
+      this: EmbeddedDatabase,
+      table,
+      rows,
+    ) {
       return importRows.call(this, table, new Blob([(await rows.text()).replace('é', 'e')]));
     });
     await expect(convertFolder(dir, OPTIONS)).rejects.toThrow('the 2 new rows of owners differ from the 2 old ones');

@@ -44,23 +44,27 @@ function ageFolder(age: number): void {
 test.each([
   ['18', [100_000_000, STOP_AGE, STOP_AGE - 2]],
   ['19', [100_000_000, 2_100_000_000, 2_100_000_000]],
-] as const)('Postgres %s: old rows are frozen by maintenance, and very old ones at the start', async (newVersion, ages) => {
-  rmSync(dir, { recursive: true });
-  const first = await EmbeddedDatabase.open(dir, undefined, { newVersion });
-  await first.script('CREATE SCHEMA ledger');
-  for (const table of ['balances', 'group_totals', 'checkpoint', 'transfers'])
-    await first.script(`CREATE UNLOGGED TABLE ledger.${table} AS SELECT 0 AS n`);
-  await first.close();
-  for (const [round, age] of ages.entries()) {
-    ageFolder(age);
-    const database = await EmbeddedDatabase.open(dir);
-    const value = async (sql: string) => Number((await database.table(sql)).rows[0]?.[0]);
-    const oldestAge = () => value('SELECT max(age(datfrozenxid)) FROM pg_database');
-    // One call of the maintenance has a limit on its time.
-    for (let i = 0; round === 0 && i < 100 && (await oldestAge()) > 1_000; i++) await database.maintain();
-    for (let i = 0; i < 5; i++) await database.script('INSERT INTO ledger.transfers VALUES (1)');
-    expect(await oldestAge()).toBeLessThan(1_000);
-    expect(await value('SELECT count(*) FROM ledger.transfers')).toBe(6 + 5 * round);
-    await database.close();
-  }
-}, 600_000);
+] as const)(
+  'Postgres %s: old rows are frozen by maintenance, and very old ones at the start',
+  async (newVersion, ages) => {
+    rmSync(dir, { recursive: true });
+    const first = await EmbeddedDatabase.open(dir, undefined, { newVersion });
+    await first.script('CREATE SCHEMA ledger');
+    for (const table of ['balances', 'group_totals', 'checkpoint', 'transfers'])
+      await first.script(`CREATE UNLOGGED TABLE ledger.${table} AS SELECT 0 AS n`);
+    await first.close();
+    for (const [round, age] of ages.entries()) {
+      ageFolder(age);
+      const database = await EmbeddedDatabase.open(dir);
+      const value = async (sql: string) => Number((await database.table(sql)).rows[0]?.[0]);
+      const oldestAge = () => value('SELECT max(age(datfrozenxid)) FROM pg_database');
+      // One call of the maintenance has a limit on its time.
+      for (let i = 0; round === 0 && i < 100 && (await oldestAge()) > 1_000; i++) await database.maintain();
+      for (let i = 0; i < 5; i++) await database.script('INSERT INTO ledger.transfers VALUES (1)');
+      expect(await oldestAge()).toBeLessThan(1_000);
+      expect(await value('SELECT count(*) FROM ledger.transfers')).toBe(6 + 5 * round);
+      await database.close();
+    }
+  },
+  600_000,
+);
