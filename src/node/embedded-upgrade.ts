@@ -17,6 +17,8 @@ const CONVERSION_RULES_VERSION = 10;
 
 export class EmbeddedUpgrade {
   readonly settings: Pick<ProjectionConfig, 'newVersion' | 'conversion'>;
+  /** Why the conversion has failed since this node started, if it has. */
+  problem: string | undefined;
   private hasSeenNewRules = false;
 
   constructor(
@@ -42,6 +44,7 @@ export class EmbeddedUpgrade {
   }
 
   onConverted(problem: string | undefined): void {
+    this.problem = problem;
     if (problem === undefined) {
       const old = join(this.dir, BEFORE_CONVERSION_FOLDER);
       this.events.info({ old }, 'the embedded Postgres was converted; you can delete the old one');

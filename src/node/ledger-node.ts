@@ -826,6 +826,7 @@ export class LedgerNode {
       otherClusters: this.otherClusters,
       memory: () => this.memory.uses,
       webhookLags: () => this.webhooks?.lagTrends,
+      conversionProblem: () => this.projection?.conversionProblem,
       projectionStalledMs: () => this.projection?.stalledMs ?? 0,
     };
     this.health = new ClusterHealth(node, rpc.transport);

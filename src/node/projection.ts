@@ -207,6 +207,10 @@ export class NodeProjection {
     return Math.max(...this.stallClocks.map(({ stalledMs }) => stalledMs));
   }
 
+  get conversionProblem(): string | undefined {
+    return this.upgrade?.problem;
+  }
+
   view(): { readonly state: string; readonly lagRecords: number } {
     const lagRecords = this.partitions.reduce((sum, partition) => sum + this.lagRecords(partition), 0);
     const statuses = this.partitions.map((partition) => ({ partition, ...this.statusOf(partition) }));

@@ -7,7 +7,6 @@ import { DEFAULT_READ_CONNECTIONS, hasIndexConnection, pageConnections, slowConn
 import { refuseOriginalsDatabase } from './copy-guard';
 import { type Database, DATABASE_FULL_HINT, DatabaseFullError } from './database';
 import { type ConversionOptions, convertFolder } from './embedded/conversion';
-import { POSTGRES_VERSION } from './embedded/embedded-backend';
 import { EmbeddedFolder } from './embedded/embedded-folder';
 import { EmbeddedOpener } from './embedded/embedded-opener';
 import { type NodeChannel, NodeLink } from './node-link';
@@ -24,7 +23,7 @@ import { ORPHAN_GRACE_MS, projectedPartitions, type ProjectionConfig } from './p
 import { NamedSchema } from './schema/named-schema';
 import { DatabaseMultiplexer } from './schema/database-multiplexer';
 import { schemaOf, createUnionViews } from './schema/union-schema';
-import { type ProjectionStatus, sourceOf } from './source';
+import { CONVERSION_REASON, type ProjectionStatus, sourceOf } from './source';
 
 /** Bounds of the backoff between projector retries. */
 const MIN_RETRY_MS = 250;
@@ -88,7 +87,7 @@ async function convert(
   link: NodeLink,
   options: ConversionOptions,
 ): Promise<void> {
-  const why = `the embedded Postgres is being converted to Postgres ${POSTGRES_VERSION}`;
+  const why = CONVERSION_REASON;
   link.setHistoryHandlers({
     execute: () => Promise.reject(new HistoryRefusal('PAUSED', `The projection is paused: ${why}.`)),
     onOtherStatus: () => undefined,

@@ -34,3 +34,4 @@ export interface ProjectionStatus {
 
 /** The pause reason of a standby projector. The projection still advances, because another node writes the rows. */
 export const STANDBY_REASON = 'another node projects into this database';
+export const CONVERSION_REASON = 'the embedded Postgres is being converted to the current version';

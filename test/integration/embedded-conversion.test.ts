@@ -1,4 +1,4 @@
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, rmdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PROGRAM_PATH } from '../../src/bench/node-process';
@@ -78,10 +78,20 @@ testUnless(
     await expectVerified();
     expect(state()).toEqual(['18', true]);
 
+    mkdirSync(join(dir, 'before-conversion'));
     await cluster.restart(0);
+    const causes = async () => (await client.health()).problems.map(({ cause }) => cause);
+    await eventually(
+      'the report of the failure',
+      async () => (await causes()).includes('conversion_failed'),
+      TIMEOUT_MS,
+    );
+    rmdirSync(join(dir, 'before-conversion'));
+
+    await restart(PROGRAM_PATH);
     await until(
       'the end of the conversion',
-      () => /Postgres was (not )?converted/.test(node.log()),
+      () => /Postgres was converted/.test(node.log()),
       () => node.log(),
       TIMEOUT_MS,
     );

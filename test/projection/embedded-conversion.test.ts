@@ -184,7 +184,7 @@ describe('the old database stays', () => {
   });
 });
 
-const disk = mountSmallDisk(256 << 20);
+const disk = mountSmallDisk(320 << 20);
 if (typeof disk === 'string') sayNotRun('a conversion on a full disk', disk);
 else {
   describe('a conversion on a full disk', () => {

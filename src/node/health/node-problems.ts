@@ -20,6 +20,7 @@ import { checkReplicas } from './replica-checks';
 import {
   checkArchive,
   checkCertificates,
+  checkConversion,
   checkDisk,
   checkMemory,
   checkProjection,
@@ -40,6 +41,7 @@ export interface CheckedNode {
   readonly otherClusters: OtherClusters;
   readonly memory: () => readonly RatedUse[];
   readonly webhookLags?: () => ReadonlyMap<string, LagTrend> | undefined;
+  readonly conversionProblem: () => string | undefined;
   readonly projectionStalledMs: () => number;
   readonly certificateExpiries: () => readonly CertificateExpiry[];
 }
@@ -77,7 +79,10 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
       ...groups.flatMap(({ id, machine }) => [...checkSizes(id, machine)]),
       ...checkTimeLeft(forecasts, 'memory', 'rows'),
     ],
-    projection: checkProjection(status.projection, status.projectionLagRecords, node.projectionStalledMs()),
+    projection: [
+      ...checkProjection(status.projection, status.projectionLagRecords, node.projectionStalledMs()),
+      ...checkConversion(node.conversionProblem()),
+    ],
     archive: checkArchive(status.archive, config.archiveInterval),
     consumers: [
       ...checkWebhooks(groups[0]!, node.webhookLags?.()),

@@ -4,7 +4,7 @@ import type { GroupRuntime } from '../../group/group-runtime';
 import { PARTITION_LIMITS, type SizedPartition } from '../../group/partition-limits';
 import { STALLED_DISK_TEXT } from '../../group/storage/sync-monitor';
 import { reserveBytesFor } from '../../platform/disk-space';
-import { STANDBY_REASON } from '../../projection/source';
+import { CONVERSION_REASON, STANDBY_REASON } from '../../projection/source';
 import type { CertificateExpiry } from '../../security/live-certificates';
 import type { RatedUse } from '../memory/memory-monitor';
 import type { Finding } from './finding';
@@ -78,10 +78,11 @@ export function* checkSizes(partition: number, { sizes }: SizedPartition): Itera
 
 export function* checkProjection(state: string, lagRecords: number, stalledMs: number): Iterable<Finding> {
   if (state.startsWith('paused') && !state.endsWith(STANDBY_REASON)) {
+    const remedy = state.includes(CONVERSION_REASON) ? 'Wait for its end' : 'Remove that cause';
     yield {
       cause: 'projection_paused',
       message: `The projection is ${state}`,
-      advice: 'Remove that cause, and the projection resumes. Until then, this node may refuse history and reports.',
+      advice: `${remedy}, and the projection resumes. Until then, this node may refuse history and reports.`,
     };
   } else if (lagRecords > MAX_PROJECTION_LAG_RECORDS) {
     yield {
@@ -97,6 +98,15 @@ export function* checkProjection(state: string, lagRecords: number, stalledMs: n
         'Check that Postgres responds and that no session locks its tables. If it is shared, check the node that writes.',
     };
   }
+}
+
+export function* checkConversion(problem: string | undefined): Iterable<Finding> {
+  if (problem === undefined) return;
+  yield {
+    cause: 'conversion_failed',
+    message: `The embedded Postgres was not converted to the current version, and the old one is still in use: ${problem}`,
+    advice: 'Remove that cause, and restart the node.',
+  };
 }
 
 export function* checkArchive(

@@ -37,7 +37,8 @@ export async function convertFolder(dir: string, options: ConversionOptions): Pr
   await withDatabase(dir, async (old) => {
     try {
       const oldBytes = listingOf(join(dir, 'data')).reduce((sum, [, size]) => sum + (size ?? 0), 0);
-      await requireRoom(dir, oldBytes + options.reserveBytes);
+      // Until the new database is closed, its undo file and its write-ahead log need room too.
+      await requireRoom(dir, 2 * oldBytes + options.reserveBytes);
       const betweenPieces = async (): Promise<void> => {
         // Heartbeats and the node's request to stop get their turn.
         await yieldToEventLoop();
