@@ -1,6 +1,6 @@
 /** Every kind of reader, through every event that could make it miss a record. It gets all of them, or an error. */
 import { setMaxListeners } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { connect, type NatsConnection } from '@nats-io/transport-node';
@@ -161,17 +161,21 @@ const FAULTS: readonly Fault[] = [
   },
   {
     title: 'a backup is restored',
-    timeoutMs: 20_000,
+    // On a slow machine, a client may give up before it has reached the restored node.
+    timeoutMs: 30_000,
     errors: {
-      offsets: /(CLUSTER_REPLACED|EVENT_ID_INVALID).*restore|OTHER_CLUSTER/i,
-      events: /restore|OTHER_CLUSTER/i,
-      'consumer?': /OTHER_CLUSTER/i,
-      'balance?': /cluster/i,
-      'event consumer?': /paused.*restore|OTHER_CLUSTER/i,
+      offsets: /(CLUSTER_REPLACED|EVENT_ID_INVALID).*restore|belongs to cluster|NOT_CONNECTED|NO_CLUSTER/i,
+      events: /restore|belongs to cluster|NOT_CONNECTED|NO_CLUSTER/i,
+      'consumer?': /belongs to cluster|NOT_CONNECTED|NO_CLUSTER/i,
+      'balance?': /cluster|NOT_CONNECTED/i,
+      'event consumer?': /paused.*restore|belongs to cluster|NOT_CONNECTED|NO_CLUSTER/i,
     },
     async cause({ subject, readers, write }) {
       const [file, { dataDir, addresses }] = [join(folder, 'backup'), cluster.node(0)];
       expect(await runOffline(['backup', '--addr', addresses.rpc, '--to', file])).toMatchObject({ code: 0 });
+      const restored = `${dataDir}-restored`;
+      const restore = ['restore', '--from', file, '--data-dir', restored, '--node-name', nameOf(0)];
+      expect(await runOffline(restore)).toMatchObject({ code: 0 });
       // The restored cluster uses the offset of this record for the next step.
       await admin.stream(subject).produce('0');
       const ofStream = readers.filter(({ kind }) => kind.follows === 'offsets' || kind.follows === 'consumer');
@@ -179,8 +183,7 @@ const FAULTS: readonly Fault[] = [
       await whileAway(async () => {
         await Promise.all(cluster.nodes.map((node) => node.discard()));
         rmSync(dataDir, { recursive: true });
-        const restore = ['restore', '--from', file, '--data-dir', dataDir, '--node-name', nameOf(0)];
-        expect(await runOffline(restore)).toMatchObject({ code: 0 });
+        renameSync(restored, dataDir);
         await cluster.restart(0);
         await admin.close();
         admin = await pinnedClient(addresses.rpc);

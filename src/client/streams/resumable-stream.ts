@@ -40,10 +40,13 @@ export async function* resumableStream<T>(
   let failingSince: number | undefined;
   let failures = 0;
   let hasTriedNewToken = false;
+  /** After a restore, this explains more than the error of a node that is merely down. */
+  let otherCluster: LedgerError | undefined;
   const markHealthy = (): void => {
     failingSince = undefined;
     failures = 0;
     hasTriedNewToken = false;
+    otherCluster = undefined;
   };
   while (!signal.aborted) {
     const connection = directory.forRead();
@@ -65,7 +68,9 @@ export async function* resumableStream<T>(
       }
       failingSince ??= environment.now();
       const hasTimedOut = environment.now() - failingSince > timeoutMs;
-      if (retryStrategyOf(error) === 'none' || hasTimedOut) throw error;
+      if (error.reason === ClientReason.OTHER_CLUSTER) otherCluster = error;
+      if (retryStrategyOf(error) === 'none') throw error;
+      if (hasTimedOut) throw otherCluster ?? error;
       directory.failed(connection);
       await directory.refresh().catch(() => undefined);
       await sleep(environment.timers, exponentialDelay(MIN_BACKOFF_MS, MAX_BACKOFF_MS, failures++));
