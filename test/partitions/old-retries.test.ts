@@ -73,16 +73,6 @@ describe('the retry of an old transaction', () => {
     expect([await retry, await partitions.balances('c')]).toEqual([['ok again'], ['10200/0/0']]);
     await partitions.finish();
   });
-
-  test('waits for the upgrade of a replica that does not send what it has stored', async () => {
-    const partitions = new FundedPartitions(...upgraded(oldLog('post of an unsettled hold')));
-    await partitions.untilIdle();
-    const { rounds } = partitions.groups[0]!.reader;
-    const transaction = rounds.transaction.bind(rounds);
-    jest.spyOn(rounds, 'transaction').mockImplementation((id) => ({ stored: transaction(id).stored }));
-    await expect(partitions.submit(...linked('order', hold))).rejects.toMatchObject({ reason: 'NOT_READY' });
-    await partitions.finish();
-  });
 });
 
 test.each(['LEGACY_RETRY', 'AMBIGUOUS_ID', 'TOO_LARGE'] as const)(

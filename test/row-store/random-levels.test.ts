@@ -56,7 +56,6 @@ describe.each(Array.from({ length: testSize(1, 10) }, (_, i) => SEED + i))('LEDG
     // The second start has further runs, whose levels are merged with the stored ones. The third only reads them.
     for (const count of [runs.length / 2, runs.length, runs.length]) {
       const store = await written.open({ levelSizes, idMemory: new IdMemory(random.pick([0, 1 << 20])) }, count);
-      store.allowNewFormats();
       store.beginMerging();
       await store.idle();
       await expectAllRows(store, written);
