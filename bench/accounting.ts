@@ -51,7 +51,11 @@ async function measureSends(options: AccountingOptions): Promise<Row> {
 
 async function measureHistory(history: LargeHistory, onStep: (name: string) => void): Promise<Row[]> {
   const rows: Row[] = [['transfers, accounts', `${count(history.transfers)}, ${count(history.accounts)}`]];
-  const client = await LedgerClient.connect({ addresses: [history.node.addresses.rpc], timeoutMs: TIMEOUT_MS });
+  const client = await LedgerClient.connect({
+    addresses: [history.node.addresses.rpc],
+    timeoutMs: TIMEOUT_MS,
+    refusals: 'return',
+  });
   try {
     onStep('queries');
     for (const [name, query] of Object.entries(queriesOf(client, history))) {
@@ -76,7 +80,10 @@ async function measureHistory(history: LargeHistory, onStep: (name: string) => v
   return rows;
 }
 
-function queriesOf(client: LedgerClient, { from, to, order }: LargeHistory): Record<string, () => Promise<unknown>> {
+function queriesOf(
+  client: LedgerClient<'return'>,
+  { from, to, order }: LargeHistory,
+): Record<string, () => Promise<unknown>> {
   const { accounting } = client;
   const totalsBy = (by: 'posting' | 'effective') => () => accounting.totals(LEDGER, BUYERS, { at: { time: to, by } });
   return {
@@ -99,7 +106,7 @@ function queriesOf(client: LedgerClient, { from, to, order }: LargeHistory): Rec
 }
 
 /** Bounds how long the work blocks the node's main thread. */
-async function longestReadDuring(client: LedgerClient, work: () => Promise<unknown>): Promise<number> {
+async function longestReadDuring(client: LedgerClient<'return'>, work: () => Promise<unknown>): Promise<number> {
   let [longest, isDone] = [0, false];
   const probe = async (): Promise<void> => {
     while (!isDone) longest = Math.max(longest, await millisOf(() => client.balance(FEES, { consistency: 'stale' })));

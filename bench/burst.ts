@@ -94,7 +94,7 @@ async function termOf({ cluster }: Shop): Promise<number> {
 }
 
 async function placeOrders(shop: Shop, { inFlight, seconds, signal }: Burst): Promise<Endings> {
-  const client = await LedgerClient.connect({ addresses: shop.cluster.addresses });
+  const client = await LedgerClient.connect({ addresses: shop.cluster.addresses, refusals: 'return' });
   const endings: Endings = { inTime: 0, later: 0, notDone: 0, unknown: 0 };
   const endAt = performance.now() + seconds * 1_000;
   const order = async (): Promise<keyof Endings> => {

@@ -140,7 +140,7 @@ async function importIntoNewCluster(
   const options = ['--ledger', 'SHOP', '--addr', cluster.addresses.join(), '--timeout', '2m'];
   if (readFileSync(path, 'utf8').startsWith(ENTRY_HEADER)) options.push('--credits', 'plus');
   try {
-    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 600_000 });
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 600_000, refusals: 'return' });
     try {
       await client.createLedgers([{ code: 'SHOP', scale: 2, autoOpen: true, defaultMinBalance: null }]);
       if (earlier !== undefined) {

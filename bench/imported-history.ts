@@ -77,7 +77,7 @@ async function importAndFollow(
   path: string,
   signal: AbortSignal,
 ): Promise<{ imported: number; followed: number }> {
-  const client = await LedgerClient.connect({ addresses, timeoutMs: 600_000 });
+  const client = await LedgerClient.connect({ addresses, timeoutMs: 600_000, refusals: 'return' });
   try {
     await client.createLedgers([{ code: 'SHOP', scale: 2, autoOpen: true, defaultMinBalance: null }]);
     await untilHistoryIsCurrent(client, signal);
@@ -91,7 +91,7 @@ async function importAndFollow(
   }
 }
 
-async function untilHistoryIsCurrent(client: LedgerClient, signal: AbortSignal): Promise<void> {
+async function untilHistoryIsCurrent(client: LedgerClient<'return'>, signal: AbortSignal): Promise<void> {
   const deadline = performance.now() + HISTORY_TIMEOUT_MS;
   for (;;) {
     try {

@@ -96,7 +96,7 @@ async function sweepNewCluster(
 
 /** Gives each customer a grant that was funded and partly spent before its expiry. */
 async function fill(cluster: ClusterProcess, grants: number): Promise<void> {
-  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 600_000 });
+  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 600_000, refusals: 'return' });
   const ledger = 'CREDITS';
   try {
     await client.createLedgers([{ code: ledger, scale: 2 }]);

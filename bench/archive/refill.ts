@@ -94,7 +94,11 @@ async function timeRefill(node: NodeProcess): Promise<Record<'startMs' | 'fillMs
   const startedAt = performance.now();
   node.start();
   await node.untilReady(TIMEOUT_MS);
-  const client = await LedgerClient.connect({ addresses: [node.addresses.rpc], timeoutMs: TIMEOUT_MS });
+  const client = await LedgerClient.connect({
+    addresses: [node.addresses.rpc],
+    timeoutMs: TIMEOUT_MS,
+    refusals: 'return',
+  });
   let runningAt = Infinity;
   const isFilled = async (): Promise<boolean> => {
     const status = (await client.status())[0]?.status;

@@ -130,7 +130,11 @@ async function fillState(cluster: ClusterProcess, { transfers, signal, onStep }:
 
 async function growLog(cluster: ClusterProcess, { gigabytes, signal, onStep }: CatchUpOptions): Promise<void> {
   const values = Math.ceil((gigabytes * 1e9) / VALUE_BYTES);
-  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+  const client = await LedgerClient.connect({
+    addresses: cluster.addresses,
+    timeoutMs: TIMEOUT_MS,
+    refusals: 'return',
+  });
   const value = randomBytes(VALUE_BYTES);
   const tenth = Math.ceil(values / 10);
   let next = 0;

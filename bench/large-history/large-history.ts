@@ -76,7 +76,11 @@ function fill(folder: string, settings: NodeSettings, options: LargeHistoryOptio
   if (existsSync(writer.dataDir)) throw new Error(`${folder} holds an unfinished history. Delete it and start again.`);
   options.onStep('writing the history');
   return withNode(writer, async (node) => {
-    const client = await LedgerClient.connect({ addresses: [node.addresses.rpc], timeoutMs: TIMEOUT_MS });
+    const client = await LedgerClient.connect({
+      addresses: [node.addresses.rpc],
+      timeoutMs: TIMEOUT_MS,
+      refusals: 'return',
+    });
     try {
       return { ...options.sizes, ...(await writeMarketplace(client, options.sizes, folder, options.signal)) };
     } finally {

@@ -56,7 +56,7 @@ export interface Landmarks {
 }
 
 export async function writeMarketplace(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   sizes: Sizes,
   folder: string,
   signal: AbortSignal,
@@ -83,7 +83,7 @@ export async function writeMarketplace(
   return { from: timeAt(1 / 3), to: timeAt(2 / 3), order: 'order-0' };
 }
 
-async function writeUsage(client: LedgerClient, first: number, end: number): Promise<void> {
+async function writeUsage(client: LedgerClient<'return'>, first: number, end: number): Promise<void> {
   const usage = { debitAccount: CUSTOMER, creditAccount: FEES, ledger: LEDGER, amount: '0.07' };
   const written = Array.from({ length: end - first }, async (_, n) => {
     expectOk('transfer', (await client.transfer({ ...usage, labels: { model: `m${(first + n) % 7}` } })).result);
@@ -92,7 +92,11 @@ async function writeUsage(client: LedgerClient, first: number, end: number): Pro
 }
 
 /** Returns the accounts' handles. */
-async function openAccounts(client: LedgerClient, count: number, nameOf: (n: number) => string): Promise<bigint[]> {
+async function openAccounts(
+  client: LedgerClient<'return'>,
+  count: number,
+  nameOf: (n: number) => string,
+): Promise<bigint[]> {
   const handles: bigint[] = [];
   for (let first = 0; first < count; first += BATCH) {
     const names = Array.from({ length: Math.min(BATCH, count - first) }, (_, n) => nameOf(first + n));
@@ -115,7 +119,7 @@ class Market {
   }
 
   /** @param progress the share of the history that is written */
-  async trade(client: LedgerClient, first: number, count: number, progress: number): Promise<void> {
+  async trade(client: LedgerClient<'return'>, first: number, count: number, progress: number): Promise<void> {
     const orders = Math.ceil((count * ORDERS_PER_BATCH) / BATCH);
     const rows = this.ids.rows(first, count - orders);
     for (let at = 0, n = first; at < rows.length; at += PACKED_ROW_BYTES, n++) {
@@ -157,7 +161,7 @@ function activeAccount(handles: readonly bigint[], progress: number): bigint {
 }
 
 /** Pays labelled orders into a bank account, and writes a bank's statement and a provider's report of them. */
-async function writeStatement(client: LedgerClient, lines: number, file: string): Promise<void> {
+async function writeStatement(client: LedgerClient<'return'>, lines: number, file: string): Promise<void> {
   const today = new Date().toISOString().slice(0, 10);
   const text = ['Date,Description,Amount'];
   const report = ['balance_transaction_id,source_id,created_utc,currency,gross,fee,net,reporting_category'];

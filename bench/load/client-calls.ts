@@ -68,7 +68,7 @@ export function produceCall({ client }: Workload): Call {
 }
 
 /** Fills a new stream, and returns a call that reads all of it from offset 0. */
-export async function consumeCall(client: LedgerClient): Promise<Call> {
+export async function consumeCall(client: LedgerClient<'return'>): Promise<Call> {
   await client.createStream(STREAM);
   const stream = client.stream(STREAM);
   // Unlike `produceAll`, this call waits until the stream's partition has a leader.

@@ -24,7 +24,7 @@ export class SteadyWriter {
   private readonly callers: Promise<void>[];
 
   private constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     callers: number,
   ) {
     this.callers = Array.from({ length: callers }, () => this.write());
@@ -32,7 +32,7 @@ export class SteadyWriter {
 
   /** @param timeoutMs if a transfer takes longer, the measurement fails */
   static async start(addresses: readonly string[], callers: number, timeoutMs: number): Promise<SteadyWriter> {
-    const client = await LedgerClient.connect({ addresses, timeoutMs });
+    const client = await LedgerClient.connect({ addresses, timeoutMs, refusals: 'return' });
     await client.createLedgers([{ code: LEDGER, scale: 2, defaultMinBalance: null }]);
     await client.openAccounts([PAYER, PAYEE].map((name) => ({ name, ledger: LEDGER })));
     return new SteadyWriter(client, callers);

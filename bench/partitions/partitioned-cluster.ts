@@ -57,7 +57,7 @@ export class PartitionedCluster {
 
   private constructor(
     private readonly cluster: ClusterProcess,
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     /** The account names or the placement keys of each partition. */
     private readonly accounts: readonly (readonly string[])[],
     readonly hasOrders: boolean,
@@ -72,9 +72,9 @@ export class PartitionedCluster {
     // Many nodes on a few cores answer each other late, which must not cause elections during the measurement.
     if (shape.isSpread || shape.heartbeatMs || shape.hasOrders) flags.push('--election-timeout', '5s-10s');
     const cluster = await ClusterProcess.start({ nodes: shape.nodes, database: 'off', flags });
-    let client: LedgerClient | undefined;
+    let client: LedgerClient<'return'> | undefined;
     try {
-      client = await LedgerClient.connect({ addresses: cluster.addresses });
+      client = await LedgerClient.connect({ addresses: cluster.addresses, refusals: 'return' });
       if (shape.isSpread) await waitForPlacement(client, shape.nodes, SPREAD_TIMEOUT_MS);
       return await measure(
         new PartitionedCluster(cluster, client, await openAccounts(client, shape), shape.hasOrders === true),
@@ -189,7 +189,7 @@ export function accountsOfCall(
 }
 
 /** @returns the names of the accounts in each partition that has accounts, at least two per partition */
-async function openAccounts(client: LedgerClient, shape: ClusterShape): Promise<string[][]> {
+async function openAccounts(client: LedgerClient<'return'>, shape: ClusterShape): Promise<string[][]> {
   const { accounts } = shape;
   const partitions = shape.partitions - (shape.isSpread ? 1 : 0);
   const byPartition = Array.from({ length: partitions }, (): string[] => []);

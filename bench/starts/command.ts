@@ -93,7 +93,11 @@ async function measureNode(folder: string, size: HistorySize, files: number, sta
 async function createLedger(node: NodeProcess): Promise<Parameters<typeof extendHistory>[1]> {
   node.start();
   await node.untilReady(TIMEOUT_MS);
-  const client = await LedgerClient.connect({ addresses: [node.addresses.rpc], timeoutMs: TIMEOUT_MS });
+  const client = await LedgerClient.connect({
+    addresses: [node.addresses.rpc],
+    timeoutMs: TIMEOUT_MS,
+    refusals: 'return',
+  });
   try {
     const hasNewestRules = async (): Promise<boolean> =>
       (await client.status())[0]?.status?.groups[0]?.rulesVersion === RULES_VERSIONS.length;

@@ -10,7 +10,7 @@ const POLL_INTERVAL_MS = 250;
  * @param nodes the number of members that may hold partitions
  */
 export async function waitForPlacement(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   nodes: number,
   timeoutMs: number,
 ): Promise<readonly LedgerPartitionView[]> {

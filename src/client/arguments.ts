@@ -60,6 +60,7 @@ import {
   type ProofOptions,
   type ReadOptions,
   type RecordFilter,
+  type Refusals,
   type SqlOptions,
   type StatusOptions,
   type StreamConsumeOptions,
@@ -679,11 +680,12 @@ export const streamConsumeOptions = optionsOf<ReadOptions & StreamConsumeOptions
   streamCreatedAt: offset,
 });
 
-export const clientOptions = objectOf<ClientOptions>(
+export const clientOptions = objectOf<ClientOptions<Refusals>>(
   OPTIONS_LABEL,
   {
     addresses: names,
     clusterId: name,
+    refusals: oneOf('reject', 'return'),
     caFile: name,
     certFile: name,
     keyFile: name,

@@ -3,26 +3,33 @@ import { status, type ServiceError } from '@grpc/grpc-js';
 import { endingOfReason, REQUEST_UNREAD, REQUEST_UNREAD_DETAILS } from '../errors/endings';
 import { type ErrorInfo, type RpcStatus, statusOf } from '../proto/rpc-status';
 import { fieldsInStack, keepInStack } from './stack-fields';
-import { type ErrorReason } from './names';
-import { type TransferOutcome } from './types';
+import { type Reconciliation } from './accounting/accounting-types';
+import { type FlowOutcome, type Settlement } from './flows/flow-types';
+import { type ErrorReason, type ResultName } from './names';
+import {
+  type ItemOutcome,
+  type OpenAccountOutcome,
+  type RowsOutcome,
+  type TransactionOutcome,
+  type TransferOutcome,
+} from './types';
 
 /** Names of the canonical gRPC codes. */
 export type ErrorCode = keyof typeof status;
 
-interface LedgerErrorOptions {
+export interface LedgerErrorOptions {
   readonly retryAfterMs?: number | undefined;
   readonly details?: Readonly<Record<string, string>> | undefined;
   readonly address?: string | undefined;
   readonly cause?: unknown;
   readonly id?: string | undefined;
   readonly ids?: readonly string[] | undefined;
+  readonly result?: ResultName | undefined;
+  readonly outcome?: LedgerError['outcome'];
   readonly outcomes?: LedgerError['outcomes'];
 }
 
-/**
- * The error of a failed call. A transfer that the ledger refuses is reported as an outcome, not as an error. Other
- * refusals, such as reading an unknown account, are errors.
- */
+/** The error of a call that has failed, or of a write that the ledger has refused. Only the latter has a `result`. */
 export class LedgerError extends Error {
   /** How long to wait before the next attempt, if the server specified a delay. */
   readonly retryAfterMs: number | undefined;
@@ -37,10 +44,32 @@ export class LedgerError extends Error {
   readonly id: string | undefined;
   /** For a call with several items: the transfer ids, account names or ledger codes, in order. */
   readonly ids: readonly string[] | undefined;
-  /** For `transfers()`: the outcome or error of each transfer, in order. */
-  readonly outcomes: readonly (TransferOutcome | LedgerError)[] | undefined;
   /**
-   * True if the write, or part of it, may have been applied. False if it was not applied and never will be.
+   * Why the ledger refused the write or, in a list, the first of the refused items. `reason` is the same in upper case.
+   *
+   * @example
+   * if (error instanceof LedgerError && error.result === 'insufficient_funds') console.log('declined');
+   */
+  readonly result: ResultName | undefined;
+  /** What a call without a list would have resolved to with `refusals: 'return'`. */
+  readonly outcome:
+    | TransferOutcome
+    | TransactionOutcome
+    | FlowOutcome
+    | Settlement
+    | RowsOutcome
+    | Reconciliation
+    | undefined;
+  /**
+   * For a call with a list: the outcome of each item, in order. Those with the result `ok` have been applied. In
+   * `transfers()`, a transfer that got no outcome has its error here.
+   */
+  readonly outcomes:
+    | readonly ((ItemOutcome & Partial<TransferOutcome & OpenAccountOutcome>) | LedgerError)[]
+    | undefined;
+  /**
+   * True if the write, or part of it, may have been applied. False if it was not applied and never will be, or if the
+   * error has the outcome of each of its items.
    *
    * @example
    * if (error instanceof LedgerError && error.outcomeUnknown) await client.transfer({ ...payment, id: error.id });
@@ -62,9 +91,17 @@ export class LedgerError extends Error {
     this.address = options.address;
     this.id = options.id;
     this.ids = options.ids;
+    this.result = options.result;
+    this.outcome = options.outcome;
     this.outcomes = options.outcomes;
     this.outcomeUnknown = reason === 'OUTCOME_UNKNOWN' || this.details.period_closed === 'true';
-    keepInStack(this, { code, reason, id: options.id, period_closed: this.details.period_closed });
+    keepInStack(this, {
+      code,
+      reason,
+      id: options.id,
+      result: options.result,
+      period_closed: this.details.period_closed,
+    });
   }
 
   /** Also recognizes the errors of another copy of this package, which bundlers such as that of Next.js create. */
@@ -76,7 +113,7 @@ export class LedgerError extends Error {
 
   /**
    * Restores an error that has passed through JSON, `postMessage` or `structuredClone`. The last two keep only its code,
-   * reason, message and id. Returns undefined for any other value.
+   * reason, result, message and id. Returns undefined for any other value.
    *
    * @example
    * const error = LedgerError.from(thrown);
@@ -89,9 +126,10 @@ export class LedgerError extends Error {
     return new LedgerError(fields.code, fields.reason, copy.message ?? '', { ...fields, outcomes, cause: copy.cause });
   }
 
-  /** Adds the message, which `JSON.stringify` omits from an error. */
+  /** Adds the message, which `JSON.stringify` omits from an error, and writes the bigints of outcomes as text. */
   toJSON(): object {
-    return { ...this, message: this.message };
+    const withoutBigint = (_: string, value: unknown): unknown => (typeof value === 'bigint' ? String(value) : value);
+    return JSON.parse(JSON.stringify({ ...this, message: this.message }, withoutBigint)) as object;
   }
 }
 

@@ -20,6 +20,6 @@ export function keepInStack(error: Error, fields: Readonly<Record<string, string
 export function fieldsInStack(stack: unknown): object {
   if (typeof stack !== 'string' || !stack.startsWith('LedgerError') || !stack.includes(PREFIX)) return {};
   const [line] = stack.slice(stack.lastIndexOf(PREFIX) + PREFIX.length).split('\n');
-  const { code, reason, id, ...details } = Object.fromEntries(new URLSearchParams(line));
-  return { code, reason, id, details };
+  const { code, reason, id, result, ...details } = Object.fromEntries(new URLSearchParams(line));
+  return { code, reason, id, result, details };
 }

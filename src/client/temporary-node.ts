@@ -4,6 +4,7 @@ import { delimiter, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { type Readable } from 'node:stream';
 import { LedgerClient } from './ledger-client';
+import { type ClientOptions, type Refusals } from './types';
 
 const TIMEOUT_MS = 60_000;
 const MAX_LOG_CHARACTERS = 4_000;
@@ -13,17 +14,17 @@ const LOG_FLAGS = ['--log-format=json', '--log-level=info'];
 const INSTALL_ADVICE =
   'Run "npm ci && npm install --global ." in a checkout of ledger-node, or set LEDGER_TEST_SERVER to the path of the program.';
 
-export interface TemporaryNodeOptions {
+export interface TemporaryNodeOptions<R extends Refusals = 'reject'> extends Pick<ClientOptions<R>, 'refusals'> {
   /** Further flags of the server, such as `['--partitions', '4']`. */
   readonly flags?: readonly string[];
 }
 
-export interface TemporaryNode {
+export interface TemporaryNode<R extends Refusals = 'reject'> {
   /** The gRPC address, as host:port. */
   readonly address: string;
   /** The URL of the HTTP API and the console. */
   readonly url: string;
-  readonly client: LedgerClient;
+  readonly client: LedgerClient<R>;
   /**
    * Moves the ledger's clock forward by some milliseconds, or to a time. Resolves to the new time, once the holds that
    * have expired by then are released.
@@ -34,7 +35,10 @@ export interface TemporaryNode {
 }
 
 /** Starts an empty node on free ports. Accounts in its ledger `USD` open on first use and may be overdrawn. */
-export async function startTemporaryNode({ flags = [] }: TemporaryNodeOptions = {}): Promise<TemporaryNode> {
+export async function startTemporaryNode<R extends Refusals = 'reject'>({
+  flags = [],
+  refusals,
+}: TemporaryNodeOptions<R> = {}): Promise<TemporaryNode<NoInfer<R>>> {
   const program = process.env['LEDGER_TEST_SERVER'] || 'ledger-node';
   const child = spawn(program, [...FLAGS, ...flags, ...LOG_FLAGS], {
     env: serverEnvironment(),
@@ -55,7 +59,11 @@ export async function startTemporaryNode({ flags = [] }: TemporaryNodeOptions = 
     const url = `http://${http}`;
     // This returns when all partitions answer.
     await advanceClock(url, 0);
-    const client = await LedgerClient.connect({ addresses: [address], timeoutMs: TIMEOUT_MS });
+    const client = await LedgerClient.connect<R>({
+      addresses: [address],
+      timeoutMs: TIMEOUT_MS,
+      ...(refusals && { refusals }),
+    });
     return {
       address,
       url,

@@ -24,11 +24,28 @@ export interface CredentialOptions {
   readonly accessTokenFile?: string;
 }
 
-export interface ClientOptions extends CredentialOptions {
+/** Whether a write that the ledger refuses rejects, or resolves to an outcome whose `result` the program must check. */
+export type Refusals = 'reject' | 'return';
+
+/** What a write resolves to. If refusals reject, its result is always `ok`. */
+export type Resolved<Outcome, R extends Refusals> = { reject: Outcome & { readonly result: 'ok' }; return: Outcome }[R];
+
+/** What packed rows resolve to. If refusals reject, no row is refused. */
+export type ResolvedRows<R extends Refusals> = {
+  reject: Omit<RowsOutcome, 'refused'> & { readonly refused: readonly [] };
+  return: RowsOutcome;
+}[R];
+
+export interface ClientOptions<R extends Refusals = 'reject'> extends CredentialOptions {
   /** Addresses of one or more servers, as `host:port`. The client discovers the other servers from them. */
   readonly addresses: readonly string[];
   /** Id of the cluster that the addresses belong to. Default: whichever cluster answers when the client connects. */
   readonly clusterId?: string;
+  /**
+   * With `return`, a refused write resolves, and the program must check every `result`. That saves an error for each
+   * refusal in a program that expects many, such as an import. Default: `reject`.
+   */
+  readonly refusals?: R;
   /** Milliseconds until a call gives up, retries included. Default 10,000. */
   readonly timeoutMs?: number;
   /**

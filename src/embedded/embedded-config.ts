@@ -1,8 +1,9 @@
+import type { ClientOptions, Refusals } from '../client';
 import { nodeConfig, type NodeConfig, type RawOptions } from '../node/config/node-config';
 import { mergeSources } from '../node/config/sources';
 import type { EventLog } from '../platform/environment';
 
-export interface EmbeddedOptions {
+export interface EmbeddedOptions<R extends Refusals = 'reject'> extends Pick<ClientOptions<R>, 'refusals'> {
   /** The folder in which the ledger is stored. Either this or `inMemory` is required. */
   readonly dataDir?: string;
   /** If true, the ledger is kept in memory, and everything is lost when it stops. */
@@ -42,13 +43,14 @@ const KNOWN_OPTIONS: readonly (keyof EmbeddedOptions)[] = [
   'databaseUrl',
   'log',
   'onFailure',
+  'refusals',
 ];
 const MAX_PORT = 65_535;
 
 /**
  * Builds the node configuration from these options. Throws a TypeError or an OptionError that names the invalid option.
  */
-export function nodeConfigOf(options: EmbeddedOptions, dataDir: string): NodeConfig {
+export function nodeConfigOf(options: EmbeddedOptions<Refusals>, dataDir: string): NodeConfig {
   checkOptions(options);
   const { port = 0, httpPort, databaseUrl = 'off', dev = false } = options;
   const raw: RawOptions = {
@@ -65,7 +67,7 @@ export function nodeConfigOf(options: EmbeddedOptions, dataDir: string): NodeCon
 }
 
 /** Validates the options at run time, because JavaScript callers have no compiler to catch a misspelt option. */
-function checkOptions(options: EmbeddedOptions): void {
+function checkOptions(options: EmbeddedOptions<Refusals>): void {
   for (const name of Object.keys(options)) {
     if ((KNOWN_OPTIONS as readonly string[]).includes(name)) continue;
     throw new TypeError(`startLedger: "${name}" is not an option. There are ${KNOWN_OPTIONS.join(', ')}.`);
@@ -75,7 +77,8 @@ function checkOptions(options: EmbeddedOptions): void {
     if (port === undefined || (Number.isInteger(port) && port >= 0 && port <= MAX_PORT)) continue;
     throw new TypeError(`startLedger: ${name} is a whole number from 0 to ${MAX_PORT}, not ${String(port)}.`);
   }
-  const { dataDir, inMemory = false } = options;
+  const { dataDir, inMemory = false, refusals = 'reject' } = options;
+  if (!['reject', 'return'].includes(refusals)) throw new TypeError("startLedger: refusals is 'reject' or 'return'.");
   if (typeof inMemory !== 'boolean') throw new TypeError('startLedger: inMemory is true or false.');
   if (inMemory && dataDir !== undefined) throw new TypeError('startLedger: give either dataDir or inMemory, not both.');
   // An unset environment variable must not turn a stored ledger into one that loses everything.

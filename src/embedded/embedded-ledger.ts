@@ -3,16 +3,16 @@ import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LedgerClient, LedgerError } from '../client';
+import { LedgerClient, LedgerError, type Refusals } from '../client';
 import { InThreadRunMaker } from '../row-store/run-maker';
 import { LedgerNode, type ProgramParts } from '../node/ledger-node';
 import type { EventLog } from '../platform/environment';
 import { nodeConfigOf, type EmbeddedOptions } from './embedded-config';
 
 /** A running ledger. Stop it when you are done: until then it keeps the process alive. */
-export interface EmbeddedLedger {
+export interface EmbeddedLedger<R extends Refusals = 'reject'> {
   /** A connected client. `stop` closes it. */
-  readonly client: LedgerClient;
+  readonly client: LedgerClient<R>;
   /** The gRPC address, for additional clients and for `ledger --addr`. */
   readonly address: string;
   /** The base URL for browsers and HTTP clients, such as `http://127.0.0.1:8000`; undefined without `httpPort`. */
@@ -48,8 +48,10 @@ function noop(): void {
  * await ledger.client.openAccounts([{ name: 'Alice', ledger: 'USD' }]);
  * await ledger.stop();
  */
-export async function startLedger(options: EmbeddedOptions = {}): Promise<EmbeddedLedger> {
-  const { inMemory = false } = options;
+export async function startLedger<R extends Refusals = 'reject'>(
+  options: EmbeddedOptions<R> = {},
+): Promise<EmbeddedLedger<NoInfer<R>>> {
+  const { inMemory = false, refusals } = options;
   // For an in-memory ledger, only an embedded Postgres uses this folder.
   const dataDir = options.dataDir ?? join(tmpdir(), `ledger-embedded-${randomUUID()}`);
   const config = nodeConfigOf(options, dataDir);
@@ -65,10 +67,10 @@ export async function startLedger(options: EmbeddedOptions = {}): Promise<Embedd
     void closeNode().then(() => reportFailure(error, options.onFailure));
   };
   const node = new LedgerNode(config, options.log ?? SILENT_LOG, onFatalError, parts);
-  let client: LedgerClient | undefined;
+  let client: LedgerClient<R> | undefined;
   try {
     await node.start();
-    client = await LedgerClient.connect({ addresses: [node.addresses.rpc] });
+    client = await LedgerClient.connect<R>({ addresses: [node.addresses.rpc], ...(refusals && { refusals }) });
     if (config.database.kind === 'embedded') await waitForSql(client);
   } catch (error) {
     await client?.close();
@@ -85,7 +87,7 @@ export async function startLedger(options: EmbeddedOptions = {}): Promise<Embedd
 }
 
 /** Waits until SQL queries work. A paused projection does not block startup, because it may still serve its rows. */
-async function waitForSql(client: LedgerClient): Promise<void> {
+async function waitForSql(client: LedgerClient<Refusals>): Promise<void> {
   const deadline = performance.now() + SQL_START_TIMEOUT_MS;
   for (;;) {
     const [server] = await client.status();
@@ -98,7 +100,7 @@ async function waitForSql(client: LedgerClient): Promise<void> {
   }
 }
 
-async function isSqlAvailable(client: LedgerClient): Promise<boolean> {
+async function isSqlAvailable(client: LedgerClient<Refusals>): Promise<boolean> {
   try {
     await client.sql('SELECT 1');
     return true;

@@ -10,7 +10,7 @@ const YEAR = { from: '2024-01-01', to: '2025-01-01' };
 
 let postgres: TestPostgres;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 const run = (args: string) =>
   ledger(['--addr', cluster.addresses.join(','), '--timeout=120s', '--quiet', 'report', ...args.split(' ')]);
@@ -26,7 +26,7 @@ beforeAll(async () => {
   postgres = await start();
   const flags = [...STEADY, '--partitions', '4'];
   cluster = await ClusterInProcess.start({ nodes: 1, flags, database: postgres.url });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
   for (const [code, scale] of Object.entries({ EUR: 2, JPY: 0, KWD: 3, POINTS: 0, UNUSED: 2 })) {
     await client.createLedgers([{ code, scale, autoOpen: true, defaultMinBalance: null }]);
     const types = { bank: 'asset', fx: 'equity', sales: 'income' } as const;
@@ -214,7 +214,12 @@ test('the branches of a report add up while money moves', async () => {
 
 test('a tenant neither sees other ledgers nor gets a sum over a part of one', async () => {
   const root = await client.createAccessKey('root');
-  const admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken: root, timeoutMs: 120_000 });
+  const admin = await LedgerClient.connect({
+    addresses: cluster.addresses,
+    accessToken: root,
+    timeoutMs: 120_000,
+    refusals: 'return',
+  });
   const key = await admin.createAccessKey('clerk');
   await admin.setAccessPolicy('p, root, *, admin\np, clerk, account/EUR/*, read\np, clerk, account/JPY/fx:*, read\n');
   await admin.close();

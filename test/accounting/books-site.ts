@@ -10,7 +10,7 @@ import { start, type TestPostgres } from '../support/postgres';
 export class BooksSite {
   readonly partitions: number;
   cluster!: ClusterInProcess;
-  client!: LedgerClient;
+  client!: LedgerClient<'return'>;
   private postgres: TestPostgres | undefined;
 
   constructor({ partitions, nodes }: { partitions: number; nodes: number }) {
@@ -19,7 +19,11 @@ export class BooksSite {
       this.postgres = partitions > 1 ? await start() : undefined;
       const flags = [...STEADY, '--partitions', String(partitions)];
       this.cluster = await ClusterInProcess.start({ nodes, flags, database: this.postgres?.url ?? 'embedded' });
-      this.client = await LedgerClient.connect({ addresses: this.cluster.addresses, timeoutMs: 120_000 });
+      this.client = await LedgerClient.connect({
+        addresses: this.cluster.addresses,
+        timeoutMs: 120_000,
+        refusals: 'return',
+      });
       await this.client.createLedgers([{ code: 'EUR', scale: 2 }]);
     });
     afterAll(async () => {

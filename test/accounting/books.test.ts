@@ -19,7 +19,7 @@ const [JANUARY, FEBRUARY, MARCH, APRIL] = [day('2024-01-01'), day('2024-02-01'),
 
 describe.each(SITES)('with $partitions partitions', (site) => {
   const { run, file, http } = site;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
   let books: RandomBooks;
 
   beforeAll(async () => {
@@ -222,6 +222,7 @@ describe.each(SITES)('with $partitions partitions', (site) => {
       addresses: site.cluster.addresses,
       accessToken: root,
       timeoutMs: 120_000,
+      refusals: 'return',
     });
     const key = await admin.createAccessKey('one');
     await admin.setAccessPolicy(

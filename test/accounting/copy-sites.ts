@@ -8,7 +8,7 @@ import { start, type TestPostgres } from '../support/postgres';
 import { ROOMY_POOL } from './roomy-pool';
 
 export class Site {
-  client!: LedgerClient;
+  client!: LedgerClient<'return'>;
   private postgres!: TestPostgres;
   private cluster!: ClusterInProcess;
   private files = 0;
@@ -18,7 +18,11 @@ export class Site {
       this.postgres = await start();
       const flags = [...STEADY, ...ROOMY_POOL, '--partitions', String(partitions)];
       this.cluster = await ClusterInProcess.start({ nodes: 1, flags, database: this.postgres.url });
-      this.client = await LedgerClient.connect({ addresses: this.cluster.addresses, timeoutMs: 120_000 });
+      this.client = await LedgerClient.connect({
+        addresses: this.cluster.addresses,
+        timeoutMs: 120_000,
+        refusals: 'return',
+      });
     });
     afterAll(async () => {
       await this.client?.close();

@@ -10,13 +10,13 @@ const nameOf = (i: number): string => `c:${String(i).padStart(3, '0')}`;
 
 let postgres: TestPostgres;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 /** Of 900 accounts, every third is paid in January, and all are paid in February. */
 beforeAll(async () => {
   postgres = await start();
   cluster = await ClusterInProcess.start({ nodes: 1, database: postgres.url, flags: ['--partitions', '2'] });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
   await client.createLedgers([{ code: 'EUR', scale: 0, autoOpen: true, defaultMinBalance: null }]);
   for (const [month, before] of CLOSES.entries()) {
     const payees = [...Array(900).keys()].filter((i) => month === 1 || i % 3 === 0);

@@ -17,7 +17,7 @@ export const LONG_BANK = Array.from({ length: 100 }, (_, i) => `a:bank:long${i}`
 let postgres: TestPostgres;
 export let cluster: TenantCluster;
 export let follower: NodeProcess;
-export let root: LedgerClient;
+export let root: LedgerClient<'return'>;
 let files = 0;
 
 export const posted = async (account: string) => (await root.balance(account)).posted;
@@ -79,6 +79,7 @@ beforeAll(async () => {
     addresses: [cluster.leader.addresses.rpc],
     accessToken: cluster.keys['root'],
     timeoutMs: 120_000,
+    refusals: 'return',
   });
   await root.accounting.setChart('USD', { accounts: [{ pattern: '*:bank:*', type: 'asset', minBalance: null }] });
   const names = [

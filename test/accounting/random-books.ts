@@ -38,7 +38,7 @@ export class RandomBooks {
   private readonly postings: Posting[] = [];
 
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly random: SeededRandom,
   ) {}
 

@@ -10,7 +10,7 @@ export class RandomHistory {
   private timeZone: string | undefined;
 
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly random: SeededRandom,
     private readonly ledger: string,
   ) {

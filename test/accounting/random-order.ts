@@ -17,7 +17,7 @@ export class RandomOrder {
     this.id = `${ledger}:order-${number}`;
   }
 
-  async makeHistory(client: LedgerClient): Promise<void> {
+  async makeHistory(client: LedgerClient<'return'>): Promise<void> {
     const { id, ledger, random } = this;
     const names = [0, 1, 2, 3].map((n) => `${id}:${n}`);
     await client.openAccounts(names.map((name) => ({ name, ledger, minBalance: '-60' })));
@@ -42,7 +42,7 @@ export class RandomOrder {
    * Draws a request, and returns a function that sends it and describes the answer.
    * @param isClearing asks for a forced post of the transaction, which depends most on how its holds ended
    */
-  followUp(isClearing = false): (client: LedgerClient) => Promise<string> {
+  followUp(isClearing = false): (client: LedgerClient<'return'>) => Promise<string> {
     const { random } = this;
     const kind = isClearing ? 'post' : random.pick(['post', 'post', 'post', 'void', 'void', 'reverse'] as const);
     const hold = isClearing || kind === 'reverse' || random.chance(0.6) ? undefined : random.below(HELD.length);
@@ -69,7 +69,7 @@ export class RandomOrder {
   }
 }
 
-async function expire(client: LedgerClient, pendingId: string): Promise<void> {
+async function expire(client: LedgerClient<'return'>, pendingId: string): Promise<void> {
   await client.transfer({ kind: 'adjust', pendingId, timeoutMs: 1 });
   await until('the expiry', async () => (await client.getTransfer(pendingId)).hold?.status !== 'pending');
 }

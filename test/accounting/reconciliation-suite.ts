@@ -8,7 +8,7 @@ import { day } from './random-books';
 
 describe.each(SITES.slice(0, testSize(1, 2)))('reconciliation with $partitions partitions', (site) => {
   const { run, file } = site;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
 
   const upload = async (path: string, body: string | Buffer) => {
     const url = `http://${site.node.addresses.http}/api/v1/accounts/${path}`;

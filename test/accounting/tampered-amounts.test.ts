@@ -9,7 +9,7 @@ import { RandomHistory } from './random-history';
 
 let postgres: TestPostgres;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let sql: Client;
 
 /** Of two partitions, `a` and `c` are in the first, and `b` is in the second. */
@@ -38,7 +38,7 @@ beforeAll(async () => {
   postgres = await start();
   const flags = [...STEADY, '--partitions', '2', '--audit-interval', 'off'];
   cluster = await ClusterInProcess.start({ nodes: 1, database: postgres.url, flags });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 240_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 240_000, refusals: 'return' });
   await client.createLedgers([{ code: 'EUR', scale: 2 }]);
   await new RandomHistory(client, new SeededRandom(1), 'EUR').make(2);
   await addRareRows();

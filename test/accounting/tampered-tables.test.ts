@@ -91,7 +91,7 @@ const OTHER_TABLES = {
 
 let postgres: TestPostgres;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let sql: Client;
 
 /** Refusals are the rows that cost an audit least. */
@@ -103,7 +103,7 @@ beforeAll(async () => {
   postgres = await start();
   const flags = [...STEADY, '--partitions', '2', '--audit-interval', 'off'];
   cluster = await ClusterInProcess.start({ nodes: 1, database: postgres.url, flags });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS, refusals: 'return' });
   await client.createLedgers([{ code: 'EUR', scale: 2 }]);
   // Of two partitions, these accounts are in the first, whose tables are changed.
   await client.openAccounts(['a', 'c'].map((name) => ({ name, ledger: 'EUR', minBalance: null })));

@@ -87,7 +87,12 @@ test('a tenant exports its own accounts, and nothing of the others', async () =>
   const { client, cluster } = site;
   await client.openAccounts([{ name: 'shop', ledger: 'USD', metadata: Buffer.from('secret') }]);
   const accessToken = await client.createAccessKey('root');
-  const admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken, timeoutMs: 120_000 });
+  const admin = await LedgerClient.connect({
+    addresses: cluster.addresses,
+    accessToken,
+    timeoutMs: 120_000,
+    refusals: 'return',
+  });
   const key = await admin.createAccessKey('shop');
   await admin.setAccessPolicy('p, root, *, admin\np, shop, account/USD/shop:*, read\n').finally(() => admin.close());
   const own = await csvOverHttp('ledger=USD&prefix=shop:', key);

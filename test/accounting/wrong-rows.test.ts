@@ -21,7 +21,7 @@ test.each([
                    debits_posted = debits_posted + ${amount} * (n - 1)
                    FROM generate_series(1, ${wrongRows}) n WHERE account = ${earlierAccounts} + n`);
     let cluster: ClusterInProcess | undefined;
-    let client: LedgerClient | undefined;
+    let client: LedgerClient<'return'> | undefined;
     try {
       await sql.connect();
       cluster = await ClusterInProcess.start({
@@ -29,7 +29,7 @@ test.each([
         database: postgres.url,
         flags: ['--audit-interval', interval],
       });
-      client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+      client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS, refusals: 'return' });
       await client.createLedgers([{ code: 'EUR', scale: 0, autoOpen: true, defaultMinBalance: null }]);
       const unused = Array.from({ length: earlierAccounts }, (_, i) => ({ name: `unused:${i}`, ledger: 'EUR' }));
       await client.openAccounts([...unused, { name: 'a', ledger: 'EUR' }]);

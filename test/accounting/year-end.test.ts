@@ -37,7 +37,7 @@ const LAYOUTS = [
 describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', ({ partitions, nodes }) => {
   let postgres: TestPostgres;
   let cluster: ClusterInProcess;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
   let code = 'L';
 
   const run = (args: string, options?: CommandOptions) =>
@@ -82,7 +82,7 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
       flags: [...STEADY, ...ROOMY_POOL, '--partitions', String(partitions)],
       database: postgres.url,
     });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
   });
   beforeEach(async () => {
     code += 'X';
@@ -326,7 +326,12 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
 
   test('a dry run shows no totals to a caller who may close but not read', async () => {
     const root = await client.createAccessKey('root');
-    const admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken: root, timeoutMs: 120_000 });
+    const admin = await LedgerClient.connect({
+      addresses: cluster.addresses,
+      accessToken: root,
+      timeoutMs: 120_000,
+      refusals: 'return',
+    });
     const key = await admin.createAccessKey('clerk');
     await admin.setAccessPolicy('p, root, *, admin\np, clerk, *, open\n');
     await admin.close();

@@ -46,7 +46,7 @@ test('a node without Temporal sums by day', async () => {
   const postgres = stack.adopt(await start({ migrated: true }), (server) => server.stop());
   process.env['LEDGER_TEST_SERVER'] = resolve(__dirname, '../../dist/cli/ledger-node.js');
   process.env['NODE_OPTIONS'] += ' --import=data:text/javascript,delete(globalThis.Temporal)';
-  const node = await startTemporaryNode({ flags: ['--database-url', postgres.url] });
+  const node = await startTemporaryNode({ flags: ['--database-url', postgres.url], refusals: 'return' });
   stack.defer(() => node.stop());
   const payment = { debitAccount: 'a', creditAccount: 'b', amount: '1', ledger: 'USD' };
   // Both are an hour before midnight in UTC, but London has summer time only at the second.

@@ -34,7 +34,7 @@ const SEND = {
 
 const port = new SingleNodePort(4);
 let server: GrpcTestServer;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 const refund = (fields: object) => client.reverseTransaction('old', { amount: '1', ...fields });
 const refusal = (text: string) => ({ reason: 'RULES_TOO_OLD', message: expect.stringContaining(text) });
@@ -55,7 +55,7 @@ beforeAll(async () => {
   port.createUsd({ autoOpen: true, noMinimum: true });
   server = await new GrpcTestServer(port).listen();
   port.servers = () => [{ id: 'node-1', rpcAddr: server.address, isLeader: true }];
-  client = await LedgerClient.connect({ addresses: [server.address] });
+  client = await LedgerClient.connect({ addresses: [server.address], refusals: 'return' });
   await client.send({ ...SEND, id: 'old' });
 });
 
@@ -109,7 +109,7 @@ describe.each([...new Set(FIELD_RULES.map(({ version }) => version))].sort((a, b
 );
 
 test('closing the client finishes a write that is still asking for the rules version', async () => {
-  const other = await LedgerClient.connect({ addresses: [server.address] });
+  const other = await LedgerClient.connect({ addresses: [server.address], refusals: 'return' });
   other['directory'].rulesVersion = 0;
   const results: string[] = [];
   const write = other.transfer({ ...PAYMENT, force: true }).then(({ result }) => results.push(result));

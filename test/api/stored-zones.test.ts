@@ -7,7 +7,7 @@ import { InMemoryCluster } from '../client/in-memory-cluster';
 import { Deadline } from '../../src/platform/deadline';
 
 let cluster: InMemoryCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 const zone = { ...timeZoneOf('Asia/Dhaka', Date.now())!, name: 'BST' };
 const STORED = [{ amount: '100', count: undefined, per: 'day', zone }] as const;

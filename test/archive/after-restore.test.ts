@@ -25,7 +25,7 @@ let newId: string;
 const earlyTimes = new Map<string, number>();
 const at = (name: string): string => join(folder, name);
 
-async function payAndSnapshot(client: LedgerClient): Promise<void> {
+async function payAndSnapshot(client: LedgerClient<'return'>): Promise<void> {
   for (let round = 0; round < 3; round++) {
     await client.transfers(
       ACCOUNTS.slice(1).map((creditAccount) => ({ debitAccount: 'a', creditAccount, amount: '1' })),
@@ -42,7 +42,7 @@ async function save(node: NodeProcess, file: string, ...words: string[]): Promis
   writeFileSync(at(file), result.stdout);
 }
 
-const untilFailing = (client: LedgerClient, reason: string) =>
+const untilFailing = (client: LedgerClient<'return'>, reason: string) =>
   eventually(reason, async () => (await client.status())[0]?.status?.archive.includes(reason));
 
 async function writeHistory(partitions: number): Promise<void> {

@@ -45,7 +45,7 @@ function payment(n: number): TransferInput {
 
 /** Pays in rounds until it is stopped. */
 function startLoad(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   sent: TransferInput[],
 ): { readonly sent: TransferInput[]; stop(): Promise<void> } {
   let isStopped = false;
@@ -63,7 +63,7 @@ function startLoad(
 }
 
 /** Changes holds and labels in every way that updates an existing row, which a restore then has to undo. */
-async function changeEarlierRows(client: LedgerClient, round: number): Promise<void> {
+async function changeEarlierRows(client: LedgerClient<'return'>, round: number): Promise<void> {
   const results: string[] = [];
   for (const id of ['payment 10', 'payment 21', 'payment 32']) {
     results.push((await client.adjust(id, { amount: `${20 * round}` })).result);
@@ -76,7 +76,7 @@ async function changeEarlierRows(client: LedgerClient, round: number): Promise<v
   expect(new Set([...results, changed?.result])).toEqual(new Set(['ok']));
 }
 
-async function books(client: LedgerClient): Promise<unknown[]> {
+async function books(client: LedgerClient<'return'>): Promise<unknown[]> {
   const found: unknown[] = [];
   for (const account of ACCOUNTS) {
     const { posted, available } = await client.balance(account);
@@ -93,7 +93,7 @@ async function books(client: LedgerClient): Promise<unknown[]> {
 }
 
 /** Verifies a proof of the first payment, and returns what it shows without the node that signed it. */
-async function provenPayment(client: LedgerClient): Promise<unknown> {
+async function provenPayment(client: LedgerClient<'return'>): Promise<unknown> {
   const nodes = (await client.status()).flatMap(({ status }) => status ?? []);
   const keys = new Map(nodes.map(({ nodeId, publicKey }) => [nodeId, Buffer.from(publicKey, 'base64')]));
   const proven = verifyProof(await client.proof('payment 0'), { clusterId: client.clusterId, keys });
@@ -189,9 +189,9 @@ function describeDrill(partitions: number): void {
 
 interface Running {
   readonly cluster: ClusterInProcess;
-  readonly client: LedgerClient;
+  readonly client: LedgerClient<'return'>;
   /** Talks to the node that has the rows. */
-  readonly reader: LedgerClient;
+  readonly reader: LedgerClient<'return'>;
   readonly load: ReturnType<typeof startLoad>;
 }
 
@@ -229,8 +229,16 @@ class Drill {
       flags,
     });
     this.cleanups.push(() => cluster.close());
-    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
-    const reader = await LedgerClient.connect({ addresses: cluster.addresses.slice(0, 1), timeoutMs: TIMEOUT_MS });
+    const client = await LedgerClient.connect({
+      addresses: cluster.addresses,
+      timeoutMs: TIMEOUT_MS,
+      refusals: 'return',
+    });
+    const reader = await LedgerClient.connect({
+      addresses: cluster.addresses.slice(0, 1),
+      timeoutMs: TIMEOUT_MS,
+      refusals: 'return',
+    });
     this.cleanups.push(() => Promise.all([client.close(), reader.close()]));
     await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: null })));
     const early = Array.from({ length: 36 }, (_, n) => payment(n));

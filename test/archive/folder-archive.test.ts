@@ -23,16 +23,16 @@ let clusterId: string;
 let oldRecords: unknown[];
 let badOffset: number;
 
-const pay = (client: LedgerClient, id: string, amount: string) =>
+const pay = (client: LedgerClient<'return'>, id: string, amount: string) =>
   client.transfer({ id, debitAccount: 'bank', creditAccount: 'alice', amount });
 
-async function firstRecords(client: LedgerClient): Promise<unknown[]> {
+async function firstRecords(client: LedgerClient<'return'>): Promise<unknown[]> {
   const records: unknown[] = [];
   for await (const record of client.consumeStream(0)) if (records.push(record) === 5 + PACKED_ROWS) break;
   return records;
 }
 
-async function untilTrimmed(client: LedgerClient, beyond: number): Promise<void> {
+async function untilTrimmed(client: LedgerClient<'return'>, beyond: number): Promise<void> {
   await fillLog(client, 3);
   await eventually(
     'retention',
@@ -138,7 +138,7 @@ test(
     const url = join(folder, 'contested');
     cpSync(original, url, { recursive: true });
     for (const copy of ['a', 'b']) cpSync(join(folder, 'first'), join(folder, copy, 'first'), { recursive: true });
-    const state = async (client: LedgerClient) => (await client.status())[0]?.status?.archive;
+    const state = async (client: LedgerClient<'return'>) => (await client.status())[0]?.status?.archive;
     const flags = [...flagsFor(url), ...NO_ROWS];
     /** Resolves to the flags with which an operator confirms the takeover. */
     const confirmation = async (copy: string): Promise<string[]> => {

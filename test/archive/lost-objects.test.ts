@@ -22,7 +22,7 @@ const nodes = new NodesInProcess({
   'segment-bytes': '1MiB',
   'retention-bytes': '1MiB',
 });
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let archive: Archive;
 
 const start = () => nodes.start('n', new Rules(), { alone: true, ids: { runRows: 64, keptRows: 0 } });

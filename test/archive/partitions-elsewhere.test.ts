@@ -15,7 +15,7 @@ const folder = mkdtempSync(join(tmpdir(), 'ledger-archive-'));
 const archive = join(folder, 'archive');
 
 let cluster: ClusterProcess | undefined;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 afterAll(async () => {
   await client?.close();
@@ -48,7 +48,7 @@ async function payAndArchive(round: number): Promise<void> {
   await eventually('the uploads', isArchived, TIMEOUT_MS);
 }
 
-async function balancesOf(source: LedgerClient): Promise<unknown[]> {
+async function balancesOf(source: LedgerClient<'return'>): Promise<unknown[]> {
   return Promise.all(ACCOUNTS.map(async (account) => (await source.balance(account)).posted));
 }
 
@@ -69,7 +69,7 @@ test('nodes confirm the partitions that they lack with their peers, also while p
     processes: [3],
     flags: [...flags, ...STEADY, ...SLOW_HEARTBEATS],
   });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS, refusals: 'return' });
   await waitForPlacement(client, 4, TIMEOUT_MS);
   await client.createLedgers([{ code: 'EUR', scale: 2 }]);
   await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'EUR', minBalance: null })));

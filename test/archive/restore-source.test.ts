@@ -47,7 +47,7 @@ let stoppedAt: number;
 let beforeDeletion: number;
 let streamCreatedAt: number;
 
-async function pay(client: LedgerClient, round: number): Promise<boolean[]> {
+async function pay(client: LedgerClient<'return'>, round: number): Promise<boolean[]> {
   const payment = (_: unknown, i: number) => ({
     id: `${round}/${i}`,
     debitAccount: PAYER,
@@ -124,7 +124,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 async function withRestored(
   path: string,
   until: RestoreLimit | undefined,
-  work: (client: LedgerClient, plan: RestorePlan) => Promise<void>,
+  work: (client: LedgerClient<'return'>, plan: RestorePlan) => Promise<void>,
   givenUp: readonly number[] = [],
 ): Promise<void> {
   const plan = await planRestore(await open(path), clusterId, until, givenUp);
@@ -141,7 +141,7 @@ async function withRestored(
   }
 }
 
-const balances = (client: LedgerClient): Promise<string[]> =>
+const balances = (client: LedgerClient<'return'>): Promise<string[]> =>
   Promise.all([PAYER, PAYEE].map(async (name) => (await client.balance(name)).posted));
 
 test('ids on disk and streams come back, up to the moment of a clean stop', async () => {
@@ -180,7 +180,7 @@ test('a stream that was created just before the restore point is restored empty'
 }, 600_000);
 
 test('a stream that was left out can be deleted and created again', async () => {
-  const recreate = async (client: LedgerClient): Promise<void> => {
+  const recreate = async (client: LedgerClient<'return'>): Promise<void> => {
     await client.deleteStream('kept');
     await client.createStream('kept');
     expect(await client.stream('kept').produce('first')).toMatchObject({ offset: 0 });

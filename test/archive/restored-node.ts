@@ -39,7 +39,7 @@ export async function withNode(
   folder: string,
   name: string,
   flags: readonly string[],
-  work: (client: LedgerClient, node: NodeProcess) => Promise<void>,
+  work: (client: LedgerClient<'return'>, node: NodeProcess) => Promise<void>,
   credentials: CredentialOptions = {},
 ): Promise<void> {
   const [rpc = '', gossip = '', http = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
@@ -47,7 +47,12 @@ export async function withNode(
   node.start();
   try {
     await node.untilReady(TIMEOUT_MS);
-    const client = await LedgerClient.connect({ ...credentials, addresses: [rpc], timeoutMs: TIMEOUT_MS });
+    const client = await LedgerClient.connect({
+      ...credentials,
+      addresses: [rpc],
+      timeoutMs: TIMEOUT_MS,
+      refusals: 'return',
+    });
     await work(client, node).finally(() => client.close());
   } catch (error) {
     // The cause comes first, because a long report may be truncated.
@@ -58,17 +63,17 @@ export async function withNode(
 }
 
 /** Adds about this many MiB to the log of partition 0. */
-export async function fillLog(client: LedgerClient, mebibytes: number): Promise<void> {
+export async function fillLog(client: LedgerClient<'return'>, mebibytes: number): Promise<void> {
   for (let i = 0; i < 4 * mebibytes; i++) await client.produce(Buffer.alloc(256 << 10, i));
 }
 
 /** Returns the first entry of partition 0 that each node still has on its disk. */
-export async function firstIndexes(client: LedgerClient): Promise<number[]> {
+export async function firstIndexes(client: LedgerClient<'return'>): Promise<number[]> {
   return (await client.status()).map(({ status }) => status?.groups[0]?.firstIndex ?? 0);
 }
 
 /** Takes a snapshot on a cluster of one node, and waits until a restore of partition 0 would start from it. */
-export async function archiveSnapshot(client: LedgerClient, archive: Archive): Promise<void> {
+export async function archiveSnapshot(client: LedgerClient<'return'>, archive: Archive): Promise<void> {
   const offset = await client.produce('something new for the snapshot');
   await client.takeSnapshot();
   await eventually(

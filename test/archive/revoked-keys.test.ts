@@ -32,7 +32,12 @@ beforeAll(async () => {
   const flags = ['--bootstrap', ...NO_ROWS, '--archive-url', archive, '--archive-interval', '1s'];
   await withNode(folder, 'live', flags, async (anonymous, { addresses }) => {
     root = await anonymous.createAccessKey('root');
-    const client = await LedgerClient.connect({ addresses: [addresses.rpc], accessToken: root, timeoutMs: TIMEOUT_MS });
+    const client = await LedgerClient.connect({
+      addresses: [addresses.rpc],
+      accessToken: root,
+      timeoutMs: TIMEOUT_MS,
+      refusals: 'return',
+    });
     try {
       leaked = await client.createAccessKey('shop');
       badOffset = await client.produce('the first record that is left out');

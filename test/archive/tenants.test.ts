@@ -15,30 +15,30 @@ const FLAGS = ['--archive-url', archive, '--archive-interval', '1s', '--retentio
 const NOT_PERMITTED = { reason: 'NOT_PERMITTED' };
 
 const keys: Record<string, string> = {};
-const clients: LedgerClient[] = [];
+const clients: LedgerClient<'return'>[] = [];
 let oldRecords: unknown[];
 let restorePoint: number;
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 afterEach(() => Promise.all(clients.splice(0).map((client) => client.close())));
 
-async function connect(node: NodeProcess, name: string): Promise<LedgerClient> {
+async function connect(node: NodeProcess, name: string): Promise<LedgerClient<'return'>> {
   const options = { addresses: [node.addresses.rpc], accessToken: keys[name]!, timeoutMs: TIMEOUT_MS };
-  const client = await LedgerClient.connect(options);
+  const client = await LedgerClient.connect({ ...options, refusals: 'return' });
   clients.push(client);
   return client;
 }
 
-const groupStatus = async (client: LedgerClient) => (await client.status())[0]!.status!.groups[0]!;
+const groupStatus = async (client: LedgerClient<'return'>) => (await client.status())[0]!.status!.groups[0]!;
 
-async function firstRecords(client: LedgerClient): Promise<unknown[]> {
+async function firstRecords(client: LedgerClient<'return'>): Promise<unknown[]> {
   const records: unknown[] = [];
   for await (const record of client.consumeStream(0)) if (records.push(record) === 6) break;
   return records;
 }
 
 /** A step of retention shows in the metrics, because it closes a segment that has entries. */
-async function untilRetentionHasRun(root: LedgerClient, { addresses }: NodeProcess): Promise<void> {
+async function untilRetentionHasRun(root: LedgerClient<'return'>, { addresses }: NodeProcess): Promise<void> {
   const segments = async (): Promise<number> => {
     const headers = { authorization: `Bearer ${keys['root']}` };
     const metrics = await (await fetch(`http://${addresses.http}/metrics`, { headers })).text();
@@ -108,10 +108,10 @@ test(
   'a restored cluster has the keys and the policy of the restore point, less the keys that were revoked since',
   async () => {
     await restoreInto(folder, 'second', ['--from', archive, '--until', String(restorePoint)]);
-    const check = async (a: LedgerClient, node: NodeProcess): Promise<void> => {
+    const check = async (a: LedgerClient<'return'>, node: NodeProcess): Promise<void> => {
       expect((await a.balance('a:2')).posted).toBe('1.00');
       await expect(a.balance('b:2')).rejects.toMatchObject(NOT_PERMITTED);
-      const anonymous = LedgerClient.connect({ addresses: [node.addresses.rpc] });
+      const anonymous = LedgerClient.connect({ addresses: [node.addresses.rpc], refusals: 'return' });
       await expect(anonymous).rejects.toMatchObject({ reason: 'CREDENTIALS_REQUIRED' });
       for (const name of ['later', 'b'])
         await expect(connect(node, name)).rejects.toMatchObject({ reason: 'CREDENTIALS_INVALID' });

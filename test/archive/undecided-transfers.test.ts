@@ -30,13 +30,13 @@ const REQUESTS = {
     (await client.transaction({ id: 'two payers', transfers: [pay('a', 'b'), pay('d', 'c')] })).transfers,
   send: async (client) =>
     (await client.send({ id: 'send', amount: '3', from: [{ account: 'a' }], to: [{ account: 'd' }] })).transfers,
-} satisfies Record<string, (client: LedgerClient) => Promise<readonly object[]>>;
+} satisfies Record<string, (client: LedgerClient<'return'>) => Promise<readonly object[]>>;
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-archive-'));
 let past = new Map<string, { before: unknown; after: unknown; timestamp: number; offset: number }>();
 let archive = '';
 
-async function balances(client: LedgerClient) {
+async function balances(client: LedgerClient<'return'>) {
   const found = await Promise.all(ACCOUNTS.map((name) => client.balance(name)));
   return found.map(({ posted, available }) => [posted, available]);
 }
@@ -73,7 +73,7 @@ function readOldHistory(): void {
 
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-async function withRestored(until: number, work: (client: LedgerClient, summary: string) => Promise<void>) {
+async function withRestored(until: number, work: (client: LedgerClient<'return'>, summary: string) => Promise<void>) {
   const nodes = new NodesInProcess();
   try {
     const options = { from: archive, until: String(until), dataDir: join(nodes.folder, 'new'), nodeName: 'new' };

@@ -27,7 +27,7 @@ test('lists, the log and dump hide the secrets of webhooks and the hashes of key
   node.start();
   try {
     await node.untilReady(60_000);
-    const client = await LedgerClient.connect({ addresses: [rpc], timeoutMs: 60_000 });
+    const client = await LedgerClient.connect({ addresses: [rpc], timeoutMs: 60_000, refusals: 'return' });
     secrets.push((await client.createWebhook('shop', `http://${http}/in?code=${SECRET}`)).replace('whsec_', ''));
     for (const command of ['webhook list', 'webhook describe shop', '--output json webhook list']) {
       const args = ['--addr', rpc, ...command.split(' ')];

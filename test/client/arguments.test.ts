@@ -54,7 +54,11 @@ const REFUSED = [
   [() => client.listTransfers({ acount: 'Bob' }), 'options.acount', 'Did you mean account?'],
   [() => client.listAccounts({ limit: 5 }), 'options.limit', 'not a field'],
   [() => client.produce('x', { idempotent: true }), 'options.idempotent', 'not a field'],
-  [() => LedgerClient.connect({ addresses: ['a:1'], timeoutMS: 5 }), 'options.timeoutMS', 'Did you mean timeoutMs?'],
+  [
+    () => LedgerClient.connect({ addresses: ['a:1'], timeoutMS: 5, refusals: 'return' }),
+    'options.timeoutMS',
+    'Did you mean timeoutMs?',
+  ],
   // Text fields must be strings, and ids and names must not be empty.
   [() => client.transfer({ ...pay, amount: 10 }), 'transfer.amount', 'must be text, such as "0.50"'],
   [() => client.transaction({ transfers: [{ ...pay, amount: 2 ** 53 }] }), 'transaction.transfers[0].amount', 'text'],

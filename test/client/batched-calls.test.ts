@@ -8,7 +8,7 @@ import { eventually } from '../support/until';
 const pay = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
 
 let cluster: InMemoryCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let unary: jest.SpyInstance;
 
 beforeEach(async () => {

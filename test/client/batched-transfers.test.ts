@@ -5,8 +5,8 @@ import { type GuardedCluster, guardedCluster } from './guarded-cluster';
 const PAYMENT = { debitAccount: 'Alice', creditAccount: 'Bob', amount: '0.01', ledger: 'USD' };
 const FORBIDDEN = { ...PAYMENT, debitAccount: 'Carol' };
 let cluster: GuardedCluster;
-let root: LedgerClient;
-let tenant: LedgerClient;
+let root: LedgerClient<'return'>;
+let tenant: LedgerClient<'return'>;
 
 beforeEach(async () => {
   cluster = await guardedCluster(['p, nobody, debit/USD/Alice, transfer', 'p, nobody, credit/USD/Bob, transfer']);
@@ -21,7 +21,7 @@ afterEach(async () => {
   expect(cluster.apiCluster.unexpectedErrors).toEqual([]);
 });
 
-const resultsOf = (client: LedgerClient, transfers: readonly TransferInput[]): Promise<string[]> =>
+const resultsOf = (client: LedgerClient<'return'>, transfers: readonly TransferInput[]): Promise<string[]> =>
   Promise.all(
     transfers.map((transfer) =>
       client.transfer(transfer).then(

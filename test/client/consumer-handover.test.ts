@@ -6,7 +6,7 @@ import { InMemoryCluster } from './in-memory-cluster';
 import { eventually } from '../support/until';
 
 let cluster: InMemoryCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let end: AbortController;
 
 beforeEach(async () => {

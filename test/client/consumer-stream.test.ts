@@ -9,7 +9,7 @@ import { eventually } from '../support/until';
 const SESSION = 10_000;
 
 let cluster: InMemoryCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let orders: LogStream;
 
 beforeEach(async () => {

@@ -28,7 +28,7 @@ const WRITES: Record<string, () => Promise<{ result: string }>> = {
 };
 
 let cluster: InMemoryCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let skippedMs = 0;
 
 beforeEach(async () => {
@@ -38,6 +38,7 @@ beforeEach(async () => {
     addresses: cluster.addresses,
     timeoutMs: TIMEOUT_MS,
     maxQueuedTransfers: 10,
+    refusals: 'return',
   });
 });
 

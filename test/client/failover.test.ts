@@ -6,7 +6,7 @@ import { eventually } from '../support/until';
 const TRANSFER = { debitAccount: 'A', creditAccount: 'B', amount: '1', ledger: 'USD' };
 
 let cluster: InMemoryCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeEach(async () => {
   cluster = await InMemoryCluster.start(3);

@@ -3,7 +3,7 @@ import { InMemoryCluster } from './in-memory-cluster';
 import { eventually } from '../support/until';
 
 let cluster: InMemoryCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeEach(async () => {
   cluster = await InMemoryCluster.start(3);

@@ -157,8 +157,13 @@ export class InMemoryCluster {
   }
 
   /** Connects a client to all servers. The default timeouts are generous enough for a slow machine. */
-  async connect(options: Partial<ClientOptions> = {}): Promise<LedgerClient> {
-    const client = await LedgerClient.connect({ addresses: this.addresses, timeoutMs: 60_000, ...options });
+  async connect(options: Partial<ClientOptions> = {}): Promise<LedgerClient<'return'>> {
+    const client = await LedgerClient.connect({
+      addresses: this.addresses,
+      timeoutMs: 60_000,
+      ...options,
+      refusals: 'return',
+    });
     return watchWrites(client, this.writes);
   }
 

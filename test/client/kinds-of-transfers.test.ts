@@ -2,7 +2,7 @@ import { decodeLedgerRecord, type LedgerClient, packTransfers } from '../../src/
 import { InMemoryCluster, noLeader } from './in-memory-cluster';
 
 let cluster: InMemoryCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeEach(async () => {
   cluster = await InMemoryCluster.start(3);

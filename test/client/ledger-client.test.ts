@@ -2,7 +2,7 @@ import { type LedgerClient, LedgerError, packTransfers } from '../../src/client'
 import { InMemoryCluster } from './in-memory-cluster';
 
 let cluster: InMemoryCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeEach(async () => {
   cluster = await InMemoryCluster.start(3);

@@ -20,12 +20,12 @@ test('no page is read after the loop has ended', async () => {
 describe.each(['1', '4'])('with %s partitions', (partitions) => {
   let postgres: TestPostgres;
   let cluster: ClusterInProcess;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
 
   beforeAll(async () => {
     postgres = await startPostgres({ migrated: partitions === '1' });
     cluster = await ClusterInProcess.start({ nodes: 1, database: postgres.url, flags: ['--partitions', partitions] });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
     await client.createLedgers([{ code: 'EUR', scale: 2, defaultMinBalance: null }]);
     await client.openAccounts(['bank', ...NAMES].map((name) => ({ name, ledger: 'EUR' })));
     for (const id of NAMES) await client.transfer({ id, debitAccount: 'bank', creditAccount: id, amount: '1' });

@@ -2,7 +2,7 @@ import { type LedgerClient, partitionOfKey, type RecordPlace } from '../../src/c
 import { InMemoryCluster } from './in-memory-cluster';
 
 let cluster: InMemoryCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeEach(async () => {
   cluster = await InMemoryCluster.start(3);

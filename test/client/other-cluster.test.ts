@@ -77,10 +77,10 @@ test('without any server of its own cluster a write fails, and certainly did not
 
 test('addresses of two clusters are refused unless the cluster is specified', async () => {
   const addresses = [...other.addresses, ...home.addresses];
-  const refusal = await LedgerClient.connect({ addresses }).catch((error) => error);
+  const refusal = await LedgerClient.connect({ addresses, refusals: 'return' }).catch((error) => error);
   expect(refusal).toMatchObject({ reason: 'OTHER_CLUSTER' });
   expect(refusal.message).toContain(`${other.addresses[0]} to ${'f'.repeat(32)}`);
-  const client = await LedgerClient.connect({ addresses, clusterId: home.shared.info.clusterId });
+  const client = await LedgerClient.connect({ addresses, clusterId: home.shared.info.clusterId, refusals: 'return' });
   expect(await client.transfer(pay)).toMatchObject({ result: 'ok' });
   expect(home.shared.posted('B')).toBe('1.00');
   expect(other.api(0).writes).toBe(0);

@@ -16,7 +16,7 @@ import { eventually } from '../support/until';
 import { InMemoryCluster, noLeader } from './in-memory-cluster';
 
 let cluster: InMemoryCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let isOverloaded: jest.Mock<boolean, []>;
 /** The server's clock stands still, so that a slow machine cannot make a retry overdue. */
 let serverTime: jest.SpyInstance;

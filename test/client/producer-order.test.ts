@@ -8,13 +8,13 @@ import { eventually } from '../support/until';
 
 const proxy = new ClientProxy();
 let node: DevNode;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeAll(async () => {
   await proxy.listen();
   node = await DevNode.start({ flags: ['--advertise-rpc-addr', proxy.address] });
   proxy.target = node.rpc;
-  client = await LedgerClient.connect({ addresses: [proxy.address], timeoutMs: 240_000 });
+  client = await LedgerClient.connect({ addresses: [proxy.address], timeoutMs: 240_000, refusals: 'return' });
 });
 
 afterAll(async () => {
@@ -87,7 +87,12 @@ test.each([
 ])('after %s, the successors fail with that reason until the gap is filled', async (reason, fault) => {
   // An attempt that timed out on a busy machine would make the outcomes unknown.
   await client.close();
-  client = await LedgerClient.connect({ addresses: [proxy.address], timeoutMs: 240_000, attemptTimeoutMs: 240_000 });
+  client = await LedgerClient.connect({
+    addresses: [proxy.address],
+    timeoutMs: 240_000,
+    attemptTimeoutMs: 240_000,
+    refusals: 'return',
+  });
   const stream = `${reason.toLowerCase()}-${Object.keys(fault).join()}`;
   await client.createStream(stream, 2);
   const write = (sequence: number, options = {}) => produce(stream, sequence, { partition: 1, ...options });

@@ -4,7 +4,7 @@ import { InMemoryCluster, noLeader } from './in-memory-cluster';
 import { eventually } from '../support/until';
 
 let cluster: InMemoryCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeEach(async () => {
   cluster = await InMemoryCluster.start(3);

@@ -10,11 +10,11 @@ const LEDGER = 'USD';
 const VICTIM = 0;
 
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeAll(async () => {
   cluster = await ClusterInProcess.start({ nodes: 3, processes: [VICTIM] });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
   await client.openAccounts([
     { name: 'source', ledger: LEDGER, minBalance: null },
     { name: 'target', ledger: LEDGER },

@@ -70,7 +70,7 @@ test('a client with TLS is told that the server has none', async () => {
   const caFile = join(folder, 'ca.crt');
   writeFileSync(caFile, (await Authority.create('clients', 1)).pair.cert);
   await expect(
-    LedgerClient.connect({ addresses: cluster.apiCluster.addresses, caFile, timeoutMs: 3_000 }),
+    LedgerClient.connect({ addresses: cluster.apiCluster.addresses, caFile, timeoutMs: 3_000, refusals: 'return' }),
   ).rejects.toMatchObject({ reason: 'NO_CLUSTER', message: expect.stringContaining('The server does not use TLS.') });
   rmSync(folder, { recursive: true });
 });

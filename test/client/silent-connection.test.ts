@@ -10,7 +10,7 @@ import { InMemoryCluster } from './in-memory-cluster';
 const PAYMENT = { debitAccount: 'a', creditAccount: 'b', amount: '1', ledger: 'USD' };
 
 let cluster: InMemoryCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let proxy: ClientProxy;
 let teardowns: jest.SpyInstance;
 

@@ -11,7 +11,7 @@ import { eventually } from '../support/until';
 
 let partitions: InMemoryPartitions;
 let server: GrpcTestServer;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 /** Of four partitions, a and e are in 0, and b and f are in 3. */
 beforeEach(async () => {
@@ -22,7 +22,7 @@ beforeEach(async () => {
   const backend = { ledger: partitions.ledger, streams: first, cluster: first };
   server = await new GrpcTestServer({ backend }, { limits: { timeoutMs: 400 } }).listen();
   first.servers = () => [{ id: 'node-1', rpcAddr: server.address, isLeader: true }];
-  client = await LedgerClient.connect({ addresses: [server.address], timeoutMs: 120_000 });
+  client = await LedgerClient.connect({ addresses: [server.address], timeoutMs: 120_000, refusals: 'return' });
 });
 
 afterEach(async () => {

@@ -24,7 +24,7 @@ function idsIn(value: any): string[] {
 }
 
 /** Makes the client report its payments, and the errors that say that one was not done. */
-export function watchWrites(client: LedgerClient, writes: NotDoneWrites): LedgerClient {
+export function watchWrites(client: LedgerClient<'return'>, writes: NotDoneWrites): LedgerClient<'return'> {
   for (const name of WRITES) {
     client[name] = (...args: unknown[]): Promise<any> => {
       const denials = new Map([...new Set(idsIn(args))].map((id) => [id, writes.begin([id])]));

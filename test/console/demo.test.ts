@@ -8,7 +8,7 @@ import { DevNode } from '../support/dev-node';
 const MAX_TRIES = 600;
 
 async function checkControlsAndStatement(rpc: string, statement: string): Promise<void> {
-  const client = await LedgerClient.connect({ addresses: [rpc], timeoutMs: 120_000 });
+  const client = await LedgerClient.connect({ addresses: [rpc], timeoutMs: 120_000, refusals: 'return' });
   try {
     expect((await client.account('customers:c106:cash')).account.frozen).toBe('debits');
     expect((await client.account('customers:c107:cash')).account.spendingLimits).toMatchObject([{ amount: '200.00' }]);

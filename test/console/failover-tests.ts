@@ -43,7 +43,7 @@ function slowNode(): void {
 }
 
 const TENANT_POLICY = 'p, root, *, admin\np, b, account/EUR/sellers:b:*, read\n';
-let admin: LedgerClient;
+let admin: LedgerClient<'return'>;
 
 function failuresAndTenants(): void {
   beforeAll(async () => {
@@ -79,7 +79,12 @@ function failuresAndTenants(): void {
 
   test('a tenant signs in, finds only its own accounts and transfers, and is offered no actions', async () => {
     const accessToken = await client.createAccessKey('root');
-    admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken, timeoutMs: TIMEOUT_MS });
+    admin = await LedgerClient.connect({
+      addresses: cluster.addresses,
+      accessToken,
+      timeoutMs: TIMEOUT_MS,
+      refusals: 'return',
+    });
     const key = await admin.createAccessKey('b');
     await admin.setAccessPolicy(TENANT_POLICY);
     const get = (path: string) => fetch(`${urlOf(0)}api/v1/${path}`, { headers: { authorization: `Bearer ${key}` } });

@@ -18,7 +18,7 @@ export const MARKUP = '=<img src=x onerror=alert(1)>';
 export const BANK_PAGE = 'accounts/bank:eur?from=2100-01-01';
 
 export let cluster: ClusterInProcess;
-export let client: LedgerClient;
+export let client: LedgerClient<'return'>;
 export let page: Page;
 let postgres: TestPostgres;
 let browser: Browser;
@@ -61,6 +61,7 @@ export async function visitAsTenant(name: string, accounts: readonly string[], r
     addresses: cluster.addresses,
     accessToken: rootKey,
     timeoutMs: TIMEOUT_MS,
+    refusals: 'return',
   });
   try {
     const key = await root.createAccessKey(name);
@@ -133,7 +134,7 @@ async function startAll(layout: Layout): Promise<void> {
     ...more,
   ];
   cluster = await ClusterInProcess.start({ nodes, processes, databases: [postgres.url, 'off', 'off'], flags });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS, refusals: 'return' });
   await writeMarketplaceData(client, days);
   await client.createStream('orders', 2);
   browser = await openBrowser([], HEADLESS_SHELL);

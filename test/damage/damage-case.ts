@@ -123,7 +123,7 @@ class DamageCase {
    * Queries and resends every transfer, so that each node looks up all of their ids. Run files are not read before this
    * point. The damaged node may exit once, naming the file and the byte position, and is then restarted.
    */
-  private async requeryAndResend(client: LedgerClient, isServing: boolean): Promise<void> {
+  private async requeryAndResend(client: LedgerClient<'return'>, isServing: boolean): Promise<void> {
     const { cluster, victim, template } = this;
     const inputs = template.transfers.map(({ input }) => input);
     if (isServing) {
@@ -198,7 +198,7 @@ class DamageCase {
     return failure;
   }
 
-  private async agree(client: LedgerClient, count: number): Promise<boolean> {
+  private async agree(client: LedgerClient<'return'>, count: number): Promise<boolean> {
     const answers = await client.status({ stateHash: true });
     const groups = answers.flatMap(({ status }) => status?.groups[0] ?? []);
     const states = new Set(groups.map(({ appliedIndex, stateHash }) => `${appliedIndex} ${stateHash}`));
@@ -229,7 +229,7 @@ class DamageCase {
   }
 }
 
-async function votes(client: LedgerClient, n: number): Promise<boolean> {
+async function votes(client: LedgerClient<'return'>, n: number): Promise<boolean> {
   const members = await client.members();
   return members.some(({ name, suffrage }) => name === `node-${n + 1}` && suffrage === 'voter');
 }

@@ -106,8 +106,8 @@ export class DamagedCluster {
     await auditAndClose(nodes, () => Promise.all(this.members.map((_, n) => this.stop(n))));
   }
 
-  client(nodes: readonly number[], timeoutMs = 10_000): Promise<LedgerClient> {
-    return LedgerClient.connect({ addresses: nodes.map((n) => this.rpcAddress(n)), timeoutMs });
+  client(nodes: readonly number[], timeoutMs = 10_000): Promise<LedgerClient<'return'>> {
+    return LedgerClient.connect({ addresses: nodes.map((n) => this.rpcAddress(n)), timeoutMs, refusals: 'return' });
   }
 
   copyTo(folder: string): void {

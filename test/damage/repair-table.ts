@@ -41,7 +41,7 @@ export class RepairFixture {
   isScrubbing = false;
   readonly payments: ReturnType<typeof payment>[];
   private template!: DamagedCluster;
-  private clients: LedgerClient[] = [];
+  private clients: LedgerClient<'return'>[] = [];
 
   constructor(readonly partitions: number) {
     this.payments = Array.from({ length: partitions === 1 ? 1_000 : 400 * partitions }, (_, n) => payment(n));
@@ -68,13 +68,13 @@ export class RepairFixture {
     return names.sort((a, b) => parseInt(a, 10) - parseInt(b, 10)).map((name) => join(path, name));
   }
 
-  async client(nodes = ALL): Promise<LedgerClient> {
+  async client(nodes = ALL): Promise<LedgerClient<'return'>> {
     const client = await this.cluster.client(nodes, TIMEOUT_MS);
     this.clients.push(client);
     return client;
   }
 
-  async start(): Promise<LedgerClient> {
+  async start(): Promise<LedgerClient<'return'>> {
     expect(await Promise.all(ALL.map((n) => this.cluster.start(n)))).toEqual(ALL.map(() => undefined));
     const client = await this.client();
     for (const n of ALL)
@@ -109,7 +109,10 @@ export class RepairFixture {
    * The payments are replayed, a new one is made, and all nodes have the same state.
    * @param stride retries only some payments, so that retention does not drop the damaged segments
    */
-  async expectWholeLedger(client: LedgerClient, stride = this.partitions === 1 ? RETRY_STRIDE : 13): Promise<void> {
+  async expectWholeLedger(
+    client: LedgerClient<'return'>,
+    stride = this.partitions === 1 ? RETRY_STRIDE : 13,
+  ): Promise<void> {
     const outcomes = await client.transfers(this.payments.filter((_, n) => n % stride === 0));
     expect(outcomes.filter(({ result, replayed }) => result !== 'ok' || !replayed)).toEqual([]);
     expect(await client.transfer(payment(this.payments.length))).toMatchObject({ result: 'ok' });
@@ -118,7 +121,7 @@ export class RepairFixture {
     expect(this.cluster.fatal).toEqual([]);
   }
 
-  async damageReports(client: LedgerClient) {
+  async damageReports(client: LedgerClient<'return'>) {
     return (await client.health()).problems.filter(({ cause }) => cause.endsWith('_damaged'));
   }
 

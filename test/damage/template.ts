@@ -100,7 +100,7 @@ async function started(cluster: DamagedCluster, n: number, bootstrap = false): P
   if (failure !== undefined) throw new Error(`node-${n + 1} did not start.`, { cause: failure });
 }
 
-async function write(client: LedgerClient, round: number): Promise<MadeTransfer[]> {
+async function write(client: LedgerClient<'return'>, round: number): Promise<MadeTransfer[]> {
   for (let i = 0; i < 5; i++) await client.produce(Buffer.alloc(60 * KIB, `${round} ${i} `), AT_LEAST_ONCE);
   const transfers = Array.from({ length: TRANSFERS }, (_, i) => ({
     id: `00000000-0000-7000-8000-${String(round * 100 + i).padStart(12, '0')}`,

@@ -45,9 +45,14 @@ async function start(policyFile: string): Promise<NodeCommand> {
   return node;
 }
 
-async function as<T>(name: string, call: (client: LedgerClient) => Promise<T>): Promise<T> {
+async function as<T>(name: string, call: (client: LedgerClient<'return'>) => Promise<T>): Promise<T> {
   const { rpc } = await node!.waitForLog('serving');
-  const client = await LedgerClient.connect({ addresses: [String(rpc)], timeoutMs: 60_000, ...credentials.get(name) });
+  const client = await LedgerClient.connect({
+    addresses: [String(rpc)],
+    timeoutMs: 60_000,
+    ...credentials.get(name),
+    refusals: 'return',
+  });
   return call(client).finally(() => client.close());
 }
 
@@ -69,7 +74,7 @@ test('a policy without an administrator is refused, and the next start takes a c
   await as('app', (client) => client.openAccounts(accounts));
 });
 
-test.each<[string, string[], (client: LedgerClient) => Promise<unknown>]>([
+test.each<[string, string[], (client: LedgerClient<'return'>) => Promise<unknown>]>([
   ['read a balance', ['root', 'app', 'reader'], (client) => client.balance('shop')],
   ['pay', ['root', 'app'], (client) => client.transfer(PAYMENT)],
   ['open an account', ['root', 'app'], (client) => client.openAccounts([{ name: 'new', ledger: 'USD' }])],

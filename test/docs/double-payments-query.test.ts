@@ -9,7 +9,7 @@ const ROOT = resolve(__dirname, '../..');
 const QUERY = /paid twice.*?```sql(.*?)```/s.exec(readFileSync(`${ROOT}/docs/older-releases.md`, 'utf8'))![1]!;
 
 let postgres: TestPostgres;
-let node: TemporaryNode;
+let node: TemporaryNode<'return'>;
 let sql: Client;
 
 afterAll(async () => {
@@ -21,7 +21,7 @@ afterAll(async () => {
 test('the query of the upgrade guide lists the clearings that were paid twice', async () => {
   postgres = await start();
   process.env['LEDGER_TEST_SERVER'] = `${ROOT}/dist/cli/ledger-node.js`;
-  node = await startTemporaryNode({ flags: ['--database-url', postgres.url] });
+  node = await startTemporaryNode({ flags: ['--database-url', postgres.url], refusals: 'return' });
   const { client } = node;
   const cards = { less: '30', equal: '50', once: '50' };
   await client.createLedgers([{ code: 'EUR', scale: 2 }]);

@@ -300,7 +300,7 @@ export class Operator {
 
   /** Waits until health reports a problem, such as `disk_full on node-1`, or no longer does. */
   async untilHealth(state: 'reports' | 'lacks', problem: string): Promise<void> {
-    const check = async (client: LedgerClient) => {
+    const check = async (client: LedgerClient<'return'>) => {
       const problems = (await client.health()).problems.map(({ cause, node }) => `${cause} on ${node}`).join(', ');
       if (problems.includes(problem) !== (state === 'reports')) throw new Error(`Health reports: ${problems}`);
       return true;
@@ -369,13 +369,13 @@ export class Operator {
     await Promise.all([...this.nodes.values()].map((node) => node.discard()));
   }
 
-  async withClient<T>(work: (client: LedgerClient) => Promise<T>, addresses = this.addresses()): Promise<T> {
-    const client = await LedgerClient.connect({ addresses, timeoutMs: WAIT_MS });
+  async withClient<T>(work: (client: LedgerClient<'return'>) => Promise<T>, addresses = this.addresses()): Promise<T> {
+    const client = await LedgerClient.connect({ addresses, timeoutMs: WAIT_MS, refusals: 'return' });
     return work(client).finally(() => client.close());
   }
 
   /** Uses a client that is given only this node's address. */
-  ask<T>(name: string, work: (client: LedgerClient) => Promise<T>): Promise<T> {
+  ask<T>(name: string, work: (client: LedgerClient<'return'>) => Promise<T>): Promise<T> {
     return this.withClient(work, [this.address(name, 'rpc')]);
   }
 
@@ -385,7 +385,7 @@ export class Operator {
     condition: (members: Map<string, MemberView>) => boolean,
     asked = this.running()[0]!,
   ): Promise<Map<string, MemberView>> {
-    const check = async (client: LedgerClient) => {
+    const check = async (client: LedgerClient<'return'>) => {
       const listed = (await client.members()).filter(({ suffrage }) => suffrage !== 'none');
       const members = new Map(listed.map((member) => [member.name, member]));
       if (!condition(members)) throw new Error(`${asked} lists ${JSON.stringify(listed)}`);
@@ -406,7 +406,7 @@ export class Operator {
 
   /** Waits until exactly these nodes are voters, and no partition is moving. */
   async untilVoters(...names: string[]): Promise<void> {
-    const isSettled = async (client: LedgerClient) => {
+    const isSettled = async (client: LedgerClient<'return'>) => {
       const voters = (await client.members()).filter(({ suffrage }) => suffrage === 'voter').map(({ name }) => name);
       return (
         voters.sort().join() === names.join() && (await client.partitions()).partitions.every(({ moving }) => !moving)
@@ -420,7 +420,7 @@ export class Operator {
     return this.withClient((client) => this.payWith(client, count, metadataBytes));
   }
 
-  async payWith(client: LedgerClient, count = 1, metadataBytes = 0): Promise<void> {
+  async payWith(client: LedgerClient<'return'>, count = 1, metadataBytes = 0): Promise<void> {
     if (this.payments === 0)
       await client.createLedgers([{ code: 'EUR', scale: 2, autoOpen: true, defaultMinBalance: null }]);
     for (let left = count; left > 0; left -= 500) {

@@ -7,7 +7,7 @@ import { startLedger } from '../support/embedded-ledger';
 
 const USD = 'USD';
 
-async function pay(ledger: EmbeddedLedger, amount: string): Promise<void> {
+async function pay(ledger: EmbeddedLedger<'return'>, amount: string): Promise<void> {
   const { client } = ledger;
   await client.openAccounts([
     { name: 'Alice', ledger: USD, minBalance: '-100' },

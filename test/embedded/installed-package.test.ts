@@ -92,7 +92,11 @@ test("the installed package runs the README's payments, and has the client and t
   for (const { block, output } of examples('README.md')) expectOutput(await terminal.type(block.text), output);
 
   const { LedgerClient } = createRequire(__filename)(installed);
-  const client = await LedgerClient.connect({ addresses: [terminal.localize('localhost:8300')], timeoutMs: 300_000 });
+  const client = await LedgerClient.connect({
+    addresses: [terminal.localize('localhost:8300')],
+    timeoutMs: 300_000,
+    refusals: 'return',
+  });
   const { rows } = await client.accounting.trialBalance('CAD').finally(() => client.close());
   expect(rows).toContainEqual(expect.objectContaining({ name: 'shops:4', closing: '76.50' }));
 

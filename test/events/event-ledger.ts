@@ -21,13 +21,13 @@ export function byId(events: readonly LedgerEvent[]): Record<string, LedgerEvent
   return Object.fromEntries(events.map((event) => [event.id, { ...event, cursor: '' }]));
 }
 
-export async function polledEvents(client: LedgerClient, after?: string): Promise<LedgerEvent[]> {
+export async function polledEvents(client: LedgerClient<'return'>, after?: string): Promise<LedgerEvent[]> {
   const { events, nextCursor, hasMore } = await client.events.list({ after, pageSize: 1000 });
   return [...events, ...(hasMore ? await polledEvents(client, nextCursor) : [])];
 }
 
 /** Checks that the events alone give the balances of the accounts that they open, and returns the events. */
-export async function expectEventsToGiveBalances(client: LedgerClient): Promise<LedgerEvent[]> {
+export async function expectEventsToGiveBalances(client: LedgerClient<'return'>): Promise<LedgerEvent[]> {
   const events = await polledEvents(client);
   const names = events.flatMap(({ type, data }) => (type === 'account.opened' ? data.name : []));
   const balances = await Promise.all(names.map((name) => client.balance(name)));

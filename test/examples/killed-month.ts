@@ -28,7 +28,7 @@ export function shownLines(example: string): string[] {
 /** Only the first node is killed, so the others need a process only if they need a clock of their own. */
 export async function withThreeNodes(
   { partitions, movesClock = false }: { partitions: number; movesClock?: boolean },
-  work: (cluster: ClusterProcess, client: LedgerClient) => Promise<void>,
+  work: (cluster: ClusterProcess, client: LedgerClient<'return'>) => Promise<void>,
 ): Promise<void> {
   const postgres = await startPostgres({ migrated: partitions === 1 });
   try {
@@ -36,7 +36,11 @@ export async function withThreeNodes(
     const processes = movesClock ? [0, 1, 2] : [FIRST_LEADER];
     const cluster = await ClusterInProcess.start({ nodes: 3, flags, database: postgres.url, processes });
     try {
-      const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+      const client = await LedgerClient.connect({
+        addresses: cluster.addresses,
+        timeoutMs: 120_000,
+        refusals: 'return',
+      });
       await work(cluster, client).finally(() => client.close());
     } finally {
       await cluster.close();
@@ -83,7 +87,7 @@ function drawKills({ closeAt, random, isCostly = false }: Plan): Kills[] {
   ];
 }
 
-async function returnLeadership(cluster: ClusterProcess, client: LedgerClient): Promise<void> {
+async function returnLeadership(cluster: ClusterProcess, client: LedgerClient<'return'>): Promise<void> {
   await eventually('the first node to lead', async () => {
     if ((await cluster.leader()) === FIRST_LEADER) return true;
     await client.transferLeadership(cluster.node(FIRST_LEADER).name);
@@ -94,7 +98,7 @@ async function returnLeadership(cluster: ClusterProcess, client: LedgerClient): 
 /** @param applicationFor gets the number of leaders that earlier runs have killed */
 export async function runWithKills(
   cluster: ClusterProcess,
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   plan: Plan,
   applicationFor: (killedLeaders: number) => Application,
 ): Promise<void> {
@@ -141,7 +145,7 @@ async function runOnce(
 }
 
 /** Returns the posted balances of a ledger, and checks that nothing is still on hold or between partitions. */
-export async function balancesOf(client: LedgerClient, ledger: string): Promise<Record<string, string>> {
+export async function balancesOf(client: LedgerClient<'return'>, ledger: string): Promise<Record<string, string>> {
   const { accounts } = await client.listAccounts({ ledger, pageSize: 100 });
   expect(accounts.filter(({ balance }) => Number(balance.debitsPending) !== 0)).toEqual([]);
   const inTransit = accounts.filter(({ account }) => account.name.startsWith('in-transit:'));

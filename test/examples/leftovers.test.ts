@@ -47,7 +47,7 @@ test.each([
 });
 
 /** Returns the balance that an accountant with the stored state prints after the only payment of the cluster. */
-async function payOnce(client: LedgerClient, env: NodeJS.ProcessEnv): Promise<string> {
+async function payOnce(client: LedgerClient<'return'>, env: NodeJS.ProcessEnv): Promise<string> {
   await client.createStream('wallet.payment', 2);
   const payment = { account: 'Dora', direction: 'incoming', amount: '1.00', request_id: newKsuid() };
   await client.stream('wallet.payment').produce(JSON.stringify(payment), { partition: 0 });
@@ -55,7 +55,12 @@ async function payOnce(client: LedgerClient, env: NodeJS.ProcessEnv): Promise<st
 }
 
 /** Returns the response of a signup server with the stored state to the only request on the cluster. */
-async function signUp(client: LedgerClient, address: string, pgport: string, username: string): Promise<unknown> {
+async function signUp(
+  client: LedgerClient<'return'>,
+  address: string,
+  pgport: string,
+  username: string,
+): Promise<unknown> {
   for (const name of ['request', 'response']) await client.createStream(`account.signup_${name}`, 3);
   const request = JSON.stringify({ username, request_id: newKsuid() });
   await client.stream('account.signup_request').produce(request, { partition: 0 });
@@ -83,7 +88,7 @@ test('stored positions and balances of one cluster are not used with the next', 
     for (const username of ['carl', 'dora']) {
       const cluster = await ClusterInProcess.start({ nodes: 1 });
       const address = cluster.addresses[0]!;
-      const client = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
+      const client = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000, refusals: 'return' });
       try {
         expect(await signUp(client, address, pgport, username)).toMatchObject({ username, success: true });
         expect(await payOnce(client, { ...process.env, LEDGER_ADDR: address })).toBe('Dora balance: 1.00 USD\n');

@@ -15,7 +15,7 @@ const bank = mkdtempSync(join(tmpdir(), 'ledger-bank-'));
 let postgres: TestPostgres;
 let cluster: ClusterInProcess;
 let address: string;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 jest.setTimeout(300_000);
 
@@ -28,7 +28,7 @@ beforeAll(async () => {
     flags: ['--partitions', String(partitions)],
   });
   address = cluster.addresses[0]!;
-  client = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
+  client = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000, refusals: 'return' });
   // This waits until the projection has started.
   await client.listTransfers();
   await client.createLedgers([{ code: 'EUR', scale: 2 }]);

@@ -23,7 +23,7 @@ interface NodeInternals {
 }
 
 let nodes: NodesInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 const events = new Map<string, RecordedEvents>();
 
 beforeEach(async () => {

@@ -53,7 +53,12 @@ test('a key is shown once, alone on stdout, and listed by its name until it is r
 
 test('records written with a key show its name everywhere', async () => {
   const key = (await run('token', 'create', 'desk')).stdout.trim();
-  const admin = await LedgerClient.connect({ addresses: [node.rpc], accessToken: root, timeoutMs: 60_000 });
+  const admin = await LedgerClient.connect({
+    addresses: [node.rpc],
+    accessToken: root,
+    timeoutMs: 60_000,
+    refusals: 'return',
+  });
   await admin.setAccessPolicy(`${fullPolicy('root')}g, desk, root`).finally(() => admin.close());
   const request_id = '7d1f3f1c-58b2-4b0e-9d5e-0f6f3f0a2b11';
   const response = await fetch(`http://${node.http}/api/v1/transfers`, {

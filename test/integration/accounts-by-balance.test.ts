@@ -14,7 +14,7 @@ const POLICY = [
 const PAYABLE = { ledger: 'EUR', pattern: 'sellers:*:payable' };
 const keys: Record<string, string> = {};
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let postgres: TestPostgres;
 
 async function http(path: string, who = 'root', node = -1): Promise<any> {
@@ -74,7 +74,7 @@ describe.each([
       database: postgres.url,
       flags: [...flags, ...STEADY],
     });
-    const first = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+    const first = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
     keys.root = await first.createAccessKey('root');
     await first.close();
     client = await pinnedClient(cluster.addresses[1]!, { accessToken: keys.root });

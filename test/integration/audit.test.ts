@@ -22,10 +22,11 @@ const YESTERDAY = new Date(Date.now() - 86_400_000);
 const archive = mkdtempSync(join(tmpdir(), 'ledger-audit-'));
 let postgres: TestPostgres;
 let cluster: ClusterProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let lastPassedAt: number;
 
-const connect = async () => (client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 }));
+const connect = async () =>
+  (client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' }));
 const command = (...words: string[]) => ledger(['--addr', cluster.addresses.join(), '--timeout', '60s', ...words]);
 const offline = (...words: string[]) => spawnSync(process.execPath, [PROGRAM_PATH, ...words], { encoding: 'utf8' });
 const pay = (id: string, debitAccount: string, creditAccount: string) => ({
@@ -151,7 +152,7 @@ test(
   async () => {
     const wrong = await ClusterProcess.start({ nodes: 1, database: 'off', program: cluster.node(0).program });
     wrong.hasBrokenBooks = true;
-    const own = await LedgerClient.connect({ addresses: wrong.addresses, timeoutMs: 60_000 });
+    const own = await LedgerClient.connect({ addresses: wrong.addresses, timeoutMs: 60_000, refusals: 'return' });
     try {
       await own.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: null })));
       await own.transfer(pay('plant:extra-credit', 'a', 'e'));

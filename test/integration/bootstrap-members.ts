@@ -110,8 +110,12 @@ export class BootstrapMembers {
     expect(this.clusters()).toHaveLength(1);
   }
 
-  async ask<T>(node: NodeProcess, question: (client: LedgerClient) => Promise<T>): Promise<T> {
-    const client = await LedgerClient.connect({ addresses: [node.addresses.rpc], timeoutMs: 60_000 });
+  async ask<T>(node: NodeProcess, question: (client: LedgerClient<'return'>) => Promise<T>): Promise<T> {
+    const client = await LedgerClient.connect({
+      addresses: [node.addresses.rpc],
+      timeoutMs: 60_000,
+      refusals: 'return',
+    });
     try {
       return await question(client);
     } finally {

@@ -66,8 +66,12 @@ export class ChangingCluster {
   }
 
   /** Runs a request with a client that connects only to this node. */
-  async ask<T>(name: string, question: (client: LedgerClient) => Promise<T>): Promise<T> {
-    const client = await LedgerClient.connect({ addresses: [this.node(name).addresses.rpc], timeoutMs: 30_000 });
+  async ask<T>(name: string, question: (client: LedgerClient<'return'>) => Promise<T>): Promise<T> {
+    const client = await LedgerClient.connect({
+      addresses: [this.node(name).addresses.rpc],
+      timeoutMs: 30_000,
+      refusals: 'return',
+    });
     try {
       return await question(client);
     } finally {

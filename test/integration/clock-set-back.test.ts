@@ -8,7 +8,7 @@ const DEADLINE = 120_000;
 test('holds expire on time after a clock was briefly an hour ahead', async () => {
   const clock = new WallClock();
   const node = await DevNode.start({ env: clock.environment });
-  const client = await LedgerClient.connect({ addresses: [node.rpc] });
+  const client = await LedgerClient.connect({ addresses: [node.rpc], refusals: 'return' });
   try {
     const payment = { debitAccount: 'alice', creditAccount: 'bob', amount: '1', ledger: 'USD' };
     clock.setAhead(HOUR);

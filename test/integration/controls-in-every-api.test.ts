@@ -20,7 +20,7 @@ const POLICY = [
 ];
 const keys: Record<string, string> = {};
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 /** New for each test. The accounts are in different partitions, and the wallet has 50.00. */
 let [id, wallet, shop, fees] = ['', '', '', ''];
 let tests = 0;
@@ -65,7 +65,7 @@ describe.each([
   beforeAll(async () => {
     cluster = await ClusterInProcess.start({ nodes: 2, nonVoters: 1, flags: [...flags, ...STEADY] });
     const options = { addresses: cluster.addresses, timeoutMs: 60_000 };
-    const first = await LedgerClient.connect(options);
+    const first = await LedgerClient.connect({ ...options, refusals: 'return' });
     keys.root = await first.createAccessKey('root');
     await first.close();
     client = await pinnedClient(cluster.addresses[1]!, { accessToken: keys.root });

@@ -18,12 +18,12 @@ const [a, b, c] = Array.from({ length: PARTITIONS }, (_, partition) =>
 
 describe('transactions with payers in several partitions, on three nodes', () => {
   let cluster: ClusterInProcess;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
 
   beforeAll(async () => {
     const flags = [...STEADY, '--partitions', String(PARTITIONS)];
     cluster = await ClusterInProcess.start({ nodes: 3, flags, processes: [FIRST_LEADER] });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
     const opened = await client.openAccounts([a, b, c].map((name) => ({ name, ledger: 'USD', minBalance: '-100' })));
     expect(opened.map(({ result }) => result)).toEqual(['ok', 'ok', 'ok']);
   }, 180_000);
@@ -34,7 +34,11 @@ describe('transactions with payers in several partitions, on three nodes', () =>
   }, 60_000);
 
   async function postedOn(node: number): Promise<string[]> {
-    const one = await LedgerClient.connect({ addresses: [cluster.addresses[node]!], timeoutMs: 60_000 });
+    const one = await LedgerClient.connect({
+      addresses: [cluster.addresses[node]!],
+      timeoutMs: 60_000,
+      refusals: 'return',
+    });
     try {
       return await Promise.all([a, b, c].map(async (name) => (await one.balance(name)).posted));
     } finally {

@@ -11,7 +11,7 @@ test('after SIGTERM a node fails /readyz but serves during --drain-period, which
     await node.until('/readyz to fail', 60_000, async () => (await fetch(`${url}/readyz`)).status === 503);
     const write = await fetch(`${url}/api/v1/streams`, { method: 'POST', body: '{"name": "orders"}' });
     expect([write.status, write.headers.get('connection')]).toEqual([201, 'close']);
-    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
     expect(
       await client
         .stream('orders')
@@ -27,7 +27,7 @@ test('after SIGTERM a node fails /readyz but serves during --drain-period, which
 
 test('a removed node drains too, and sends the requests that still reach it elsewhere', async () => {
   const cluster = await ClusterProcess.start({ nodes: 3, flagsOf: (i) => (i === 2 ? ['--drain-period', '10m'] : []) });
-  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
   try {
     const node = cluster.node(2);
     const url = `http://${node.addresses.http}`;

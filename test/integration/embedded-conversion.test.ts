@@ -18,7 +18,7 @@ const ACCOUNTS = ['a', 'b', 'c', 'd'];
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-conversion-'));
 let cluster: ClusterProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 afterAll(async () => {
   await client?.close();
@@ -39,7 +39,7 @@ testUnless(
     const released = buildRelease(RELEASE, folder);
     const flags = ['--partitions', '2'];
     cluster = await ClusterProcess.start({ nodes: 1, database: 'embedded', flags, program: released });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS, refusals: 'return' });
     const node = cluster.node(0);
     const dir = join(node.dataDir, 'projection');
     const ids: string[] = [];

@@ -10,7 +10,11 @@ test(
   'the embedded Postgres keeps the history of a trimmed log when it is killed with its node, and in backups',
   async () => {
     const cluster = await ClusterProcess.start({ nodes: 1, database: 'embedded', flags: SHORT_RETENTION });
-    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+    const client = await LedgerClient.connect({
+      addresses: cluster.addresses,
+      timeoutMs: TIMEOUT_MS,
+      refusals: 'return',
+    });
     const pay = (id: string) => client.transfer({ id, debitAccount: 'a', creditAccount: 'b', amount: '1' });
     const untilListed = (count: number) =>
       eventually('the history', async () => (await client.listTransfers()).transfers.length === count, TIMEOUT_MS);

@@ -19,8 +19,8 @@ const TYPES = [
 ];
 
 let cluster: ClusterInProcess;
-let holder: LedgerClient;
-let client: LedgerClient;
+let holder: LedgerClient<'return'>;
+let client: LedgerClient<'return'>;
 let events: LedgerEvent[];
 const posted: LedgerEvent[] = [];
 const receiver = new HttpReceiver(({ body }) => void posted.push(JSON.parse(body) as LedgerEvent));

@@ -39,7 +39,7 @@ interface Run {
   /** The nodes, beginning with the follower of the plain readers and ending with the leader. */
   readonly order: readonly number[];
   /** Writes the next step. */
-  readonly write: (client?: LedgerClient) => Promise<void>;
+  readonly write: (client?: LedgerClient<'return'>) => Promise<void>;
   /** Waits until each reader has the last step or has failed. */
   readonly settle: () => Promise<void>;
 }
@@ -49,7 +49,7 @@ const folder = mkdtempSync(join(tmpdir(), 'ledger-readers-'));
 let cluster: ClusterInProcess;
 let proxies: TcpProxy[];
 let ports: number[];
-let admin: LedgerClient;
+let admin: LedgerClient<'return'>;
 let drivers: Driver[];
 let broker: BrokerProcess;
 let nats: NatsConnection;
@@ -74,7 +74,7 @@ async function whileAway(work: () => Promise<void>): Promise<void> {
   isAway = false;
 }
 
-async function withNode(node: number, work: (client: LedgerClient) => Promise<void>): Promise<void> {
+async function withNode(node: number, work: (client: LedgerClient<'return'>) => Promise<void>): Promise<void> {
   const client = await pinnedClient(cluster.node(node).addresses.rpc);
   await work(client).finally(() => client.close());
 }

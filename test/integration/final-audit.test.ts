@@ -26,7 +26,7 @@ const takeFailures = (): string => lateFailures!.splice(0).join('\n');
 
 /** Of two partitions, a and c are in 0, and b and d in 1. The id may trigger a bug of planted-books.cjs. */
 async function pay(addresses: string[], id: string, credentials: object = {}): Promise<void> {
-  const client = await LedgerClient.connect({ ...credentials, addresses, timeoutMs });
+  const client = await LedgerClient.connect({ ...credentials, addresses, timeoutMs, refusals: 'return' });
   try {
     await client.openAccounts([...'abcd'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
     await client.transfer({ debitAccount: 'b', creditAccount: 'a', amount: '1' });
@@ -54,7 +54,7 @@ async function failuresAfter(
 }
 
 async function untilAuditPasses({ addresses }: ClusterProcess): Promise<void> {
-  const client = await LedgerClient.connect({ addresses, timeoutMs });
+  const client = await LedgerClient.connect({ addresses, timeoutMs, refusals: 'return' });
   await eventually('a passed audit', async () => (await client.audit()).passed).finally(() => client.close());
 }
 

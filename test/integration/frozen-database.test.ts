@@ -14,14 +14,14 @@ const REFUSALS: readonly unknown[] = [429, 503];
 
 let postgres: TestPostgres;
 let cluster: ClusterProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let frozen: readonly number[] = [];
 let paid = 0;
 
 beforeAll(async () => {
   postgres = await start({ migrated: true });
   cluster = await ClusterProcess.start({ nodes: 1, database: postgres.url, flags: STEADY });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
   await client.openAccounts([
     { name: 'funding', ledger: 'USD', minBalance: null },
     { name: 'wallet', ledger: 'USD' },

@@ -4,12 +4,12 @@ import { ClusterProcess } from '../support/cluster-process';
 const NODE_OPTIONS = process.env['NODE_OPTIONS'] ?? '';
 
 let cluster: ClusterProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeAll(async () => {
   process.env['NODE_OPTIONS'] = `${NODE_OPTIONS} --max-old-space-size=96`;
   cluster = await ClusterProcess.start({ nodes: 1 });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
 });
 
 afterAll(async () => {

@@ -27,7 +27,7 @@ const MISSING = findPostgres().length === 0 ? 'there is no Postgres server with 
 describeUnless(MISSING, 'history in a cluster of three nodes with an external, an embedded and no Postgres', () => {
   let postgres: TestPostgres;
   let cluster: ClusterInProcess;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
   /** The offset of each payment: 1.00, 2.00, … 9.00. */
   const offsets: number[] = [];
   let middle = 0;
@@ -67,7 +67,7 @@ describeUnless(MISSING, 'history in a cluster of three nodes with an external, a
       flags: STEADY,
       processes: [0],
     });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS, refusals: 'return' });
     await client.openAccounts([
       { name: 'funding', ledger: 'USD', minBalance: null },
       { name: 'Alice', ledger: 'USD' },

@@ -22,11 +22,11 @@ const REFUSALS: readonly unknown[] = ['UNAVAILABLE', 'DEADLINE_EXCEEDED'];
 describe('a leader that was suspended while another was elected', () => {
   const findings = new Findings();
   let cluster: SoakCluster;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
 
   beforeAll(async () => {
     cluster = await SoakCluster.start(3, new SeededRandom(1), findings);
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS, refusals: 'return' });
     await client.openAccounts([
       { name: 'funding', ledger: 'USD', minBalance: null },
       { name: 'Alice', ledger: 'USD' },

@@ -28,7 +28,7 @@ const [shopA, shopB] = [0, 1].map((partition) => namesIn(partition, 'shop', 1)[0
 describe('a ledger of two partitions on three nodes', () => {
   let postgres: TestPostgres;
   let cluster: ClusterInProcess;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
 
   beforeAll(async () => {
     postgres = await start();
@@ -39,7 +39,7 @@ describe('a ledger of two partitions on three nodes', () => {
       processes: [FIRST_LEADER],
       flags: [...STEADY, '--partitions', String(PARTITIONS)],
     });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
     const opened = await client.openAccounts([
       ...[payerA, payerB].map((name) => ({ name, ledger: 'USD', minBalance: '-1000' })),
       ...[shopA, shopB].map((name) => ({ name, ledger: 'USD' })),
@@ -58,7 +58,11 @@ describe('a ledger of two partitions on three nodes', () => {
   }
 
   async function postedOn(node: number, account: string): Promise<string> {
-    const one = await LedgerClient.connect({ addresses: [cluster.addresses[node]!], timeoutMs: 60_000 });
+    const one = await LedgerClient.connect({
+      addresses: [cluster.addresses[node]!],
+      timeoutMs: 60_000,
+      refusals: 'return',
+    });
     try {
       return (await one.balance(account)).posted;
     } finally {
@@ -181,7 +185,11 @@ describe('a ledger of two partitions on three nodes', () => {
     expect(text.trim().split('\n').slice(1)).toEqual(
       [`linked ${payerA},posted,${payerA},${shopB},0.20`, `linked ${payerB},posted,${payerB},${shopA},0.30`].sort(),
     );
-    const reader = await LedgerClient.connect({ addresses: [cluster.addresses[2]!], timeoutMs: 60_000 });
+    const reader = await LedgerClient.connect({
+      addresses: [cluster.addresses[2]!],
+      timeoutMs: 60_000,
+      refusals: 'return',
+    });
     for (const [account, amount, payer] of [
       [shopB, '0.20', payerA],
       [shopA, '0.30', payerB],
@@ -200,7 +208,11 @@ describe('a ledger of two partitions on three nodes', () => {
   });
 
   test('shows the history of accounts in all partitions', async () => {
-    const reader = await LedgerClient.connect({ addresses: [cluster.addresses[2]!], timeoutMs: 60_000 });
+    const reader = await LedgerClient.connect({
+      addresses: [cluster.addresses[2]!],
+      timeoutMs: 60_000,
+      refusals: 'return',
+    });
     const before = await client.balance(shopB);
     const { token } = await client.transfer({ debitAccount: payerA, creditAccount: shopB, amount: '0.10', code: 9 });
     const after = await client.balance(shopB);
@@ -327,7 +339,11 @@ describe('a ledger of two partitions on three nodes', () => {
   });
 
   test("tracks a client's writes in each partition", async () => {
-    const one = await LedgerClient.connect({ addresses: [cluster.addresses[0]!], timeoutMs: 60_000 });
+    const one = await LedgerClient.connect({
+      addresses: [cluster.addresses[0]!],
+      timeoutMs: 60_000,
+      refusals: 'return',
+    });
     const pay = (from: string, to: string) => one.transfer({ debitAccount: from, creditAccount: to, amount: '0.25' });
     // Both transfers are in one batch.
     await Promise.all([pay(payerA, shopA), pay(payerB, shopB)]);
@@ -349,7 +365,11 @@ describe('a ledger of two partitions on three nodes', () => {
   });
 
   test('shows balance changes in all partitions to watchers', async () => {
-    const one = await LedgerClient.connect({ addresses: [cluster.addresses[2]!], timeoutMs: 60_000 });
+    const one = await LedgerClient.connect({
+      addresses: [cluster.addresses[2]!],
+      timeoutMs: 60_000,
+      refusals: 'return',
+    });
     const watch = one.watchBalances([shopA, shopB]);
     const seen = new Map<string, string>();
     /** Polls until the account has this balance. The test timeout ends the loop otherwise. */

@@ -24,8 +24,12 @@ class Node extends NodeInProcess {
 
 afterAll(() => cluster?.close());
 
-async function withClient(work: (client: LedgerClient) => Promise<unknown>): Promise<void> {
-  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+async function withClient(work: (client: LedgerClient<'return'>) => Promise<unknown>): Promise<void> {
+  const client = await LedgerClient.connect({
+    addresses: cluster.addresses,
+    timeoutMs: TIMEOUT_MS,
+    refusals: 'return',
+  });
   await work(client).finally(() => client.close());
 }
 

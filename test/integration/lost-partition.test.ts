@@ -13,7 +13,7 @@ const [lostAccount, payer, payee] = [0, 1, 2].map((i) =>
 );
 
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let partition: LedgerPartitionView;
 let lost: readonly string[];
 let waitingSend: Promise<unknown>;
@@ -85,7 +85,7 @@ failureTable('five nodes with three replicas of each partition', {
       processes: [FIRST_LEADER],
       flags: ['--partitions', '4', '--partition-replicas', '3', ...STEADY, ...SLOW_HEARTBEATS],
     });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
     await waitForPlacement(client, 5, 120_000);
     await client.openAccounts(
       [lostAccount!, payer!, payee!].map((name) => ({ name, ledger: 'USD', minBalance: null })),

@@ -25,7 +25,7 @@ const openFiles = () => readdirSync('/dev/fd').length;
 const until = (what: string, holds: () => unknown) => eventually(what, () => setTimeout(100).then(holds), TIMEOUT_MS);
 let filesAtStart: number;
 
-async function withClient(name: string, of: NodesInProcess, work: (client: LedgerClient) => Promise<void>) {
+async function withClient(name: string, of: NodesInProcess, work: (client: LedgerClient<'return'>) => Promise<void>) {
   const client = await of.client(name);
   await work(client).finally(() => client.close());
 }

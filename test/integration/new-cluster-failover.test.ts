@@ -5,7 +5,7 @@ test('a new cluster with four partitions survives the loss of its first node onc
   const cluster = await ClusterInProcess.start({ nodes: 3, processes: [0], flags: ['--partitions', '4'] });
   try {
     await cluster.kill9(0);
-    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
     // A new ledger is written to every partition.
     const created = await client.createLedgers([{ code: 'EUR', scale: 2 }]).finally(() => client.close());
     expect(created).toMatchObject([{ result: 'ok' }]);

@@ -53,7 +53,11 @@ export class NodeConnections {
 
   /** Returns the state hash of each node, once all have applied the same entries. */
   async stateHashes(): Promise<string[]> {
-    const client = await LedgerClient.connect({ addresses: this.cluster.addresses, timeoutMs: 60_000 });
+    const client = await LedgerClient.connect({
+      addresses: this.cluster.addresses,
+      timeoutMs: 60_000,
+      refusals: 'return',
+    });
     try {
       for (const end = performance.now() + TIMEOUT_MS; performance.now() < end; await pause(50)) {
         const groups = (await client.status({ stateHash: true })).map(({ status }) => status?.groups[0]);

@@ -13,7 +13,7 @@ const ACCOUNTS = ['a', 'b', 'c', 'd'];
 const ORDERS = 40;
 
 /** Every second order is held first. */
-function send(client: LedgerClient, n: number) {
+function send(client: LedgerClient<'return'>, n: number) {
   const to = ACCOUNTS.slice(1).map((account) => ({ account, share: '1/3' }));
   return client.send({
     id: `order-${n}`,
@@ -25,7 +25,7 @@ function send(client: LedgerClient, n: number) {
   });
 }
 
-async function trade(client: LedgerClient, first: number): Promise<void> {
+async function trade(client: LedgerClient<'return'>, first: number): Promise<void> {
   const orders = Array.from({ length: ORDERS }, async (_, i) => {
     const n = first + i;
     await send(client, n);
@@ -37,7 +37,7 @@ async function trade(client: LedgerClient, first: number): Promise<void> {
   await Promise.all(orders);
 }
 
-async function expectUsable(client: LedgerClient, n: number): Promise<void> {
+async function expectUsable(client: LedgerClient<'return'>, n: number): Promise<void> {
   const id = `order-${n}`;
   expect(await send(client, n)).toMatchObject({ result: 'ok', replayed: true });
   const leg = (await client.getTransaction(id)).transfers[0]!;
@@ -51,7 +51,7 @@ test.each([1, 4])(
   'orders from before and after an upgrade stay usable on disk, with %i partitions',
   async (partitions) => {
     const nodes = new NodesInProcess({ partitions: `${partitions}` });
-    const runNode = async (work: (client: LedgerClient, log: () => string) => Promise<void>) => {
+    const runNode = async (work: (client: LedgerClient<'return'>, log: () => string) => Promise<void>) => {
       const events = await nodes.start('n', new Rules(), PARTS);
       const client = await nodes.client('n');
       await work(client, () => JSON.stringify(events)).finally(() => client.close());

@@ -16,12 +16,12 @@ class Writer {
   private stopped = false;
 
   private constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly ended: { writing: Promise<void> } = { writing: Promise.resolve() },
   ) {}
 
   static async start(addresses: readonly string[]): Promise<Writer> {
-    const writer = new Writer(await LedgerClient.connect({ addresses, timeoutMs: 60_000 }));
+    const writer = new Writer(await LedgerClient.connect({ addresses, timeoutMs: 60_000, refusals: 'return' }));
     writer.ended.writing = writer.write();
     return writer;
   }
@@ -114,6 +114,7 @@ describe('the members of a cluster never form a second one', () => {
       const client = LedgerClient.connect({
         addresses: [cluster.node('node-1').addresses.rpc],
         timeoutMs: 3_000,
+        refusals: 'return',
       });
       await expect(client).rejects.toMatchObject({ code: 'UNAVAILABLE' });
       cluster.node('node-3').start();

@@ -3,12 +3,12 @@ import { LedgerClient } from '../../src/client';
 import { startLoneNode } from './lone-node';
 
 let node: Awaited<ReturnType<typeof startLoneNode>>;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 const sockets: Socket[] = [];
 
 beforeAll(async () => {
   node = await startLoneNode(['--segment-bytes', '1MiB', '--partitions', '4'], { openFiles: '1024' });
-  client = await LedgerClient.connect({ addresses: [node.rpc], timeoutMs: 120_000 });
+  client = await LedgerClient.connect({ addresses: [node.rpc], timeoutMs: 120_000, refusals: 'return' });
   await client.produce('first', { idempotencyKey: 'first' });
 });
 

@@ -11,8 +11,8 @@ const PAYERS = Array.from({ length: 6 }, (_, i) => `payer-${i}`);
 let firstPostgres: TestPostgres;
 let postgres: TestPostgres;
 let cluster: ClusterInProcess;
-let first: LedgerClient;
-let second: LedgerClient;
+let first: LedgerClient<'return'>;
+let second: LedgerClient<'return'>;
 
 beforeAll(async () => {
   [firstPostgres, postgres] = [await start(), await start()];

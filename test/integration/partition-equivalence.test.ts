@@ -37,14 +37,14 @@ class Ledger {
   private ids = 0;
 
   private constructor(
-    readonly client: LedgerClient,
+    readonly client: LedgerClient<'return'>,
     private readonly url: string,
   ) {}
 
   static async on(cluster: ClusterInProcess): Promise<Ledger> {
     // There is no other node that a slow query could go to.
     const timeouts = { timeoutMs: 120_000, attemptTimeoutMs: 60_000 };
-    const client = await LedgerClient.connect({ addresses: cluster.addresses, ...timeouts });
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, ...timeouts, refusals: 'return' });
     const ledger = new Ledger(client, `http://${cluster.node(0).addresses.http}/api/v1`);
     await client.createLedgers([{ code: 'EUR', scale: 2 }]);
     const opened = await client.openAccounts([

@@ -34,6 +34,7 @@ describe('members of a ledger with several partitions', () => {
     const client = await LedgerClient.connect({
       addresses: [cluster.node(nodes[0]).addresses.rpc],
       timeoutMs: TIMEOUT_MS,
+      refusals: 'return',
     });
     try {
       for (const [i, debitAccount] of NAMES.entries()) {

@@ -24,7 +24,7 @@ const TIMERS = ['--election-timeout', '2s-4s', ...SLOW_HEARTBEATS];
 const TIMEOUT_MS = 600_000;
 
 let cluster: ClusterProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 /** The balances that follow from the acknowledged transfers. */
 const expected = new Map(ACCOUNTS.map((name) => [name, 0]));
 let transfers = 0;
@@ -36,7 +36,11 @@ beforeAll(async () => {
     processes: [4],
     flags: ['--partitions', String(PARTITIONS), '--webhook-allow', '127.0.0.1', ...TIMERS],
   });
-  client = await LedgerClient.connect({ addresses: cluster.addresses.slice(0, 3), timeoutMs: 120_000 });
+  client = await LedgerClient.connect({
+    addresses: cluster.addresses.slice(0, 3),
+    timeoutMs: 120_000,
+    refusals: 'return',
+  });
   await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: null })));
 });
 
@@ -51,7 +55,7 @@ async function requestsAt({ addresses }: NodeProcess): Promise<number> {
   return (view as { write_seconds: { counts: number[] } }).write_seconds.counts.reduce((sum, count) => sum + count);
 }
 
-async function balancesFrom(from: LedgerClient): Promise<Map<string, number>> {
+async function balancesFrom(from: LedgerClient<'return'>): Promise<Map<string, number>> {
   const { balances } = await from.balances(ACCOUNTS);
   return new Map(ACCOUNTS.map((name, i) => [name, Number(balances[i]?.posted)]));
 }

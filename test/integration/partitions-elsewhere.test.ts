@@ -17,8 +17,8 @@ const pay = (debitAccount: string, creditAccount: string, amount = '1') => ({ de
 
 let postgres: TestPostgres;
 let cluster: ClusterInProcess;
-let holder: LedgerClient;
-let client: LedgerClient;
+let holder: LedgerClient<'return'>;
+let client: LedgerClient<'return'>;
 
 beforeAll(async () => {
   postgres = await start();
@@ -38,7 +38,7 @@ afterAll(async () => {
 });
 
 /** Makes a read through both nodes, which must agree, and returns its result without the position. */
-async function fromBoth<T extends object>(read: (from: LedgerClient) => Promise<T>): Promise<T> {
+async function fromBoth<T extends object>(read: (from: LedgerClient<'return'>) => Promise<T>): Promise<T> {
   const [own, remote] = [await read(holder), await read(client)];
   expect({ ...remote, position: undefined }).toEqual({ ...own, position: undefined });
   return remote;
@@ -67,7 +67,7 @@ test('transfers are paid once, whichever payer reuses the id, and can be looked 
 });
 
 test('the client sends local and cross-partition transfers in separate batches, so that they need not wait', async () => {
-  const routing = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  const routing = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
   const payees = [near, other, near, other];
   const outcomes = await Promise.all(payees.map((payee) => routing.transfer(pay(bank, payee))));
   await routing.close();
@@ -79,7 +79,7 @@ test('the client sends local and cross-partition transfers in separate batches, 
 });
 
 test('the client puts local transfers into the same batches once most transfers cross partitions', async () => {
-  const routing = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  const routing = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
   await Promise.all(Array.from({ length: 300 }, () => routing.transfer(pay(bank, other))));
   const [local, crossing] = await Promise.all([near, other].map((payee) => routing.transfer(pay(bank, payee))));
   await routing.close();
@@ -87,7 +87,7 @@ test('the client puts local transfers into the same batches once most transfers 
 });
 
 test('many callers are each paid once, also when they retry', async () => {
-  const routing = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  const routing = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
   const before = (await posted(near)) + (await posted(shop));
   const payAndRetry = async (_: unknown, i: number): Promise<string> => {
     const crosses = i % 10 < 2;
@@ -103,7 +103,7 @@ test('many callers are each paid once, also when they retry', async () => {
 });
 
 test('transfers are paid once while the client begins to merge local and cross-partition batches', async () => {
-  const routing = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  const routing = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
   const before = (await posted(near)) + (await posted(shop));
   const transferAt = (i: number) => (i % 2 === 0 ? pay(bank, shop) : pay(other, near));
   const payAll = (length: number) => Promise.all(Array.from({ length }, (_, i) => routing.transfer(transferAt(i))));

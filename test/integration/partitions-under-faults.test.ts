@@ -17,7 +17,7 @@ const CALLS_PER_PHASE = 40;
 const SEED = testSeed('PARTITION_FAULTS_SEED');
 
 let cluster: ClusterProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 const reads = new BalanceReads(ACCOUNTS);
 const random = new SeededRandom(SEED);
 const problems: string[] = [];
@@ -28,7 +28,7 @@ let isBusy = true;
 beforeAll(async () => {
   const flags = ['--partitions', String(PARTITIONS), '--election-timeout', '1s-2s', ...SLOW_HEARTBEATS];
   cluster = await ClusterProcess.start({ nodes: 3, databases: ['off', 'off', 'off'], flags });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
   await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: 'USD', minBalance: null })));
 });
 

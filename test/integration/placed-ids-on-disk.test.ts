@@ -23,13 +23,13 @@ const order = (shop: string, id: string, buyer = 'buyer') => ({
 });
 
 let cluster: ClusterProcess;
-let busy: LedgerClient;
-let other: LedgerClient;
-const clients: LedgerClient[] = [];
+let busy: LedgerClient<'return'>;
+let other: LedgerClient<'return'>;
+const clients: LedgerClient<'return'>[] = [];
 
 async function connect(accessToken?: string) {
   const options = { addresses: cluster.addresses, timeoutMs: 120_000, attemptTimeoutMs: 30_000 };
-  clients.push(await LedgerClient.connect({ ...options, accessToken }));
+  clients.push(await LedgerClient.connect({ ...options, accessToken, refusals: 'return' }));
   return clients.at(-1)!;
 }
 

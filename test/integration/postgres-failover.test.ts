@@ -6,7 +6,7 @@ import { start, type TestPostgres } from '../support/postgres';
 describe.each([1, 4])('after Postgres has lost committed rows, with %i partitions', (partitions) => {
   let postgres: TestPostgres;
   let cluster: ClusterInProcess;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
   let admin: Client;
 
   const pay = () => client.transfer({ debitAccount: 'bank', creditAccount: 'shop', ledger: 'EUR', amount: '1' });
@@ -27,7 +27,7 @@ describe.each([1, 4])('after Postgres has lost committed rows, with %i partition
     await admin.query('CREATE DATABASE live');
     const database = postgres.url.replace(/postgres$/, 'live');
     cluster = await ClusterInProcess.start({ nodes: 1, database, flags: ['--partitions', String(partitions)] });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
     await client.createLedgers([{ code: 'EUR', scale: 2, autoOpen: true, defaultMinBalance: null }]);
     for (let i = 0; i < 3; i++) await pay();
     await rowCount();

@@ -17,14 +17,14 @@ const MINUTES = 300_000 + 2_000 * OUTAGE;
 describe(`Postgres is stopped for ${OUTAGE} s under load, started, and killed`, () => {
   let postgres: TestPostgres;
   let cluster: ClusterInProcess;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
   let isOver = false;
   let acknowledged = 0;
 
   beforeAll(async () => {
     postgres = await startPostgres();
     cluster = await ClusterInProcess.start({ nodes: 3, databases: [postgres.url, 'off', 'off'], flags: STEADY });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
   }, MINUTES);
 
   afterAll(async () => {

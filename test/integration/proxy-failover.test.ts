@@ -21,7 +21,7 @@ async function call({ httpPort }: Nginx, path: string, body?: object) {
 describeUnless(missingProgram(NGINX), 'through nginx', () => {
   const cluster = new HiddenCluster();
   let nginx: Nginx;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
   let started = 0;
 
   const untilSettled = () =>
@@ -33,7 +33,7 @@ describeUnless(missingProgram(NGINX), 'through nginx', () => {
   beforeAll(async () => {
     await cluster.start(SLOW_HEARTBEATS);
     nginx = await startNginx(cluster.nodes, cluster.folder);
-    client = await LedgerClient.connect({ addresses: [nginx.rpc], timeoutMs: TIMEOUT_MS });
+    client = await LedgerClient.connect({ addresses: [nginx.rpc], timeoutMs: TIMEOUT_MS, refusals: 'return' });
     await untilSettled();
     await client.createLedgers([{ code: 'PTS', scale: 0 }]);
     await client.openAccounts(['bank', 'shop'].map((name) => ({ name, ledger: 'PTS', minBalance: null })));

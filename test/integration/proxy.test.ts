@@ -17,11 +17,11 @@ const NAMES = ['node-1', 'node-2', 'node-3'];
 const cluster = new HiddenCluster();
 let postgres: TestPostgres;
 let follower: NodeProcess;
-let admin: LedgerClient;
+let admin: LedgerClient<'return'>;
 let browser: Awaited<ReturnType<typeof openBrowser>> | undefined;
 
-function connect(address: string): Promise<LedgerClient> {
-  return LedgerClient.connect({ addresses: [address], timeoutMs: TIMEOUT_MS });
+function connect(address: string): Promise<LedgerClient<'return'>> {
+  return LedgerClient.connect({ addresses: [address], timeoutMs: TIMEOUT_MS, refusals: 'return' });
 }
 
 async function run(address: string, line: string, stdin = ''): Promise<CommandResult> {
@@ -65,7 +65,7 @@ afterAll(async () => {
 });
 
 function clientTests(id: string, address: () => string): void {
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
   beforeAll(async () => {
     client = await connect(address());
   });

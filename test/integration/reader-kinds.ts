@@ -30,7 +30,7 @@ export interface Reading {
   /** The addresses of the nodes. A reader that can choose begins with the first. */
   readonly rpc: readonly string[];
   readonly http: readonly string[];
-  readonly admin: () => LedgerClient;
+  readonly admin: () => LedgerClient<'return'>;
   readonly timeoutMs: number;
   readonly isAway: () => boolean;
   readonly signal: AbortSignal;

@@ -28,7 +28,7 @@ let folder: string;
 let nodes: NodeProcess[] = [];
 let proxies: TcpProxy[] = [];
 let gossipProxy: UdpProxy;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let rootKey: string;
 
 const nodeNamed = (name: string) => nodes[NAMES.indexOf(name)]!;
@@ -85,9 +85,14 @@ beforeAll(async () => {
   for (const node of nodes) node.start();
   await Promise.all(nodes.map((node) => node.untilReady(TIMEOUT_MS)));
   const options = { addresses: plans.map(({ proxy }) => at(proxy)), timeoutMs: TIMEOUT_MS };
-  const anonymous = await LedgerClient.connect(options);
+  const anonymous = await LedgerClient.connect({ ...options, refusals: 'return' });
   rootKey = await anonymous.createAccessKey('root').finally(() => anonymous.close());
-  client = await LedgerClient.connect({ ...options, accessToken: rootKey, attemptTimeoutMs: 10_000 });
+  client = await LedgerClient.connect({
+    ...options,
+    accessToken: rootKey,
+    attemptTimeoutMs: 10_000,
+    refusals: 'return',
+  });
   await client.setAccessPolicy(policyWith(''));
 });
 

@@ -9,7 +9,7 @@ const DELETED = { reason: 'STREAM_NOT_FOUND', message: expect.stringContaining('
 const proxy = new ClientProxy();
 let cluster: ClusterInProcess;
 /** Reaches the node through the proxy. */
-let reader: LedgerClient;
+let reader: LedgerClient<'return'>;
 let streams = 0;
 let name: string;
 
@@ -21,7 +21,7 @@ beforeAll(async () => {
     return ['--advertise-rpc-addr', proxy.address];
   };
   cluster = await ClusterInProcess.start({ nodes: 1, flagsOf });
-  reader = await LedgerClient.connect({ addresses: [proxy.address], timeoutMs: 60_000 });
+  reader = await LedgerClient.connect({ addresses: [proxy.address], timeoutMs: 60_000, refusals: 'return' });
 });
 
 beforeEach(async () => {

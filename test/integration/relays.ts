@@ -67,12 +67,15 @@ export class Relays {
 
   private constructor(
     private readonly cluster: ClusterInProcess,
-    readonly client: LedgerClient,
+    readonly client: LedgerClient<'return'>,
   ) {}
 
   static async open(): Promise<Relays> {
     const cluster = await ClusterInProcess.start({ nodes: 1 });
-    return new Relays(cluster, await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 }));
+    return new Relays(
+      cluster,
+      await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' }),
+    );
   }
 
   get folder(): string {

@@ -28,7 +28,7 @@ const pay = (debitAccount: string, creditAccount: string, amount: string) => ({
 
 let server: TestPostgres;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let database: PostgresDatabase;
 
 const rowsOf = async (sql: string) => (await database.table(sql)).rows;
@@ -75,7 +75,12 @@ beforeAll(async () => {
     database: server.url,
     flags: ['--partitions', String(PARTITIONS)],
   });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, attemptTimeoutMs: 60_000 });
+  client = await LedgerClient.connect({
+    addresses: cluster.addresses,
+    timeoutMs: 120_000,
+    attemptTimeoutMs: 60_000,
+    refusals: 'return',
+  });
   await client.createLedgers([{ code: 'PTS', scale: 0, autoOpen: true, defaultMinBalance: '0' }]);
   await client.openAccounts([0, 1, 2].map((n) => ({ name: nameIn(n), ledger: 'PTS', minBalance: '-10000' })));
   await Promise.all(Array.from({ length: ORDERS }, (_, n) => Promise.all([order(n), payments(n)])));

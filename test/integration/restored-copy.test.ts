@@ -15,7 +15,7 @@ const archive = join(folder, 'archive');
 const posts: Received[] = [];
 const receiver = new HttpReceiver((request) => void posts.push(request));
 const pathsOf = (id: string) => posts.filter(({ body }) => body.includes(id)).map(({ path }) => path);
-const pay = (client: LedgerClient, id: string) =>
+const pay = (client: LedgerClient<'return'>, id: string) =>
   client.transfer({ id, debitAccount: 'bank', creditAccount: 'shop', amount: '999' });
 const restore = (name: string, ...flags: string[]) =>
   runOffline(['restore', '--from', archive, '--data-dir', join(folder, name), '--node-name', name, ...flags]);

@@ -8,12 +8,12 @@ const BATCHES = testSize(12, 40);
 
 describe('a node that was away for longer than the log is kept', () => {
   let cluster: ClusterInProcess;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
 
   beforeAll(async () => {
     const flags = [...STEADY, '--snapshot-bytes', '2MiB', '--segment-bytes', '1MiB', '--retention-bytes', '1MiB'];
     cluster = await ClusterInProcess.start({ nodes: 3, flags });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
   });
 
   afterAll(async () => {
@@ -51,7 +51,11 @@ describe('a node that was away for longer than the log is kept', () => {
     });
     await cluster.restart(away);
 
-    const back = await LedgerClient.connect({ addresses: [cluster.addresses[away] as string], timeoutMs: 60_000 });
+    const back = await LedgerClient.connect({
+      addresses: [cluster.addresses[away] as string],
+      timeoutMs: 60_000,
+      refusals: 'return',
+    });
     expect((await back.balance('Alice')).posted).toBe(((BATCHES * ROWS_PER_BATCH) / 100).toFixed(2));
     expect(cluster.node(away).log(1 << 20)).toContain('installed a snapshot from the leader');
     const transfer = await back.getTransfer('00000000-0000-4000-8000-000000000001');
@@ -59,7 +63,7 @@ describe('a node that was away for longer than the log is kept', () => {
     await batch();
     await Promise.all(
       cluster.addresses.map(async (address) => {
-        const one = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
+        const one = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000, refusals: 'return' });
         await one.balance('Alice');
         await one.close();
       }),

@@ -38,12 +38,16 @@ const filesIn = (folder: string, pattern: RegExp): string[] =>
 const firstFile = (folder: string, kind: string): string =>
   filesIn(folder, new RegExp(`/0-[^/]*\\.${kind}(\\.0)?$`))[0]!;
 
-async function withClient<T>(name: string, of: NodesInProcess, work: (client: LedgerClient) => Promise<T>): Promise<T> {
+async function withClient<T>(
+  name: string,
+  of: NodesInProcess,
+  work: (client: LedgerClient<'return'>) => Promise<T>,
+): Promise<T> {
   const client = await of.client(name);
   return work(client).finally(() => client.close());
 }
 
-async function archiveSnapshot(client: LedgerClient): Promise<void> {
+async function archiveSnapshot(client: LedgerClient<'return'>): Promise<void> {
   await client.produce('something new for the snapshot');
   await client.takeSnapshot();
   const manifest = new RegExp(`/0/snapshots/0*${groupOf('a').snapshotIndex}$`);

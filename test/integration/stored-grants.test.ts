@@ -24,7 +24,7 @@ const archive = join(folder, 'archive');
 let postgres: TestPostgres;
 let sql: Client;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let history: CreditHistory;
 
 beforeAll(async () => {
@@ -32,7 +32,7 @@ beforeAll(async () => {
   postgres = await start();
   const flags = [...STEADY, ...KEYS, '--archive-url', archive, '--audit-interval', 'off'];
   cluster = await ClusterInProcess.start({ nodes: 1, database: postgres.url, flags });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS, refusals: 'return' });
   history = await makeCreditHistory(client);
   sql = new Client(postgres.url);
   await sql.connect();

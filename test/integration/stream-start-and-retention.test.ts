@@ -5,12 +5,12 @@ import { command, eventually } from './failures/failure-table';
 const MIB = 1 << 20;
 const YEAR_MS = 365 * 86_400_000;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeAll(async () => {
   const sizes = ['segment', 'snapshot', 'retention'].flatMap((name) => [`--${name}-bytes`, '1MiB']);
   cluster = await ClusterInProcess.start({ nodes: 2, flags: [...STEADY, ...sizes, '--partitions', '4'] });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
 });
 
 afterAll(async () => {

@@ -16,12 +16,12 @@ const RECORDS_PER_ROUND = testSize(12, 60);
 const TIMEOUT_MS = 120_000;
 
 let cluster: ClusterProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeAll(async () => {
   const flags = ['--snapshot-bytes', '1MiB', '--election-timeout', '1s-2s', ...SLOW_HEARTBEATS];
   cluster = await ClusterProcess.start({ nodes: 3, flags });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS, refusals: 'return' });
   for (const [name, partitions] of Object.entries(PARTITIONS)) await client.createStream(name, partitions);
 });
 
@@ -30,8 +30,8 @@ afterAll(async () => {
   await cluster?.close();
 });
 
-async function withClient(addresses: string[], work: (one: LedgerClient) => Promise<void>): Promise<void> {
-  const one = await LedgerClient.connect({ addresses, timeoutMs: TIMEOUT_MS });
+async function withClient(addresses: string[], work: (one: LedgerClient<'return'>) => Promise<void>): Promise<void> {
+  const one = await LedgerClient.connect({ addresses, timeoutMs: TIMEOUT_MS, refusals: 'return' });
   await work(one).finally(() => one.close());
 }
 
@@ -109,7 +109,7 @@ describe('after nodes were killed in turn, and then all at once', () => {
   const consumed = new Map<string, number>();
   let members: Promise<unknown>;
 
-  async function consume(member: LedgerClient): Promise<void> {
+  async function consume(member: LedgerClient<'return'>): Promise<void> {
     for await (const { value, offset } of member.stream('invoices').join('billing', { signal: end.signal }))
       consumed.set(String(value), offset);
   }
@@ -137,7 +137,7 @@ describe('after nodes were killed in turn, and then all at once', () => {
       });
   });
 
-  async function checkOrders(one: LedgerClient, partition: number): Promise<void> {
+  async function checkOrders(one: LedgerClient<'return'>, partition: number): Promise<void> {
     const orders = one.stream('orders');
     const { nextOffset } = await orders.range(partition);
     const offsets = new Map<string, number>();

@@ -21,7 +21,7 @@ const membersOf = (customer: string): string[] => [customer, ...BELOW.map((suffi
 
 let postgres: TestPostgres | undefined;
 let cluster: TenantCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let middle = '';
 
 function expectOk(outcomes: readonly { result: string }[]): void {
@@ -63,6 +63,7 @@ async function startCluster(partitions: number, database: string): Promise<void>
     addresses: [cluster.leader.addresses.rpc],
     accessToken: cluster.keys['root']!,
     timeoutMs: 120_000,
+    refusals: 'return',
   });
   expectOk(await client.createLedgers([{ code: 'PTS', scale: 0 }]));
   const names = [

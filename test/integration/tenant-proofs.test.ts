@@ -54,8 +54,8 @@ async function startTenants(nodes: number, partitions: number): Promise<void> {
   const published = (await ledger(['--addr', lastNode().rpc, '--timeout', '60s', 'keys'])).stdout;
   writeFileSync(file('keys.json'), published);
   keys = parseKeys(published);
-  const anonymous = await LedgerClient.connect(options);
-  const connect = (accessToken: string) => LedgerClient.connect({ ...options, accessToken });
+  const anonymous = await LedgerClient.connect({ ...options, refusals: 'return' });
+  const connect = (accessToken: string) => LedgerClient.connect({ ...options, accessToken, refusals: 'return' });
   const root = await connect(await anonymous.createAccessKey('root').finally(() => anonymous.close()));
   shopKey = await root.createAccessKey('shop');
   clients = { root, shop: await connect(shopKey), auditor: await connect(await root.createAccessKey('auditor')) };

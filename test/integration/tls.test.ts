@@ -30,7 +30,7 @@ describe('a cluster with TLS', () => {
       key: readFileSync(join(certs, `${name}.key`), 'utf8'),
     });
   const connect = (credentials, timeoutMs = TIMEOUT_MS) =>
-    LedgerClient.connect({ addresses: cluster.addresses, timeoutMs, ...credentials });
+    LedgerClient.connect({ addresses: cluster.addresses, timeoutMs, ...credentials, refusals: 'return' });
 
   /** Writes a client certificate to files, in the form that the client accepts. */
   async function clientFiles(authority, request) {

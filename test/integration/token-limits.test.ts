@@ -36,9 +36,14 @@ async function answersTo(token: string, hasCertificate = false): Promise<unknown
   const accessTokenFile = join(issuer.folder, 'token');
   writeFileSync(accessTokenFile, token);
   const credentials = hasCertificate ? cluster.credentials : { caFile };
-  let client: LedgerClient | undefined;
+  let client: LedgerClient<'return'> | undefined;
   try {
-    client = await LedgerClient.connect({ addresses: cluster.addresses, ...credentials, accessTokenFile });
+    client = await LedgerClient.connect({
+      addresses: cluster.addresses,
+      ...credentials,
+      accessTokenFile,
+      refusals: 'return',
+    });
     await client.members();
     return [status, 'ok'];
   } catch (error) {

@@ -15,7 +15,7 @@ describe.each([1, 4])('when an access token expires, with %i partitions', (parti
   let clock: WallClock;
   let issuer: TokenIssuer;
   let node: Awaited<ReturnType<typeof startLoneNode>>;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
   let firstToken: string;
   let secondsAhead = 0;
   let presentations = 0;
@@ -51,7 +51,12 @@ describe.each([1, 4])('when an access token expires, with %i partitions', (parti
   beforeEach(async () => {
     firstToken = await issuer.token('shop', secondsAhead + LIFETIME_SECONDS);
     writeFileSync(tokenFile(), firstToken);
-    client = await LedgerClient.connect({ addresses: [node.rpc], accessTokenFile: tokenFile(), timeoutMs: 60_000 });
+    client = await LedgerClient.connect({
+      addresses: [node.rpc],
+      accessTokenFile: tokenFile(),
+      timeoutMs: 60_000,
+      refusals: 'return',
+    });
     await client.createLedgers([{ code: 'EUR', scale: 2, autoOpen: true, defaultMinBalance: null }]);
     await client.transfer(PAYMENT);
   });
@@ -77,7 +82,12 @@ describe.each([1, 4])('when an access token expires, with %i partitions', (parti
   it('extends the streams of the client that has the new token, and of no other client', async () => {
     const copy = join(issuer.folder, 'copy');
     writeFileSync(copy, firstToken);
-    const other = await LedgerClient.connect({ addresses: [node.rpc], accessTokenFile: copy, timeoutMs: 60_000 });
+    const other = await LedgerClient.connect({
+      addresses: [node.rpc],
+      accessTokenFile: copy,
+      timeoutMs: 60_000,
+      refusals: 'return',
+    });
     const [append, appendAsOther] = [await openProducer(), await openProducer(other)];
     for (let round = 0; round < 2; round++) {
       await renewInTime();

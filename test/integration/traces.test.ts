@@ -46,7 +46,7 @@ const collector = new HttpReceiver(({ body }) => {
 });
 let endpoint: string;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let provider: TracerProvider;
 
 beforeAll(async () => {
@@ -57,7 +57,7 @@ beforeAll(async () => {
   trace.setGlobalTracerProvider(provider);
   context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
   cluster = await ClusterInProcess.start({ nodes: 2, flags: [...STEADY, '--otlp-endpoint', `${endpoint}/`] });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
 });
 
 afterAll(async () => {
@@ -150,7 +150,7 @@ test('a transfer between two partitions has spans for each of its steps', async 
   const flags = ['--partitions', '2', '--otlp-endpoint', endpoint];
   const divided = await ClusterInProcess.start({ nodes: 1, flags });
   try {
-    const other = await LedgerClient.connect({ addresses: divided.addresses, timeoutMs: 60_000 });
+    const other = await LedgerClient.connect({ addresses: divided.addresses, timeoutMs: 60_000, refusals: 'return' });
     await other.openAccounts([
       { name: 'bank', ledger: 'USD', minBalance: null },
       { name: 'Bob', ledger: 'USD' },

@@ -27,7 +27,7 @@ const BY_NAME = attributesByName(valueOf);
 const folder = mkdtempSync(join(tmpdir(), 'transfer-attributes-'));
 let postgres: TestPostgres;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 const url = (path: string): string => `http://${cluster.nodes[0]!.addresses.http}/api/v1/${path}`;
 const payment = (id: string): TransferInput => ({ id, ...PAYMENT, ...BY_KEY });
@@ -41,7 +41,7 @@ async function command(args: string[], stdin = ''): Promise<string> {
 beforeAll(async () => {
   postgres = await start();
   cluster = await ClusterInProcess.start({ nodes: 1, database: postgres.url, flags: STEADY });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS, refusals: 'return' });
   await client.openAccounts([
     { name: 'funding', ledger: 'USD', minBalance: null },
     { name: 'Alice', ledger: 'USD' },

@@ -8,7 +8,7 @@ const STATEMENT = '/accounts/ann/statement?newest_first=true';
 
 let postgres: TestPostgres;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let payments = 0;
 /** The access key of requests that name none. */
 let rootKey = '';
@@ -16,7 +16,7 @@ let rootKey = '';
 beforeAll(async () => {
   postgres = await start({ migrated: true });
   cluster = await ClusterInProcess.start({ nodes: 1, database: postgres.url });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
   await client.openAccounts(['ann', 'bob', 'cy'].map((name) => ({ name, ledger: 'USD', minBalance: '-1000' })));
   await pay('ann', 'bob');
   await pay('ann', 'bob');
@@ -122,7 +122,12 @@ test('an unchanged page needs no database', async () => {
 test('the permission is checked first, and a limited caller gets no tag that depends on other accounts', async () => {
   const root = await client.createAccessKey('root');
   const policy = ['p, root, *, admin', 'p, root, *, read', 'p, app, account/USD/ann, read'];
-  const admin = await LedgerClient.connect({ addresses: cluster.addresses, accessToken: root, timeoutMs: 60_000 });
+  const admin = await LedgerClient.connect({
+    addresses: cluster.addresses,
+    accessToken: root,
+    timeoutMs: 60_000,
+    refusals: 'return',
+  });
   try {
     await admin.setAccessPolicy(policy.join('\n'));
     rootKey = root;

@@ -37,7 +37,7 @@ describe.each([4, 1].slice(0, testSize(1, 2)))('with %i partitions', (partitions
       for (const { repairs } of groupsOf(name)) repairs.start(`${nodes.folder}/${name}/rows`, 'It is short.', repair);
     },
   };
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
 
   beforeAll(async () => {
     for (const name of NAMES) await nodes.start(name, new Rules());

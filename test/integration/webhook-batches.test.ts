@@ -8,7 +8,7 @@ import { until } from '../support/until';
 const [WALLETS, PAYMENTS] = [60, 600];
 
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 /** The payments in the order in which they were first accepted. */
 const accepted = new Set<number>();
 /** The batch with this payment gets no answer. */
@@ -30,7 +30,7 @@ beforeAll(async () => {
     processes: [FIRST_LEADER],
     flags: [...STEADY, '--webhook-allow', '127.0.0.1'],
   });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
   const names = Array.from({ length: WALLETS }, (_, i) => `wallets:${i}`);
   await client.createLedgers([{ code: 'EUR', scale: 2 }]);
   await client.openAccounts(['shop', ...names].map((name) => ({ name, ledger: 'EUR', minBalance: null })));

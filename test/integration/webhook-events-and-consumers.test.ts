@@ -21,7 +21,7 @@ interface Arrived {
 }
 
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let secret: string;
 let arrived: Arrived[] = [];
 const receiver = new HttpReceiver(({ headers, body }) => {
@@ -66,7 +66,7 @@ afterAll(() => receiver.close());
 async function start(partitions: number): Promise<void> {
   const flags = ['--partitions', String(partitions), '--webhook-allow', '127.0.0.1'];
   cluster = await ClusterInProcess.start({ nodes: 1, flags });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
   await client.openAccounts([payer, payee].map((name) => ({ name, ledger: 'USD', minBalance: null })));
   secret = await client.createWebhook('shop', receiver.url());
   await client.createStream('orders', partitions);

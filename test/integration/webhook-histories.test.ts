@@ -77,7 +77,7 @@ class Story {
     this.receivers = FORMATS.map((_, i) => new Receiver(new SeededRandom(seed + i + 1)));
   }
 
-  async begin(client: LedgerClient): Promise<void> {
+  async begin(client: LedgerClient<'return'>): Promise<void> {
     await client.openAccounts(['shop', ...PAYERS].map((name) => ({ name, ledger: 'USD', minBalance: null })));
     for (const [i, format] of FORMATS.entries()) {
       const receiver = this.receivers[i]!;
@@ -91,7 +91,7 @@ class Story {
     await this.untilBooked(['sale-0']);
   }
 
-  async pay(client: LedgerClient, count: number) {
+  async pay(client: LedgerClient<'return'>, count: number) {
     const transfers = Array.from({ length: count }, () => ({
       id: `sale-${this.payments++}`,
       debitAccount: PAYERS[this.random.below(PAYERS.length)]!,
@@ -103,7 +103,7 @@ class Story {
   }
 
   /** Makes payments, and changes a webhook while they are waiting or on their way. */
-  async steps(client: LedgerClient, count: number): Promise<void> {
+  async steps(client: LedgerClient<'return'>, count: number): Promise<void> {
     const { random } = this;
     for (let step = 0; step < count; step++) {
       const i = random.below(FORMATS.length);
@@ -128,7 +128,7 @@ class Story {
 
 /** Returns the payments that were delivered after the backup. */
 async function beforeTheRestore(story: Story, cluster: ClusterInProcess, backup: string) {
-  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
   try {
     await story.begin(client);
     for (let failovers = FAILOVERS; failovers > 0; failovers--) {

@@ -13,7 +13,7 @@ interface Arrived {
 }
 
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 const arrived: Arrived[] = [];
 const receiver = new HttpReceiver(({ body }) => void arrived.push(JSON.parse(body) as Arrived));
 
@@ -28,7 +28,7 @@ beforeAll(async () => {
   await receiver.listen();
   const flags = ['--partitions', String(PARTITIONS), '--webhook-allow', '127.0.0.1'];
   cluster = await ClusterInProcess.start({ nodes: 1, flags });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
   await client.openAccounts([...first, ...second].map((name) => ({ name, ledger: 'USD', minBalance: null })));
 });
 

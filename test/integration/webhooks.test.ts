@@ -10,7 +10,7 @@ import { until as untilTrue } from '../support/until';
 const RECORDS = testSize(120, 400);
 
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 const arrived = new Map<string, string>();
 const receiver = new HttpReceiver(({ headers, body }) => {
   const id = String(headers['webhook-id']);
@@ -25,7 +25,7 @@ beforeAll(async () => {
     processes: [FIRST_LEADER],
     flags: [...STEADY, '--webhook-allow', '127.0.0.1'],
   });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
 });
 
 afterAll(async () => {

@@ -14,7 +14,7 @@ const [payer, payee] = [1, 2].map((partition) =>
 ) as [string, string];
 
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 const run = (line: string) => ledger(['--addr', cluster.addresses[0]!, '--timeout', '60s', ...line.split(' ')]);
 
@@ -28,7 +28,7 @@ async function get(path: string) {
 beforeAll(async () => {
   const sizes = ['segment', 'snapshot', 'retention'].flatMap((name) => [`--${name}-bytes`, '1MiB']);
   cluster = await ClusterInProcess.start({ nodes: 1, flags: [...sizes, '--partitions', '4'] });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
   await client.openAccounts([payer, payee].map((name) => ({ name, ledger: 'USD', minBalance: null })));
   await client.createStream('orders', 4);
   for (const partition of PARTITIONS) await client.stream('orders').produce(`order ${partition}`, { partition });

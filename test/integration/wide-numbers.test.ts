@@ -29,12 +29,12 @@ beforeAll(async () => void (postgres = await start()));
 afterAll(() => postgres.stop());
 afterEach(() => jest.restoreAllMocks());
 
-function reserve(client: LedgerClient, id: string) {
+function reserve(client: LedgerClient<'return'>, id: string) {
   return client.send({ id, amount: '9', ...PARTIES, labels: { id }, pending: true });
 }
 
 /** Captures 6 of each order's 9 and refunds 3 of them. Each also leaves another reservation open. */
-async function trade(client: LedgerClient): Promise<void> {
+async function trade(client: LedgerClient<'return'>): Promise<void> {
   await client.createLedgers([{ code: 'USD', scale: 2 }]);
   await client.openAccounts(['a', ...PAYEES].map((name) => ({ name, ledger: 'USD', minBalance: null })));
   for (let first = 0; first < ORDERS; first += 8) {
@@ -52,7 +52,7 @@ async function trade(client: LedgerClient): Promise<void> {
   }
 }
 
-async function expectUsable(client: LedgerClient, n: number): Promise<void> {
+async function expectUsable(client: LedgerClient<'return'>, n: number): Promise<void> {
   const id = `order-${n}`;
   expect(await reserve(client, id)).toMatchObject({ result: 'ok', replayed: true });
   const [leg] = (await client.getTransaction(`capture-${n}`)).transfers;
@@ -74,7 +74,7 @@ async function expectUsable(client: LedgerClient, n: number): Promise<void> {
   expect(await client.settle(`open-${n}`, { cost: '3', ...PARTIES })).toMatchObject({ result: 'ok' });
 }
 
-async function openHoldsOf(client: LedgerClient, account: string): Promise<string[]> {
+async function openHoldsOf(client: LedgerClient<'return'>, account: string): Promise<string[]> {
   const ids: string[] = [];
   for (let pageToken: string | undefined; pageToken !== '' && ids.length < 1_000;) {
     const page = await client.listHolds(account, { pageSize: 50, pageToken: pageToken ?? '' });
@@ -99,7 +99,7 @@ test.each([
   jest.replaceProperty(jest.requireActual<any>('../../src/ledger/tables/first-number'), 'FIRST_NUMBER', boundary - 64);
   const url = await postgres.createDatabase();
   const nodes = new NodesInProcess({ partitions: `${partitions}`, 'database-url': url });
-  const runNode = async (work: (client: LedgerClient) => Promise<unknown>): Promise<void> => {
+  const runNode = async (work: (client: LedgerClient<'return'>) => Promise<unknown>): Promise<void> => {
     await nodes.start('n', new Rules(), PARTS);
     const client = await nodes.client('n');
     // A new partition begins under older rules, whose limit of rows it has already passed.

@@ -14,7 +14,7 @@ type Step = { call: string } & Record<string, unknown>;
 
 const drivers: Driver[] = [typescriptDriver()];
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let number = 0;
 
 if (MISSING_GO) reportSkipped('credits with the Go client', MISSING_GO);
@@ -46,7 +46,7 @@ const forAll = <T>(run: (driver: Driver) => Promise<T>): Promise<T[]> => Promise
 
 async function connect(): Promise<void> {
   const { addresses } = cluster;
-  client = await LedgerClient.connect({ addresses, ...TIMEOUTS });
+  client = await LedgerClient.connect({ addresses, ...TIMEOUTS, refusals: 'return' });
   await forAll((driver) => expectAnswer(driver, { call: 'connect', addresses, ...TIMEOUTS }, {}));
   await client.createLedgers([
     { code: 'EUR', scale: 2 },

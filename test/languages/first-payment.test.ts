@@ -36,7 +36,7 @@ beforeAll(async () => {
   for (const command of ['init -b main', 'add .', 'commit -m clients'])
     await runProgram('git', [...settings, ...command.split(' ')], { cwd: repository });
   node = await DevNode.start();
-  const client = await LedgerClient.connect({ addresses: [node.rpc], timeoutMs: 60_000 });
+  const client = await LedgerClient.connect({ addresses: [node.rpc], timeoutMs: 60_000, refusals: 'return' });
   await client.createLedgers([{ code: 'EUR', scale: 2, autoOpen: true, defaultMinBalance: null }]);
   await client.transfer({ debitAccount: 'c1', creditAccount: 'c2', amount: '2.50', ledger: 'EUR' });
   await client.close();

@@ -15,7 +15,7 @@ const TIMEOUT_MS = 240_000;
 const SHOPS = ['shöp-0', 'shöp-1', 'shöp-2', 'shöp-3'];
 
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let orders = 0;
 
 const drivers: [string, () => Driver | Promise<Driver>][] = [['TypeScript', typescriptDriver]];
@@ -30,7 +30,7 @@ const partitionOf = async (shop: string) => (await client.partitions()).partitio
 beforeAll(async () => {
   const flags = ['--partitions', '5', '--partition-replicas', '3', '--placement-keys', '--election-timeout', '3s-6s'];
   cluster = await ClusterInProcess.start({ nodes: NODES, database: 'off', flags, startTimeoutMs: TIMEOUT_MS });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS, refusals: 'return' });
   await cluster.node(0).until('each node to lead one partition', TIMEOUT_MS, async () => {
     const partitions = await waitForPlacement(client, NODES, TIMEOUT_MS);
     return new Set(partitions.map(({ leader }) => leader)).size === NODES;
@@ -106,7 +106,11 @@ test.each(SHOPS)('packed rows of %s go to the leader of its partition', async (s
     // A leader may change between the two calls.
     await cluster.node(0).until('the leader to get the rows', 60_000, async () => {
       const { leader } = await partitionOf(shop);
-      const sender = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+      const sender = await LedgerClient.connect({
+        addresses: cluster.addresses,
+        timeoutMs: 60_000,
+        refusals: 'return',
+      });
       const rows = await rowOf(shop);
       opened.mockClear();
       expect((await sender.submitRows(rows).finally(() => sender.close())).refused).toEqual([]);
@@ -119,7 +123,12 @@ test.each(SHOPS)('packed rows of %s go to the leader of its partition', async (s
 });
 
 test('batches of packed rows for all partitions share one limit, and closing the client finishes them', async () => {
-  const sender = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, rowBatchesInFlight: 1 });
+  const sender = await LedgerClient.connect({
+    addresses: cluster.addresses,
+    timeoutMs: 60_000,
+    rowBatchesInFlight: 1,
+    refusals: 'return',
+  });
   const local = await Promise.all([...SHOPS, ...SHOPS].map((shop) => rowOf(shop)));
   const mixed = Buffer.concat([await rowOf(SHOPS[0]!, SHOPS[1]), await rowOf(SHOPS[2]!)]);
   const ofNoPartition = packTransfers([{ debitHandle: (40n << 32n) + 1n, creditHandle: 1n, amountMinor: 1n }]);

@@ -116,6 +116,7 @@ export class ScenarioCluster {
       ...credentials,
       timeoutMs: 2 * CALL_TIMEOUT_MS,
       attemptTimeoutMs: CALL_TIMEOUT_MS,
+      refusals: 'return',
     });
     try {
       for (const { name } of await client.streams()) await client.deleteStream(name);

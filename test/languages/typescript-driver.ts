@@ -12,7 +12,7 @@ import {
 import { type LedgerEvent } from '../../src/proto/event-types';
 import { type Answer, type Driver, type Request } from './driver';
 
-type Call = (client: LedgerClient, request: Request, emit: (item: string) => void) => Promise<object | void>;
+type Call = (client: LedgerClient<'return'>, request: Request, emit: (item: string) => void) => Promise<object | void>;
 
 interface Outcome {
   readonly result: string;
@@ -226,14 +226,17 @@ const CALLS: Record<string, Call> = {
 };
 
 export function typescriptDriver(): Driver {
-  const clients = new Map<string, LedgerClient>();
+  const clients = new Map<string, LedgerClient<'return'>>();
   return {
     name: 'typescript',
     async call(request, onItem) {
       const { call, client, addresses, tokenFile, ...options } = request;
       try {
         if (call !== 'connect') return { ...(await CALLS[call]!(clients.get(client)!, request, onItem)) };
-        clients.set(client, await LedgerClient.connect({ ...options, addresses, accessTokenFile: tokenFile }));
+        clients.set(
+          client,
+          await LedgerClient.connect({ ...options, addresses, accessTokenFile: tokenFile, refusals: 'return' }),
+        );
         return {};
       } catch (error) {
         if (error instanceof LedgerError) return { error: error.reason, message: error.message, id: error.id };

@@ -3,7 +3,7 @@ import { Rules, RULES_VERSIONS } from '../../src/ledger/rules-versions';
 import { NodesInProcess } from './node-in-process';
 
 let nodes: NodesInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeEach(async () => {
   nodes = new NodesInProcess({ 'segment-bytes': '1MiB', 'snapshot-bytes': '1MiB', 'retention-bytes': '2MiB' });

@@ -11,7 +11,7 @@ import { NodesInProcess } from './node-in-process';
 
 const nodes = new NodesInProcess();
 const divided = new NodesInProcess();
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 afterAll(async () => {
   await client.close();

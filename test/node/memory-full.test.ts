@@ -6,7 +6,7 @@ import { NodesInProcess } from './node-in-process';
 import { eventually } from '../support/until';
 
 const nodes = new NodesInProcess();
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeAll(async () => {
   for (const name of 'ab') await nodes.start(name, new Rules());

@@ -85,11 +85,12 @@ export class NodesInProcess {
     return (this.addresses.get(name) as readonly [string, string])[0];
   }
 
-  client(name: string): Promise<LedgerClient> {
+  client(name: string): Promise<LedgerClient<'return'>> {
     return LedgerClient.connect({
       addresses: [this.address(name)],
       timeoutMs: CALL_TIMEOUT_MS,
       attemptTimeoutMs: CALL_TIMEOUT_MS,
+      refusals: 'return',
     });
   }
 

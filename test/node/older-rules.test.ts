@@ -24,7 +24,11 @@ test('every request is refused with the cause until the last older member is rem
     const reasons = () => [...'ab'].map((name) => portOf(nodes.node(name)).cluster.readiness().reason);
     await eventually('the cause', () => reasons().some((reason) => reason.endsWith('waiting for c (no answer)')));
     // With this timeout, the last attempt has a whole second for its refusal.
-    const client = await LedgerClient.connect({ addresses: [nodes.address('a')], timeoutMs: 10_000 });
+    const client = await LedgerClient.connect({
+      addresses: [nodes.address('a')],
+      timeoutMs: 10_000,
+      refusals: 'return',
+    });
     try {
       const refusals = await Promise.allSettled([
         client.transfer({ ...PAYMENT, id: 'early' }),

@@ -8,7 +8,7 @@ import { NodesInProcess } from './node-in-process';
 
 const MIB = 1 << 20;
 let nodes: NodesInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeAll(async () => {
   nodes = new NodesInProcess({ 'segment-bytes': '1MiB', 'webhook-allow': '127.0.0.1' });

@@ -32,14 +32,14 @@ function runsOf(nodes: NodesInProcess): string[] {
   return readdirSync(folder).flatMap((file) => (file.endsWith('.rows') ? [join(folder, file)] : []));
 }
 
-async function withNode(nodes: NodesInProcess, work: (client: LedgerClient) => Promise<void>): Promise<void> {
+async function withNode(nodes: NodesInProcess, work: (client: LedgerClient<'return'>) => Promise<void>): Promise<void> {
   await nodes.start('a', new Rules(), PARTS);
   const client = await nodes.client('a');
   await work(client).finally(() => client.close());
   await nodes.stop('a');
 }
 
-async function expectKnownPayments(client: LedgerClient): Promise<void> {
+async function expectKnownPayments(client: LedgerClient<'return'>): Promise<void> {
   const outcomes = await client.transfers(PAYMENTS);
   expect(outcomes.filter(({ result, replayed }) => result !== 'ok' || !replayed)).toEqual([]);
 }

@@ -6,13 +6,13 @@ export const JUNE = Date.UTC(2099, 5, 1) * 1000 + 7;
 const PAST = Date.UTC(2020, 0, 1) * 1000;
 const MAX_LIFETIME_MS = 64_000;
 
-type Request = (client: LedgerClient) => Promise<FlowOutcome>;
+type Request = (client: LedgerClient<'return'>) => Promise<FlowOutcome>;
 
 export interface CreditHistory {
   /** Checks that another ledger has the same accounts, terms and balances, and spends the grants in the same order. */
-  expectSameState(client: LedgerClient): Promise<void>;
+  expectSameState(client: LedgerClient<'return'>): Promise<void>;
   /** Checks that each request gets its first answer again. */
-  expectSameAnswers(client: LedgerClient): Promise<void>;
+  expectSameAnswers(client: LedgerClient<'return'>): Promise<void>;
 }
 
 /** The first payee shares the owner's placement key, and the others need the coordinator with most numbers of partitions. */
@@ -23,7 +23,7 @@ function usage(id: string, amount: string, payee: string, more: Partial<SendInpu
   return (client) => client.send({ id, amount, from, to: [{ account: payee }], returnBalances: true, ...more });
 }
 
-async function openAccounts(client: LedgerClient): Promise<void> {
+async function openAccounts(client: LedgerClient<'return'>): Promise<void> {
   await client.createLedgers([{ code: 'JPY', scale: 0 }]);
   // The names descend, so that only the order of opening explains the order of these grants. Every fourth has expired.
   const many = Array.from({ length: 133 }, (_, i) => ({
@@ -54,7 +54,10 @@ async function openAccounts(client: LedgerClient): Promise<void> {
 }
 
 /** Spends from a grant, and waits for its expiry. On a slow machine, it tries again with a grant that lasts longer. */
-async function spendBeforeExpiry(client: LedgerClient, run: (request: Request) => Promise<FlowOutcome>): Promise<void> {
+async function spendBeforeExpiry(
+  client: LedgerClient<'return'>,
+  run: (request: Request) => Promise<FlowOutcome>,
+): Promise<void> {
   for (let lifetimeMs = 1_000; lifetimeMs <= MAX_LIFETIME_MS; lifetimeMs *= 4) {
     const name = `{c7}:trial-${lifetimeMs}`;
     const grant = { of: '{c7}', priority: 0, expiresAt: new Date(Date.now() + lifetimeMs) };
@@ -101,7 +104,7 @@ const LATER_REQUESTS: readonly (readonly [string, Request])[] = [
   ['ok', (client) => client.reverseTransaction('exchange', { id: 'refund', amount: '5000', ledger: 'JPY' })],
 ];
 
-async function stateOf(client: LedgerClient): Promise<object> {
+async function stateOf(client: LedgerClient<'return'>): Promise<object> {
   const { accounts } = await client.listAccounts({ pageSize: 1000 });
   const own = accounts.filter(({ account }) => !account.name.startsWith('in-transit:'));
   const owners = await Promise.all(['{c7}', '{c8}'].map((name) => client.balance(name, { grants: true })));
@@ -119,7 +122,7 @@ function answerOf({ result, transfers, balances }: FlowOutcome): object {
   };
 }
 
-export async function makeCreditHistory(client: LedgerClient): Promise<CreditHistory> {
+export async function makeCreditHistory(client: LedgerClient<'return'>): Promise<CreditHistory> {
   const answers = new Map<Request, FlowOutcome>();
   const run = async (request: Request) => answers.set(request, await request(client)).get(request)!;
   await openAccounts(client);

@@ -26,7 +26,7 @@ function newCluster(): NodesInProcess {
 
 async function whileRunning(
   cluster: NodesInProcess,
-  work: (client: LedgerClient) => Promise<unknown>,
+  work: (client: LedgerClient<'return'>) => Promise<unknown>,
   rules = new Rules(),
 ): Promise<void> {
   await cluster.start('a', rules);
@@ -43,7 +43,7 @@ async function divide(from: NodesInProcess, to: NodesInProcess, partitions: numb
 }
 
 /** Returns the `spendable` in the event of each request that has one. */
-async function alertsOf(client: LedgerClient): Promise<object> {
+async function alertsOf(client: LedgerClient<'return'>): Promise<object> {
   const pairs = (await polledEvents(client)).flatMap(({ data }) =>
     'transfers' in data
       ? (data.balances ?? []).flatMap(({ spendable }) => (spendable ? [[data.id, spendable]] : []))

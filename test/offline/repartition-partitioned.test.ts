@@ -30,7 +30,7 @@ const SENDS = [
   { id: 'tip', from: [{ account: NAMES[0]! }], amount: '1', to: [{ account: NAMES[1]!, share: '100%' }] },
 ];
 /** Creates a hold, posts a part of it, and passes some of that on. */
-const CAPTURE: Parameters<LedgerClient['transaction']>[0] = {
+const CAPTURE: Parameters<LedgerClient<'return'>['transaction']>[0] = {
   id: 'capture',
   transfers: [
     { id: 'reserved', debitAccount: 'bank', creditAccount: NAMES[7]!, amount: '3', kind: 'pending' },
@@ -51,11 +51,11 @@ const CALLERS = 12;
 const CALLS = 12;
 
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeAll(async () => {
   cluster = await ClusterInProcess.start({ nodes: 1, flags: ['--partitions', '3', '--placement-keys'] });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
 });
 
 afterAll(async () => {
@@ -167,7 +167,7 @@ async function restartWithTwoPartitions(seed: number) {
     });
   });
   await cluster.restart(0);
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
 }
 
 test('a ledger with three partitions, placement keys, holds and reversals becomes one with two', async () => {

@@ -15,7 +15,7 @@ const clusters: NodesInProcess[] = [];
 const paid: string[] = [];
 /** The payments by cluster and event, because one cluster may repeat a delivery. */
 const received = new Map<string, string>();
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let backup: string;
 let secret: string;
 

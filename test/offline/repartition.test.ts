@@ -24,7 +24,7 @@ const payments = NAMES.map((name, i) => ({
   amount: String(i + 1),
 }));
 
-async function write(client: LedgerClient): Promise<void> {
+async function write(client: LedgerClient<'return'>): Promise<void> {
   await client.openAccounts([
     { name: 'bank', ledger: 'USD', minBalance: null },
     ...NAMES.map((name) => ({ name, ledger: 'USD', maxBalance: '100' })),

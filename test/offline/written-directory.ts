@@ -28,7 +28,7 @@ export class WrittenDirectory {
     node.start();
     try {
       await node.untilReady(60_000);
-      const client = await LedgerClient.connect({ addresses: [rpc], timeoutMs: 60_000 });
+      const client = await LedgerClient.connect({ addresses: [rpc], timeoutMs: 60_000, refusals: 'return' });
       try {
         await write(client);
       } finally {
@@ -54,7 +54,7 @@ export class WrittenDirectory {
   }
 }
 
-async function write(client: LedgerClient): Promise<void> {
+async function write(client: LedgerClient<'return'>): Promise<void> {
   await client.openAccounts([
     { name: 'funding', ledger: 'USD', minBalance: null },
     { name: 'Alice', ledger: 'USD' },

@@ -56,7 +56,7 @@ export async function runOrders(options: JobOptions): Promise<Coverage> {
     await cluster.untilSettled();
     // On a busy machine, short attempts would send every order several times.
     const timeouts = { timeoutMs: TIMEOUT_MS, attemptTimeoutMs: TIMEOUT_MS / 3 };
-    const client = await LedgerClient.connect({ addresses: cluster.addresses, ...timeouts });
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, ...timeouts, refusals: 'return' });
     return await new OrderJob(cluster, client, options).run().finally(() => client.close());
   } catch (cause) {
     const logs = cluster.nodes.map((node) => `--- ${node.name}\n${node.log(2_000)}`);
@@ -82,7 +82,7 @@ class OrderJob {
 
   constructor(
     private readonly cluster: ClusterProcess,
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly options: JobOptions,
   ) {
     this.random = new SeededRandom(options.seed);

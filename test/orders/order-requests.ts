@@ -25,7 +25,7 @@ export class OrderRequests implements Record<Action, (order: Order) => Promise<v
   private lastId = 0;
 
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly metadata: Buffer,
     private readonly moreLabels: Readonly<Record<string, string>> = {},
   ) {}

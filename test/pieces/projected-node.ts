@@ -109,7 +109,7 @@ export class ProjectedNode {
   readonly context: AuditContext;
   readonly grpc: GrpcTestServer;
   readonly http: HttpTestServer;
-  client!: LedgerClient;
+  client!: LedgerClient<'return'>;
 
   private constructor(
     readonly partitions: InMemoryPartitions,
@@ -157,7 +157,7 @@ export class ProjectedNode {
     await Promise.all([node.sql.connect(), node.grpc.listen(), node.http.listen()]);
     await node.sql.query('SET session_replication_role = replica');
     const timeouts = { timeoutMs: TIMEOUT_MS, attemptTimeoutMs: TIMEOUT_MS };
-    node.client = await LedgerClient.connect({ addresses: [node.grpc.address], ...timeouts });
+    node.client = await LedgerClient.connect({ addresses: [node.grpc.address], ...timeouts, refusals: 'return' });
     return node;
   }
 

@@ -23,7 +23,7 @@ test('under the file rules of Windows a node starts twice, keeps its transfers a
     const node = new NodeCommand(flags, { env: LIKE_WINDOWS });
     try {
       await node.waitForLog('serving');
-      const client = await LedgerClient.connect({ addresses: [rpc], timeoutMs: 60_000 });
+      const client = await LedgerClient.connect({ addresses: [rpc], timeoutMs: 60_000, refusals: 'return' });
       await client.openAccounts(['Alice', 'Bob'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
       await client.transfer({ debitAccount: 'Alice', creditAccount: 'Bob', amount: '1' });
       await client.takeSnapshot();

@@ -19,7 +19,7 @@ const FLAGS = { 'segment-bytes': '1MiB', 'snapshot-bytes': '1MiB', 'retention-by
 
 let folder: string;
 let cluster: DamagedCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'ledger-far-behind-'));

@@ -29,15 +29,18 @@ async function slowCluster(partitions: number): Promise<Simulation> {
 }
 
 /** @param only the one address that the client can reach, if it cannot reach all */
-function connect(sim: Simulation, name: string, only?: string): Promise<LedgerClient> {
+function connect(sim: Simulation, name: string, only?: string): Promise<LedgerClient<'return'>> {
   const world = sim.connections(name);
   const servedAt: typeof world.servedAt = (address) =>
     address === (only ?? address) ? world.servedAt(address) : undefined;
-  return LedgerClient.connectIn(environmentIn({ ...world, servedAt }), { addresses: [only ?? sim.nodes[0]!.rpcAddr] });
+  return LedgerClient.connectIn(environmentIn({ ...world, servedAt }), {
+    addresses: [only ?? sim.nodes[0]!.rpcAddr],
+    refusals: 'return',
+  });
 }
 
 /** @param offsets receives the order's place in the log */
-async function order(client: LedgerClient, n: number, shops: number, offsets: number[]): Promise<string> {
+async function order(client: LedgerClient<'return'>, n: number, shops: number, offsets: number[]): Promise<string> {
   const accounts = { from: [{ account: `bank${n % shops || ''}` }], to: [{ account: `shop${n % shops || ''}` }] };
   try {
     const { result, replayed, offset } = await client.send({

@@ -125,6 +125,7 @@ export class LastingFaults {
     const servedAt = (address: string) => (address === node.rpcAddr ? connections.servedAt(address) : undefined);
     const client = await LedgerClient.connectIn(environmentIn({ ...connections, servedAt }), {
       addresses: [node.rpcAddr],
+      refusals: 'return',
     });
     const traced: RunRequest = async (kind, request) => {
       const startedAt = time.now;

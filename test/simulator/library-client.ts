@@ -23,12 +23,13 @@ export function connectLibrary(
   nodes: readonly SimNode[],
   connections: ConnectionWorld,
   timeoutMs = TIMEOUT_MS,
-): Promise<LedgerClient> {
+): Promise<LedgerClient<'return'>> {
   return LedgerClient.connectIn(environmentIn(connections), {
     addresses: nodes.map(({ rpcAddr }) => rpcAddr),
     timeoutMs,
     attemptTimeoutMs: 800,
     refreshIntervalMs: 1_000,
+    refusals: 'return',
   });
 }
 
@@ -43,7 +44,7 @@ export class LibraryClient {
     private readonly world: ClientWorld,
     private readonly name: string,
     private readonly random: SeededRandom,
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
   ) {}
 
   /** Runs until `stopped` returns true, and finishes the operations in progress. */

@@ -194,7 +194,7 @@ export class OnePartitionScenario extends Scenario {
 
   private async bearLeaderless(): Promise<void> {
     const { sim } = this;
-    let client: LedgerClient | undefined;
+    let client: LedgerClient<'return'> | undefined;
     const connecting = this.connect('l3', () => false, OUTAGE_TIMEOUT_MS).then((connected) => (client = connected));
     await sim.until('connection', RECOVERY_SECONDS, this.watch(connecting));
     sim.network.isHealed = false;

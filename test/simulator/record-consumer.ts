@@ -31,7 +31,7 @@ export class RecordConsumer {
     private readonly world: ConsumerWorld,
     private readonly name: string,
     private readonly random: SeededRandom,
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
   ) {}
 
   async run(stopped: () => boolean): Promise<void> {

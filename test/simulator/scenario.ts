@@ -143,7 +143,11 @@ export abstract class Scenario {
   }
 
   /** Connects a client, and retries after a failure as if a supervisor had restarted the program. */
-  protected async connect(name: string, stopped: () => boolean, timeoutMs?: number): Promise<LedgerClient | undefined> {
+  protected async connect(
+    name: string,
+    stopped: () => boolean,
+    timeoutMs?: number,
+  ): Promise<LedgerClient<'return'> | undefined> {
     const connections = this.sim.connections(name);
     while (!stopped()) {
       try {

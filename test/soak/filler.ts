@@ -16,14 +16,14 @@ export class Filler {
   produced = 0;
 
   private constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly findings: Findings,
   ) {
     this.producing = this.produce();
   }
 
   static async start(addresses: readonly string[], findings: Findings): Promise<Filler> {
-    return new Filler(await LedgerClient.connect({ addresses, timeoutMs: TIMEOUT_MS }), findings);
+    return new Filler(await LedgerClient.connect({ addresses, timeoutMs: TIMEOUT_MS, refusals: 'return' }), findings);
   }
 
   async stop(): Promise<void> {

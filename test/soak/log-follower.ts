@@ -13,7 +13,7 @@ export class LogFollower {
   private readonly reading: Promise<void>;
 
   private constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly acknowledged: Acknowledged,
     private readonly findings: Findings,
   ) {
@@ -25,7 +25,7 @@ export class LogFollower {
     acknowledged: Acknowledged,
     findings: Findings,
   ): Promise<LogFollower> {
-    const client = await LedgerClient.connect({ addresses, timeoutMs: STALL_TIMEOUT_MS });
+    const client = await LedgerClient.connect({ addresses, timeoutMs: STALL_TIMEOUT_MS, refusals: 'return' });
     return new LogFollower(client, acknowledged, findings);
   }
 

@@ -18,11 +18,11 @@ export class SingleAttempts {
   private count = 0;
 
   private constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly addresses: readonly string[],
   ) {}
 
-  static async open(client: LedgerClient, addresses: readonly string[]): Promise<SingleAttempts> {
+  static async open(client: LedgerClient<'return'>, addresses: readonly string[]): Promise<SingleAttempts> {
     await client.openAccounts(ACCOUNTS.map((name) => ({ name, ledger: LEDGER, minBalance: null })));
     return new SingleAttempts(client, addresses);
   }

@@ -33,7 +33,7 @@ export class SoakCallers {
   unanswered = 0;
 
   private constructor(
-    private readonly clients: readonly LedgerClient[],
+    private readonly clients: readonly LedgerClient<'return'>[],
     private readonly acknowledged: Acknowledged,
     private readonly findings: Findings,
     private readonly random: SeededRandom,
@@ -45,7 +45,7 @@ export class SoakCallers {
   ): Promise<SoakCallers> {
     const { acknowledged, findings, random } = options;
     const clients = await Promise.all(
-      [1, 2, 3].map(() => LedgerClient.connect({ addresses, timeoutMs: CALL_TIMEOUT_MS })),
+      [1, 2, 3].map(() => LedgerClient.connect({ addresses, timeoutMs: CALL_TIMEOUT_MS, refusals: 'return' })),
     );
     const callers = new SoakCallers(clients, acknowledged, findings, random);
     await clients[0]!.createLedgers([{ code: LEDGER, scale: 2 }]);
@@ -115,7 +115,7 @@ export class SoakCallers {
     if (sum !== 0n) this.findings.add('money', `the balances of epoch ${epoch.number} sum to ${sum} cents`);
   }
 
-  private async work(client: LedgerClient): Promise<void> {
+  private async work(client: LedgerClient<'return'>): Promise<void> {
     while (!this.stopped) {
       await pause(this.random.below(PAUSE_MS));
       const { epoch } = this;
@@ -132,7 +132,7 @@ export class SoakCallers {
     }
   }
 
-  private async transfer(client: LedgerClient, epoch: Epoch): Promise<void> {
+  private async transfer(client: LedgerClient<'return'>, epoch: Epoch): Promise<void> {
     const { accounts } = epoch;
     const at = this.random.below(accounts.length);
     const debit = accounts[at]!;
@@ -153,7 +153,7 @@ export class SoakCallers {
    * Repeats a transfer only after an unknown ending, because a retry would hide a false "not done".
    * @returns undefined if the transfer was reported as not done
    */
-  private async decide(client: LedgerClient, input: TransferInput): Promise<TransferOutcome | undefined> {
+  private async decide(client: LedgerClient<'return'>, input: TransferInput): Promise<TransferOutcome | undefined> {
     try {
       return await client.transfer(input, {
         timeoutMs: this.random.chance(0.3) ? HURRIED_TIMEOUT_MS : CALL_TIMEOUT_MS,
@@ -165,7 +165,7 @@ export class SoakCallers {
     }
   }
 
-  private async read(client: LedgerClient, epoch: Epoch): Promise<void> {
+  private async read(client: LedgerClient<'return'>, epoch: Epoch): Promise<void> {
     const account = epoch.accounts[this.random.below(epoch.accounts.length)]!;
     const called = this.moment();
     const { posted } = await this.untilAnswered(() => client.balance(account));

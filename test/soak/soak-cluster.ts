@@ -163,7 +163,11 @@ export class SoakCluster {
    * Waits until all nodes are voters. A serving node may still be a learner, and fewer voters tolerate fewer faults.
    */
   private async untilAllVote(): Promise<void> {
-    const client = await LedgerClient.connect({ addresses: this.addresses, timeoutMs: START_TIMEOUT_MS });
+    const client = await LedgerClient.connect({
+      addresses: this.addresses,
+      timeoutMs: START_TIMEOUT_MS,
+      refusals: 'return',
+    });
     try {
       await this.nodes[0]!.process.until('all nodes to be voters', START_TIMEOUT_MS, async () => {
         const voters = (await client.members()).filter(({ suffrage }) => suffrage === 'voter');

@@ -41,7 +41,7 @@ export class SoakFaults {
 
   constructor(
     private readonly cluster: SoakCluster,
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly random: SeededRandom,
     private readonly onFault: (text: string) => void,
   ) {

@@ -60,7 +60,12 @@ async function run(cluster: SoakCluster, findings: Findings, options: SoakOption
   const callers = await SoakCallers.start(addresses, { callers: CALLERS, acknowledged, findings, random });
   const follower = await LogFollower.start(addresses, acknowledged, findings);
   const filler = await Filler.start(addresses, findings);
-  const operator = await LedgerClient.connect({ addresses, refreshIntervalMs: 500, timeoutMs: CALM_MS });
+  const operator = await LedgerClient.connect({
+    addresses,
+    refreshIntervalMs: 500,
+    timeoutMs: CALM_MS,
+    refusals: 'return',
+  });
   const faults = new SoakFaults(cluster, operator, new SeededRandom(seed + 2), onFault);
   const until = performance.now() + seconds * 1_000;
   while (performance.now() < until && !signal.aborted) {
@@ -96,7 +101,7 @@ async function run(cluster: SoakCluster, findings: Findings, options: SoakOption
 }
 
 /** Checks that all nodes converge to the same state once writes have stopped. */
-async function expectAgreement(client: LedgerClient, nodes: number, findings: Findings): Promise<void> {
+async function expectAgreement(client: LedgerClient<'return'>, nodes: number, findings: Findings): Promise<void> {
   const deadline = performance.now() + CALM_MS;
   let seen: string[] = [];
   while (performance.now() < deadline) {

@@ -14,9 +14,9 @@ const POLICY = [
   'p, ann, account/CHF/c:1:*, read',
 ];
 
-export let node: TemporaryNode;
+export let node: TemporaryNode<'return'>;
 /** This client and the keys exist only within `useKeys`. */
-export let root: LedgerClient;
+export let root: LedgerClient<'return'>;
 export const keys: Record<string, string> = {};
 
 export function useNode(partitions: number): void {
@@ -25,7 +25,7 @@ export function useNode(partitions: number): void {
     postgres = await start({ migrated: partitions === 1, settings: { jit: 'off' } });
     process.env['LEDGER_TEST_SERVER'] = resolve(__dirname, '../../dist/cli/ledger-node.js');
     const flags = [...ROOMY_POOL, '--partitions', String(partitions), '--database-url', postgres.url];
-    node = await startTemporaryNode({ flags });
+    node = await startTemporaryNode({ flags, refusals: 'return' });
     await node.client.createLedgers([{ code: 'EUR', scale: 2 }]);
     await eventually('the projection', () => node.client.listTransfers({}));
   });
@@ -39,7 +39,12 @@ export function useNode(partitions: number): void {
 export function useKeys(): void {
   beforeAll(async () => {
     keys['root'] = await node.client.createAccessKey('root');
-    root = await LedgerClient.connect({ addresses: [node.address], accessToken: keys['root'], timeoutMs: 300_000 });
+    root = await LedgerClient.connect({
+      addresses: [node.address],
+      accessToken: keys['root'],
+      timeoutMs: 300_000,
+      refusals: 'return',
+    });
     for (const name of ['a', 'b', 'ann']) keys[name] = await root.createAccessKey(name);
     await root.setAccessPolicy(POLICY.join('\n'));
     await root.accounting.totals('EUR', 'a:*');

@@ -10,7 +10,7 @@ export type RunRequest = <T>(kind: string, request: () => Promise<T>) => Promise
  * @param ledger the code of a ledger that does not exist yet, which also makes the names and ids unique
  */
 export async function makeEveryRequest(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   ledger: string,
   run: RunRequest = (_, request) => request(),
 ) {

@@ -4,11 +4,11 @@ import type { NodeInProcess } from './node-in-process';
 
 describe('a cluster in the test’s process', () => {
   let cluster: ClusterInProcess;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
 
   beforeAll(async () => {
     cluster = await ClusterInProcess.start({ nodes: 3, tls: true, flags: ['--partitions', '2'] });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, ...cluster.credentials });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, ...cluster.credentials, refusals: 'return' });
     await client.transfer({ debitAccount: 'Alice', creditAccount: 'Bob', amount: '1.00' });
   });
 

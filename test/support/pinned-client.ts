@@ -17,7 +17,10 @@ class PinnedConnection extends Connection {
 }
 
 /** Connects a client that sends every call to one node. */
-export function pinnedClient(address: string, identity: { readonly accessToken?: string } = {}): Promise<LedgerClient> {
+export function pinnedClient(
+  address: string,
+  identity: { readonly accessToken?: string } = {},
+): Promise<LedgerClient<'return'>> {
   const options = { addresses: [address], timeoutMs: 60_000 };
   const credentials = new ClientCredentials(identity);
   return LedgerClient.connectIn(
@@ -25,6 +28,6 @@ export function pinnedClient(address: string, identity: { readonly accessToken?:
       ...systemEnvironment,
       connect: (to, events) => new PinnedConnection(to, events, credentials),
     },
-    options,
+    { ...options, refusals: 'return' },
   );
 }

@@ -64,7 +64,7 @@ describe('a running node', () => {
   });
 
   test('keeps its SQL views', async () => {
-    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
     try {
       await cluster.node(0).until('the projection', 120_000, async () => {
         return (await client.status())[0]?.status?.projection === 'running';

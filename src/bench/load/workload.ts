@@ -53,7 +53,7 @@ export class Workload {
 
   private constructor(
     private readonly options: WorkloadOptions,
-    readonly client: LedgerClient,
+    readonly client: LedgerClient<'return'>,
   ) {
     this.handles = new BigUint64Array(options.accounts);
   }
@@ -118,7 +118,7 @@ export class Workload {
 
   /** Sends packed rows in batches over one or more streams. */
   async packedRows({ rowsPerBatch, streams, inFlight, seconds, hot, ids }: PackedLoad): Promise<LoadResult> {
-    const clients: LedgerClient[] = [];
+    const clients: LedgerClient<'return'>[] = [];
     // Reuse the buffers of completed batches. Allocating one per batch would cause garbage collection on the CPUs that
     // the nodes need.
     const freeBuffers: Buffer[] = [];
@@ -171,7 +171,12 @@ export class Workload {
   }
 }
 
-function connect(options: WorkloadOptions, settings: Partial<ClientOptions> = {}): Promise<LedgerClient> {
-  const { addresses, credentials, timeoutMs, clientClass = LedgerClient } = options;
-  return clientClass.connect({ ...credentials, ...settings, addresses, ...(timeoutMs !== undefined && { timeoutMs }) });
+function connect(
+  options: WorkloadOptions,
+  settings: Partial<ClientOptions<'return'>> = {},
+): Promise<LedgerClient<'return'>> {
+  const { addresses, credentials, timeoutMs, clientClass } = options;
+  const all = { ...credentials, ...settings, addresses, ...(timeoutMs !== undefined && { timeoutMs }) };
+  // The client of another build may not know the option.
+  return clientClass ? clientClass.connect<'return'>(all) : LedgerClient.connect({ ...all, refusals: 'return' });
 }

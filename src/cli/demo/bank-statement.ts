@@ -12,7 +12,7 @@ const dayOf = (micros: number): string => new Date(micros / 1_000).toISOString()
 const centsAtBank = (amount = '0'): bigint => -BigInt(amount.replace('.', ''));
 
 /** Returns the last week as CSV. The bank lacks the newest transfer, and has charged a fee that the ledger lacks. */
-export async function bankStatement(client: LedgerClient): Promise<string> {
+export async function bankStatement(client: LedgerClient<'return'>): Promise<string> {
   const now = Date.now() * 1_000;
   const start = (Math.floor(now / DAY_MICROS) - DAYS) * DAY_MICROS;
   const transfers: ListedTransfer[] = [];

@@ -10,7 +10,7 @@ const DAY_MS = 86_400_000;
 const microsInDays = (days: number): number => (Date.now() + days * DAY_MS) * 1_000;
 
 /** The customer has an expired grant that is not swept, two unexpired ones, finished jobs and a reservation. */
-export async function addCredits(client: LedgerClient): Promise<void> {
+export async function addCredits(client: LedgerClient<'return'>): Promise<void> {
   (await client.createLedgers([{ code: LEDGER, scale: 0 }])).forEach(assertSucceeded);
   const grant = (name: string, days: number, priority = 50) => ({
     name: `${CUSTOMER}:${name}`,

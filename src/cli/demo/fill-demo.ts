@@ -27,7 +27,7 @@ export async function fillDemo(
   hasProjection: boolean,
   node: DemoNode,
 ): Promise<{ statement?: string }> {
-  const client = await LedgerClient.connect({ addresses: [address], timeoutMs: TIMEOUT_MS });
+  const client = await LedgerClient.connect({ addresses: [address], timeoutMs: TIMEOUT_MS, refusals: 'return' });
   try {
     await writeMarketplaceData(client);
     await addControls(client);

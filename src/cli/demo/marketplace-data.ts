@@ -61,7 +61,7 @@ class Marketplace {
   private readonly centsByCustomer = new Map<string, number>();
   private readonly queue: { readonly step: (typeof STEPS)[number]; readonly write: () => Promise<unknown> }[] = [];
 
-  constructor(private readonly client: LedgerClient) {}
+  constructor(private readonly client: LedgerClient<'return'>) {}
 
   async open(startMs: number): Promise<void> {
     (await this.client.createLedgers([{ code: LEDGER, scale: 2 }])).forEach(assertSucceeded);
@@ -220,7 +220,7 @@ class Marketplace {
   }
 }
 
-export async function writeMarketplaceData(client: LedgerClient, days = DAYS): Promise<void> {
+export async function writeMarketplaceData(client: LedgerClient<'return'>, days = DAYS): Promise<void> {
   const startMs = Date.now() - days * DAY_MS;
   const marketplace = new Marketplace(client);
   await marketplace.open(startMs);
@@ -229,7 +229,7 @@ export async function writeMarketplaceData(client: LedgerClient, days = DAYS): P
 }
 
 /** Freezes one customer, limits another who then withdraws money, and overdraws a third with a chargeback. */
-export async function addControls(client: LedgerClient): Promise<void> {
+export async function addControls(client: LedgerClient<'return'>): Promise<void> {
   const [frozen, limited, overdrawn] = [cashAccountOf('c106'), cashAccountOf('c107'), cashAccountOf('c108')];
   const updates = await client.updateAccounts([
     { account: frozen, frozen: 'debits' },
@@ -247,7 +247,7 @@ export async function addControls(client: LedgerClient): Promise<void> {
 }
 
 /** Adds a stream that announces the shipments of the first orders. */
-export async function addShipments(client: LedgerClient): Promise<void> {
+export async function addShipments(client: LedgerClient<'return'>): Promise<void> {
   await client.createStream('shipments', 2);
   const orders = Array.from({ length: 20 }, (_, i) => `order-${FIRST_ORDER_NUMBER + i}`);
   await Promise.all(orders.map((key) => client.stream('shipments').produce('shipped', { key, idempotencyKey: key })));

@@ -71,7 +71,7 @@ export async function compareBalances(session: Session, file: string, flags: Com
 
 async function readFile(
   { terminal }: Session,
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   file: string,
   flags: CompareFlags,
 ): Promise<ExpectedBalances> {
@@ -101,7 +101,7 @@ function explainReading({ output }: Session, { columns, skipped }: Omit<Expected
 
 /** Yields the listed accounts, and then the other accounts of their ledgers. */
 async function* currentBalances(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   expected: Expected,
   flags: CompareFlags,
 ): AsyncGenerator<readonly BalanceView[]> {
@@ -126,7 +126,7 @@ async function* currentBalances(
 }
 
 async function pastBalances(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   current: readonly BalanceView[],
   past: BalanceOptions,
 ): Promise<BalanceView[]> {

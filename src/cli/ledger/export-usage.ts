@@ -14,7 +14,7 @@ const MAX_REMEMBERED_PAYERS = 1_000_000;
 export class ExportUsage {
   private readonly payers = new Set<string>();
 
-  constructor(private readonly client: LedgerClient) {}
+  constructor(private readonly client: LedgerClient<'return'>) {}
 
   /** Returns the cells of a page. Only the first recent transfer of each payer has one. */
   async cellsOf(transfers: readonly ListedTransfer[]): Promise<Map<ListedTransfer, string>> {

@@ -7,7 +7,7 @@ import { type Session } from './session';
 /** Rules before version 7 did not record how a hold was ended, and an expired hold may keep them for forced posts. */
 export async function warnOfUnknownEndings(
   { output }: Session,
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   transfers: readonly ListedTransfer[],
 ): Promise<void> {
   const unknown = transfers.filter(

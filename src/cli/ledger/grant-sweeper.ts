@@ -44,7 +44,7 @@ export class GrantSweeper {
   private hasHistory = true;
 
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly options: SweepOptions,
   ) {}
 

@@ -80,7 +80,7 @@ export class OtherBasisNote {
     this.differs ||= rows.some((row) => !this.includes(row, this.other));
   }
 
-  async print({ output }: Session, client: LedgerClient, filter: ListTransfersOptions): Promise<void> {
+  async print({ output }: Session, client: LedgerClient<'return'>, filter: ListTransfersOptions): Promise<void> {
     const { by, from, to } = this.range;
     const ends = [from, to].flatMap((point) => point ?? []);
     if (ends.length === 0 || ends.some((point) => 'offset' in point)) return;
@@ -90,7 +90,7 @@ export class OtherBasisNote {
 
   /** An account's totals tell whether any further money has moved. Without them, only the first page can be compared. */
   private async otherHasMore(
-    client: LedgerClient,
+    client: LedgerClient<'return'>,
     { pageToken: _, ...filter }: ListTransfersOptions,
   ): Promise<boolean> {
     const other = await client.listTransfers({ ...filter, by: this.other });

@@ -4,7 +4,7 @@ import { CommandRefusedError, UsageError } from './terminal';
 export const LEDGER_OPTION = ['--ledger <code>', 'ledger (default: the only one)'] as const;
 
 /** Finds the ledger that `--ledger` names. Without the option, exactly one ledger must be visible to the caller. */
-export async function chosenLedger(client: LedgerClient, code: string | undefined): Promise<LedgerInfo> {
+export async function chosenLedger(client: LedgerClient<'return'>, code: string | undefined): Promise<LedgerInfo> {
   const ledgers = await client.accounting.ledgers();
   const matchingLedger = ledgers.find((ledger) => (code === undefined ? ledgers.length === 1 : ledger.code === code));
   if (matchingLedger) return matchingLedger;
@@ -20,7 +20,7 @@ export async function chosenLedger(client: LedgerClient, code: string | undefine
 }
 
 /** An account can never move to another ledger, so the ledger in which to open one is never guessed. */
-export async function ledgerToOpenIn(client: LedgerClient, code: string | undefined): Promise<string> {
+export async function ledgerToOpenIn(client: LedgerClient<'return'>, code: string | undefined): Promise<string> {
   if (code !== undefined) return code;
   try {
     return (await chosenLedger(client, undefined)).code;
@@ -31,7 +31,7 @@ export async function ledgerToOpenIn(client: LedgerClient, code: string | undefi
 }
 
 /** The default ledger of a read with subaccounts is that of the parent. If it is no account, the usual default applies. */
-export async function ledgerOfParent(client: LedgerClient, name: string): Promise<string> {
+export async function ledgerOfParent(client: LedgerClient<'return'>, name: string): Promise<string> {
   try {
     return (await client.account(name)).account.ledger;
   } catch (error) {

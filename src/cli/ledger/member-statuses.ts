@@ -8,7 +8,7 @@ export type MemberStatus = ServerStatus & { readonly name: string | undefined };
  * @param warn called if the members cannot be listed
  */
 export async function memberStatuses(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   { stateHash = false, ...limits }: { readonly stateHash?: boolean; readonly timeoutMs?: number },
   warn: (line: string) => void,
 ): Promise<MemberStatus[]> {

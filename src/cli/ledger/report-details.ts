@@ -11,7 +11,7 @@ export interface ReportDetails {
 }
 
 export async function readReportDetails(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   ledgers: readonly string[],
   rows: readonly ReportRow[],
 ): Promise<ReportDetails> {

@@ -88,11 +88,17 @@ export class Session {
    * @param importTurn the key of the turn to which all writes belong
    */
   async connected<T>(
-    work: (client: LedgerClient) => Promise<T>,
+    work: (client: LedgerClient<'return'>) => Promise<T>,
     { isBulk = false, importTurn }: { readonly isBulk?: boolean; readonly importTurn?: string } = {},
   ): Promise<T> {
     const { timeoutMs } = this;
-    const options = { ...this.settings, timeoutMs, ...(isBulk && { attemptTimeoutMs: Math.ceil(timeoutMs / 2) }) };
+    // The commands print refusals like other outcomes, and an import can have millions.
+    const options = {
+      ...this.settings,
+      refusals: 'return' as const,
+      timeoutMs,
+      ...(isBulk && { attemptTimeoutMs: Math.ceil(timeoutMs / 2) }),
+    };
     const client = await this.waiting('connecting', () =>
       importTurn === undefined ? LedgerClient.connect(options) : LedgerClient.connectInTurn(options, importTurn),
     );
@@ -106,12 +112,12 @@ export class Session {
   }
 
   /** Like `connected`, for calls that print nothing while they run. A terminal shows a waiting indicator. */
-  withClient<T>(work: (client: LedgerClient) => Promise<T>): Promise<T> {
+  withClient<T>(work: (client: LedgerClient<'return'>) => Promise<T>): Promise<T> {
     return this.whileWaiting('waiting for the answer', work);
   }
 
   /** Like `withClient`, with a custom label for the waiting indicator. */
-  whileWaiting<T>(label: string, work: (client: LedgerClient) => Promise<T>): Promise<T> {
+  whileWaiting<T>(label: string, work: (client: LedgerClient<'return'>) => Promise<T>): Promise<T> {
     return this.connected((client) => this.waiting(label, () => work(client)));
   }
 
@@ -134,7 +140,7 @@ export class Session {
    * only explains how to retry the write safely, in case the user does not want to wait for the response.
    * @param request the id that the user has given, or else what is needed to generate one in the right partition
    */
-  write<T>(request: WriteRequest, work: (client: LedgerClient, id: string) => Promise<T>): Promise<T> {
+  write<T>(request: WriteRequest, work: (client: LedgerClient<'return'>, id: string) => Promise<T>): Promise<T> {
     const { signal } = this.terminal;
     return this.withClient(async (client) => {
       const id = request.id ?? client.newId(request);

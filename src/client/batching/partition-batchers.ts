@@ -49,13 +49,13 @@ export class PartitionBatchers {
     this.main = this.open(0, 'main');
   }
 
-  submit(transfer: TransferInput, limits: CallLimits): Promise<TransferOutcome> {
-    return this.batcherFor(transfer).batcher.submit(transfer, limits);
+  submit(transfer: TransferInput, limits: CallLimits, rejectsRefusal: boolean): Promise<TransferOutcome> {
+    return this.batcherFor(transfer).batcher.submit(transfer, limits, rejectsRefusal);
   }
 
   /**
    * Submits all transfers through the same batcher to keep their order, because a later transfer may refer to an
-   * earlier one.
+   * earlier one. Refusals resolve as outcomes.
    */
   submitInOrder(transfers: readonly TransferInput[], limits: CallLimits): Promise<TransferOutcome>[] {
     const { batcher } = transfers[0] ? this.batcherFor(transfers[0]) : this.main;

@@ -10,6 +10,8 @@ export interface PendingTransfer extends CallTiming {
   readonly signal: AbortSignal | undefined;
   /** Set if the transfer repeats one that had a temporary result. */
   readonly attempts: Attempts | undefined;
+  /** Whether a refusal goes to `reject`. */
+  readonly rejectsRefusal: boolean;
   readonly resolve: (outcome: TransferOutcome | Promise<TransferOutcome>) => void;
   readonly reject: (error: LedgerError) => void;
   /** Undefined while the transfer is in the open batch. */

@@ -9,7 +9,7 @@ import { fetch } from './documented-fetch';
 const POLICY = ['p, nobody, debit/BTC/shop:*, transfer', 'p, nobody, credit/BTC/customer:*, transfer'];
 
 let guarded: GuardedCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let server: HttpTestServer;
 /** Until its next read barrier, the node shows a state without the ledger BTC. */
 let isLagging = false;

@@ -21,13 +21,13 @@ const TILLS = Array.from({ length: PARTITIONS }, (_, partition) => {
 });
 
 let cluster: ClusterInProcess;
-let root: LedgerClient;
+let root: LedgerClient<'return'>;
 const keys: Record<string, string> = {};
 
 beforeAll(async () => {
   cluster = await ClusterInProcess.start({ nodes: 3, flags: [...STEADY, '--partitions', String(PARTITIONS)] });
   const connect = (accessToken?: string) =>
-    LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, accessToken });
+    LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, accessToken, refusals: 'return' });
   const anonymous = await connect();
   keys.root = await anonymous.createAccessKey('root');
   await anonymous.close();

@@ -21,8 +21,8 @@ const move = (
 
 let postgres: TestPostgres;
 let cluster: ClusterInProcess;
-let source: LedgerClient;
-let target: EmbeddedLedger;
+let source: LedgerClient<'return'>;
+let target: EmbeddedLedger<'return'>;
 let folder: string;
 
 async function make(...steps: TransferInput[]): Promise<void> {
@@ -41,7 +41,7 @@ function importText(text: string, ...options: string[]): Promise<CommandResult> 
   return ledger(['--addr', target.address, '--timeout', '2m', 'import', file, ...options]);
 }
 
-async function stateOf(client: LedgerClient, name: string): Promise<object> {
+async function stateOf(client: LedgerClient<'return'>, name: string): Promise<object> {
   const { account, balance } = await client.account(name);
   const spendingLimits = account.spendingLimits?.map((limit) => ({ ...limit, resetsAt: 0 }));
   return { ...account, ...balance, spendingLimits, handle: 0, openedAt: 0, version: 0 };
@@ -55,7 +55,7 @@ describe('exports of controls', () => {
       databases: [postgres.url],
       flags: ['--partitions', '2', ...STEADY],
     });
-    source = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    source = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
     target = await startLedger({ inMemory: true });
     folder = mkdtempSync(join(tmpdir(), 'ledger-export-'));
     await source.openAccounts(

@@ -18,8 +18,8 @@ const MANY = 1_050;
 
 let postgres: TestPostgres;
 let cluster: ClusterInProcess;
-let source: LedgerClient;
-let target: EmbeddedLedger;
+let source: LedgerClient<'return'>;
+let target: EmbeddedLedger<'return'>;
 let folder: string;
 
 const move = (
@@ -101,7 +101,7 @@ async function copy(list: readonly string[], ...options: string[]): Promise<Comm
   return atTarget(['import', file, ...options]);
 }
 
-async function balancesOf(client: LedgerClient): Promise<object> {
+async function balancesOf(client: LedgerClient<'return'>): Promise<object> {
   const found = new Map<string, object>();
   let pageToken = '';
   do {
@@ -118,7 +118,7 @@ describe('exports', () => {
   beforeAll(async () => {
     postgres = await start();
     cluster = await ClusterInProcess.start({ nodes: 1, databases: [postgres.url], flags: STEADY });
-    source = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    source = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
     target = await startLedger({ inMemory: true });
     folder = mkdtempSync(join(tmpdir(), 'ledger-export-'));
     await makeHistory();

@@ -28,7 +28,7 @@ test.each([
     const expiry = { id: '', kind: 'expiry', result: 'ok', refersTo: 'hold', pendingId: 'hold', debitAccount: 'bank' };
     const [request] = await holdRequestsOf(ledger, [expiry as unknown as PastTransfer], { stepMs: 1 } as Budget);
     const printError = jest.fn();
-    const client = { getTransfer: async () => ({ transaction: 'order' }) } as unknown as LedgerClient;
+    const client = { getTransfer: async () => ({ transaction: 'order' }) } as unknown as LedgerClient<'return'>;
     await warnOfUnknownEndings({ output: { printError } } as unknown as Session, client, [
       { ...expiry, ...request } as unknown as ListedTransfer,
     ]);

@@ -5,7 +5,7 @@ import { startLedger } from '../../support/embedded-ledger';
 import { ledger, matching } from './run-command';
 
 const JUNE = Date.UTC(2099, 5, 1) * 1000;
-let node: EmbeddedLedger;
+let node: EmbeddedLedger<'return'>;
 let number = 0;
 let owner = '';
 

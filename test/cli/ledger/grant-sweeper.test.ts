@@ -48,7 +48,11 @@ function setUp(situation: Situation) {
       account: { name: 'c7:may', grant: { of: 'c7', expiresAt: EXPIRY }, ...situation.account },
       balance: { posted: `${amount}`, debitsPending: `${held}`, version },
     }) as ListedAccount;
-  const client = { iterateTransfers, send, account: async () => grantWith(now, 20) } as unknown as LedgerClient;
+  const client = {
+    iterateTransfers,
+    send,
+    account: async () => grantWith(now, 20),
+  } as unknown as LedgerClient<'return'>;
   const sweeper = new GrantSweeper(client, { dryRun: situation.dryRun ?? false, force });
   const sweep = () => sweeper.sweep(grantWith(posted, 10), { account: 'expired', scale: 0, closedBefore });
   return { sends, requests, iterateTransfers, sweep };

@@ -10,7 +10,7 @@ const JUNE = micros('2020-06-01');
 
 let postgres: TestPostgres | undefined;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let number = 0;
 let [code, owner, issued, expired] = ['', '', '', ''];
 
@@ -53,7 +53,7 @@ describe.each([
     postgres = hasHistory ? await start() : undefined;
     const flags = ['--partitions', `${partitions}`, ...(partitions > 1 ? ['--placement-keys'] : [])];
     cluster = await ClusterInProcess.start({ nodes: 1, flags, databases: [postgres?.url ?? 'off'] });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
   });
 
   beforeEach(newLedger);

@@ -9,7 +9,7 @@ import { eventually } from '../../support/until';
 const PROCESSING_TIMEOUT_MS = 4_000;
 
 let cluster: InMemoryCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let orders: LogStream;
 let end: AbortController;
 let relays: Promise<void>[];

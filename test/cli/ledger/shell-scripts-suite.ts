@@ -8,7 +8,7 @@ import { InMemoryCluster } from '../../client/in-memory-cluster';
 import { type CommandResult, ledger, matching } from './run-command';
 
 let cluster: InMemoryCluster;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let home: string;
 let payees = 0;
 

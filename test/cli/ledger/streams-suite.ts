@@ -83,7 +83,7 @@ describe('streams', () => {
   test('a member also exits when another member has all partitions', async () => {
     await run('stream create orders');
     await run('produce a --stream orders');
-    const client = await LedgerClient.connect({ addresses: cluster.addresses });
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, refusals: 'return' });
     const leave = new AbortController();
     const values: string[] = [];
     const other = (async () => {

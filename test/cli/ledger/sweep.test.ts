@@ -50,7 +50,7 @@ async function sweep(words: string, grants: Record<string, Stored>, targets = {}
       return { id: `from ${account}`, result, message: 'Why.' };
     },
   };
-  jest.spyOn(LedgerClient, 'connect').mockResolvedValue(client as unknown as LedgerClient);
+  jest.spyOn(LedgerClient, 'connect').mockResolvedValue(client as unknown as LedgerClient<'return'>);
   const result = await ledger(words.split(' '), options);
   return { ...result, lines: result.stdout.trimEnd().replaceAll(/ +/g, ' ').split('\n'), sends, queries };
 }

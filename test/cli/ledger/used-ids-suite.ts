@@ -14,12 +14,12 @@ const PAYMENT = { debitAccount: 'wallet', creditAccount: 'shop', amount: '5' };
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-used-ids-'));
 const file = join(folder, 'used-ids.csv');
-const sides: { cluster: ClusterInProcess; client: LedgerClient }[] = [];
+const sides: { cluster: ClusterInProcess; client: LedgerClient<'return'> }[] = [];
 
 const run = (side: number, ...args: string[]) =>
   ledger(['--addr', sides[side]!.cluster.addresses.join(','), '--timeout', '2m', ...args]);
 
-async function requestAll(client: LedgerClient): Promise<string[]> {
+async function requestAll(client: LedgerClient<'return'>): Promise<string[]> {
   const outcomes = [
     await client.send({ id: ODD_ID, amount: 'all', ...FROM_WALLET }),
     await client.send({ id: 'reserve', amount: 'all', ...FROM_WALLET, pending: true }),
@@ -38,7 +38,7 @@ async function requestAll(client: LedgerClient): Promise<string[]> {
 }
 
 /** Afterwards, each of the requests above could pay. */
-async function fund(client: LedgerClient): Promise<void> {
+async function fund(client: LedgerClient<'return'>): Promise<void> {
   const transfers = [
     { debitAccount: 'bank', creditAccount: 'wallet', amount: '100' },
     { debitAccount: 'loan', creditAccount: 'shop', amount: '30' },
@@ -56,7 +56,11 @@ describe('used ids', () => {
     beforeAll(async () => {
       for (const count of partitions) {
         const cluster = await ClusterInProcess.start({ nodes: 1, flags: [...STEADY, '--partitions', `${count}`] });
-        const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+        const client = await LedgerClient.connect({
+          addresses: cluster.addresses,
+          timeoutMs: 120_000,
+          refusals: 'return',
+        });
         sides.push({ cluster, client });
         await client.openAccounts([
           ...['bank', 'loan'].map((name) => ({ name, ledger: 'USD', minBalance: null })),
@@ -185,7 +189,7 @@ describe('used ids', () => {
   ])('with a trimmed log, the export %s', async (_, archive, expected) => {
     const small = ['--segment-bytes', '1MiB', '--snapshot-bytes', '1MiB', '--retention-bytes', '1MiB'];
     const cluster = await ClusterInProcess.start({ nodes: 1, flags: [...STEADY, ...small, ...archive] });
-    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
     try {
       await client.openAccounts(['wallet', 'shop'].map((name) => ({ name, ledger: 'USD' })));
       expect((await client.transfer({ id: 'declined', ...PAYMENT })).result).toBe('insufficient_funds');

@@ -43,11 +43,11 @@ export async function startShop(partitions: number): Promise<Record<string, stri
   postgres = await startPostgres({ migrated: partitions === 1 });
   cluster = await ClusterInProcess.start({ nodes: 1, database: postgres.url, flags });
   const options = { addresses: cluster.addresses, timeoutMs: 120_000 };
-  const anonymous = await LedgerClient.connect(options);
+  const anonymous = await LedgerClient.connect({ ...options, refusals: 'return' });
   // This waits until the projection has started.
   await anonymous.listTransfers();
   const accessToken = await anonymous.createAccessKey('root').finally(() => anonymous.close());
-  const owner = await LedgerClient.connect({ ...options, accessToken });
+  const owner = await LedgerClient.connect({ ...options, accessToken, refusals: 'return' });
   await owner.setAccessPolicy(ACTIONS.map((action) => `p, root, *, ${action}`).join('\n')).finally(() => owner.close());
   const url = `http://${cluster.node(0).addresses.http}`;
   expect((await fetch(`${url}/api/v1/ledgers`)).status).toBe(401);

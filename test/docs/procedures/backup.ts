@@ -98,14 +98,19 @@ describe('a backup of a running cluster', () => {
 
   test('a client keeps to the old cluster when a restored node takes one of its addresses', async () => {
     const values = Array.from({ length: 200 }, (_, i) => `beside-${i}`);
-    const written = async (client: LedgerClient) => {
+    const written = async (client: LedgerClient<'return'>) => {
       const found: string[] = [];
       for await (const { type, value } of client.consumeStream(0, { until: (await client.logRange()).nextOffset }))
         if (type === 0 && String(value).startsWith('beside-')) found.push(String(value));
       return found;
     };
     const addresses = THREE.map((name) => operator.address(name, 'rpc'));
-    const client = await LedgerClient.connect({ addresses, refreshIntervalMs: 100, timeoutMs: WAIT_MS });
+    const client = await LedgerClient.connect({
+      addresses,
+      refreshIntervalMs: 100,
+      timeoutMs: WAIT_MS,
+      refusals: 'return',
+    });
     try {
       await Promise.all([operator.stop('node-3'), restored.stop('node-3')]);
       await restored.start('node-3', '--rpc-addr', operator.address('node-3', 'rpc'));

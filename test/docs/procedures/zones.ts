@@ -10,7 +10,7 @@ const zoneFlag = (name: string) => ['--zone', ZONES[name]!];
 
 /** Waits until the voters and the replicas are one in each zone, and returns the voter of zone a. */
 function untilSpread(without = ''): Promise<string> {
-  const check = async (client: LedgerClient) => {
+  const check = async (client: LedgerClient<'return'>) => {
     const voters = (await client.members()).filter(({ suffrage }) => suffrage === 'voter').map(({ name }) => name);
     const { partitions } = await client.partitions();
     // Partition 0 is on all nodes.

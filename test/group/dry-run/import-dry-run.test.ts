@@ -22,7 +22,7 @@ interface NodeInternals {
 
 let folder: string;
 let nodes: NodesInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'ledger-dry-run-'));

@@ -3,11 +3,11 @@ import { LedgerClient } from '../../../src/client';
 import { ClusterInProcess } from '../../support/cluster-process';
 
 export let cluster: ClusterInProcess;
-export let client: LedgerClient;
+export let client: LedgerClient<'return'>;
 
 beforeAll(async () => {
   cluster = await ClusterInProcess.start({ nodes: 1, database: 'embedded' });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
 });
 
 afterAll(async () => {

@@ -34,7 +34,7 @@ const reported = (message: RegExp) => ({ cause: 'archive_failing', message, aler
 let folder: string;
 let url: string;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let archive: Archive;
 let payments: number;
 const at = (name: string): string => join(folder, name);
@@ -57,7 +57,7 @@ async function start(nodes: number, partitions: number, keyFile?: string): Promi
     processes: nodes === 1 ? [0] : [],
     flags: [...flags, ...(keyFile ? ['--archive-key-file', keyFile] : [])],
   });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS, refusals: 'return' });
   archive = await Archive.open({ location: parseArchiveUrl(url) as ArchiveLocation, keyFile }, S3_ENVIRONMENT);
   await client.openAccounts(['a', 'b'].map((name) => ({ name, ledger: 'USD', minBalance: null })));
   payments = 0;

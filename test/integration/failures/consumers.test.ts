@@ -4,7 +4,7 @@ import { HttpReceiver } from '../../support/http-receiver';
 import { command, eventually, failureTable, health } from './failure-table';
 
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let receiverStatus = 200;
 let waitingOffset: number;
 const delivered: number[] = [];
@@ -34,7 +34,7 @@ failureTable('a node that trims its log', {
     await receiver.listen();
     const sizes = ['segment', 'snapshot', 'retention'].flatMap((name) => [`--${name}-bytes`, '1MiB']);
     cluster = await ClusterInProcess.start({ nodes: 1, flags: [...sizes, '--webhook-allow', '127.0.0.1'] });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
     await client.createLedgers([{ code: 'EUR', scale: 2, autoOpen: true, defaultMinBalance: null }]);
     const url = receiver.url();
     await client.createWebhook('shop', url, { filter: { commands: ['transfer'] } });

@@ -8,7 +8,7 @@ import { eventually, failureTable } from './failure-table';
 const nodeOptions = process.env['NODE_OPTIONS'] ?? '';
 const RECORD = 'the first record';
 let cluster: ClusterProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let writes: Promise<unknown>;
 
 const marker = (fault: string) => `${cluster.node(0).dataDir}.${fault}`;
@@ -40,7 +40,7 @@ failureTable('a node with a faulty disk', {
   async start() {
     process.env['NODE_OPTIONS'] = `${nodeOptions} --require "${join(__dirname, '../../support/faulty-disk.cjs')}"`;
     cluster = await ClusterProcess.start({ nodes: 1, flags: ['--segment-bytes', '1MiB'] });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
     await client.produce(RECORD);
     await fillLog(client, 3);
     await client.takeSnapshot();

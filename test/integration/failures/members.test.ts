@@ -17,7 +17,7 @@ const PAYEES = Array.from({ length: 8 }, (_, i) => `shop:${i}`);
 const nodeOptions = process.env['NODE_OPTIONS'] ?? '';
 
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let rounds = 0;
 let hung: NodeProcess;
 let copy: NodeProcess | undefined;
@@ -145,7 +145,7 @@ failureTable('four nodes in three zones', {
       '3s',
     ];
     cluster = await ClusterInProcess.start({ nodes: ZONES.length, processes: [1], zones: ZONES, flags });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: TIMEOUT_MS, refusals: 'return' });
     await client.openAccounts(['bank', ...PAYEES].map((name) => ({ name, ledger: 'USD', minBalance: null })));
     expect(await command(cluster, 'stream', 'create', 'orders', '--partitions', '2')).toMatchObject({ exitCode: 0 });
     await untilSpreadOverZones();

@@ -6,7 +6,7 @@ import { command, eventually, failureTable } from './failure-table';
 import { SLOW_HEARTBEATS } from '../../support/slow-heartbeats';
 
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 const [debitAccount, creditAccount] = [...'abcdefghijkl'].filter((name) => partitionOfKey(name, 4) === 3);
 let payments = 0;
@@ -29,7 +29,7 @@ failureTable('three nodes with four partitions', {
   async start() {
     const flags = ['--partitions', '4', '--election-timeout', '2s-4s', '--catch-up-bytes', '1MiB'];
     cluster = await ClusterInProcess.start({ nodes: 3, processes: [0], flags: [...flags, ...SLOW_HEARTBEATS] });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
     await client.createLedgers([{ code: 'EUR', scale: 0, autoOpen: true, defaultMinBalance: null }]);
     await pay(1);
     return cluster;

@@ -12,7 +12,7 @@ import { eventually, failureTable, untilHealthy } from './failure-table';
 const PARTITIONS = [0, 1];
 let postgres: TestPostgres;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let olderWriter: PostgresDatabase;
 let payments = 0;
 
@@ -84,7 +84,7 @@ failureTable('a node with a Postgres server', {
     await asAdmin('CREATE DATABASE live');
     const flags = ['--partitions', String(PARTITIONS.length)];
     cluster = await ClusterInProcess.start({ nodes: 1, database: urlOf('live'), flags });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
     await client.createLedgers([{ code: 'EUR', scale: 2, autoOpen: true, defaultMinBalance: null }]);
     await pay();
     await checkAnswers(false);

@@ -19,7 +19,7 @@ export async function startNode() {
   const postgres = await start();
   const cluster = await ClusterInProcess.start({ nodes: 1, database: postgres.url, flags: STEADY });
   const address = cluster.addresses[0]!;
-  const client = await LedgerClient.connect({ addresses: [address], timeoutMs: TIMEOUT_MS });
+  const client = await LedgerClient.connect({ addresses: [address], timeoutMs: TIMEOUT_MS, refusals: 'return' });
   const Stub = makeGenericClientConstructor(
     { ...clientDefinition('ledger.v1.Ledger'), ...clientDefinition('ledger.v1.Events') },
     'Ledger',

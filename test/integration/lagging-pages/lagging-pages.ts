@@ -38,7 +38,7 @@ class LaggingPages {
   private readonly partitionOf = new Map<string, number>();
   private postgres!: TestPostgres;
   private cluster!: ClusterInProcess;
-  private client!: LedgerClient;
+  private client!: LedgerClient<'return'>;
   private blocker!: Client;
   private ids = 0;
 

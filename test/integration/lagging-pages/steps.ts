@@ -13,7 +13,7 @@ export interface Touched {
 }
 
 export interface Scene {
-  readonly client: LedgerClient;
+  readonly client: LedgerClient<'return'>;
   readonly model: PageModel;
   readonly random: SeededRandom;
   /** Whether the two accounts are in different partitions. */

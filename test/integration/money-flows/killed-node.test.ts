@@ -10,7 +10,7 @@ const centsOf = ({ transfers }: FlowOutcome): number =>
 
 describe('sends and concurrent refunds on three nodes with four partitions', () => {
   let cluster: ClusterInProcess;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
 
   beforeAll(async () => {
     cluster = await ClusterInProcess.start({
@@ -18,7 +18,7 @@ describe('sends and concurrent refunds on three nodes with four partitions', () 
       processes: [FIRST_LEADER],
       flags: [...STEADY, '--partitions', '4'],
     });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
   }, 180_000);
 
   afterAll(async () => {

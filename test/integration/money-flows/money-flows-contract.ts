@@ -8,7 +8,7 @@ import { start, type TestPostgres } from '../../support/postgres';
 
 interface Running {
   cluster: ClusterInProcess;
-  client: LedgerClient;
+  client: LedgerClient<'return'>;
   postgres?: TestPostgres;
 }
 const running = {} as Running;
@@ -82,7 +82,11 @@ function runNode(partitions: number, database: 'embedded' | 'server'): void {
       database: running.postgres?.url ?? 'embedded',
       flags: ['--partitions', String(partitions)],
     });
-    running.client = await LedgerClient.connect({ addresses: running.cluster.addresses, timeoutMs: 60_000 });
+    running.client = await LedgerClient.connect({
+      addresses: running.cluster.addresses,
+      timeoutMs: 60_000,
+      refusals: 'return',
+    });
     await running.client.createLedgers([{ code: 'EUR', scale: 2 }]);
     await running.client.openAccounts([{ name: 'bank', ledger: 'EUR', minBalance: null }]);
     // On a busy machine, the start of the embedded Postgres can outlast the client's timeout.

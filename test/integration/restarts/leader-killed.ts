@@ -62,7 +62,7 @@ describe(`${TRANSFERS} transfers while the leader is killed ${KILLS} times`, () 
     expect(new Set(ids)).toEqual(new Set(acknowledged.keys()));
     expect(ids).toHaveLength(TRANSFERS);
     for (const address of cluster.addresses) {
-      const one = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
+      const one = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000, refusals: 'return' });
       const { accounts } = await one.listAccounts({ pageSize: 1_000 });
       const total = accounts.reduce((sum, { balance }) => sum + cents(balance.posted), 0);
       expect(total).toBe(0);
@@ -99,7 +99,7 @@ interface SeenRecord {
 
 /** Reads the whole log from one node. */
 async function recordsOf(address: string): Promise<SeenRecord[]> {
-  const client = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
+  const client = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000, refusals: 'return' });
   const { nextOffset } = await client.logRange();
   const seen: SeenRecord[] = [];
   const stream: AsyncIterable<RecordView> = client.consumeStream(0);

@@ -15,7 +15,7 @@ describe('a cluster that loses its majority', () => {
     await Promise.all(cluster.nodes.map((node) => node.untilReady(120_000)));
     const expected = Number(before.posted) + 5;
     for (const address of cluster.addresses) {
-      const one = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
+      const one = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000, refusals: 'return' });
       expect((await one.balance('Carol')).posted).toBe(expected.toFixed(2));
       await one.close();
     }
@@ -25,7 +25,11 @@ describe('a cluster that loses its majority', () => {
     const before = (await client.balance('Carol')).posted;
     await cluster.kill9(1);
     await cluster.kill9(2);
-    const survivor = await LedgerClient.connect({ addresses: [cluster.addresses[0] as string], timeoutMs: 60_000 });
+    const survivor = await LedgerClient.connect({
+      addresses: [cluster.addresses[0] as string],
+      timeoutMs: 60_000,
+      refusals: 'return',
+    });
     const [refusal, read] = await Promise.all([
       survivor.createLedgers([{ code: 'EUR', scale: 2 }], { timeoutMs: 10_000 }).catch((error: unknown) => error),
       survivor.balance('Carol', { timeoutMs: 10_000 }).catch((error: unknown) => error),

@@ -51,6 +51,7 @@ test(
       addresses: cluster.addresses,
       transferBatchesInFlight: 1,
       timeoutMs: 60_000,
+      refusals: 'return',
     });
     const transfers = new Writes('transfer', (id, options) => impatient.transfer({ ...pay, id }, options));
     const groups = new Writes('group', (id, options) => {

@@ -7,7 +7,7 @@ import { WallClock } from '../../support/wall-clock';
 
 export const clock = new WallClock();
 export let cluster: ClusterProcess;
-export let client: LedgerClient;
+export let client: LedgerClient<'return'>;
 /** The database of each node. */
 export let urls: string[];
 
@@ -19,7 +19,7 @@ beforeAll(async () => {
   urls = [postgres.url, await postgres.createDatabase(), await postgres.createDatabase()];
   Object.assign(process.env, clock.environment);
   cluster = await ClusterProcess.start({ nodes: 3, databases: urls, flags: [...STEADY, ...SLOW_HEARTBEATS] });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
 });
 
 afterAll(async () => {

@@ -2,10 +2,10 @@ import { LedgerClient } from '../../../src/client';
 import { cluster } from './running-cluster';
 
 describe('a running cluster of three', () => {
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
 
   beforeAll(async () => {
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
     await client.openAccounts([
       { name: 'sponsor', ledger: 'USD', minBalance: null },
       { name: 'Bob', ledger: 'USD' },
@@ -16,7 +16,9 @@ describe('a running cluster of three', () => {
 
   test('each follower answers a linearizable balance right after the leader’s write', async () => {
     const readers = await Promise.all(
-      cluster.addresses.map((address) => LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 })),
+      cluster.addresses.map((address) =>
+        LedgerClient.connect({ addresses: [address], timeoutMs: 60_000, refusals: 'return' }),
+      ),
     );
     for (let round = 1; round <= 50; round += 1) {
       await client.transfer({ debitAccount: 'sponsor', creditAccount: 'Bob', amount: '1.00' });
@@ -29,7 +31,7 @@ describe('a running cluster of three', () => {
   test('a token from a write makes a read on any other node at least as new', async () => {
     const { token } = await client.transfer({ debitAccount: 'Bob', creditAccount: 'sponsor', amount: '50.00' });
     for (const address of cluster.addresses) {
-      const reader = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
+      const reader = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000, refusals: 'return' });
       expect((await reader.balance('Bob', { consistency: { atLeast: token } })).posted).toBe('0.00');
       await reader.close();
     }
@@ -38,7 +40,7 @@ describe('a running cluster of three', () => {
   test('a write to a follower is forwarded, once', async () => {
     const leader = await cluster.leader();
     const follower = cluster.addresses[(leader + 1) % 3] as string;
-    const one = await LedgerClient.connect({ addresses: [follower], timeoutMs: 60_000 });
+    const one = await LedgerClient.connect({ addresses: [follower], timeoutMs: 60_000, refusals: 'return' });
     const offset = await one.produce(Buffer.from('over the follower'));
     expect((await one.consume(offset)).value.toString()).toBe('over the follower');
     expect((await one.logRange()).nextOffset).toBe(offset + 1);
@@ -57,7 +59,7 @@ describe('a running cluster of three', () => {
       );
     // Wait for the followers to catch up, or their writes from earlier tests would be counted here.
     for (const address of cluster.addresses) {
-      const one = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
+      const one = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000, refusals: 'return' });
       await one.balance('Bob');
       await one.close();
     }
@@ -89,7 +91,7 @@ describe('a running cluster of three', () => {
   test('all nodes have the same state hash', async () => {
     await Promise.all(
       cluster.addresses.map(async (address) => {
-        const one = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000 });
+        const one = await LedgerClient.connect({ addresses: [address], timeoutMs: 60_000, refusals: 'return' });
         await one.balance('Bob');
         await one.close();
       }),

@@ -15,7 +15,7 @@ let apis: NodeConnections;
 
 beforeAll(async () => {
   apis = new NodeConnections(cluster);
-  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000 });
+  const client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 60_000, refusals: 'return' });
   const wallet = (name: string): { name: string; ledger: string } => ({ name, ledger: 'USD' });
   const wallets = ['lost', 'whole', 'poor', 'holder', 'racer', 'payer', 'shop', 'other'].map(wallet);
   await client.openAccounts([{ ...wallet('funding'), minBalance: null }, ...wallets]);

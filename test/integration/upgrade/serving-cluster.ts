@@ -117,6 +117,7 @@ export class ServingCluster {
       addresses: cluster.addresses,
       timeoutMs: 120_000,
       attemptTimeoutMs: 60_000,
+      refusals: 'return',
     });
     await expectEventsToGiveBalances(client).finally(() => client.close());
     await until('the nodes have equal states', async () => {

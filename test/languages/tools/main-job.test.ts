@@ -25,7 +25,7 @@ const PYTHON = `"${CLIENTS_SCRIPT}" python`;
 
 const blocks = commandBlocks();
 let terminal: Terminal;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 
 afterAll(async () => {
   await client?.close();
@@ -106,6 +106,7 @@ async function runJob(): Promise<void> {
   client = await installed.LedgerClient.connect({
     addresses: [terminal.localize('localhost:8300')],
     timeoutMs: WAIT_MS,
+    refusals: 'return',
   });
   await findLeader();
   const steps = [

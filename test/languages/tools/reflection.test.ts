@@ -44,7 +44,12 @@ function describeTools(isSecure: boolean): void {
     cluster = await ClusterInProcess.start({ nodes: 1, tls: isSecure });
     address = cluster.addresses[0]!;
     authority = cluster.credentials.caFile ?? '';
-    const client = await LedgerClient.connect({ addresses: [address], ...cluster.credentials, timeoutMs: 120_000 });
+    const client = await LedgerClient.connect({
+      addresses: [address],
+      ...cluster.credentials,
+      timeoutMs: 120_000,
+      refusals: 'return',
+    });
     await client.createLedgers([{ code: 'EUR', scale: 2, autoOpen: true, defaultMinBalance: null }]);
     await client.transfer({
       id: 'order-1',

@@ -47,7 +47,7 @@ export class ClusterHistory {
   private readonly folder = mkdtempSync(join(tmpdir(), 'ledger-history-'));
   private readonly operations: Operations;
   private cluster!: DamagedCluster;
-  private client!: LedgerClient;
+  private client!: LedgerClient<'return'>;
   private sent = 0;
 
   private constructor(

@@ -31,7 +31,7 @@ function payment(i: number): Payment {
   return { id: `payment ${i}`, debitAccount: PAIRS[from]![0], creditAccount: PAIRS[to]![1], amount: '0.01' };
 }
 
-async function total(client: LedgerClient, which: 0 | 1): Promise<number> {
+async function total(client: LedgerClient<'return'>, which: 0 | 1): Promise<number> {
   const balances = await Promise.all(PAIRS.map((pair) => client.balance(pair[which])));
   return Math.round(balances.reduce((sum, { posted }) => sum + Number(posted) * 100, 0));
 }
@@ -40,7 +40,7 @@ describe('a backup of a ledger with several partitions', () => {
   const nodes = new NodesInProcess({ partitions: String(PARTITIONS) });
   const quiet = { files: new NodeFiles(), onProgress: () => undefined, expectedBytes: 0 };
   const done: Payment[] = [];
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
   let next = 0;
 
   beforeAll(async () => {

@@ -34,7 +34,7 @@ test('packed rows go to the partitions of their accounts, and are answered in th
   try {
     await nodes.start('a', new Rules());
     await eventually('the partitions', () => portOf(nodes.node('a')).cluster.readiness().ready);
-    const client: LedgerClient = await nodes.client('a');
+    const client: LedgerClient<'return'> = await nodes.client('a');
     const accounts = NAMES.map((name, i) => ({ name, ledger: 'USD', ...(i < 2 && { minBalance: null }) }));
     const [a, b, shopA, shopB] = (await client.openAccounts(accounts)).map(({ handle }) => handle) as [
       ...[bigint, bigint, bigint, bigint],

@@ -127,7 +127,7 @@ export class KilledNodes {
    * expire.
    */
   private async untilSettled(cluster: ClusterProcess): Promise<void> {
-    const client = await LedgerClient.connect({ addresses: cluster.addresses });
+    const client = await LedgerClient.connect({ addresses: cluster.addresses, refusals: 'return' });
     try {
       const partitions = Array.from({ length: this.partitions }, (_, partition) => partition);
       await cluster.node(0).until('the end of all transfers', END_MS, async () => {
@@ -147,7 +147,7 @@ export class KilledNodes {
   private async compareBalances(cluster: ClusterProcess, expected: ReadonlyMap<string, bigint>): Promise<string[]> {
     const findings: string[] = [];
     for (const address of cluster.addresses) {
-      const client = await LedgerClient.connect({ addresses: [address] });
+      const client = await LedgerClient.connect({ addresses: [address], refusals: 'return' });
       for (const name of ACCOUNTS.flat()) {
         const { posted } = await client.balance(name);
         const cents = BigInt(posted.replace('.', ''));

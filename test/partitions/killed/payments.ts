@@ -12,7 +12,7 @@ import { SeededRandom } from '../../support/seeded-random';
 /** A request that a caller retries until it has the final result. Each of its transfers has an outcome. */
 interface ClientRequest {
   readonly transfers: readonly TransferInput[];
-  readonly ask: (client: LedgerClient) => Promise<readonly TransferOutcome[]>;
+  readonly ask: (client: LedgerClient<'return'>) => Promise<readonly TransferOutcome[]>;
 }
 
 export const PARTITIONS = 4;
@@ -50,13 +50,15 @@ export class Payments {
   private constructor(
     private readonly seed: number,
     /** The first client uses all nodes. Each of the others uses a single node. */
-    private readonly clients: readonly LedgerClient[],
+    private readonly clients: readonly LedgerClient<'return'>[],
   ) {}
 
   static async begin(seed: number, addresses: readonly string[]): Promise<Payments> {
     const options = { timeoutMs: CALL_TIMEOUT_MS };
     const all = [[...addresses], ...addresses.map((address) => [address])];
-    const clients = await Promise.all(all.map((some) => LedgerClient.connect({ addresses: some, ...options })));
+    const clients = await Promise.all(
+      all.map((some) => LedgerClient.connect({ addresses: some, ...options, refusals: 'return' })),
+    );
     const payments = new Payments(seed, clients);
     await payments.open();
     payments.callers = Array.from({ length: CALLERS }, (_, caller) => payments.pay(caller));
@@ -155,15 +157,15 @@ export class Payments {
   }
 
   /** Picks a client, usually the one that knows all nodes. */
-  private anyClient(random: SeededRandom): LedgerClient {
+  private anyClient(random: SeededRandom): LedgerClient<'return'> {
     const [all] = this.clients as [LedgerClient];
-    return random.chance(0.7) ? all : (this.clients[random.below(this.clients.length)] as LedgerClient);
+    return random.chance(0.7) ? all : (this.clients[random.below(this.clients.length)] as LedgerClient<'return'>);
   }
 
   /** Retries a request until its outcomes are final. */
   private async retryUntilFinal(
     clientRequest: ClientRequest,
-    client: LedgerClient,
+    client: LedgerClient<'return'>,
   ): Promise<readonly TransferOutcome[]> {
     let why = '';
     for (let i = 0; i < MAX_RETRIES; i++) {

@@ -157,10 +157,10 @@ export class GuardedNode {
     return this.connections.get(certificate)!;
   }
 
-  private async storeKeys(anonymous: LedgerClient, hasPolicy: boolean): Promise<void> {
+  private async storeKeys(anonymous: LedgerClient<'return'>, hasPolicy: boolean): Promise<void> {
     this.keys.root = await anonymous.createAccessKey('root');
     const options = { addresses: [this.nodes.address('n1')], accessToken: this.keys.root, timeoutMs: 60_000 };
-    const root = await LedgerClient.connect(options);
+    const root = await LedgerClient.connect({ ...options, refusals: 'return' });
     this.keys.app = await root.createAccessKey('app');
     this.keys.leaver = await root.createAccessKey('leaver');
     await root.revokeAccessKey('leaver');

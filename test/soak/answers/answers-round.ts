@@ -38,7 +38,7 @@ const CLIENTS = {
 
 interface History {
   readonly cluster: SoakCluster;
-  readonly operator: LedgerClient;
+  readonly operator: LedgerClient<'return'>;
 }
 
 export interface RoundOptions {
@@ -95,13 +95,13 @@ export async function answersRound(options: RoundOptions): Promise<RoundReport> 
 
 async function setUp(cluster: SoakCluster): Promise<History> {
   const settings = { addresses: cluster.addresses, timeoutMs: CALM_MS };
-  const client = await LedgerClient.connect(settings);
+  const client = await LedgerClient.connect({ ...settings, refusals: 'return' });
   try {
     await client.createLedgers([{ code: LEDGER, scale: 2 }]);
     await client.openAccounts([...PAYERS, 'fees'].map((name) => ({ name, ledger: LEDGER, minBalance: null })));
     await client.createStream(STREAM);
     const root = await client.createAccessKey('root');
-    const operator = await LedgerClient.connect({ ...settings, accessToken: root });
+    const operator = await LedgerClient.connect({ ...settings, accessToken: root, refusals: 'return' });
     const keys = { root, tenant: await operator.createAccessKey('tenant') };
     for (const [subject, key] of Object.entries(keys)) writeFileSync(join(cluster.folder, subject), key);
     await operator.setAccessPolicy(WRITING_POLICY.join('\n'));

@@ -43,7 +43,7 @@ export class OrderBook {
   constructor(private readonly findings: Findings) {}
 
   /** Opens the payees of the next orders. Any further payments are refused, which is checked like every other answer. */
-  async prepare(operator: LedgerClient, count: number): Promise<void> {
+  async prepare(operator: LedgerClient<'return'>, count: number): Promise<void> {
     const ids = Array.from({ length: count - this.preparedIds.length }, () => this.newId());
     if (ids.length === 0) return;
     const outcomes = await operator.openAccounts(ids.map((id) => ({ name: `t:${id}`, ledger: LEDGER })));
@@ -71,7 +71,7 @@ export class OrderBook {
     return orders[0]!;
   }
 
-  async compare(reader: LedgerClient): Promise<void> {
+  async compare(reader: LedgerClient<'return'>): Promise<void> {
     const records = await countRecords(reader);
     const accounts = new Map<string, Partial<Effect>>();
     for await (const { account, balance } of reader.iterateAccounts({ prefix: 't:', pageSize: 1_000 }))
@@ -154,7 +154,7 @@ function requestOf({ id, payer, client, told }: Order, [request]: Step): Request
   };
 }
 
-async function countRecords(reader: LedgerClient): Promise<Map<string, number>> {
+async function countRecords(reader: LedgerClient<'return'>): Promise<Map<string, number>> {
   const counts = new Map<string, number>();
   await reader.stream(STREAM).produce(END_OF_STREAM, { idempotencyKey: END_OF_STREAM });
   for await (const record of reader.stream(STREAM).consume()) {

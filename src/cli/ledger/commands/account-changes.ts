@@ -128,7 +128,7 @@ async function updateAccounts(session: Session, names: readonly string[], update
 }
 
 /** Returns null if the account cannot be read. The update then either needs no such permission, or says what is wrong. */
-async function freezeOf(client: LedgerClient, name: string): Promise<string | null> {
+async function freezeOf(client: LedgerClient<'return'>, name: string): Promise<string | null> {
   try {
     return (await client.account(name)).account.frozen ?? 'none';
   } catch (error) {

@@ -51,7 +51,7 @@ async function printEvents(session: Session, flags: EventFlags): Promise<void> {
 }
 
 async function* eventsOf(
-  { events }: LedgerClient,
+  { events }: LedgerClient<'return'>,
   flags: EventFlags,
   signal: AbortSignal,
 ): AsyncGenerator<LedgerEvent, void> {

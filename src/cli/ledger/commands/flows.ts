@@ -216,7 +216,7 @@ function withGrants(sources: readonly SendSource[], owners: readonly string[] = 
 async function runFlow(
   session: Session,
   { dryRun, ...request }: FlowInput & WriteRequest,
-  call: (client: LedgerClient, id: string) => Promise<FlowOutcome>,
+  call: (client: LedgerClient<'return'>, id: string) => Promise<FlowOutcome>,
 ): Promise<void> {
   const { output } = session;
   const outcome = await (dryRun
@@ -256,7 +256,7 @@ export function printLegs(
 
 async function showTransaction(
   session: Session,
-  call: (client: LedgerClient) => Promise<TransactionView>,
+  call: (client: LedgerClient<'return'>) => Promise<TransactionView>,
 ): Promise<void> {
   printTransaction(session, await session.withClient(call));
 }

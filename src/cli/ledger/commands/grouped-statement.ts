@@ -14,7 +14,7 @@ const PAGE_SIZE = 1_000;
 
 export async function printGroupedStatement(
   session: Session,
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   name: string,
   options: RangeOptions & SubaccountFlags,
   note: OtherBasisNote,

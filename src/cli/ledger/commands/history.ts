@@ -100,7 +100,7 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
 /** Yields all pages of a query. Every page reflects the same ledger state as the first one. */
 async function* pagesOf(
   session: Session,
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   options: ListTransfersOptions,
   range: RangeOptions,
   note: OtherBasisNote,
@@ -336,7 +336,7 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
 
 async function* exportRows(
   session: Session,
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   pages: AsyncIterable<TransferPage>,
   withDetails: boolean,
 ): AsyncGenerator<Cell[][]> {

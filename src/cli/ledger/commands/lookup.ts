@@ -6,7 +6,7 @@ import { type Session } from '../session';
 import { printTransaction } from './flows';
 import { printTransfer } from './kinds-of-transfers';
 
-type Found = Awaited<ReturnType<LedgerClient['getTransfer' | 'getTransaction']>>;
+type Found = Awaited<ReturnType<LedgerClient<'return'>['getTransfer' | 'getTransaction']>>;
 
 export function addLookupCommand(program: Command, session: () => Session): void {
   addLookupOptions(program.command('lookup'))
@@ -22,7 +22,7 @@ async function lookUp(session: Session, id: string, options: GetTransferOptions)
   else printTransfer(session, found);
 }
 
-async function find(client: LedgerClient, id: string, options: GetTransferOptions): Promise<Found> {
+async function find(client: LedgerClient<'return'>, id: string, options: GetTransferOptions): Promise<Found> {
   try {
     return await client.getTransfer(id, options);
   } catch (transferError) {

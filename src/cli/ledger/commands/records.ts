@@ -189,7 +189,7 @@ async function consume(session: Session, options: ConsumeFlags): Promise<void> {
 
 /** Also identifies the stream, so that all partitions come from the same one. */
 async function partitionsOf(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   { stream, partition }: ConsumeFlags,
 ): Promise<{ readonly partitions: readonly number[]; readonly streamCreatedAt?: number }> {
   if (partition !== undefined) return { partitions: [partition] };
@@ -239,7 +239,7 @@ async function consumeOptions(
   session: Session,
   options: ConsumeFlags,
   { signal }: RecordLimit,
-  logRange: LedgerClient['logRange'],
+  logRange: LedgerClient<'return'>['logRange'],
 ): Promise<ConsumeOptions & { readonly from: number }> {
   const filter = filterOf(options);
   const commonOptions = { signal, ...(filter && { filter }) };

@@ -130,7 +130,7 @@ function append(value: string, earlier: readonly string[] = []): string[] {
   return [...earlier, value];
 }
 
-async function ledgerOfTotals(client: LedgerClient, pattern: string, flags: TotalsFlags): Promise<string> {
+async function ledgerOfTotals(client: LedgerClient<'return'>, pattern: string, flags: TotalsFlags): Promise<string> {
   const code = flags.base ?? flags.ledger;
   return code ?? (flags.subaccounts ? ledgerOfParent(client, pattern) : (await chosenLedger(client, undefined)).code);
 }

@@ -52,7 +52,7 @@ async function* linesFrom({ terminal }: Session): AsyncGenerator<string> {
  */
 async function signUpOne(
   { output }: Session,
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   name: string,
   ledger: string,
   requestId = newKsuid(),

@@ -49,7 +49,7 @@ export function addSweepCommand(program: Command, session: () => Session): void 
 }
 
 /** Returns the target of each ledger. */
-async function targetsOf(client: LedgerClient, { to, force }: SweepFlags): Promise<Map<string, SweepTarget>> {
+async function targetsOf(client: LedgerClient<'return'>, { to, force }: SweepFlags): Promise<Map<string, SweepTarget>> {
   const ledgers = await client.accounting.ledgers();
   const targets = new Map<string, SweepTarget>();
   for (const given of to) {
@@ -73,7 +73,7 @@ class Sweep {
 
   constructor(
     private readonly session: Session,
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly flags: SweepFlags,
   ) {}
 

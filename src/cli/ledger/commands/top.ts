@@ -52,7 +52,7 @@ async function runTop(session: Session, { interval, count = Infinity }: TopOptio
  * Returns the status of the nodes, or an empty list if none responds, so that the display can report this and keep
  * refreshing.
  */
-async function fetchStatus({ output }: Session, client: LedgerClient): Promise<readonly ServerStatus[]> {
+async function fetchStatus({ output }: Session, client: LedgerClient<'return'>): Promise<readonly ServerStatus[]> {
   return memberStatuses(client, { timeoutMs: 2_000 }, (line) => output.note(line)).catch(() => []);
 }
 

@@ -39,7 +39,7 @@ async function printUsedIds(session: Session): Promise<void> {
 }
 
 /** The leader's first offset does not show what its peers and the archive really have. */
-async function canReadFirstRecord(client: LedgerClient, partition: number): Promise<boolean> {
+async function canReadFirstRecord(client: LedgerClient<'return'>, partition: number): Promise<boolean> {
   const records = client.stream().consume({ partition, from: 0 });
   try {
     return !(await records.next()).done;
@@ -51,7 +51,7 @@ async function canReadFirstRecord(client: LedgerClient, partition: number): Prom
   }
 }
 
-async function* pagesOf(session: Session, { events }: LedgerClient): AsyncGenerator<Cell[][]> {
+async function* pagesOf(session: Session, { events }: LedgerClient<'return'>): AsyncGenerator<Cell[][]> {
   // This is read first, so that the list has at least every request up to that time.
   const [newest] = (await events.list({ newestFirst: true, pageSize: 1 })).events;
   yield [momentRow(newest?.time)];

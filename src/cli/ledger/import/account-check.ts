@@ -19,7 +19,7 @@ const NOT_FOUND_RESULTS: ReadonlySet<string> = new Set([
 const OPEN_HINT = 'to import all rows, first open each missing account with ledger account open';
 
 /** An account can never move to another ledger, so the default applies only where there is no other one. */
-export async function requireLedger(client: LedgerClient, { lineWithoutLedger }: FileCheck): Promise<void> {
+export async function requireLedger(client: LedgerClient<'return'>, { lineWithoutLedger }: FileCheck): Promise<void> {
   if (lineWithoutLedger === undefined) return;
   if ([...(await scalesOfLedgers(client)).keys()].every((code) => code === 'USD')) return;
   throw missingOption(
@@ -34,7 +34,7 @@ export async function requireLedger(client: LedgerClient, { lineWithoutLedger }:
  * @param encoding the value of `--encoding`
  */
 export async function checkAccounts(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   { accounts }: FileCheck,
   errors: ValidationErrors,
   encoding = 'utf-8',
@@ -91,7 +91,7 @@ export async function checkAccounts(
  * ledger.
  */
 async function absentLedgers(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   rows: readonly TransferAtLine[],
   errors: ValidationErrors,
 ): Promise<ReadonlySet<string>> {

@@ -4,7 +4,10 @@ const CONCURRENT_LOOKUPS = 100;
 const NAMES_PER_CALL = 1000;
 
 /** Returns a balance for each name. That of an account that does not exist has no ledger, and empty amounts. */
-export async function balancesOf(client: LedgerClient, names: readonly string[]): Promise<Map<string, BalanceView>> {
+export async function balancesOf(
+  client: LedgerClient<'return'>,
+  names: readonly string[],
+): Promise<Map<string, BalanceView>> {
   const byName = new Map<string, BalanceView>();
   for (let i = 0; i < names.length; i += NAMES_PER_CALL) {
     const { balances } = await client.balances(names.slice(i, i + NAMES_PER_CALL));
@@ -13,7 +16,10 @@ export async function balancesOf(client: LedgerClient, names: readonly string[])
   return byName;
 }
 
-export async function existingNames(client: LedgerClient, names: readonly string[]): Promise<ReadonlySet<string>> {
+export async function existingNames(
+  client: LedgerClient<'return'>,
+  names: readonly string[],
+): Promise<ReadonlySet<string>> {
   const found = new Set<string>();
   for (let i = 0; i < names.length; i += NAMES_PER_CALL)
     for (const { name } of await client.accountHandles(names.slice(i, i + NAMES_PER_CALL))) found.add(name);
@@ -22,7 +28,7 @@ export async function existingNames(client: LedgerClient, names: readonly string
 
 /** Returns the accounts that exist and may be read. */
 export async function lookUpAccounts(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   names: readonly string[],
 ): Promise<Map<string, AccountView>> {
   const accounts = new Map<string, AccountView>();

@@ -41,15 +41,15 @@ export interface CheckedFile {
   /** Throws Refused if the checks that need no cluster have found errors. */
   throwIfInvalid(): void;
   /** Runs the checks that need the cluster. Throws Refused if the file contains errors. */
-  prepare(client: LedgerClient, earlier?: Decisions): Promise<void>;
+  prepare(client: LedgerClient<'return'>, earlier?: Decisions): Promise<void>;
   /**
    * Wraps the sink that sends or dry-runs the rows, in order to detect rows that were already imported under another
    * id.
    */
-  wrapSink(client: LedgerClient, sink: RowSink): RowSink;
+  wrapSink(client: LedgerClient<'return'>, sink: RowSink): RowSink;
   /**
    * Returns the report of the import.
    * @param isDone whether all rows have been sent
    */
-  report(client: LedgerClient, isDone: boolean): Promise<ImportReport>;
+  report(client: LedgerClient<'return'>, isDone: boolean): Promise<ImportReport>;
 }

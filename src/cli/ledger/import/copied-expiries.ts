@@ -17,7 +17,7 @@ const MAX_WAIT_MS = 60_000;
 
 export class CopiedExpiries implements RowSink {
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly next: RowSink,
   ) {}
 

@@ -17,7 +17,7 @@ const TOLERANCE_MICROS = 5_000_000;
 
 export class CopiedHolds implements RowSink {
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly next: RowSink,
     private readonly deadlines: ReadonlyMap<string, HoldDeadline>,
   ) {}

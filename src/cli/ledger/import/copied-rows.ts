@@ -14,7 +14,7 @@ const UPDATES_PER_CALL = 1000;
 
 export class CopiedRows implements RowSink {
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly next: RowSink,
     private readonly options: Pick<ImportOptions, 'force' | 'dryRun' | 'controls' | 'resume'>,
   ) {}

@@ -22,7 +22,7 @@ interface Run {
 
 export class CopiedSpending implements RowSink {
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly next: RowSink,
     private readonly periods: ReadonlyMap<string, readonly CountedPeriod[]>,
   ) {}
@@ -93,7 +93,7 @@ export class CopiedSpending implements RowSink {
 
 /** Throws Refused if an account's present limits would not count its usage. Returns a note about missing accounts. */
 export async function checkSpending(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   periods: ReadonlyMap<string, readonly CountedPeriod[]>,
 ): Promise<string[]> {
   const isCurrent = ({ resetsAt }: CountedPeriod): boolean => resetsAt > Date.now() * 1000;

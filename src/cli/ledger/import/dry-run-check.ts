@@ -16,7 +16,7 @@ export const LIMIT_RESULT =
  * @returns a note if no dry run is available
  */
 export async function checkWithDryRun(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   passes: FilePasses,
   signal: AbortSignal,
   check: (result: RowResult) => void,
@@ -43,7 +43,7 @@ export async function checkWithDryRun(
 class DryRunnerOfParts implements RowSink {
   private whole: RowDryRunner | undefined;
 
-  constructor(private readonly client: LedgerClient) {
+  constructor(private readonly client: LedgerClient<'return'>) {
     this.whole = new RowDryRunner(client);
   }
 

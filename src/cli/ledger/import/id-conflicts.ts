@@ -40,7 +40,7 @@ export interface CheckedTransfers {
 
 /** Throws Refused if a row differs from the transfer under its id, or was paid from a line that now has no row. */
 export async function requireNoConflicts(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   file: CheckedTransfers,
   signal: AbortSignal,
 ): Promise<void> {
@@ -80,7 +80,7 @@ export async function requireNoConflicts(
 
 /** Returns the lines that an earlier import has paid and that have no row now, by their payments. */
 async function vacatedLines(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   { passes, lastLine }: CheckedTransfers,
   namespace: string,
 ): Promise<ReadonlyMap<string, number>> {

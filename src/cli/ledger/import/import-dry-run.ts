@@ -32,7 +32,7 @@ export interface ImportDryRunOptions {
  * Dry-runs an import. Like a real import, it throws Refused if any row would be refused or if the run is interrupted.
  */
 export async function dryRunImport(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   session: Session,
   checked: CheckedFile,
   { refused, isJson }: ImportDryRunOptions,

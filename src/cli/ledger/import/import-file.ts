@@ -228,7 +228,7 @@ async function send(session: Session, file: string, options: ImportOptions, prep
   const state = stateOf(file, options);
   const savedProgress = options.resume ? stateToResume(state, reading) : requireNoSavedState(state);
   const { terminal } = session;
-  const checkAndSend = async (client: LedgerClient): Promise<void> => {
+  const checkAndSend = async (client: LedgerClient<'return'>): Promise<void> => {
     const { clusterId } = client;
     if (savedProgress && savedProgress.clusterId !== clusterId)
       throw new UsageError('import: the earlier import went to another cluster');

@@ -11,7 +11,7 @@ const ACCOUNTS_PER_CALL = 1_000;
 const RETRY_MS = 250;
 const RENEWAL_MS = 2_000;
 
-type TurnStep = Parameters<LedgerClient['accounting']['importTurn']>[0];
+type TurnStep = Parameters<LedgerClient<'return'>['accounting']['importTurn']>[0];
 
 /** Thrown if another import or a reconciliation may have changed the accounts since the comparison. */
 export class TurnLost extends CommandRefusedError {
@@ -24,7 +24,7 @@ export class TurnLost extends CommandRefusedError {
 export function inTurn(
   session: Session,
   scope: TurnScope,
-  work: (client: LedgerClient) => Promise<void>,
+  work: (client: LedgerClient<'return'>) => Promise<void>,
 ): Promise<void> {
   return session.connected(async (client) => {
     const turn = new Turn(client, randomUUID(), scope);
@@ -55,7 +55,7 @@ class Turn {
   private leaseMs = 0;
 
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly id: string,
     private readonly scope: TurnScope,
   ) {}

@@ -8,7 +8,10 @@ import { unlessDenied } from './account-lookup';
  * Returns whether all these rows belong to ledgers with at least three decimal places. In such a ledger, `1.500` means
  * one and a half.
  */
-export async function haveThreeDecimals(client: LedgerClient, owners: readonly AmountOwner[]): Promise<boolean> {
+export async function haveThreeDecimals(
+  client: LedgerClient<'return'>,
+  owners: readonly AmountOwner[],
+): Promise<boolean> {
   const names = [...new Set(owners.flatMap(({ account }) => account ?? []))];
   const handles = names.length === 0 ? [] : await client.accountHandles(names);
   const scales = handles.map(({ scale }) => scale);
@@ -28,7 +31,7 @@ function decimalsOf(amount: string): number {
 }
 
 /** Returns the decimal places of each ledger that the caller may read. */
-export async function scalesOfLedgers(client: LedgerClient): Promise<ReadonlyMap<string, number>> {
+export async function scalesOfLedgers(client: LedgerClient<'return'>): Promise<ReadonlyMap<string, number>> {
   const ledgers = (await unlessDenied(client.accounting.ledgers())) ?? [];
   return new Map(ledgers.map(({ code, scale }) => [code, scale]));
 }

@@ -57,7 +57,11 @@ export class FinalTurnover {
    * Returns the value for the state file. Throws Refused if an earlier run's answer would cover transfers made since.
    * @param advice what settles the rows instead, or undefined if they were checked in another way
    */
-  async check(client: LedgerClient, earlier: Decisions | undefined, advice: string | undefined): Promise<string> {
+  async check(
+    client: LedgerClient<'return'>,
+    earlier: Decisions | undefined,
+    advice: string | undefined,
+  ): Promise<string> {
     const { accounts, unsent } = this;
     const balances = accounts && unsent && (await ifReadable(balancesOf(client, accounts)));
     const now = balances

@@ -14,7 +14,7 @@ const PLAIN_AMOUNT_PATTERN = /^(\d{1,38})(?:\.(\d{1,18}))?$/;
 export class PackableRows {
   private readonly handles = new Map<string, AccountHandle>();
 
-  constructor(private readonly client: Pick<LedgerClient, 'accountHandles'>) {}
+  constructor(private readonly client: Pick<LedgerClient<'return'>, 'accountHandles'>) {}
 
   /**
    * Returns all transfers as packed rows, or undefined if any transfer cannot be packed. In that case every transfer is

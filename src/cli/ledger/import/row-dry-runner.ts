@@ -29,7 +29,7 @@ export class RowDryRunner implements RowSink {
   private stream: DryRunStream | undefined;
   private wholeInputOutcome: DryRunOutcome | undefined;
 
-  constructor(private readonly client: LedgerClient) {}
+  constructor(private readonly client: LedgerClient<'return'>) {}
 
   async submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
     const checkedUnits = units.map((unit) => ({ unit, refused: localRefusals(unit) }));

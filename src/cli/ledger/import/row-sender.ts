@@ -46,7 +46,7 @@ export class RowSender implements RowSink {
 
   /** @param setsOnlyControls the value of `--controls` */
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly setsOnlyControls = false,
   ) {
     this.rowPacker = new PackableRows(client);

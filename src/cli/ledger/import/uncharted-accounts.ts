@@ -6,7 +6,7 @@ import { existingNames } from './account-lookup';
 import { type RowResult, type RowSink } from './row-sender';
 import { ifReadable } from './statement/account-history';
 
-export function withUnchartedAccounts(client: LedgerClient, next: RowSink): RowSink {
+export function withUnchartedAccounts(client: LedgerClient<'return'>, next: RowSink): RowSink {
   const isUncharted = ({ result }: RowResult): boolean => result === 'account_not_in_chart';
   return {
     submit: async (units, isWholeInput) => {
@@ -40,7 +40,7 @@ function namesOf(row: ImportRow): string[] {
   return [...new Set([row.account?.name, ...names].flatMap((name) => name?.normalize('NFC') ?? []))];
 }
 
-async function patternsOf(client: LedgerClient, ledger: string): Promise<PatternList | undefined> {
+async function patternsOf(client: LedgerClient<'return'>, ledger: string): Promise<PatternList | undefined> {
   const chart = ledger === '' ? undefined : await ifReadable(client.accounting.chart(ledger));
   return chart && new PatternList(chart.accounts.map(({ pattern }) => pattern));
 }

@@ -8,7 +8,7 @@ import { ifReadable } from './statement/account-history';
 export class UndoCommands {
   private constructor(private readonly openTimes: ReadonlyMap<string, number>) {}
 
-  static async read(client: LedgerClient): Promise<UndoCommands> {
+  static async read(client: LedgerClient<'return'>): Promise<UndoCommands> {
     const ledgers = (await ifReadable(client.accounting.ledgers())) ?? [];
     return new UndoCommands(new Map(ledgers.map(({ code, closedBefore = 0 }) => [code, closedBefore])));
   }

@@ -50,7 +50,7 @@ export async function countUsedIds(input: InputText): Promise<number> {
 /** Returns the number of ids that were not free. */
 export async function useUpAll(
   { progress, terminal }: Session,
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   input: InputText,
 ): Promise<number> {
   const user = new IdUser(client);
@@ -77,7 +77,7 @@ class IdUser {
   private readonly missing = `used-id-${randomUUID()}`;
   private payer: Promise<string> | undefined;
 
-  constructor(private readonly client: LedgerClient) {}
+  constructor(private readonly client: LedgerClient<'return'>) {}
 
   /** Returns whether the id was free. */
   async useUp(row: UsedId): Promise<boolean> {

@@ -11,7 +11,7 @@ import { type RowResult, type RowSink } from './row-sender';
 
 export class VerbatimRows implements RowSink {
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly nextSink: RowSink,
   ) {}
 

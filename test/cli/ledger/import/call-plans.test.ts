@@ -28,7 +28,7 @@ function importer(placement = { partitions: 4, hasKeys: false }) {
         .flat()
         .map((leg, at) => ({ line, transfer: { id: `${line}${'+'.repeat(at)}`, ...leg } }) as ImportRow),
     }));
-    const calls = await new PartitionOrder(client as unknown as LedgerClient).callsOf(units);
+    const calls = await new PartitionOrder(client as unknown as LedgerClient<'return'>).callsOf(units);
     const texts = calls.map((call) => {
       const text = call.units.map((unit) => `${unit.rows[0]!.line}${call.coordinated.has(unit) ? '*' : ''}`).join();
       return call.isOrdered ? `[${text}]` : text;

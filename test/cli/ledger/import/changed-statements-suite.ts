@@ -187,7 +187,7 @@ const STORIES: Record<string, Step[]> = {
 describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions) => {
   let postgres: TestPostgres;
   let cluster: ClusterInProcess;
-  let client: LedgerClient;
+  let client: LedgerClient<'return'>;
   let count = 0;
 
   const posted = async (name: string) => Number((await client.balances([name])).balances[0]!.posted);
@@ -227,7 +227,7 @@ describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions
       flags: [...STEADY, '--partitions', String(partitions)],
       database: postgres.url,
     });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
     await client.createLedgers([{ code: 'home', scale: 2, autoOpen: true, defaultMinBalance: null }]);
     await setChart('bank:*');
   });

@@ -9,7 +9,7 @@ import { ledger, matching } from '../run-command';
 const JUNE = Date.UTC(2099, 5, 1) * 1000;
 const folder = mkdtempSync(join(tmpdir(), 'ledger-grants-'));
 const refused = join(folder, 'refused');
-let target: EmbeddedLedger;
+let target: EmbeddedLedger<'return'>;
 let number = 0;
 
 beforeAll(async () => {

@@ -7,7 +7,7 @@ import { type CommandResult, ledger } from '../run-command';
 
 /** A real node with a history and the ledger CAD, shared by the tests of a `describe`. */
 export class JournalNode {
-  client!: LedgerClient;
+  client!: LedgerClient<'return'>;
   private postgres!: TestPostgres;
   private cluster!: ClusterInProcess;
 
@@ -16,7 +16,11 @@ export class JournalNode {
       this.postgres = await start({ migrated: partitions === 1 });
       const flags = [...STEADY, '--partitions', String(partitions)];
       this.cluster = await ClusterInProcess.start({ nodes: 1, flags, database: this.postgres.url });
-      this.client = await LedgerClient.connect({ addresses: this.cluster.addresses, timeoutMs: 120_000 });
+      this.client = await LedgerClient.connect({
+        addresses: this.cluster.addresses,
+        timeoutMs: 120_000,
+        refusals: 'return',
+      });
       await this.client.createLedgers([{ code: 'CAD', scale: 2, autoOpen: true, defaultMinBalance: null }]);
     });
     afterAll(async () => {

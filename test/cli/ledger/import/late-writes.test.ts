@@ -18,7 +18,7 @@ const LOST = { reason: 'IMPORT_TURN_LOST', outcomeUnknown: false };
 
 let postgres: TestPostgres;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 const cleanUps: (() => unknown)[] = [];
 
 /** Holds back the first matching call of a method of the nodes, before it runs or once it has its result. */
@@ -48,7 +48,10 @@ async function firstImport(account: string, timeoutMs = 120_000) {
     for (const turn of this.turns.values()) if (turn.key === key) turn.until -= TURN_LEASE_MS;
     return free.call(this, names);
   });
-  const sender = await LedgerClient.connectInTurn({ addresses: cluster.addresses, attemptTimeoutMs: 120_000 }, key);
+  const sender = await LedgerClient.connectInTurn(
+    { addresses: cluster.addresses, attemptTimeoutMs: 120_000, refusals: 'return' },
+    key,
+  );
   cleanUps.push(() => sender.close());
   const wages = { debitAccount: payerOf(account), creditAccount: account, amount: '900', ledger: 'CAD' };
   const pay = (returnBalances = false): Promise<unknown> =>
@@ -102,10 +105,10 @@ describe.each([1, 4])('with %i partitions, a write', (partitions) => {
     cluster = await ClusterInProcess.start({ nodes: 3, flags, database: postgres.url });
     await cluster.untilSettled();
     for (const { value } of opened.mock.results) groups.add(await value);
-    const admin = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    const admin = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
     await admin.createLedgers([{ code: 'CAD', scale: 2, autoOpen: true, defaultMinBalance: null }]);
     await admin.close();
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
     await client.describeStream();
   });
   afterEach(async () => {

@@ -8,7 +8,7 @@ import { type CommandResult, ledger, matching } from '../run-command';
 
 let postgres: TestPostgres;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let files = 0;
 
 function file(...lines: string[]): string {
@@ -33,7 +33,7 @@ describe('the monthly routine', () => {
   beforeAll(async () => {
     postgres = await start({ migrated: true });
     cluster = await ClusterInProcess.start({ nodes: 1, flags: STEADY, database: postgres.url });
-    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+    client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
     await client.createLedgers(
       ['CAD', 'CHF', 'EUR', 'GBP', 'NOK', 'SEK'].map((code) => ({
         code,

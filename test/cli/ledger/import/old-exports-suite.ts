@@ -7,7 +7,7 @@ import { TRANSFER_EXPORT_COLUMNS } from '../../../../src/books/import-files/sour
 import { ledger } from '../run-command';
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-old-exports-'));
-let node: EmbeddedLedger;
+let node: EmbeddedLedger<'return'>;
 
 const run = (...args: string[]) => ledger(['--addr', node.address, '--timeout=2m', ...args]);
 const posted = async (name: string) => (await node.client.balance(name)).posted;
@@ -32,7 +32,7 @@ const part = (of: string) => ({ id: `${of}-part`, kind: 'post', pending_id: of, 
 
 describe('exports of earlier releases', () => {
   beforeAll(async () => {
-    node = await startLedger({ inMemory: true });
+    node = await startLedger({ inMemory: true, refusals: 'return' });
     const names = ['bank', 'shop', 'seller', 'pieces', 'hotel', 'inn'];
     await node.client.openAccounts(names.map((name) => ({ name, ledger: 'USD', minBalance: null })));
   });

@@ -11,7 +11,7 @@ import { testSize } from '../../../support/test-size';
 const SEED = testSeed('LEDGER_SEED');
 const effectiveTime = Date.parse('2025-05-14') * 1000;
 let node: ProjectedNode;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let count = 0;
 
 jest.setTimeout(240_000);
@@ -19,7 +19,7 @@ beforeAll(async () => {
   node = await ProjectedNode.start();
   await node.client.createLedgers([{ code: 'USD', scale: 2 }]);
   // Only a client that connects after the first ledger knows the placement at once.
-  client = await LedgerClient.connect({ addresses: [node.grpc.address], timeoutMs: 120_000 });
+  client = await LedgerClient.connect({ addresses: [node.grpc.address], timeoutMs: 120_000, refusals: 'return' });
 });
 afterAll(async () => {
   await client?.close();

@@ -10,13 +10,17 @@ export class StatementNode {
   private cluster!: InMemoryCluster;
   private folder = '';
   private count = 0;
-  client!: LedgerClient;
+  client!: LedgerClient<'return'>;
 
   constructor() {
     beforeAll(async () => {
       this.folder = mkdtempSync(join(tmpdir(), 'ledger-statements-'));
       this.cluster = await InMemoryCluster.start(1);
-      this.client = await LedgerClient.connect({ addresses: this.cluster.addresses, timeoutMs: 60_000 });
+      this.client = await LedgerClient.connect({
+        addresses: this.cluster.addresses,
+        timeoutMs: 60_000,
+        refusals: 'return',
+      });
     });
     afterAll(async () => {
       await this.client.close();

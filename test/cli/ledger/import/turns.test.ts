@@ -15,7 +15,7 @@ import { type CommandResult, ledger, matching } from '../run-command';
 
 let postgres: TestPostgres;
 let cluster: ClusterInProcess;
-let client: LedgerClient;
+let client: LedgerClient<'return'>;
 let files = 0;
 
 function importOn(node: number, lines: string[], account: string, options: string): Promise<CommandResult> {
@@ -69,7 +69,7 @@ function afterComparison(interruption: (id: string) => Promise<void>) {
 beforeAll(async () => {
   postgres = await start();
   cluster = await ClusterInProcess.start({ nodes: 3, flags: [...STEADY, '--partitions', '4'], database: postgres.url });
-  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000 });
+  client = await LedgerClient.connect({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' });
   await client.createLedgers([{ code: 'CAD', scale: 2, autoOpen: true, defaultMinBalance: null }]);
 });
 afterEach(() => jest.restoreAllMocks());
@@ -130,7 +130,7 @@ test('no form of write that arrives after its turn does anything or uses an id',
   const [debit, credit] = await client.accountHandles(['early', 'late']);
   const id = 'a0eebc99-9c0b-4ef8-bb6d-000000000001';
   const rows = packTransfers([{ id, debitHandle: debit!.handle, creditHandle: credit!.handle, amountMinor: 100n }]);
-  const writesOf = (sender: LedgerClient): Promise<unknown>[] => [
+  const writesOf = (sender: LedgerClient<'return'>): Promise<unknown>[] => [
     sender.transfer({ ...payment, id: 'late-1' }),
     sender.batch([{ ...payment, id: 'late-2' }]),
     sender.transaction({ id: 'late-3', transfers: [payment] }),
@@ -138,10 +138,10 @@ test('no form of write that arrives after its turn does anything or uses an id',
     sender.openAccounts([{ name: 'unopened', ledger: 'CAD' }]),
   ];
   const turn = { id: 'delayed', accounts: ['late'], isJournal: false };
-  const connectInNewTurn = async (): Promise<LedgerClient> => {
+  const connectInNewTurn = async (): Promise<LedgerClient<'return'>> => {
     await client.accounting.importTurn('end', turn);
     const { key } = await client.accounting.importTurn('take', turn);
-    return LedgerClient.connectInTurn({ addresses: cluster.addresses, timeoutMs: 120_000 }, key);
+    return LedgerClient.connectInTurn({ addresses: cluster.addresses, timeoutMs: 120_000, refusals: 'return' }, key);
   };
   const delayed = await connectInNewTurn();
   const current = await connectInNewTurn();
@@ -186,7 +186,7 @@ describe('without a history, a resumed', () => {
 
   beforeAll(async () => {
     node = await ClusterInProcess.start({ nodes: 1, flags: STEADY });
-    const admin = await LedgerClient.connect({ addresses: node.addresses, timeoutMs: 120_000 });
+    const admin = await LedgerClient.connect({ addresses: node.addresses, timeoutMs: 120_000, refusals: 'return' });
     const cad = { code: 'CAD', scale: 2, autoOpen: true, defaultMinBalance: null };
     await admin.createLedgers([cad]).finally(() => admin.close());
   });

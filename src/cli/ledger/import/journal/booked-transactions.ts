@@ -62,7 +62,10 @@ interface Gathered extends Effect {
 }
 
 /** Returns the transfers under an id. A program sends a simple payment as a transfer, not as a transaction. */
-export async function transfersWithId(client: LedgerClient, id: string): Promise<readonly TransferView[] | undefined> {
+export async function transfersWithId(
+  client: LedgerClient<'return'>,
+  id: string,
+): Promise<readonly TransferView[] | undefined> {
   const transaction = await ifReadable(client.getTransaction(id));
   if (transaction) return transaction.result === 'ok' ? transaction.transfers : [];
   const [transfer] = await lookUp(client, [id]);
@@ -86,7 +89,7 @@ export class BookedTransactions {
   private hasAllDays = true;
 
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly scope: BookedScope,
   ) {
     this.unchanged = new Uint16Array(scope.file.count);

@@ -48,7 +48,7 @@ export function sumBefore(changes: MonthlyChanges, account: string, end: number)
  * @param differing the accounts that differ from the trial balance, of which one must be that of retained earnings
  */
 export async function* fiscalYearReadings(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   books: PlannedBooks,
   differing: readonly string[],
 ): AsyncGenerator<ReadonlyMap<string, Decimal>> {

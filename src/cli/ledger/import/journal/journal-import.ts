@@ -71,7 +71,7 @@ class CheckedJournal implements CheckedFile {
     this.transfers.throwIfInvalid();
   }
 
-  async prepare(client: LedgerClient, earlier?: Decisions): Promise<void> {
+  async prepare(client: LedgerClient<'return'>, earlier?: Decisions): Promise<void> {
     const { passes, paired, context } = this;
     const { overlap, trialBalance: path, dryRun, rowByRow, resume: isResumed } = context.options;
     const { accounts } = this.transfers;
@@ -119,7 +119,7 @@ class CheckedJournal implements CheckedFile {
     throw new CommandRefusedError('file_has_mistakes', describeDifferences(differences) + cause);
   }
 
-  wrapSink(client: LedgerClient, sink: RowSink): RowSink {
+  wrapSink(client: LedgerClient<'return'>, sink: RowSink): RowSink {
     const { fates, transactions } = this.paired;
     return this.planned(this.transfers.wrapSink(client, sink), (line, fate) =>
       fates.add(fate, transactions.entriesAt(line)),
@@ -161,7 +161,7 @@ class CheckedJournal implements CheckedFile {
   }
 
   /** Such a transaction has no transfer to send, so no dry run would find its id. */
-  private async usedIdsOfEmptyTransactions(client: LedgerClient): Promise<string[]> {
+  private async usedIdsOfEmptyTransactions(client: LedgerClient<'return'>): Promise<string[]> {
     const used: string[] = [];
     for await (const empty of this.paired.transactions.emptyTransactions())
       await inGroups(empty, async ({ id }) => {
@@ -172,7 +172,7 @@ class CheckedJournal implements CheckedFile {
 
   /** Tries what the plan sends. Returns the ids that are not as free as the plan assumes, and the other refusals. */
   private async dryRun(
-    client: LedgerClient,
+    client: LedgerClient<'return'>,
     planner: Planner,
     trialBalance: TrialBalance | undefined,
     turnover: FinalTurnover | undefined,
@@ -208,7 +208,11 @@ class CheckedJournal implements CheckedFile {
 }
 
 /** Returns the findings that may explain the differences. Last month's rent resembles this month's in any case. */
-async function suspectsOf(client: LedgerClient, steps: readonly Step[], differences: Differences): Promise<Step[]> {
+async function suspectsOf(
+  client: LedgerClient<'return'>,
+  steps: readonly Step[],
+  differences: Differences,
+): Promise<Step[]> {
   const missing = steps.filter(({ finding }) => finding === 'missing');
   if (missing.length > 0) return missing;
   const similar = steps.filter(({ finding, booked }) => finding === 'similar' && booked).slice(0, MAX_SUSPECTS);

@@ -28,7 +28,7 @@ export function sourceTimeOf({ labels, effectiveTime = 0 }: Pick<NamedTransfer, 
  * @param fromTime the earliest end of a period to read
  */
 export async function lateTransfers(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   ledger: string,
   fromTime: number,
   filter: TransferFilter = { ledger },
@@ -55,7 +55,7 @@ export class LateBookings implements RowSink {
   private ledgers: Promise<LedgerInfo[] | undefined> | undefined;
 
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly next: RowSink,
   ) {}
 

@@ -95,7 +95,7 @@ export function describeEntry({ finding, action, count, lines, ids }: PlanEntry)
  * @param hasTrialBalance whether a trial balance has been given, which makes the advice to add one useless
  */
 export async function describeStops(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   stops: readonly Step[],
   calendar: Calendar,
   gap: string | undefined,

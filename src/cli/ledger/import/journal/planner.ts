@@ -32,7 +32,7 @@ export class Planner {
   private readonly lookedUp = new SeenTexts();
 
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly scope: PlannerScope,
   ) {}
 

@@ -34,7 +34,7 @@ export class TrialBalance {
   ) {}
 
   static async read(
-    client: LedgerClient,
+    client: LedgerClient<'return'>,
     path: string,
     { session, profile }: CheckContext,
     calendar: Calendar,
@@ -77,7 +77,11 @@ export class TrialBalance {
    * @param accounts those of the books. A trial balance leaves out the accounts whose balance is zero.
    * @param lastTime the time of the journal's last entry, if that may not be in the plan
    */
-  async differences(client: LedgerClient, accounts: Iterable<string>, lastTime: number): Promise<Differences> {
+  async differences(
+    client: LedgerClient<'return'>,
+    accounts: Iterable<string>,
+    lastTime: number,
+  ): Promise<Differences> {
     const { changes, expected, calendar } = this;
     const names = [...new Set([...expected.keys(), ...changes.keys(), ...accounts])];
     const balances = await balancesOf(client, names);

@@ -24,7 +24,7 @@ export async function ifReadable<T>(read: Promise<T>): Promise<T | undefined> {
 
 /** Lists transfers by effective time. Returns undefined if they cannot be read, or if there are more than `limit`. */
 export async function listHistory(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   filter: TransferFilter,
   limit: number,
 ): Promise<TransferView[] | undefined> {

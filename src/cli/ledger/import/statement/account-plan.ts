@@ -63,7 +63,7 @@ export class AccountPlan {
   private readonly adjustments: { readonly time: number; readonly amount: Decimal }[] = [];
 
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly account: PlannedAccount,
     private readonly options: ImportOptions,
     private readonly takenUpTo = Infinity,

@@ -41,7 +41,7 @@ export class AccountSides {
    * @param first the account's first transfer in the file
    */
   async decide(
-    client: LedgerClient,
+    client: LedgerClient<'return'>,
     figures: AccountFigures,
     first: NamedTransfer,
     given: Side | undefined,
@@ -76,7 +76,7 @@ export class AccountSides {
    * Labels the accounts. Call this before any money moves, so that an interrupted import keeps its side.
    * @param getsRows whether the import books rows in an account, and so would also open it. An assumed side needs that.
    */
-  async record(client: LedgerClient, getsRows: (account: string) => boolean): Promise<void> {
+  async record(client: LedgerClient<'return'>, getsRows: (account: string) => boolean): Promise<void> {
     const sides = this.unrecorded.splice(0).filter(({ name, isAssumed }) => !isAssumed || getsRows(name));
     for (let i = 0; i < sides.length; i += CONCURRENT_LABELS)
       await Promise.all(sides.slice(i, i + CONCURRENT_LABELS).map((side) => recordSide(client, side)));
@@ -106,7 +106,10 @@ export class AccountSides {
   }
 
   /** Returns the balances of those accounts that exist, as the bank would state them. */
-  async balances(client: LedgerClient, figures: readonly AccountFigures[]): Promise<Map<string, BalanceView>> {
+  async balances(
+    client: LedgerClient<'return'>,
+    figures: readonly AccountFigures[],
+  ): Promise<Map<string, BalanceView>> {
     const balances = await balancesOf(
       client,
       figures.map(({ account }) => account),
@@ -116,7 +119,7 @@ export class AccountSides {
 
   /** @param isNew whether the account has no transfers yet, so that this import decides its side for good */
   private async typeOf(
-    client: LedgerClient,
+    client: LedgerClient<'return'>,
     ledger: string,
     account: string,
     isNew: boolean,
@@ -135,7 +138,10 @@ export class AccountSides {
   }
 }
 
-async function recordSide(client: LedgerClient, { name, side, ledger, exists }: UnrecordedSide): Promise<void> {
+async function recordSide(
+  client: LedgerClient<'return'>,
+  { name, side, ledger, exists }: UnrecordedSide,
+): Promise<void> {
   const labels = { [MONEY_IN_LABEL]: side };
   const write = exists
     ? client.updateAccounts([{ account: name, labels }])
@@ -152,7 +158,7 @@ async function recordSide(client: LedgerClient, { name, side, ledger, exists }: 
 
 /** Returns undefined if the caller may not read the chart, or the account's entry in it. */
 async function readChart(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   ledger: string,
   options: { account?: string },
 ): Promise<TypeLookup | undefined> {
@@ -178,7 +184,7 @@ function showsDebt({ opening, closing, moneyIn, moneyOut }: AccountFigures): boo
 
 /** Finds the side of an account that has transfers but no label, and for which the chart says debit. */
 async function sideInUse(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   { account, posted }: BalanceView,
   figures: AccountFigures,
   first: NamedTransfer,
@@ -208,7 +214,7 @@ async function sideInUse(
 
 /** Returns the transfers that an earlier import may have made with money coming in as a credit. */
 async function possibleImports(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   account: string,
   transfers: readonly TransferView[],
   counterAccount: string,

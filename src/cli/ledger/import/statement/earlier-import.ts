@@ -33,7 +33,7 @@ export class EarlierImport {
   private states = new Uint8Array(LINES_PER_STEP);
 
   private constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly namespace: string,
   ) {}
 
@@ -43,7 +43,7 @@ export class EarlierImport {
    * @param sample any transfer of the statement, used as a template to probe many ids in one dry run
    */
   static async find(
-    client: LedgerClient,
+    client: LedgerClient<'return'>,
     namespace: string,
     lastLine: number,
     sample: NamedTransfer,

@@ -24,7 +24,7 @@ export function replacementId(opening: string): string {
   return hashedId(JSON.stringify(['earlier opening', opening]));
 }
 
-export async function readOpenings(client: LedgerClient, account: string): Promise<Openings> {
+export async function readOpenings(client: LedgerClient<'return'>, account: string): Promise<Openings> {
   const ids = new Set<string>();
   for (let id = openingId(account); ; id = replacementId(id)) {
     ids.add(id).add(cancellationId(id)).add(replacementId(id));

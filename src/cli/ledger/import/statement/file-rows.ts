@@ -55,7 +55,7 @@ const UNSENT: RowSink = {
 
 /** Returns the rows of each account. The result is empty if there are too many rows, and omits accounts without dates. */
 export async function readFileRows(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   passes: FilePasses,
   sides: AccountSides,
   accounts: readonly string[],

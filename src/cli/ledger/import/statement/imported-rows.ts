@@ -20,7 +20,7 @@ type RowState = 'new' | 'paid' | 'taken';
  */
 export class ImportedRows implements RowSink {
   constructor(
-    private readonly client: LedgerClient,
+    private readonly client: LedgerClient<'return'>,
     private readonly next: RowSink,
   ) {}
 

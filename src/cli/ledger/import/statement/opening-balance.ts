@@ -17,7 +17,7 @@ import { type AccountSides, hasTransfers } from './account-sides';
  * should be transferred.
  */
 export async function openingRows(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   sides: AccountSides,
   figures: readonly AccountFigures[],
   firstTransferOf: (account: string) => NamedTransfer | undefined,
@@ -56,7 +56,7 @@ export async function openingRows(
 
 /** Returns the balances from which a statement must continue. An account that is to get an opening balance has none. */
 export async function heldBalances(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   accounts: readonly string[],
   { openingBalance, resume }: ImportOptions,
 ): Promise<(string | undefined)[]> {

@@ -88,7 +88,7 @@ export class CheckedStatement implements CheckedFile {
     return { newIds, takenUpTo, finalTurnover: this.finalTurnover ?? this.earlier?.finalTurnover };
   }
 
-  async prepare(client: LedgerClient, earlier?: Decisions): Promise<void> {
+  async prepare(client: LedgerClient<'return'>, earlier?: Decisions): Promise<void> {
     this.earlier = earlier;
     const { options } = this.context;
     const { check, errors } = this.scanned;
@@ -110,7 +110,7 @@ export class CheckedStatement implements CheckedFile {
     if (!options.dryRun) await this.sides.record(client, (account) => additions?.has(account) ?? !options.rowByRow);
   }
 
-  wrapSink(client: LedgerClient, sink: RowSink): RowSink {
+  wrapSink(client: LedgerClient<'return'>, sink: RowSink): RowSink {
     const next = this.context.options.bookLate ? new LateBookings(client, sink) : sink;
     return new OpeningRowsSink(
       this.openingBalanceRows,
@@ -118,12 +118,12 @@ export class CheckedStatement implements CheckedFile {
     );
   }
 
-  async report(client: LedgerClient, isDone: boolean): Promise<ImportReport> {
+  async report(client: LedgerClient<'return'>, isDone: boolean): Promise<ImportReport> {
     const report = await statementReport(isDone ? client : undefined, this.sides, this.plans, this.figures, this.notes);
     return { ...report, columns: this.scanned.check.columnUses };
   }
 
-  private async requireNoDuplicates(client: LedgerClient): Promise<void> {
+  private async requireNoDuplicates(client: LedgerClient<'return'>): Promise<void> {
     const { passes } = this;
     const { session, options } = this.context;
     const scope = {
@@ -153,7 +153,7 @@ export class CheckedStatement implements CheckedFile {
   }
 
   /** Decides the side of each account, and returns the accounts whose rows can be compared one by one. */
-  private async decideSides(client: LedgerClient): Promise<readonly AccountFigures[]> {
+  private async decideSides(client: LedgerClient<'return'>): Promise<readonly AccountFigures[]> {
     const { moneyIn } = this.context.options;
     const { firstTransfers, hasTransactions } = await surveyFile(this.passes, this.figures.length);
     // A journal names an account in each row, and its debits and credits are already those of the books.
@@ -173,7 +173,7 @@ export class CheckedStatement implements CheckedFile {
   }
 
   /** Compares the rows with the transfers that the accounts already have. Throws Refused if the outcome is in doubt. */
-  private async planAccounts(client: LedgerClient, statements: readonly AccountFigures[]): Promise<void> {
+  private async planAccounts(client: LedgerClient<'return'>, statements: readonly AccountFigures[]): Promise<void> {
     const {
       sides,
       passes,
@@ -221,7 +221,7 @@ export class CheckedStatement implements CheckedFile {
     throw new CommandRefusedError('file_has_mistakes', message);
   }
 
-  private async findEarlierImport(client: LedgerClient): Promise<void> {
+  private async findEarlierImport(client: LedgerClient<'return'>): Promise<void> {
     const { namespace, table } = this.passes.reader;
     const { contentIdSample, lastLine } = this.scanned.check;
     if (namespace === undefined || !contentIdSample || table?.statement?.isBankFile === true) return;
@@ -242,7 +242,7 @@ export class CheckedStatement implements CheckedFile {
    * wrong balance. Returns undefined if no dry run is available.
    */
   private async dryRunAllRows(
-    client: LedgerClient,
+    client: LedgerClient<'return'>,
     turnover: FinalTurnover | undefined,
   ): Promise<Additions | undefined> {
     const { options, session } = this.context;
@@ -286,7 +286,7 @@ export class CheckedStatement implements CheckedFile {
   }
 
   /** Checks the accounts whose rows could not be compared one by one, or all accounts with `--check-balance`. */
-  private async checkClosingBalances(client: LedgerClient, additions: Additions): Promise<void> {
+  private async checkClosingBalances(client: LedgerClient<'return'>, additions: Additions): Promise<void> {
     const { checkBalance, overlap, openingBalance, resume } = this.context.options;
     const isUncompared = (account: string): boolean => this.plans.has(account) && !this.plans.get(account);
     const figures = this.figures.filter(

@@ -42,7 +42,7 @@ export interface ImportReport {
  * @param plans has a key for each account that had transfers before the import
  */
 export async function statementReport(
-  client: LedgerClient | undefined,
+  client: LedgerClient<'return'> | undefined,
   sides: AccountSides,
   plans: ReadonlyMap<string, AccountPlan | undefined>,
   allFigures: readonly AccountFigures[],

@@ -6,7 +6,10 @@ import { ZERO } from '../../../../books/import-files/statement/exact';
 import { lookUp } from '../known-ids';
 
 /** Returns the reversals that undo a transfer. A partial reversal is a refund, and undoes nothing. */
-export async function reversalsInForce(client: LedgerClient, transfer: TransferView): Promise<TransferView[]> {
+export async function reversalsInForce(
+  client: LedgerClient<'return'>,
+  transfer: TransferView,
+): Promise<TransferView[]> {
   const inForce: TransferView[] = [];
   for (const reversal of await completeReversals(client, transfer)) {
     const restorations = await completeReversals(client, reversal);
@@ -17,7 +20,7 @@ export async function reversalsInForce(client: LedgerClient, transfer: TransferV
 }
 
 async function completeReversals(
-  client: LedgerClient,
+  client: LedgerClient<'return'>,
   { reversedBy, amountMoved }: TransferView,
 ): Promise<TransferView[]> {
   const reversals = (await lookUp(client, reversedBy)).filter((view) => view !== undefined);
