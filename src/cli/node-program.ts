@@ -7,7 +7,7 @@ import { nodeConfig, type NodeConfig, type RawOptions } from '../node/config/nod
 import { OPTIONS, environmentName } from '../node/config/option-table';
 import { mergeSources } from '../node/config/sources';
 import type * as Run from '../node/run';
-import { programVersion } from '../node/version';
+import { programVersion } from '../platform/program-version';
 import { ExitCode, failureOf, redactUsage } from './failure';
 import { useGroupedHelp } from './grouped-help';
 import { NODE_HELP } from './node-help';

@@ -75,7 +75,7 @@ import { sleep } from '../platform/waiting';
 import { CallMonitor } from './tracing/call-monitor';
 import { NodeTracer } from './tracing/node-tracer';
 import { SpanExporter } from './tracing/span-exporter';
-import { programVersion } from './version';
+import { programVersion } from '../platform/program-version';
 import { WebhookDispatcher } from '../webhooks/webhook-dispatcher';
 import { isLoopback } from '../platform/loopback';
 import { reserveBytesFor } from '../platform/disk-space';

@@ -63,8 +63,7 @@ export function openRpcPort(options: RpcPortOptions): RpcPort {
       observed: options.observed,
       // TLS is started here only for outgoing connections. An incoming connection has its TLS set up before the
       // transport gets the connection.
-      secure: (socket, role) =>
-        peer && role === 'dialer' ? securePeer(socket, peer.material) : Promise.resolve(socket),
+      secure: (socket, role) => (peer && role === 'dialer' ? securePeer(socket, peer) : Promise.resolve(socket)),
       onOtherCluster: options.onOtherCluster,
       admit: (hello, role, connection) => {
         const admission = peer ? admitPeer(hello.nodeName, connection) : ADMITTED;

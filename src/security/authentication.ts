@@ -169,8 +169,10 @@ function acceptJwt(holder: TokenHolder, { connection, session }: Credentials): A
   }
   const validity = session?.accept(holder) ?? holder;
   const revalidate = (): void => {
-    if (Date.now() < validity.expiresAt) return;
-    throw new RefusedError('CREDENTIALS_INVALID', 'The token is not accepted: it has expired.');
+    if (Date.now() >= validity.expiresAt)
+      throw new RefusedError('CREDENTIALS_INVALID', 'The token is not accepted: it has expired.');
+    if (validity.isWithdrawn())
+      throw new RefusedError('CREDENTIALS_INVALID', 'The token is not accepted: its issuer has withdrawn its key.');
   };
   return { caller: holder.caller, revalidate };
 }

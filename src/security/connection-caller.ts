@@ -4,7 +4,7 @@ import { type PeerCertificate, TLSSocket } from 'node:tls';
 import { SUBJECT_MAX_BYTES } from '../log/chunk';
 import { ANONYMOUS, type Caller } from './caller';
 import { commonNameOf, uriOf } from './certificate-names';
-import { describeTlsError } from './tls-errors';
+import { verificationErrorOf } from './tls-errors';
 
 /** The caller's identity as established by the connection alone. */
 export interface ConnectionCaller extends Caller {
@@ -31,10 +31,8 @@ export function callerOfCertificate(socket: Duplex): ConnectionCaller {
 }
 
 function holderOf(certificate: PeerCertificate, socket: TLSSocket): ConnectionCaller {
-  if (!socket.authorized) {
-    const certificateError = describeTlsError(socket.authorizationError);
-    return { ...ANONYMOUS, encrypted: true, certificateError, isUntrusted: true };
-  }
+  const untrusted = verificationErrorOf(socket, certificate);
+  if (untrusted !== undefined) return { ...ANONYMOUS, encrypted: true, certificateError: untrusted, isUntrusted: true };
   const subject = commonNameOf(certificate) ?? uriOf(certificate);
   if (subject === undefined) {
     const certificateError = 'it has neither exactly one common name nor exactly one URI as subject alternative name';

@@ -11,6 +11,7 @@ import { createLocalJWKSet, type JSONWebKeySet } from 'jose';
 import { type EventLog } from '../platform/environment';
 import { errorText } from '../platform/error-text';
 import { OutboundAgent } from '../platform/outbound-agent';
+import { programVersion } from '../platform/program-version';
 import { isUrl } from './issuer-options';
 
 export type KeySet = ReturnType<typeof createLocalJWKSet>;
@@ -146,7 +147,11 @@ async function fetchText(url: string): Promise<string> {
   const agent = new OutboundAgent(isSecure ? 'https:' : 'http:');
   const signal = AbortSignal.timeout(FETCH_TIMEOUT_MS);
   try {
-    const headers = { accept: 'application/json, application/jwk-set+json' };
+    // Some firewalls, such as the core rules of AWS WAF, block requests without a User-Agent.
+    const headers = {
+      accept: 'application/json, application/jwk-set+json',
+      'user-agent': `ledger-node/${programVersion()}`,
+    };
     const request = (isSecure ? httpsGet : httpGet)(url, { agent, headers, signal });
     // `once` reports an error before the response, and a later one also ends the body.
     request.on('error', () => undefined);

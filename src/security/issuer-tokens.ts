@@ -15,6 +15,8 @@ export interface TokenHolder {
   readonly expiresAt: number;
   /** The hash of the client certificate without which the token is not valid, if there is one. */
   readonly thumbprint?: string;
+  /** Whether the issuer is known to have withdrawn the key that signed the token. A call also starts the next check. */
+  readonly isWithdrawn: () => boolean;
 }
 
 interface VerifiedToken {
@@ -53,6 +55,8 @@ const CLOCK_TOLERANCE_SECONDS = 10;
  * because the issuer may have withdrawn its key.
  */
 const CACHE_TTL_MS = 60_000;
+/** How often the token of an open call is compared with the issuer's current keys. */
+const KEY_CHECK_MS = 1_000;
 const MAX_CACHED_TOKENS = 4096;
 const MAX_ROLES = 1_000;
 /** The types of logout tokens (OpenID Connect Back-Channel Logout), other security events (RFC 8417) and DPoP proofs. */
@@ -117,7 +121,8 @@ export class IssuerTokens {
     )
       throw invalidTokenError('it is a logout token or another message, and not an access token');
     const expiresAt = ((payload.exp ?? 0) + CLOCK_TOLERANCE_SECONDS) * 1000;
-    const holder = { caller: this.callerOf(payload), expiresAt, ...bindingOf(payload, this.options) };
+    const isWithdrawn = this.watchKeyOf(token, keys);
+    const holder = { caller: this.callerOf(payload), expiresAt, isWithdrawn, ...bindingOf(payload, this.options) };
     if (this.known.size >= MAX_CACHED_TOKENS) this.known.clear();
     this.known.set(digestOf(token), {
       holder,
@@ -125,6 +130,26 @@ export class IssuerTokens {
       validUntil: Math.min(holder.expiresAt, Date.now() + CACHE_TTL_MS),
     });
     return holder;
+  }
+
+  /** The check runs in the background, because a stream revalidates its credentials synchronously. */
+  private watchKeyOf(token: string, signedWith: KeySet): () => boolean {
+    let [verifiedWith, nextCheck, isWithdrawn] = [signedWith, Date.now() + KEY_CHECK_MS, false];
+    const check = async (): Promise<void> => {
+      const keys = await this.keys.current();
+      if (keys !== verifiedWith) await this.verifyWithKeySet(keys, token);
+      verifiedWith = keys;
+    };
+    return () => {
+      if (isWithdrawn || Date.now() < nextCheck) return isWithdrawn;
+      nextCheck = Date.now() + KEY_CHECK_MS;
+      // Keys that cannot be read withdraw nothing, and new calls report them. The expiry has its own check.
+      check().catch((error: unknown) => {
+        isWithdrawn ||=
+          error instanceof errors.JWKSNoMatchingKey || error instanceof errors.JWSSignatureVerificationFailed;
+      });
+      return false;
+    };
   }
 
   private callerOf(payload: JWTPayload): Caller {

@@ -1,15 +1,20 @@
 import { connect, type PeerCertificate, TLSSocket } from 'node:tls';
 import type { Duplex } from 'node:stream';
 import type { Admission } from '../raft/transport';
-import { describeTlsError, isCertificateError } from './tls-errors';
-import { tlsOptionsOf, peerCertificateProblem, type TlsMaterial } from './tls-material';
+import { describeTlsError, isCertificateError, verificationErrorOf } from './tls-errors';
+import type { LiveCertificates } from './live-certificates';
+import { tlsOptionsOf, peerCertificateProblem } from './tls-material';
 
 /**
  * The dialing side of TLS between nodes. Resolves after the handshake, once the other end has presented a certificate
  * from the peer authority. Later, when the peer has sent its node name, `admitPeer` checks that the certificate belongs
  * to that node.
  */
-export function securePeer(socket: Duplex, material: TlsMaterial): Promise<Duplex> {
+export function securePeer(
+  socket: Duplex,
+  certificates: Pick<LiveCertificates, 'material' | 'watch'>,
+): Promise<Duplex> {
+  const { material } = certificates;
   return new Promise((resolve, reject) => {
     const tlsSocket = connect({
       ...tlsOptionsOf(material),
@@ -19,7 +24,10 @@ export function securePeer(socket: Duplex, material: TlsMaterial): Promise<Duple
       // node.
       checkServerIdentity: () => undefined,
     });
-    tlsSocket.once('secureConnect', () => resolve(tlsSocket));
+    tlsSocket.once('secureConnect', () => {
+      certificates.watch(tlsSocket, material);
+      resolve(tlsSocket);
+    });
     tlsSocket.once('error', (error: Error) => reject(new Error(describeHandshakeError(error), { cause: error })));
     tlsSocket.once('close', () => reject(new Error('the peer closed the connection during the TLS handshake')));
   });
@@ -40,9 +48,9 @@ export function admitPeer(nodeName: string, connection: Duplex): Admission {
   }
   const certificate = connection.getPeerCertificate();
   if (Object.keys(certificate).length === 0) return refusedAdmission(`"${nodeName}" presented no certificate`);
-  const problem = connection.authorized
-    ? peerCertificateProblem(certificate, nodeName, connection.getCertificate() as PeerCertificate)
-    : describeTlsError(connection.authorizationError);
+  const problem =
+    verificationErrorOf(connection, certificate) ??
+    peerCertificateProblem(certificate, nodeName, connection.getCertificate() as PeerCertificate);
   return problem === undefined
     ? { ok: true }
     : refusedAdmission(`the certificate of "${nodeName}" is refused: ${problem}`);

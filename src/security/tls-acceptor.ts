@@ -5,11 +5,19 @@ import { systemClock } from '../platform/environment';
 import { LogRateLimiter } from '../platform/log-rate-limiter';
 import type { LiveCertificates } from './live-certificates';
 import { describeTlsError } from './tls-errors';
-import { tlsOptionsOf } from './tls-material';
+import { type TlsMaterial, tlsOptionsOf } from './tls-material';
 
 /** First byte of a TLS handshake record. */
 const TLS_HANDSHAKE_BYTE = 0x16;
 const DEFAULT_HANDSHAKE_MS = 10_000;
+
+interface Handshake {
+  readonly socket: Socket;
+  /** Cancels the timeout, and forgets the handshake. */
+  readonly settle: () => void;
+  /** The certificates in use when the connection was accepted. */
+  readonly material: TlsMaterial;
+}
 
 export interface TlsAcceptorOptions {
   /** The certificates. New connections always use the latest ones. */
@@ -29,11 +37,8 @@ export interface TlsAcceptorOptions {
  */
 export class TlsAcceptor {
   private readonly server: Server;
-  /**
-   * Sockets in the handshake, keyed by remote address, oldest first. `settle` cancels the timeout and removes the
-   * entry.
-   */
-  private readonly pendingHandshakes = new Map<string, { readonly socket: Socket; readonly settle: () => void }>();
+  /** Keyed by remote address, oldest first. */
+  private readonly pendingHandshakes = new Map<string, Handshake>();
   private readonly warnings: LogRateLimiter;
 
   constructor(private readonly options: TlsAcceptorOptions) {
@@ -51,7 +56,9 @@ export class TlsAcceptor {
       this.server.setSecureContext({ ...tlsOptionsOf(replaced), minVersion: 'TLSv1.2' }),
     );
     this.server.on('secureConnection', (socket) => {
-      this.pendingHandshakes.get(remoteOf(socket))?.settle();
+      const handshake = this.pendingHandshakes.get(remoteOf(socket));
+      handshake?.settle();
+      certificates.watch(socket, handshake?.material ?? material);
       options.onConnection(socket);
     });
     this.server.on('tlsClientError', (error, socket) => {
@@ -69,7 +76,7 @@ export class TlsAcceptor {
       clearTimeout(timer);
       if (this.pendingHandshakes.get(remote)?.socket === socket) this.pendingHandshakes.delete(remote);
     };
-    this.pendingHandshakes.set(remote, { socket, settle });
+    this.pendingHandshakes.set(remote, { socket, settle, material: this.options.certificates.material });
     // Ignore errors until the connection has an owner. A failed socket is simply never handed over.
     socket.on('error', () => undefined);
     socket.once('close', settle);

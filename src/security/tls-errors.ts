@@ -1,3 +1,5 @@
+import type { PeerCertificate, TLSSocket } from 'node:tls';
+
 const UNKNOWN_ISSUER = 'another authority signed it, or its intermediate certificate was not sent';
 
 /** Explanations of OpenSSL's error codes for operators. */
@@ -18,6 +20,12 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
 export function describeTlsError(error: unknown): string {
   const code = error instanceof Error ? ((error as NodeJS.ErrnoException).code ?? error.message) : String(error);
   return DESCRIPTIONS[code] ?? (error instanceof Error ? error.message : code);
+}
+
+/** Returns why the other end's certificate is not trusted. A resumed session keeps the verdict of its first handshake. */
+export function verificationErrorOf(socket: TLSSocket, certificate: PeerCertificate): string | undefined {
+  if (!socket.authorized) return describeTlsError(socket.authorizationError);
+  return Date.parse(certificate.valid_to) > Date.now() ? undefined : describeTlsError('CERT_HAS_EXPIRED');
 }
 
 /** Whether the code says that the certificate of the other end was not accepted. */

@@ -161,7 +161,7 @@ export function peerCertificateProblem(
   return 'it is not for peers: its extended key usage must have both serverAuth and clientAuth';
 }
 
-function isSignedBy(
+export function isSignedBy(
   leaf: X509Certificate,
   intermediates: readonly X509Certificate[],
   authorities: readonly X509Certificate[],

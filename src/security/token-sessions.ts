@@ -11,6 +11,8 @@ interface Validity {
   readonly caller: Caller;
   /** Milliseconds since the Unix epoch. */
   expiresAt: number;
+  /** See TokenHolder.isWithdrawn. It belongs to the token that expires last. */
+  isWithdrawn: () => boolean;
 }
 
 export class TokenSession {
@@ -24,9 +26,10 @@ export class TokenSession {
    * would keep permissions that the caller has lost.
    * @returns an object whose `expiresAt` advances when the session receives a newer token
    */
-  accept({ caller, expiresAt }: Readonly<Validity>): Readonly<Validity> {
-    if (!this.validity || !isDeepStrictEqual(this.validity.caller, caller)) this.validity = { caller, expiresAt };
-    this.validity.expiresAt = Math.max(this.validity.expiresAt, expiresAt);
+  accept({ caller, expiresAt, isWithdrawn }: Readonly<Validity>): Readonly<Validity> {
+    if (!this.validity || !isDeepStrictEqual(this.validity.caller, caller) || this.validity.isWithdrawn())
+      this.validity = { caller, expiresAt, isWithdrawn };
+    else if (expiresAt >= this.validity.expiresAt) Object.assign(this.validity, { expiresAt, isWithdrawn });
     return this.validity;
   }
 }

@@ -119,7 +119,8 @@ describe('a cluster with TLS', () => {
       const pair = authority && (await authority.issue({ commonName: nodeName, uses: BOTH, days: 1, ...request }));
       const material = { ...(pair && { cert: Buffer.from(pair.cert), key: Buffer.from(pair.key) }), ca };
       const identity = () => ({ clusterId: '', nodeId: 'f'.repeat(16), nodeName });
-      const secure = authority === null ? async (socket) => socket : (socket) => securePeer(socket, material);
+      const secure =
+        authority === null ? async (socket) => socket : (socket) => securePeer(socket, { material, watch() {} });
       const node = new TestNode({ environment: { secure, identity } });
       try {
         const unknownMethod = 65_000;

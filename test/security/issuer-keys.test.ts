@@ -2,7 +2,11 @@ import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { type AddressInfo } from 'node:net';
 import { exportJWK, generateKeyPair, type JWK, SignJWT } from 'jose';
+import { Authentication } from '../../src/security/authentication';
+import { ANONYMOUS } from '../../src/security/caller';
 import { IssuerTokens } from '../../src/security/issuer-tokens';
+import { TokenSession } from '../../src/security/token-sessions';
+import { until } from '../support/until';
 
 const MINUTE_MS = 60_000;
 const INVALID = { code: 'UNAUTHENTICATED', reason: 'CREDENTIALS_INVALID' };
@@ -21,7 +25,9 @@ let tokens: IssuerTokens;
 
 beforeEach(async () => {
   [published, outage, keyFetches, logged, now] = [[], undefined, 0, [], 0];
-  server = createServer(({ url }, response) => {
+  server = createServer(({ url, headers }, response) => {
+    // As a provider behind a firewall does.
+    if (!headers['user-agent']?.startsWith('ledger-node/')) return void response.writeHead(403).end();
     if (url === '/keys') keyFetches += 1;
     if (outage) response.writeHead(outage.status).end(outage.body);
     else if (url === '/realm/.well-known/openid-configuration') response.end(JSON.stringify(discovery));
@@ -56,6 +62,29 @@ async function newKey(kid?: string): Promise<{ readonly jwk: JWK; readonly token
 async function expectAccepted(token: string): Promise<void> {
   expect((await tokens.verify(token)).caller.subject).toBe('oidc:alice');
 }
+
+test('an open call ends when the key of its token is withdrawn, unless its session has a newer token', async () => {
+  const [old, next] = [await newKey('old'), await newKey('next')];
+  published = [old.jwk, next.jwk];
+  const authentication = new Authentication({ tokens, tls: false, isRequired: () => true });
+  const call = async ({ token }, session?: TokenSession) =>
+    authentication.authenticate({
+      connection: { ...ANONYMOUS, encrypted: false },
+      authorization: `Bearer ${token}`,
+      session,
+    });
+  const session = new TokenSession('id');
+  const [alone, renewed, unaffected] = [await call(old), await call(old, session), await call(next, session)];
+  published = [next.jwk];
+  now += 6 * MINUTE_MS;
+  const refusalOf = async ({ revalidate }) => Promise.try(revalidate).then(() => '', String);
+  await until('the refusal', async () => (await Promise.all([renewed, unaffected, alone].map(refusalOf))).at(-1));
+  expect(await Promise.all([renewed, unaffected, alone].map(refusalOf))).toEqual([
+    '',
+    '',
+    expect.stringContaining('withdrawn'),
+  ]);
+});
 
 test.each([
   ['a new id', 'one', 'two'],

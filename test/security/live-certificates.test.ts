@@ -50,7 +50,7 @@ describe('certificates whose files change', () => {
     await certificates.refresh();
     await certificates.refresh();
     expect(heard).toEqual([pair.cert]);
-    expect(lines).toEqual(['loaded new server certificates; open connections are not affected']);
+    expect(lines).toEqual(['loaded new server certificates']);
   });
 
   test('an invalid pair is reported once, and the old one is kept', async () => {

@@ -5,6 +5,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import type { Duplex } from 'node:stream';
+import { connect as connectTls, type TLSSocket } from 'node:tls';
 import 'reflect-metadata';
 import * as x509 from '@peculiar/x509';
 import { callerOfCertificate } from '../../src/security/connection-caller';
@@ -56,6 +58,7 @@ async function issue(request: Request, issuer?: Issued): Promise<Issued> {
 
 const pemOf = (chain: readonly Issued[]): string => chain.map((one) => `${one.certificate.toString('pem')}\n`).join('');
 
+let daysAhead = 0;
 let folder: string;
 let root: Issued;
 let issuing: Issued;
@@ -72,7 +75,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
  * Opens the files as a node does at startup. Without a node name, they are opened as the server certificates for
  * clients.
  */
-async function open(chain: readonly Issued[], ca: readonly Issued[], nodeName = ''): Promise<LiveCertificates> {
+async function open(chain: readonly Issued[], ca: readonly Issued[], nodeName = '') {
   const own = mkdtempSync(join(folder, 'node-'));
   const files = { cert: join(own, 'cert'), key: join(own, 'key'), ca: join(own, 'ca') };
   writeFileSync(files.cert, pemOf(chain));
@@ -85,15 +88,15 @@ async function open(chain: readonly Issued[], ca: readonly Issued[], nodeName = 
     files,
     nodeName,
     events,
-    now: () => Date.now(),
-  });
+    now: () => Date.now() + daysAhead * DAY_MS,
+  }).then((certificates) => Object.assign(certificates, { caFile: files.ca }));
 }
 
 /** Connects the two, and returns what `inspect` finds on the accepting side. */
 async function handshake<T>(
   acceptor: LiveCertificates,
   dialer: LiveCertificates,
-  inspect: (accepted: Socket) => T,
+  inspect: (accepted: Socket, dialed: Duplex) => T | Promise<T>,
 ): Promise<T> {
   let onConnection: (socket: Socket) => void = () => undefined;
   const accepted = new Promise<Socket>((resolve) => (onConnection = resolve));
@@ -102,8 +105,11 @@ async function handshake<T>(
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const socket = connect((server.address() as AddressInfo).port, '127.0.0.1');
   try {
-    await securePeer(socket, dialer.material);
-    return inspect((await accepted).on('error', () => undefined));
+    const dialed = await securePeer(socket, dialer);
+    return await inspect(
+      (await accepted).on('error', () => undefined),
+      dialed,
+    );
   } finally {
     socket.destroy();
     server.close();
@@ -115,6 +121,62 @@ async function callerOf(chain: readonly Issued[], ca: readonly Issued[] = [issui
   const server = await open([await issue({ name: 'server' }, issuing), issuing], ca);
   return handshake(server, await open(chain, [issuing]), callerOfCertificate);
 }
+
+describe('an open connection', () => {
+  afterEach(() => (daysAhead = 0));
+
+  /** Returns whether each end has closed the connection after each change of the authorities of both. */
+  async function closedAfter(ca: Issued[], changes: (Issued[] | number)[], days = 90): Promise<boolean[][]> {
+    const ends = [];
+    for (const name of ['one', 'two']) ends.push(await open([await issue({ name, days }, issuing), issuing], ca));
+    return handshake(ends[0], ends[1], async (...sockets) => {
+      const closed = [];
+      for (const change of changes) {
+        if (typeof change === 'number') daysAhead = change;
+        else for (const { caFile } of ends) writeFileSync(caFile, pemOf(change));
+        for (const end of ends) await end.refresh();
+        closed.push(sockets.map(({ destroyed }) => destroyed));
+      }
+      return closed;
+    });
+  }
+  const [OPEN, CLOSED] = [
+    [false, false],
+    [true, true],
+  ];
+
+  test('ends when its own authority is removed, and not another', async () => {
+    const other = await issue({ name: 'other', isAuthority: true });
+    const changes = [[root], [root, other], [root], [issuing, other], [other]];
+    expect(await closedAfter([root], changes)).toEqual([OPEN, OPEN, OPEN, OPEN, CLOSED]);
+  });
+
+  test('ends when its certificate or its authority expires', async () => {
+    expect(await closedAfter([root], [1, 3], 2)).toEqual([OPEN, CLOSED]);
+    daysAhead = 0;
+    expect(await closedAfter([root], [89, 91], 200)).toEqual([OPEN, CLOSED]);
+  });
+
+  test('stays open with a resumed session, which lacks the intermediate certificate', async () => {
+    const certificates = await open([await issue({ name: 'server' }, root)], [root]);
+    const { material } = await open([await issue({ name: 'shop' }, issuing), issuing], [root]);
+    const accepted: TLSSocket[] = [];
+    const tls = new TlsAcceptor({ certificates, onConnection: (one) => accepted.push(one.end('x') as TLSSocket) });
+    const server = createServer({ allowHalfOpen: true }, (socket) => tls.accept(socket));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const { port } = server.address() as AddressInfo;
+    const options = { ...material, port, host: '127.0.0.1', checkServerIdentity: () => undefined, allowHalfOpen: true };
+    const first = connectTls(options);
+    const [session] = await once(first, 'session');
+    const second = connectTls({ ...options, session });
+    await once(second, 'data');
+    await certificates.refresh();
+    const found = [accepted[1].isSessionReused(), accepted[1].destroyed];
+    for (const socket of [first, second, ...accepted]) socket.destroy();
+    server.close();
+    expect(found).toEqual([true, false]);
+  });
+});
 
 describe('an intermediate certificate as the authority', () => {
   test('is trusted by peers in both directions', async () => {

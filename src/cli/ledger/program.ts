@@ -1,5 +1,5 @@
 import { Command, CommanderError } from 'commander';
-import { programVersion } from '../../node/version';
+import { programVersion } from '../../platform/program-version';
 import { ExitCode, failureOf, redactUsage } from '../failure';
 import { useGroupedHelp } from '../grouped-help';
 import { COMMAND_MODULES, loaderOfCommand } from './command-modules';

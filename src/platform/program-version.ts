@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { errorCode } from '../platform/error-text';
+import { errorCode } from './error-text';
 
 /** Returns the version from the nearest package.json above this file. This works for both the sources and the build. */
 export function programVersion(): string {
