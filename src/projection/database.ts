@@ -174,3 +174,24 @@ export function affectedRowsOf(tag: string): number {
 export function copyStatement(table: string, columns: readonly string[], from: string): string {
   return `COPY ${table} (${columns.join(', ')}) FROM ${from} WITH (FORMAT binary)`;
 }
+
+const LOCK_NOT_AVAILABLE_CODE = '55P03';
+/** Later readers queue behind a statement that waits for an exclusive lock. */
+const LOCK_TIMEOUT_MS = 100;
+
+/** Runs a change that can be left for later. Returns false, having changed nothing, if a query is using its objects. */
+export async function unlessInUse(
+  database: Database,
+  change: (transaction: Transaction) => Promise<void>,
+): Promise<boolean> {
+  try {
+    await database.transaction(async (transaction) => {
+      await transaction.script(`SET LOCAL lock_timeout = ${LOCK_TIMEOUT_MS}`);
+      await change(transaction);
+    });
+    return true;
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && error.code === LOCK_NOT_AVAILABLE_CODE) return false;
+    throw error;
+  }
+}

@@ -18,6 +18,7 @@ import { loadCrossTransfers } from './rows/cross-transfer-cache';
 import { catchUpGroups } from './rows/group-catch-up';
 import { loadLedgers } from './rows/ledger-cache';
 import { appliedVersion, migrate, REQUIRED_SCHEMA_VERSION } from './schema/migrate';
+import { protectOlderCopies } from './schema/row-copies';
 import { areTransfersWatched, setReplicaIdentities } from './schema/replication';
 import { PartIndexer } from './rows/part-indexer';
 import { PendingLists } from './rows/pending-lists';
@@ -289,10 +290,11 @@ export class ProjectionSession {
     return hasWorked;
   }
 
-  /** Nobody can remove a part of the embedded database. */
+  /** Nobody can remove a part of the embedded database, or add a policy to it. */
   private async checkPartsIfDue(): Promise<void> {
     if (this.database.persistence === 'UNLOGGED' || performance.now() - this.partsCheckedAt < RENEW_INTERVAL_MS) return;
     await requireAllParts(this.database);
+    await protectOlderCopies(this.database);
     this.partsCheckedAt = performance.now();
   }
 

@@ -286,10 +286,13 @@ async function compareAllSql(): Promise<void> {
     `SELECT name, b.* FROM ledger_0.accounts, ledger.balance_at_offset(handle, ${offset}) b ORDER BY 1`,
     false,
   );
-  for (const view of ['transfer_history', 'account_statement', 'events'])
-    await compareSql(`SELECT v::text FROM ledger.${view} v WHERE time >= '${horizonText(horizon())}' ORDER BY 1`, true);
+  for (const view of ['transfer_history', 'account_statement', 'events', 'sagas']) {
+    const isKept = `${view === 'sagas' ? 'began_at' : 'time'} >= '${horizonText(horizon())}'`;
+    await compareSql(`SELECT v::text FROM ledger.kept_${view} v WHERE ${isKept} ORDER BY 1`, true);
+    await expect(retiring.reads.query(`SELECT count(*) FROM ledger.${view}`)).rejects.toMatchObject({ code: 'LN002' });
+  }
   await compareSql(
-    `SELECT * FROM ledger.transfer_history WHERE kind = 'pending' AND hold_status = 'pending' ORDER BY id`,
+    `SELECT * FROM ledger.kept_transfer_history WHERE kind = 'pending' AND hold_status = 'pending' ORDER BY id`,
     true,
   );
 }

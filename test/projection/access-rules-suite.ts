@@ -8,12 +8,14 @@ import { NamedSchema } from '../../src/projection/schema/named-schema';
 import { schemaSteps } from '../../src/projection/schema/schema';
 import { createUnionViews } from '../../src/projection/schema/union-schema';
 import { createLedger, openAccount, transfer } from '../ledger/ledger-under-test';
+import { until } from '../support/until';
 import { makeTestDatabase, type TestDatabase } from './databases';
 import { History } from './history';
 import { CLUSTER, RunningProjector } from './running-projector';
 
 const TAKEN_BACK = `ledger.taken_back_${CLUSTER}`;
 const OLD_STEPS = schemaSteps('LOGGED').slice(0, 16);
+const STEPS_OF_0_8 = schemaSteps('LOGGED').slice(0, 33);
 
 let place: TestDatabase;
 let database: Database;
@@ -58,6 +60,18 @@ async function visibleRows(relation: string): Promise<Record<string, number | 'd
     await client.end();
   }
   return counts;
+}
+
+async function namesOf(catalog: string): Promise<string[]> {
+  return (await database.query(`SELECT ${catalog} ORDER BY 1`)).rows.map(({ name }) => name!);
+}
+
+const viewsWhere = (condition: string): Promise<string[]> =>
+  namesOf(`oid::regclass::text AS name FROM pg_class
+    WHERE relkind = 'v' AND relnamespace::regnamespace::text ~ '^ledger' AND ${condition}`);
+
+async function runViewsAsOwner(): Promise<void> {
+  for (const view of await viewsWhere('true')) await database.script(`ALTER VIEW ${view} RESET (security_invoker)`);
 }
 
 describe('access rules', () => {
@@ -109,18 +123,71 @@ describe('access rules', () => {
     await database.script('DROP TRIGGER interrupt ON ledger.checkpoint');
     await rebuildFrom(history);
     expect(await visibleRows('ledger.transfers')).toEqual({ clerk: 1, reader: 1, backup: 2 });
-    expect(await visibleRows('ledger.account_statement')).toMatchObject({ clerk: 'denied', backup: 4 });
+    expect(await visibleRows('ledger.account_statement')).toEqual({ clerk: 2, reader: 2, backup: 4 });
   });
 
-  test.each([
-    [true, 'denied'],
-    [false, 0],
-  ])('a view that an upgrade adds follows row security (%s)', async (hasPolicy, clerk) => {
-    await migrate(database, OLD_STEPS);
-    if (hasPolicy) await addPolicy();
+  test('no view, function or older copy shows the rows that a later policy hides', async () => {
+    const [old, restored] = [historyOf('ann', 'bob', 'cy'), historyOf('ann', 'bob')];
+    await project(old);
+    restored.appendRestore(old);
+    const projector = new RunningProjector(place, restored, 'a'.repeat(32));
+    try {
+      await projector.reaches(restored.lastIndex);
+      await addPolicy();
+      await database.script(`
+        ALTER TABLE ledger.accounts ENABLE ROW LEVEL SECURITY; CREATE POLICY two ON ledger.accounts USING (name <> 'bob')`);
+      restored.appendCommands(openAccount('dan'));
+      for (const copy of ['ledger.transfers_0', TAKEN_BACK]) {
+        await until(`${copy} is protected`, async () => (await visibleRows(copy))['clerk'] === 'denied');
+        expect(await visibleRows(copy)).toMatchObject({ reader: 0 });
+      }
+    } finally {
+      await projector.stop();
+    }
+    const views = await viewsWhere(`relname <> 'grant_balances'`);
+    expect(views.length).toBeGreaterThanOrEqual(7);
+    const functions = ['balance_at', 'balance_before'].map(
+      (name) => `(SELECT 'bob' FROM ledger.${name}('bob', 'infinity'))`,
+    );
+    for (const source of [...views, ...functions]) {
+      const rows = await visibleRows(`${source} v WHERE v::text LIKE '%bob%'`);
+      expect({ source, ...rows, backup: rows['backup'] !== 0 }).toEqual({ source, clerk: 0, reader: 0, backup: true });
+    }
+  });
+
+  test.each([1, 2])('all views run as their caller after each kind of start, with %i partitions', async (count) => {
+    const schemas = (count === 1 ? ['ledger'] : ['ledger_0', 'ledger_1']).map(
+      (name) => new NamedSchema(database, name),
+    );
+    const start = async (): Promise<string[]> => {
+      for (const schema of schemas) await migrate(schema);
+      if (count > 1) await createUnionViews(database, count);
+      return viewsWhere(`('security_invoker=true' = ANY (reloptions)) IS NOT TRUE`);
+    };
+    for (const schema of schemas) await migrate(schema, OLD_STEPS);
+    await runViewsAsOwner();
+    expect(await start()).toEqual([]);
+    // An upgrade of the server from Postgres 14 leaves the views like this.
+    await runViewsAsOwner();
+    await database.script('CREATE VIEW ledger.mine AS TABLE ledger.accounts');
+    expect(await start()).toEqual(['ledger.mine']);
+    const definers = `DISTINCT proname::text AS name FROM pg_proc WHERE prosecdef AND pronamespace::regnamespace::text ~ '^ledger'`;
+    // None of these returns anything of a row.
+    expect(await namesOf(definers)).toEqual([
+      'has_all_parts',
+      ...(count > 1 ? ['require_history', 'retired_before'] : []),
+    ]);
+  });
+
+  test('the views of the kept history get the readers of the others', async () => {
+    await migrate(database, STEPS_OF_0_8);
+    await database.script(`
+      CREATE ROLE auditor; GRANT SELECT ON ledger.account_statement TO auditor`);
     await migrate(database);
-    expect(await visibleRows('ledger.events')).toMatchObject({ clerk, backup: 0 });
-    expect(await visibleRows('ledger.transfer_history')).toMatchObject({ clerk: 0 });
+    expect(await viewsWhere(`has_table_privilege('auditor', oid, 'SELECT')`)).toEqual([
+      'ledger.account_statement',
+      'ledger.kept_account_statement',
+    ]);
   });
 
   test('functions keep their own security and settings when they are replaced', async () => {

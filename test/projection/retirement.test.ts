@@ -147,6 +147,13 @@ describe.each(KINDS)(`in %s (${REPEAT})`, (kind) => {
     const count = (): Promise<number> =>
       using(place, async (database) => (await database.query('SELECT FROM ledger.transfers')).affected);
     const allRows = await count();
+    const views = ['transfer_history', 'account_statement', 'events'];
+    const rowsOf = (view: string): Promise<unknown> =>
+      using(place, (database) =>
+        database.table(`SELECT v::text FROM ledger.${view} v WHERE time >= '${horizonText(HORIZON)}' ORDER BY 1`),
+      );
+    const laterRows = [];
+    for (const view of views) laterRows.push(await rowsOf(view));
     await project(place, history, CLOSES.slice(0, 1));
     await project(place, history, CLOSES);
     await place.release();
@@ -155,6 +162,19 @@ describe.each(KINDS)(`in %s (${REPEAT})`, (kind) => {
       if (mustAnswer || actual[i] !== 'retired')
         expect({ query, answer: actual[i] }).toEqual({ query, answer: expected[i] });
     expect(actual).toContain('retired');
+    for (const [i, view] of views.entries()) {
+      expect(await rowsOf(`kept_${view}`)).toEqual(laterRows[i]);
+      for (const condition of ['true', 'log_offset BETWEEN 5 AND 9', `id = 'no such id'`, `time < '2000-01-01'`]) {
+        const counted = using(place, (database) =>
+          database.query(`SELECT count(*) FROM ledger.${view} WHERE ${condition}`),
+        );
+        await expect(counted).rejects.toThrow(`${horizonText(HORIZON).slice(0, 19)}`);
+        await expect(counted).rejects.toMatchObject({
+          code: 'LN002',
+          message: expect.stringContaining(`kept_${view}`),
+        });
+      }
+    }
     expect(await count()).toBeLessThan(0.85 * allRows);
     expect(await differencesIn(place, history)).toEqual([]);
   });

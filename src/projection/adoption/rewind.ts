@@ -12,13 +12,10 @@ import { type Database, FULL_SCAN_TIMEOUT_MS, type Transaction } from '../databa
 import { coverRange } from '../rows/transfer-parts';
 import { OFFSETS_PER_BLOCK } from '../schema/migrations/amount-blocks';
 import { batchTimeSql } from '../schema/migrations/shifted-records';
-import { protectCopySql } from '../schema/row-copies';
+import { HISTORY_TABLES, protectCopySql } from '../schema/row-copies';
 import { type FetchedBatch } from '../../log/fetched-batches';
 import { type LogSearch } from './log-search';
 import { attachedParts } from '../rows/part-list';
-
-/** The tables whose contents `transfer_history` shows. */
-const HISTORY_TABLES = ['transfers', 'accounts', 'holds', 'callers'].map((name) => `ledger.${name}`);
 
 /**
  * Rewinds the projection to a log entry.
@@ -66,7 +63,7 @@ function saveRewoundTransfersSql(offset: number, oldClusterId: string): string {
   return `
     DO $keep$ BEGIN
       IF EXISTS (SELECT FROM ledger.transfers WHERE log_offset > ${offset}) THEN
-        CREATE UNLOGGED TABLE ledger.taken_back_${oldClusterId} AS SELECT * FROM ledger.transfer_history WHERE log_offset > ${offset};
+        CREATE UNLOGGED TABLE ledger.taken_back_${oldClusterId} AS SELECT * FROM ledger.kept_transfer_history WHERE log_offset > ${offset};
         ALTER TABLE ledger.taken_back_${oldClusterId} REPLICA IDENTITY FULL, SET LOGGED;
         ${protectCopySql(`ledger.taken_back_${oldClusterId}`, HISTORY_TABLES)};
       END IF;

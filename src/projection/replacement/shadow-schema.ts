@@ -38,9 +38,8 @@ const PROTECTION_SQL = `
   SELECT format('REVOKE ALL ON SCHEMA %I FROM %s', n.nspname, CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END) AS statement
     FROM pg_namespace n, aclexplode(n.nspacl) a WHERE n.oid = to_regnamespace($1) AND a.grantee <> n.nspowner
   UNION
-  SELECT format(CASE relkind WHEN 'v' THEN 'ALTER VIEW %s SET (security_invoker)' ELSE 'ALTER TABLE %s ENABLE ROW LEVEL SECURITY' END, oid::regclass)
-    FROM pg_class WHERE relnamespace = to_regnamespace($1) AND ${HAS_ROW_SECURITY_SQL}
-     AND (relkind IN ('r', 'p') OR relkind = 'v' AND current_setting('server_version_num')::integer >= 150000)`;
+  SELECT format('ALTER TABLE %s ENABLE ROW LEVEL SECURITY', oid::regclass)
+    FROM pg_class WHERE relnamespace = to_regnamespace($1) AND ${HAS_ROW_SECURITY_SQL} AND relkind IN ('r', 'p')`;
 
 /** Creates an empty scratch schema that only its owner can read. */
 export async function createShadow(database: Database, schema: string): Promise<void> {

@@ -2,13 +2,10 @@
  * Gives the label indexes that an older release has created a short list of pending entries. This is no migration, because
  * an older node that shares the database can still create such indexes, and because it must not wait for any reader.
  */
-import { type Database } from '../database';
+import { type Database, unlessInUse } from '../database';
 import { PENDING_LIST_KB } from './transfer-parts';
 
 const RETRY_INTERVAL_MS = 60_000;
-/** The change needs an exclusive lock on the index, and later readers queue behind it while it waits. */
-const LOCK_TIMEOUT_MS = 100;
-const LOCK_NOT_AVAILABLE = '55P03';
 
 /** A limit that an operator has chosen stays. The older releases have set none, or 1,024 kB. */
 const OUTDATED_INDEXES_SQL = `
@@ -37,17 +34,10 @@ export class PendingLists {
   }
 
   /** A part that gets no further rows would keep its long list, so the list is emptied too. */
-  private async shorten(index: string): Promise<boolean> {
-    try {
-      await this.database.transaction(async (transaction) => {
-        await transaction.script(`SET LOCAL lock_timeout = ${LOCK_TIMEOUT_MS}`);
-        await transaction.query('SELECT gin_clean_pending_list($1::text::regclass)', [index]);
-        await transaction.script(`ALTER INDEX ${index} SET (gin_pending_list_limit = ${PENDING_LIST_KB})`);
-      });
-      return true;
-    } catch (error) {
-      if (error instanceof Error && 'code' in error && error.code === LOCK_NOT_AVAILABLE) return false;
-      throw error;
-    }
+  private shorten(index: string): Promise<boolean> {
+    return unlessInUse(this.database, async (transaction) => {
+      await transaction.query('SELECT gin_clean_pending_list($1::text::regclass)', [index]);
+      await transaction.script(`ALTER INDEX ${index} SET (gin_pending_list_limit = ${PENDING_LIST_KB})`);
+    });
   }
 }

@@ -461,7 +461,7 @@ CREATE VIEW ledger.account_statement AS
            FROM ledger.transfers t) e
      JOIN ledger.accounts a ON a.handle = e.account
      JOIN ledger.accounts o ON o.handle = e.other
-  WHERE e.result = 'ok'::text AND e.kind <> 'crossing'::text AND ( SELECT ledger.has_all_parts() AS has_all_parts) AND (GREATEST(e."time", e.effective_time) < (( SELECT ledger.retired_before() AS retired_before))) IS NOT TRUE;
+  WHERE e.result = 'ok'::text AND e.kind <> 'crossing'::text AND ( SELECT ledger.has_all_parts() AS has_all_parts) AND ( SELECT ledger.require_whole_history(ledger.retired_before(), 'account_statement'::text) AS require_whole_history);
 
 CREATE VIEW ledger.events AS
  SELECT concat_ws('-'::text, 'event', t.partition, t.log_offset, (EXTRACT(epoch FROM t."time") * 1000000::numeric)::bigint) AS id,
@@ -608,7 +608,7 @@ CREATE VIEW ledger.events AS
                    FROM ledger.transfer_history l_1
                   WHERE t.result = 'ok'::text AND l_1.group_id = t.group_id AND l_1.group_index > 0 AND l_1.result = 'ok'::text) l) AS transfers
    FROM ledger.transfers t
-  WHERE (t.spends_id AND (t.result <> 'ok'::text OR COALESCE(t.group_index, 0) = 0) OR t.group_size = 0 AND (t.result = ANY (ARRAY['debit_account_not_found'::text, 'credit_account_not_found'::text, 'debit_account_closed'::text, 'credit_account_closed'::text, 'insufficient_funds'::text, 'exceeds_max_balance'::text, 'condition_failed'::text, 'debit_account_frozen'::text, 'credit_account_frozen'::text, 'spending_limit_exceeded'::text]))) AND (t."time" < (( SELECT ledger.retired_before() AS retired_before))) IS NOT TRUE
+  WHERE (t.spends_id AND (t.result <> 'ok'::text OR COALESCE(t.group_index, 0) = 0) OR t.group_size = 0 AND (t.result = ANY (ARRAY['debit_account_not_found'::text, 'credit_account_not_found'::text, 'debit_account_closed'::text, 'credit_account_closed'::text, 'insufficient_funds'::text, 'exceeds_max_balance'::text, 'condition_failed'::text, 'debit_account_frozen'::text, 'credit_account_frozen'::text, 'spending_limit_exceeded'::text]))) AND ( SELECT ledger.require_whole_history(ledger.retired_before(), 'events'::text) AS require_whole_history)
 UNION ALL
  SELECT concat_ws('-'::text, 'event', t.partition, t.log_offset, (EXTRACT(epoch FROM t."time") * 1000000::numeric)::bigint) AS id,
         CASE
@@ -640,7 +640,7 @@ UNION ALL
    FROM ledger.transfers t
      JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold
      JOIN ledger.transfers p ON p.partition = h.partition AND p.log_offset = h.log_offset
-  WHERE t.kind = 'expiry'::text AND (t."time" < (( SELECT ledger.retired_before() AS retired_before))) IS NOT TRUE AND NOT (EXISTS ( SELECT
+  WHERE t.kind = 'expiry'::text AND ( SELECT ledger.require_whole_history(ledger.retired_before(), 'events'::text) AS require_whole_history) AND NOT (EXISTS ( SELECT
            FROM ( SELECT p.partition,
                     p.hold,
                     p.id,
@@ -686,6 +686,435 @@ CREATE VIEW ledger.grant_balances AS
    FROM ledger.grant_terms g
      JOIN ledger.accounts a ON a.handle = g.account AND a.opened_at = g.opened_at
      JOIN ledger.balances b ON b.account = a.handle;
+
+CREATE VIEW ledger.kept_account_statement AS
+ SELECT a.name AS account,
+    a.ledger,
+    e.partition,
+    e.log_offset,
+    e."time",
+    COALESCE(e.effective_time, e."time") AS effective_time,
+    e.id,
+    replace(e.kind, 'arrival_'::text, ''::text) AS kind,
+    e.side,
+    COALESCE(e.remote COLLATE "C", o.name) AS other_account,
+    e.change,
+    e.pending_change,
+    e.credits - e.debits AS balance_after,
+    COALESCE(e.debits_pending, 0::numeric) AS debits_pending_after,
+    COALESCE(e.credits_pending, 0::numeric) AS credits_pending_after,
+    e.code,
+    e.user_data,
+    ( SELECT
+                CASE
+                    WHEN w.first_offset <= e.log_offset THEN w.subject
+                    ELSE NULL::text
+                END AS "case"
+           FROM ledger.callers w
+          WHERE w.partition = e.partition AND w.last_offset >= e.log_offset
+          ORDER BY w.last_offset
+         LIMIT 1) AS subject,
+    e.labels,
+    e.force IS TRUE AS force
+   FROM ( SELECT t.debit_account AS account,
+            t.credit_account AS other,
+                CASE
+                    WHEN "right"(t.kind, 6) <> 'expiry'::text THEN t.unknown_credit
+                    ELSE ( SELECT m.unknown_credit
+                       FROM ledger.holds g
+                         JOIN ledger.transfers m ON m.partition = g.partition AND m.log_offset = g.log_offset
+                      WHERE g.partition = t.partition AND g.number = t.hold)
+                END AS remote,
+            'debit'::text AS side,
+            - t.amount_moved AS change,
+            COALESCE(t.amount_held, 0::numeric) - COALESCE(t.amount_released, 0::numeric) AS pending_change,
+            t.payer_debits AS debits,
+            t.payer_credits AS credits,
+            t.payer_debits_pending AS debits_pending,
+            t.payer_credits_pending AS credits_pending,
+            t.partition,
+            t.log_offset,
+            t."time",
+            t.effective_time,
+            t.id,
+            t.kind,
+            t.code,
+            t.user_data,
+            t.labels,
+            t.force,
+            t.result
+           FROM ledger.transfers t
+        UNION ALL
+         SELECT t.credit_account,
+            t.debit_account,
+                CASE
+                    WHEN "right"(t.kind, 6) <> 'expiry'::text THEN t.unknown_debit
+                    ELSE ( SELECT m.unknown_debit
+                       FROM ledger.holds g
+                         JOIN ledger.transfers m ON m.partition = g.partition AND m.log_offset = g.log_offset
+                      WHERE g.partition = t.partition AND g.number = t.hold)
+                END AS unknown_debit,
+            'credit'::text,
+            t.amount_moved,
+            COALESCE(t.amount_held, 0::numeric) - COALESCE(t.amount_released, 0::numeric),
+            t.payee_debits,
+            t.payee_credits,
+            t.payee_debits_pending,
+            t.payee_credits_pending,
+            t.partition,
+            t.log_offset,
+            t."time",
+            t.effective_time,
+            t.id,
+            t.kind,
+            t.code,
+            t.user_data,
+            t.labels,
+            t.force,
+            t.result
+           FROM ledger.transfers t) e
+     JOIN ledger.accounts a ON a.handle = e.account
+     JOIN ledger.accounts o ON o.handle = e.other
+  WHERE e.result = 'ok'::text AND e.kind <> 'crossing'::text AND ( SELECT ledger.has_all_parts() AS has_all_parts) AND (GREATEST(e."time", e.effective_time) < (( SELECT ledger.retired_before() AS retired_before))) IS NOT TRUE;
+
+CREATE VIEW ledger.kept_events AS
+ SELECT concat_ws('-'::text, 'event', t.partition, t.log_offset, (EXTRACT(epoch FROM t."time") * 1000000::numeric)::bigint) AS id,
+        CASE
+            WHEN t.group_id IS NULL THEN 'transfer.'::text
+            ELSE 'transaction.'::text
+        END ||
+        CASE
+            WHEN t.result <> 'ok'::text THEN 'refused'::text
+            ELSE ( SELECT (ARRAY['posted'::text, 'captured'::text, 'reversed'::text, 'held'::text, 'adjusted'::text, 'voided'::text])[min(array_position(ARRAY['plain'::text, 'post'::text, 'reversal'::text, 'pending'::text, 'adjust'::text, 'void'::text], l.kind))] AS "array"
+               FROM ( SELECT l_1.partition,
+                        l_1.log_offset,
+                        l_1."time",
+                        l_1.id,
+                        l_1.kind,
+                        l_1.debit_account,
+                        l_1.credit_account,
+                        l_1.ledger,
+                        l_1.amount,
+                        l_1.amount_moved,
+                        l_1.result,
+                        l_1.code,
+                        l_1.user_data,
+                        l_1.metadata,
+                        l_1.effective_time,
+                        l_1.imported_time,
+                        l_1.balancing,
+                        l_1.refers_to,
+                        l_1.hold,
+                        l_1.amount_held,
+                        l_1.amount_released,
+                        l_1.hold_status,
+                        l_1.expires_at,
+                        l_1.group_id,
+                        l_1.group_index,
+                        l_1.group_size,
+                        l_1.subject,
+                        l_1.labels,
+                        l_1.force
+                       FROM ledger.kept_transfer_history l_1
+                      WHERE l_1.partition = t.partition AND l_1.log_offset = t.log_offset
+                    UNION ALL
+                     SELECT l_1.partition,
+                        l_1.log_offset,
+                        l_1."time",
+                        l_1.id,
+                        l_1.kind,
+                        l_1.debit_account,
+                        l_1.credit_account,
+                        l_1.ledger,
+                        l_1.amount,
+                        l_1.amount_moved,
+                        l_1.result,
+                        l_1.code,
+                        l_1.user_data,
+                        l_1.metadata,
+                        l_1.effective_time,
+                        l_1.imported_time,
+                        l_1.balancing,
+                        l_1.refers_to,
+                        l_1.hold,
+                        l_1.amount_held,
+                        l_1.amount_released,
+                        l_1.hold_status,
+                        l_1.expires_at,
+                        l_1.group_id,
+                        l_1.group_index,
+                        l_1.group_size,
+                        l_1.subject,
+                        l_1.labels,
+                        l_1.force
+                       FROM ledger.kept_transfer_history l_1
+                      WHERE t.result = 'ok'::text AND l_1.group_id = t.group_id AND l_1.group_index > 0 AND l_1.result = 'ok'::text) l)
+        END AS type,
+    t."time",
+    t.partition,
+    t.log_offset,
+    COALESCE(t.group_id, t.id) AS request_id,
+    NULL::text COLLATE "C" AS account,
+    t.result,
+    t.labels,
+    ( SELECT jsonb_agg(jsonb_build_object('id', l.id, 'from', l.debit_account, 'to', l.credit_account, 'ledger', l.ledger, 'kind', l.kind, 'amount_moved', COALESCE(l.amount_moved, 0::numeric * l.amount_moved)::text, 'amount_held', COALESCE(l.amount_held, 0::numeric * l.amount_moved)::text, 'amount_released', COALESCE(l.amount_released, 0::numeric * l.amount_moved)::text) ORDER BY l.group_index) AS jsonb_agg
+           FROM ( SELECT l_1.partition,
+                    l_1.log_offset,
+                    l_1."time",
+                    l_1.id,
+                    l_1.kind,
+                    l_1.debit_account,
+                    l_1.credit_account,
+                    l_1.ledger,
+                    l_1.amount,
+                    l_1.amount_moved,
+                    l_1.result,
+                    l_1.code,
+                    l_1.user_data,
+                    l_1.metadata,
+                    l_1.effective_time,
+                    l_1.imported_time,
+                    l_1.balancing,
+                    l_1.refers_to,
+                    l_1.hold,
+                    l_1.amount_held,
+                    l_1.amount_released,
+                    l_1.hold_status,
+                    l_1.expires_at,
+                    l_1.group_id,
+                    l_1.group_index,
+                    l_1.group_size,
+                    l_1.subject,
+                    l_1.labels,
+                    l_1.force
+                   FROM ledger.kept_transfer_history l_1
+                  WHERE l_1.partition = t.partition AND l_1.log_offset = t.log_offset
+                UNION ALL
+                 SELECT l_1.partition,
+                    l_1.log_offset,
+                    l_1."time",
+                    l_1.id,
+                    l_1.kind,
+                    l_1.debit_account,
+                    l_1.credit_account,
+                    l_1.ledger,
+                    l_1.amount,
+                    l_1.amount_moved,
+                    l_1.result,
+                    l_1.code,
+                    l_1.user_data,
+                    l_1.metadata,
+                    l_1.effective_time,
+                    l_1.imported_time,
+                    l_1.balancing,
+                    l_1.refers_to,
+                    l_1.hold,
+                    l_1.amount_held,
+                    l_1.amount_released,
+                    l_1.hold_status,
+                    l_1.expires_at,
+                    l_1.group_id,
+                    l_1.group_index,
+                    l_1.group_size,
+                    l_1.subject,
+                    l_1.labels,
+                    l_1.force
+                   FROM ledger.kept_transfer_history l_1
+                  WHERE t.result = 'ok'::text AND l_1.group_id = t.group_id AND l_1.group_index > 0 AND l_1.result = 'ok'::text) l) AS transfers
+   FROM ledger.transfers t
+  WHERE (t.spends_id AND (t.result <> 'ok'::text OR COALESCE(t.group_index, 0) = 0) OR t.group_size = 0 AND (t.result = ANY (ARRAY['debit_account_not_found'::text, 'credit_account_not_found'::text, 'debit_account_closed'::text, 'credit_account_closed'::text, 'insufficient_funds'::text, 'exceeds_max_balance'::text, 'condition_failed'::text, 'debit_account_frozen'::text, 'credit_account_frozen'::text, 'spending_limit_exceeded'::text]))) AND (t."time" < (( SELECT ledger.retired_before() AS retired_before))) IS NOT TRUE
+UNION ALL
+ SELECT concat_ws('-'::text, 'event', t.partition, t.log_offset, (EXTRACT(epoch FROM t."time") * 1000000::numeric)::bigint) AS id,
+        CASE
+            WHEN p.group_id IS NULL THEN 'transfer.expired'::text
+            ELSE 'transaction.expired'::text
+        END AS type,
+    t."time",
+    t.partition,
+    t.log_offset,
+    COALESCE(p.group_id, p.id) AS request_id,
+    NULL::text AS account,
+    t.result,
+    p.labels,
+    ( SELECT jsonb_agg(jsonb_build_object('id', m.id, 'from', x.debit_account, 'to', x.credit_account, 'ledger', x.ledger, 'kind', x.kind, 'amount_moved', COALESCE(x.amount_moved, 0::numeric * x.amount_moved)::text, 'amount_held', COALESCE(x.amount_held, 0::numeric * x.amount_moved)::text, 'amount_released', COALESCE(x.amount_released, 0::numeric * x.amount_moved)::text) ORDER BY m.group_index) AS jsonb_agg
+           FROM ( SELECT p.partition,
+                    p.hold,
+                    p.id,
+                    p.group_index
+                  WHERE p.group_id IS NULL
+                UNION ALL
+                 SELECT transfers.partition,
+                    transfers.hold,
+                    transfers.id,
+                    transfers.group_index
+                   FROM ledger.transfers
+                  WHERE transfers.group_id = p.group_id AND transfers.kind = 'pending'::text) m
+             JOIN ledger.holds g ON g.partition = m.partition AND g.number = m.hold AND g.expires_at = h.expires_at
+             JOIN ledger.kept_transfer_history x ON x.partition = g.partition AND x.log_offset = g.ended_offset AND x.kind = 'expiry'::text) AS transfers
+   FROM ledger.transfers t
+     JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold
+     JOIN ledger.transfers p ON p.partition = h.partition AND p.log_offset = h.log_offset
+  WHERE t.kind = 'expiry'::text AND (t."time" < (( SELECT ledger.retired_before() AS retired_before))) IS NOT TRUE AND NOT (EXISTS ( SELECT
+           FROM ( SELECT p.partition,
+                    p.hold,
+                    p.id,
+                    p.group_index
+                  WHERE p.group_id IS NULL
+                UNION ALL
+                 SELECT transfers.partition,
+                    transfers.hold,
+                    transfers.id,
+                    transfers.group_index
+                   FROM ledger.transfers
+                  WHERE transfers.group_id = p.group_id AND transfers.kind = 'pending'::text) m
+             JOIN ledger.holds g ON g.partition = m.partition AND g.number = m.hold AND g.expires_at = h.expires_at
+             JOIN ledger.kept_transfer_history x ON x.partition = g.partition AND x.log_offset = g.ended_offset AND x.kind = 'expiry'::text
+          WHERE m.group_index < p.group_index))
+UNION ALL
+ SELECT (concat_ws('-'::text, 'event', ( SELECT min(checkpoint.partition) AS min
+           FROM ledger.checkpoint), a.opened_offset, (EXTRACT(epoch FROM a.opened_at) * 1000000::numeric)::bigint) || '-'::text) || (a.handle % '4294967296'::bigint) AS id,
+    'account.opened'::text AS type,
+    a.opened_at AS "time",
+    ( SELECT min(checkpoint.partition) AS min
+           FROM ledger.checkpoint) AS partition,
+    a.opened_offset AS log_offset,
+    NULL::text AS request_id,
+    a.name AS account,
+    'ok'::text AS result,
+    a.labels,
+    NULL::jsonb AS transfers
+   FROM ledger.accounts a
+  WHERE NOT starts_with(a.name, 'in-transit:'::text);
+
+CREATE VIEW ledger.kept_transfer_history AS
+ SELECT t.partition,
+    t.log_offset,
+    t."time",
+    t.id,
+    t.kind,
+    COALESCE(
+        CASE
+            WHEN "right"(t.kind, 6) <> 'expiry'::text THEN t.unknown_debit
+            ELSE ( SELECT m.unknown_debit
+               FROM ledger.holds g
+                 JOIN ledger.transfers m ON m.partition = g.partition AND m.log_offset = g.log_offset
+              WHERE g.partition = t.partition AND g.number = t.hold)
+        END, d.name) AS debit_account,
+    COALESCE(
+        CASE
+            WHEN "right"(t.kind, 6) <> 'expiry'::text THEN t.unknown_credit
+            ELSE ( SELECT m.unknown_credit
+               FROM ledger.holds g
+                 JOIN ledger.transfers m ON m.partition = g.partition AND m.log_offset = g.log_offset
+              WHERE g.partition = t.partition AND g.number = t.hold)
+        END, c.name) AS credit_account,
+    t.ledger,
+        CASE
+            WHEN t.ledger IS NOT NULL THEN t.amount
+            ELSE COALESCE(( SELECT COALESCE(t.amount + 0::numeric * (('1e-'::text || l.scale)::numeric), t.unscaled_amount * (('1e-'::text || l.scale)::numeric)) AS "coalesce"
+               FROM ledger.ledgers l
+              WHERE l.code = COALESCE(( SELECT a.ledger
+                       FROM ledger.accounts a
+                      WHERE a.name = (t.unknown_debit COLLATE "C") AND a.opened_offset <= t.log_offset), ( SELECT a.ledger
+                       FROM ledger.accounts a
+                      WHERE a.handle = COALESCE(t.debit_account, "substring"(t.unknown_debit, '^#([0-9]{1,15})$'::text)::bigint) AND a.opened_offset <= t.log_offset), ( SELECT a.ledger
+                       FROM ledger.accounts a
+                      WHERE a.name = (t.unknown_credit COLLATE "C") AND a.opened_offset <= t.log_offset), ( SELECT a.ledger
+                       FROM ledger.accounts a
+                      WHERE a.handle = COALESCE(t.credit_account, "substring"(t.unknown_credit, '^#([0-9]{1,15})$'::text)::bigint) AND a.opened_offset <= t.log_offset), ( SELECT r.ledger
+                       FROM ( SELECT r_1.log_offset,
+                                r_1.debit_account,
+                                r_1.credit_account,
+                                r_1."time",
+                                r_1.effective_time,
+                                r_1.imported_time,
+                                r_1.expires_at,
+                                r_1.hold,
+                                r_1.code,
+                                r_1.partition,
+                                r_1.group_index,
+                                r_1.group_size,
+                                r_1.spends_id,
+                                r_1.balancing,
+                                r_1.kind,
+                                r_1.id,
+                                r_1.ledger,
+                                r_1.result,
+                                r_1.amount,
+                                r_1.amount_moved,
+                                r_1.payer_debits,
+                                r_1.payer_credits,
+                                r_1.payer_debits_pending,
+                                r_1.payer_credits_pending,
+                                r_1.payee_debits,
+                                r_1.payee_credits,
+                                r_1.payee_debits_pending,
+                                r_1.payee_credits_pending,
+                                r_1.user_data,
+                                r_1.amount_held,
+                                r_1.amount_released,
+                                r_1.refers_to,
+                                r_1.group_id,
+                                r_1.metadata,
+                                r_1.unknown_debit,
+                                r_1.unknown_credit,
+                                r_1.unscaled_amount,
+                                r_1.labels,
+                                r_1.force
+                               FROM ledger.transfers r_1
+                              WHERE r_1.id = t.refers_to
+                             OFFSET 0) r
+                      WHERE r.result = 'ok'::text AND r.log_offset < t.log_offset
+                     LIMIT 1), ( SELECT s.code
+                       FROM ( SELECT s_1."time",
+                                COALESCE(s_1.ledger, ( SELECT a.ledger
+                                       FROM ledger.accounts a
+                                      WHERE a.name = (s_1.unknown_debit COLLATE "C") AND a.opened_offset <= s_1.log_offset), ( SELECT a.ledger
+                                       FROM ledger.accounts a
+                                      WHERE a.handle = COALESCE(s_1.debit_account, "substring"(s_1.unknown_debit, '^#([0-9]{1,15})$'::text)::bigint) AND a.opened_offset <= s_1.log_offset), ( SELECT a.ledger
+                                       FROM ledger.accounts a
+                                      WHERE a.name = (s_1.unknown_credit COLLATE "C") AND a.opened_offset <= s_1.log_offset), ( SELECT a.ledger
+                                       FROM ledger.accounts a
+                                      WHERE a.handle = COALESCE(s_1.credit_account, "substring"(s_1.unknown_credit, '^#([0-9]{1,15})$'::text)::bigint) AND a.opened_offset <= s_1.log_offset)) AS code
+                               FROM ledger.transfers s_1
+                              WHERE t.amount IS NULL AND s_1.group_id = t.group_id
+                             OFFSET 0) s
+                      WHERE s."time" = t."time" AND s.code IS NOT NULL
+                     LIMIT 1))), t.amount)
+        END AS amount,
+    t.amount_moved,
+    t.result,
+    t.code,
+    t.user_data,
+    t.metadata,
+    COALESCE(t.effective_time, t."time") AS effective_time,
+    t.imported_time,
+    t.balancing,
+    t.refers_to,
+    t.hold,
+    t.amount_held,
+    t.amount_released,
+    h.status AS hold_status,
+    t.expires_at,
+    t.group_id,
+    t.group_index,
+    t.group_size,
+    ( SELECT
+                CASE
+                    WHEN w.first_offset <= t.log_offset THEN w.subject
+                    ELSE NULL::text
+                END AS "case"
+           FROM ledger.callers w
+          WHERE w.partition = t.partition AND w.last_offset >= t.log_offset
+          ORDER BY w.last_offset
+         LIMIT 1) AS subject,
+    t.labels,
+    t.force IS TRUE AS force
+   FROM ledger.transfers t
+     LEFT JOIN ledger.accounts d ON d.handle = t.debit_account
+     LEFT JOIN ledger.accounts c ON c.handle = t.credit_account
+     LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold
+  WHERE t.kind <> 'crossing'::text AND NOT starts_with(t.kind, 'arrival_'::text) AND ( SELECT ledger.has_all_parts() AS has_all_parts) AND ((GREATEST(t."time", t.effective_time) < (( SELECT ledger.retired_before() AS retired_before))) IS NOT TRUE OR h.status = 'pending'::text);
 
 CREATE VIEW ledger.transfer_history AS
  SELECT t.partition,
@@ -815,7 +1244,7 @@ CREATE VIEW ledger.transfer_history AS
      LEFT JOIN ledger.accounts d ON d.handle = t.debit_account
      LEFT JOIN ledger.accounts c ON c.handle = t.credit_account
      LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold
-  WHERE t.kind <> 'crossing'::text AND NOT starts_with(t.kind, 'arrival_'::text) AND ( SELECT ledger.has_all_parts() AS has_all_parts) AND ((GREATEST(t."time", t.effective_time) < (( SELECT ledger.retired_before() AS retired_before))) IS NOT TRUE OR h.status = 'pending'::text);
+  WHERE t.kind <> 'crossing'::text AND NOT starts_with(t.kind, 'arrival_'::text) AND ( SELECT ledger.has_all_parts() AS has_all_parts) AND ( SELECT ledger.require_whole_history(ledger.retired_before(), 'transfer_history'::text) AS require_whole_history);
 
 CREATE OR REPLACE FUNCTION ledger.balance_at(account_name text, moment timestamp with time zone)
  RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
@@ -1070,6 +1499,21 @@ BEGIN
         USING ERRCODE = 'serialization_failure';
     END IF;
   END IF;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.require_whole_history(horizon timestamp with time zone, view_name text)
+ RETURNS boolean
+ LANGUAGE plpgsql
+ STABLE PARALLEL SAFE
+AS $function$
+BEGIN
+  IF horizon IS NULL THEN
+    RETURN true;
+  END IF;
+  RAISE EXCEPTION 'The history before % was retired from this database, so the view % would show only a part of it. The view kept_% has the rows from that time on. See "Retire closed periods" in docs/postgres.md.',
+    to_char((horizon - timestamptz 'epoch') + timestamp 'epoch', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"'), view_name, view_name
+    USING ERRCODE = 'LN002';
 END
 $function$;
 

@@ -22,7 +22,7 @@ const EXPIRED_TOGETHER_SQL = `
   JOIN ledger.transfer_history x ON x.partition = g.partition AND x.log_offset = g.ended_offset AND x.kind = 'expiry'`;
 
 /** Retired history leaves only single rows, which do not form whole events. */
-const IS_KEPT_SQL = '(t.time < (SELECT ledger.retired_before())) IS NOT TRUE';
+export const IS_KEPT_SQL = '(t.time < (SELECT ledger.retired_before())) IS NOT TRUE';
 
 function idSql(partition: string, offset: string, time: string): string {
   return `concat_ws('-', 'event', ${partition}, ${offset}, (extract(epoch FROM ${time}) * 1000000)::bigint)`;

@@ -1,8 +1,8 @@
 import { createHash } from 'node:crypto';
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Queries, type Transaction } from '../database';
 import { BOOTSTRAP_SQL, schemaSteps } from './schema';
-import { keepingAccessRules } from './access-rules';
-import { protectCopySql } from './row-copies';
+import { keepingAccessRules, runViewsAsCaller } from './access-rules';
+import { copyReadersSql, protectCopySql } from './row-copies';
 
 /**
  * A lock that serializes transactions that change tables or views. The projector lock is not enough, because each Raft
@@ -19,18 +19,6 @@ export const SCHEMA_LOCK_SQL = `SELECT pg_advisory_xact_lock(hashtextextended('l
 export const REQUIRED_SCHEMA_VERSION = 11;
 
 const COMPATIBLE_MIGRATIONS_SQL = `CREATE TABLE IF NOT EXISTS ledger.compatible_migrations (LIKE ledger.migrations INCLUDING ALL)`;
-
-/** Returns SQL that lets the readers of `original` read `table` too. */
-function copyReadersSql(table: string, original: string): string {
-  return `
-DO $grant$ DECLARE reader text; BEGIN
-  FOR reader IN SELECT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END
-                  FROM pg_class c, aclexplode(c.relacl) a
-                 WHERE c.oid = '${original}'::regclass AND a.privilege_type = 'SELECT' AND a.grantee <> c.relowner LOOP
-    EXECUTE 'GRANT SELECT ON ${table} TO ' || reader;
-  END LOOP;
-END $grant$`;
-}
 
 /** The privileges of new tables, which are set in the transaction that creates them. */
 const PRIVILEGES_SQL = {
@@ -72,7 +60,8 @@ export async function migrate(
           'a newer version of the program has migrated it. Upgrade this node, or give it another database.',
       );
     }
-    if (appliedCount >= steps.length) return;
+    // The server may have been upgraded to Postgres 15 since the last migration.
+    if (appliedCount >= steps.length) return runViewsAsCaller(transaction);
     // An older projector may be writing. Its transactions begin with the checkpoint, so this order avoids a deadlock.
     if (appliedCount >= REQUIRED_SCHEMA_VERSION)
       await transaction.script('LOCK TABLE ledger.checkpoint', FULL_SCAN_TIMEOUT_MS);

@@ -18,6 +18,7 @@ import { DATED_TOTALS_BY_SIDE_MIGRATION } from './migrations/dated-totals-by-sid
 import { EFFECTIVE_BALANCES_MIGRATION } from './migrations/effective-balances';
 import { FIRST_EVENTS_VIEW_MIGRATION } from './migrations/first-events-view';
 import { GRANTS_MIGRATION } from './migrations/grants';
+import { KEPT_VIEWS_MIGRATION } from './migrations/kept-views';
 import { TRANSFER_KIND_TABLES_SQL } from './migrations/transfer-kind-tables';
 import { TRANSFER_KIND_VIEWS_SQL } from './migrations/transfer-kind-views';
 import { TRANSFER_PARTS_MIGRATION } from './migrations/transfer-parts-tables';
@@ -222,6 +223,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'no ambiguous time zones', sql: AMBIGUOUS_ZONES_MIGRATION },
     { name: 'a list of the parts', sql: PART_LIST_MIGRATION },
     { name: 'retired history', sql: RETIRED_HISTORY_MIGRATION },
+    { name: 'views of the kept history', sql: KEPT_VIEWS_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: withUnloggedTables(sql) }));

@@ -4,11 +4,11 @@
  * and functions over all partitions, under the same names as for a single-partition ledger.
  */
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
-import { eventsViewSql } from './events';
 import { appliedVersion, SCHEMA_LOCK_SQL } from './migrate';
 import { SCHEMA_VERSION } from './schema';
 import { balanceAtMomentSql, effectiveBalanceSql } from './migrations/shifted-records';
-import { keepingAccessRules } from './access-rules';
+import { eventsViewsSql, isWholeSql, KEPT_VIEW_PREFIX, keptViewsSql } from './migrations/kept-views';
+import { keepingAccessRules, runViewsAsCaller } from './access-rules';
 
 /**
  * Size of the handle range of each partition. The views add a multiple of this size to make handles globally unique.
@@ -47,6 +47,8 @@ const UNION_RELATIONS: Readonly<Record<string, readonly string[]>> = {
   grant_balances: ['handle'],
   transfer_history: [],
   account_statement: [],
+  kept_transfer_history: [],
+  kept_account_statement: [],
 };
 /** Views that get an `in_transit` column, so that users can filter out the internal in-transit accounts. */
 const VIEWS_WITH_TRANSIT_FLAG = new Set(['account_balances', 'account_statement']);
@@ -60,6 +62,7 @@ const COPIED_FUNCTIONS = [
   'effective_balance_before',
   'daily_balances',
   'time_in_zone',
+  'require_whole_history',
 ];
 
 /**
@@ -77,7 +80,15 @@ function ledgerOfAccountSql(side: 'debit' | 'credit'): string {
             WHERE a.name = transfer_history.${side}_account COLLATE "C" AND a.opened_at <= transfer_history.time LIMIT 1)`;
 }
 
-const UNION_VIEWS = ['migrations', 'ledgers', 'sagas', 'events', ...Object.keys(UNION_RELATIONS)];
+const UNION_VIEWS = [
+  'migrations',
+  'ledgers',
+  'sagas',
+  'kept_sagas',
+  'events',
+  'kept_events',
+  ...Object.keys(UNION_RELATIONS),
+];
 
 /**
  * Creates or updates the views over all partitions, once every partition has been migrated. Each projector calls this
@@ -96,9 +107,9 @@ async function createUnionViewsIn(transaction: Transaction, partitions: number):
   const unionVersion = await unionVersionOf(transaction);
   if (unionVersion === undefined) await assertSchemaIsEmpty(transaction);
   else if (unionVersion > SCHEMA_VERSION || (unionVersion === SCHEMA_VERSION && (await hasAllViews(transaction))))
-    return;
+    return runViewsAsCaller(transaction, UNION_VIEWS);
   await transaction.script('CREATE SCHEMA IF NOT EXISTS ledger');
-  await keepingAccessRules(transaction, () => replaceUnion(transaction, allSchemas));
+  await keepingAccessRules(transaction, () => replaceUnion(transaction, allSchemas), UNION_VIEWS);
   await transaction.script(`COMMENT ON SCHEMA ledger IS '${versionComment(SCHEMA_VERSION)}'`);
 }
 
@@ -113,10 +124,11 @@ async function replaceUnion(transaction: Transaction, schemas: readonly string[]
   for (const schema of schemas) await run(`CREATE INDEX IF NOT EXISTS holds_made ON ${schema}.holds (log_offset)`);
   for (const [name, handles] of Object.entries(UNION_RELATIONS))
     await run(await unionViewSql(transaction, schemas, name, handles));
-  await run(SAGAS_VIEW_SQL);
   await run(horizonFunctionsSql(schemas));
-  await run(eventsViewSql('a.partition').replace('CREATE VIEW', 'CREATE OR REPLACE VIEW'));
   await run(await copiedFunctionsSql(transaction));
+  await run('GRANT EXECUTE ON FUNCTION ledger.require_whole_history(timestamptz, text) TO PUBLIC');
+  await run(sagasViewSql(isWholeSql('sagas')) + keptViewsSql(sagasViewSql(IS_KEPT_SAGA_SQL)));
+  await run(eventsViewsSql('a.partition'));
   await run(unionFunctionsSql(schemas));
 }
 
@@ -156,9 +168,10 @@ async function unionViewSql(
   handles: readonly string[],
 ): Promise<string> {
   const ownColumns = await columnsOf(transaction, `ledger_0.${name}`);
+  const baseName = name.replace(KEPT_VIEW_PREFIX, '');
   const addedColumns = [
     ...(ownColumns.includes('partition') ? [] : ['partition']),
-    ...(VIEWS_WITH_TRANSIT_FLAG.has(name) ? ['in_transit'] : []),
+    ...(VIEWS_WITH_TRANSIT_FLAG.has(baseName) ? ['in_transit'] : []),
   ];
   // Postgres can only append columns to a view, so the existing columns keep their places.
   const existingColumns = await columnsOf(transaction, `ledger.${name}`);
@@ -172,12 +185,12 @@ async function unionViewSql(
         return column === 'partition'
           ? `${partition} AS partition`
           : `starts_with(account, 'in-transit:') AS ${column}`;
-      if (name === 'transfer_history' && column === 'amount') return `${SCALED_AMOUNT_SQL} AS amount`;
+      if (baseName === 'transfer_history' && column === 'amount') return `${SCALED_AMOUNT_SQL} AS amount`;
       if (name === 'label_changes' && column === 'key')
         return `CASE kind WHEN 'account' THEN key + ${firstHandle} ELSE key END AS key`;
       return handles.includes(column) && partition > 0 ? `${column} + ${firstHandle} AS ${column}` : column;
     });
-    return `SELECT ${selectedColumns.join(', ')} FROM ${schema}.${name}`;
+    return `SELECT ${selectedColumns.join(', ')} FROM ${schema}.${name} ${baseName}`;
   });
   return `CREATE OR REPLACE VIEW ledger.${name} AS\n${parts.join('\nUNION ALL\n')};`;
 }
@@ -192,7 +205,11 @@ async function columnsOf(transaction: Transaction, relation: string): Promise<st
   return rows.map((row) => row['column'] ?? '');
 }
 
-const SAGAS_VIEW_SQL = `
+/** The two sides of an older transfer are not removed together, so its phase could be wrong. */
+const IS_KEPT_SAGA_SQL = `((p.began_at < (SELECT ledger.retired_before())) IS NOT TRUE OR p.ended_at IS NULL OR h.status = 'pending')`;
+
+function sagasViewSql(condition: string): string {
+  return `
 CREATE OR REPLACE VIEW ledger.sagas AS
 SELECT p.id,
        p.debit_account,
@@ -219,11 +236,12 @@ SELECT p.id,
   LEFT JOIN ledger.crossings q
     ON q.side = 'payee' AND q.payer_partition = p.payer_partition AND q.start_offset = p.start_offset
   LEFT JOIN ledger.holds h ON h.partition = p.payer_partition AND h.log_offset = p.ended_offset
- WHERE p.side = 'payer' AND p.status <> 'postponed';
+ WHERE p.side = 'payer' AND p.status <> 'postponed' AND ${condition};
 COMMENT ON VIEW ledger.sagas IS 'Cross-partition transfers, with the progress of both sides.';
 `;
+}
 
-/** A reader of the views need not have access to the partitions' schemas, so these functions run as their owner. */
+/** A reader of the views needs no USAGE on the partitions' schemas, so these functions, which show no row, run as their owner. */
 function horizonFunctionsSql(schemas: readonly string[]): string {
   const options = 'LANGUAGE plpgsql STABLE PARALLEL SAFE SECURITY DEFINER SET search_path = pg_catalog, pg_temp';
   return `

@@ -18,9 +18,10 @@ const SETTINGS = {
   jit: 'off',
 };
 
-/** The users' objects, with their identities and definitions, and the privileges and options of all relations. */
+/** The users' objects, with their identities and definitions, and the privileges and users' options of all relations. */
 const OBJECTS_SQL = `
-  SELECT concat_ws(' ', oid, oid::regclass, relacl, relrowsecurity, reloptions) AS object FROM pg_class
+  SELECT concat_ws(' ', oid, oid::regclass, relacl, relrowsecurity,
+                   nullif(array_remove(reloptions, 'security_invoker=true'), '{}')) AS object FROM pg_class
    WHERE relnamespace::regnamespace::text ~ '^(ledger|finance)' AND relkind IN ('r', 'p', 'v', 'm')
   UNION ALL SELECT concat_ws(' ', oid, nspname, nspacl) FROM pg_namespace WHERE nspname ~ '^(ledger|finance)'
   UNION ALL SELECT concat_ws(' ', oid, oid::regprocedure, proacl) FROM pg_proc WHERE pronamespace = 'ledger'::regnamespace
@@ -122,8 +123,11 @@ export class LivedInDatabase {
     return objects;
   }
 
-  /** Does what the manual asks of a subscriber after an upgrade. */
+  /** Does what the manual asks for a subscriber, and for the readers of new tables, after an upgrade. */
   async followUpgrade(): Promise<void> {
+    const tablesSql = `SELECT string_agg(oid::regclass::text, ', ') AS names FROM pg_class
+      WHERE relname = 'account_controls' AND relnamespace::regnamespace::text ~ '^ledger'`;
+    await this.query(`GRANT SELECT ON ${(await this.query(tablesSql))[0]!['names']} TO analyst`);
     await this.createWarehouseTables();
     await this.query('ALTER SUBSCRIPTION warehouse REFRESH PUBLICATION', 'postgres', 'warehouse');
   }

@@ -54,7 +54,7 @@ const SNAPSHOT_CHECK_SQL = `
     END IF;
   END IF;`;
 
-function isShownSql(row: string): string {
+export function isShownSql(row: string): string {
   return `(greatest(${row}.time, ${row}.effective_time) < (SELECT ledger.retired_before())) IS NOT TRUE`;
 }
 
