@@ -50,7 +50,7 @@ lend() {
 # accrue DAY LOAN: charges the interest on the day's closing principal, rounded half up to a cent.
 accrue() {
   local principal cents
-  principal=$(api "accounts/loans:$2:principal/balance?at=$1T23:59:59.999999Z&by=effective" | jq --raw-output .posted) || return
+  principal=$(api "accounts/loans:$2:principal/balance?at=$1T23:59:59.999999Z" | jq --raw-output .posted) || return
   cents=$(((10#${principal//[-.]/} * YEARLY_RATE_BASIS_POINTS + 365 * 5000) / (365 * 10000)))
   ((cents > 0)) || return 0
   post transfers '$a as [$day, $loan, $amount] | {id: "interest-\($loan)-\($day)", effective_time: $day,

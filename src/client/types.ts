@@ -739,7 +739,7 @@ export type TimeBasis = 'posting' | 'effective';
 
 /**
  * A point in the ledger's history: either just after the record at `offset`, or after all records up to and including
- * `time`.
+ * `time`, which is an effective time unless `by` says otherwise.
  */
 export type PointInTime = { readonly offset: number } | { readonly time: Time; readonly by?: TimeBasis };
 
@@ -778,7 +778,7 @@ export interface TransferFilter {
   readonly maxAmount?: string;
   /** Only transfers that currently have all of these labels. */
   readonly labels?: Labels;
-  /** Which time is used for filtering and sorting. Default: `posting`. */
+  /** Which time is used for filtering and sorting. Default: `effective` with `fromTime` or `toTime`, or else `posting`. */
   readonly by?: TimeBasis;
   /** Reverses the order. The balance shown for each transfer is still the balance after that transfer. */
   readonly newestFirst?: boolean;
@@ -847,6 +847,8 @@ export interface TransferPage {
   readonly closing: BalanceView | undefined;
   /** With `subaccounts`: the number of accounts that are covered. */
   readonly accounts?: number;
+  /** Set if the pages end at this time because older history is retired. The page after them fails. */
+  readonly retiredBefore?: number;
 }
 
 export type WatchOptions = ReadOptions;

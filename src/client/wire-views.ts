@@ -298,7 +298,8 @@ export function listRequest(
   options: ListTransfersOptions,
 ): Omit<Partial<wire.ListTransfersRequest<Int64>>, 'consistency'> {
   const { account = '', side, ids = [], ledger = '', kinds = [], results = [], codes = [] } = options;
-  const { minAmount = '', maxAmount = '', by, pageSize = 0, pageToken = '' } = options;
+  const { minAmount = '', maxAmount = '', pageSize = 0, pageToken = '' } = options;
+  const by = options.by ?? ((options.fromTime ?? options.toTime) === undefined ? 'posting' : 'effective');
   const optionalNumberField = (name: string, value: number | undefined): object =>
     value === undefined ? {} : { [name]: String(value) };
   return {
@@ -340,6 +341,7 @@ export function transferPage(response: wire.ListTransfersResponse): TransferPage
     opening: opening === null ? undefined : balanceView(opening),
     closing: closing === null ? undefined : balanceView(closing),
     ...(response.accounts !== undefined && { accounts: response.accounts }),
+    ...(response.retired_before !== undefined && { retiredBefore: Number(response.retired_before) }),
   };
 }
 
@@ -388,6 +390,7 @@ export function sideToWire(side: 'debit' | 'credit' | undefined): number {
   return side === undefined ? wire.Side.ANY : side === 'debit' ? wire.Side.DEBIT : wire.Side.CREDIT;
 }
 
-export function basisToWire(by: 'posting' | 'effective' | undefined): number {
+/** The default is sent too, so that the nodes of all releases give the same answer. */
+export function basisToWire(by: TimeBasis = 'effective'): number {
   return by === 'effective' ? wire.TimeBasis.BY_EFFECT : wire.TimeBasis.BY_POSTING;
 }

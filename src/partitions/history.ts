@@ -371,6 +371,8 @@ export interface EventRecordsResult {
 export interface SearchResult {
   readonly accounts: readonly string[];
   readonly transfers: readonly string[];
+  /** The time before which the partition's transfers are retired, or 0. */
+  readonly retiredBefore?: number;
 }
 
 export type AccountHistoryQuery = PastBalanceQuery | BalancesQuery | PastTransfersQuery;

@@ -94,10 +94,10 @@ describe.each(SITES)('with $partitions partitions', (site) => {
       posted: decimal(books.sum(payable, 0, Infinity)),
       accounts: 8,
     });
-    const past = await client.accounting.totals('EUR', 'sellers:*:payable', { at: { time: MARCH, by: 'effective' } });
+    const past = await client.accounting.totals('EUR', 'sellers:*:payable', { at: { time: MARCH } });
     expect(past.posted).toBe(decimal(books.sum(payable, 0, MARCH + 1)));
     expect(await client.accounting.totals('EUR', 'sellers:a_b:*')).toMatchObject({ accounts: 2 });
-    expect(await client.accounting.totals('EUR', 'sellers:*', { at: { time: MARCH } })).toMatchObject({
+    expect(await client.accounting.totals('EUR', 'sellers:*', { at: { time: MARCH, by: 'posting' } })).toMatchObject({
       accounts: 0,
       posted: '0.00',
     });

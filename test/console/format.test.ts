@@ -1,4 +1,4 @@
-import { csvLine } from '../../src/console/format/csv';
+import { csvLine, escapedRowsOf } from '../../src/console/format/csv';
 import { formatAmount, negate, parseAmount, sum } from '../../src/console/format/money';
 import { decodeBase64 } from '../../src/console/format/text';
 import { formatDuration } from '../../src/console/format/time';
@@ -8,6 +8,14 @@ test('amounts beyond the precision of a float are added and grouped exactly', ()
   expect(sum(['90071992547409930.01', '0.02', '-1'])).toBe('90071992547409929.03');
   expect(sum(['0.10', negate('0.15')])).toBe('-0.05');
   expect(formatAmount('-90071992547409930.012345')).toBe('−90,071,992,547,409,930.012345');
+});
+
+test('the rows of a file are split only at line breaks outside quotes', () => {
+  expect(escapedRowsOf('name,closing\n"a\nb, ""c""\r\n",1.00\n"",\ncut,off')).toEqual([
+    ['name', 'closing'],
+    ['"a\nb, ""c""\r\n"', '1.00'],
+    ['""', ''],
+  ]);
 });
 
 test('a printed amount is read back, and a decimal comma is not taken for a separator', () => {

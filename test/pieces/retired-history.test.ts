@@ -3,6 +3,8 @@
  * HTTP API and of SQL then gets the same answer from both, or the error for retired history.
  */
 import '../support/small-pieces';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { checkHistory } from '../../src/audit/history/history-check';
 import { expiryRecords } from '../../src/group/hold-expiry';
 import { inheritedLabels } from '../../src/node/history-retention';
@@ -10,6 +12,7 @@ import { Deadline } from '../../src/platform/deadline';
 import { horizonText } from '../../src/projection/retirement/horizon';
 import { type RetiredClose } from '../../src/projection/retirement/retirer';
 import { retirableCloses, sealedCloses } from '../../src/service/accounting/retirable-closes';
+import { ledger as runCommand } from '../cli/ledger/run-command';
 import { SeededRandom } from '../support/seeded-random';
 import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
@@ -162,6 +165,7 @@ const withoutRows = ({
   token: _k,
   offset: _o,
   seal: _s,
+  retired_before: _r,
   ...rest
 }: Body = {}): Body => rest;
 const isRetired = (body: Body | undefined): boolean => body?.['code'] === 'history_retired';
@@ -334,7 +338,44 @@ test('every retired period still has its proofs, and an idle account its balance
   for (const { before } of closes) await compare(`accounts/${IDLE}/balance/proof?close=${horizonText(before)}`, true);
   const [page, error] = await pagesOf(retiring, `accounts/${IDLE}/statement?newest_first=true`);
   expect(page).toMatchObject({ entries: [], opening: { posted: '0' }, closing: { posted: '100' } });
+  expect(page).toMatchObject({ retired_before: horizon() });
   expect(error).toMatchObject({ code: 'history_retired', message: expect.stringContaining(horizonText(horizon())) });
+  const [, title, file] = /See "(.*)" in (docs\/\S+\.md)/.exec(String(error?.['message'])) ?? [];
+  expect(readFileSync(join(__dirname, '../..', file!), 'utf8')).toContain(`# ${title}\n`);
+});
+
+test.each(['', '&group=transaction', '&by=effective', '&label=tag=t1', '&subaccounts=true'])(
+  'a whole statement with the newest first%s begins at the horizon, and says so',
+  async (options) => {
+    const [path, start] = [
+      `${node.http.url}/api/v1/accounts/${names[0]}/statement?newest_first=true&format=csv`,
+      horizonText(horizon()),
+    ];
+    const by = options.includes('by=') ? '' : '&by=posting';
+    node.projection = whole;
+    const expected = (await (await fetch(`${path}${options}${by}&from=${start}`)).text()).trimEnd().split('\r\n');
+    const opening = options.includes('label') ? ',,,,opening,,,,,,,' : expected.pop()!;
+    node.projection = retiring;
+    const lines = (await (await fetch(`${path}${options}`)).text()).trimEnd().split('\r\n');
+    expect(lines).toEqual([...expected, opening.replace(',,,,opening', `,${start},${start},,opening`)]);
+  },
+);
+
+test.each(['transfer', 'transaction'])('the command prints the kept rows of each %s, newest first', async (group) => {
+  const statement = async (projection: Projection, ...flags: string[]) => {
+    node.projection = projection;
+    const words = ['statement', names[0]!, '--newest-first', '--group', group, '--output', 'json', ...flags];
+    const { stdout, stderr } = await runCommand(['--addr', node.grpc.address, ...words]);
+    const { opening, closing, entries, retiredBefore } = JSON.parse(stdout);
+    return { figures: { opening, closing, entries }, retiredBefore, stderr };
+  };
+  const { figures } = await statement(whole, '--from', horizonText(horizon()), '--by', 'posting');
+  expect(figures.entries).not.toEqual([]);
+  expect(await statement(retiring)).toEqual({
+    figures,
+    retiredBefore: horizon(),
+    stderr: expect.stringContaining('was retired'),
+  });
 });
 
 test('the index of events lists all kept records, also a new label of a retired transfer', async () => {
@@ -351,7 +392,9 @@ test('the index of events lists all kept records, also a new label of a retired 
 test('a search finds what is kept, and says so if it may have missed a match', async () => {
   await node.client.transfer({ ...someTransfer('newest'), effectiveTime: dateOf(now()) });
   await compare('search?q=newest', true);
-  expect(await compare('search?q=first', false)).toBe(false);
+  expect(await pagesOf(retiring, 'search?q=newest')).toMatchObject([{ retired_before: horizon() }]);
+  for (const text of ['first', 'too-long-for-an-id'.repeat(4)])
+    expect(await compare(`search?q=${text}`, false)).toBe(false);
 });
 
 test('the audit still finds a wrong total among the kept rows', async () => {

@@ -213,23 +213,21 @@ function refusalsAndCommand(): void {
   );
 
   test(
-    'the command reads May, and says that it is empty only by posting time',
+    'the command reads May, which is empty only by posting time',
     async () => {
       const may = 'statement a:1 --from 2024-05-01 --to 2024-06-01';
-      expect((await run(may)).stderr).toContain('With --by effective, it has other rows.');
-      expect((await run('statement a:1 --from 2023-05-01 --to 2023-06-01')).stderr).not.toContain('other rows');
-      const csv = (await run(`${may} --by effective --group transaction --output csv`)).stdout;
+      expect((await run(may)).stdout).toContain('backdated');
+      expect(JSON.parse((await run(`${may} --by posting --output json`)).stdout).entries).toEqual([]);
+      const csv = (await run(`${may} --group transaction --output csv`)).stdout;
       expect(csv).toContain(',backdated,plain,debit,b:seller; b:fees; b:tax,-49.90,0.00,-49.90,');
-      const url = `${node.url}/api/v1/accounts/a:1/statement?from=2024-05-01&to=2024-06-01&by=effective&group=transaction&format=csv`;
+      const url = `${node.url}/api/v1/accounts/a:1/statement?from=2024-05-01&to=2024-06-01&group=transaction&format=csv`;
       expect(await (await fetch(url, { headers: { authorization: `Bearer ${keys['root']}` } })).text()).toBe(csv);
       const posted = async (flags: string) =>
-        JSON.parse((await run(`balance a:1 --by effective --output json ${flags}`)).stdout).posted;
+        JSON.parse((await run(`balance a:1 --output json ${flags}`)).stdout).posted;
       expect(await posted('--at 2024-05-25')).toBe('-49.90');
       expect(await posted('--before 2024-05-25')).toBe('0.00');
       expect(await posted('--before 2024-05-25 --time-zone America/Havana')).toBe('-49.90');
-      const days = await run(
-        'daily-balances a:* --ledger EUR --from 2024-05-24 --to 2024-05-26 --by effective --output csv',
-      );
+      const days = await run('daily-balances a:* --ledger EUR --from 2024-05-24 --to 2024-05-26 --output csv');
       expect(days.stdout).toBe('day,posted,debits,credits\n2024-05-24,0.00,0.00,0.00\n2024-05-25,-49.90,49.90,0.00\n');
     },
     MINUTES,

@@ -1,4 +1,8 @@
 /** Reads of history that was booked long after its dates, by a team west of UTC. */
+import { promisify } from 'node:util';
+import { Client, credentials } from '@grpc/grpc-js';
+import { TimeBasis } from '../../src/proto/generated/ledger-v1';
+import { publishedPackage } from '../../src/proto/load';
 import { ledger } from '../cli/ledger/run-command';
 import { node } from './statements-node';
 
@@ -12,13 +16,72 @@ export function movedHistoryTests(): void {
     expect(sent).toMatchObject({ exitCode: 0 });
   });
 
-  test.each(['balance fees', 'totals fees --ledger USD'])('%s points to the effective time', async (command) => {
-    const notesOf = async (flags: string) => (await runLine(`${command} ${flags}`)).stderr;
-    expect(await notesOf('--before 2024-06-01')).toContain('With --by effective, the balance is 9.00.');
-    for (const flags of ['--before 2024-05-01', '--before 2024-06-01 --by effective', '--at 2200-01-01'])
-      expect(await notesOf(flags)).not.toContain('--by');
+  describe('the kind of time', kindOfTime);
+  describe('zones', zones);
+}
+
+function kindOfTime(): void {
+  test.each(['balance fees', 'totals fees --ledger USD'])('%s uses the effective time', async (command) => {
+    const posted = async (flags: string) =>
+      JSON.parse((await runLine(`${command} ${flags} --output json`)).stdout).posted;
+    expect(await posted('--before 2024-06-01')).toBe('9.00');
+    expect(await posted('--before 2024-05-31')).toBe('0.00');
   });
 
+  test.each([
+    ['accounts/fees/statement?from=2024-05-01&to=2024-06-02', ({ closing }) => closing.posted],
+    ['accounts/fees/statement?to=2024-06-02&subaccounts=true&group=transaction', ({ closing }) => closing.posted],
+    ['transfers?account=fees&to=2024-06-02', ({ transfers }) => transfers[0]?.amount ?? '0.00'],
+    ['daily-balances?account=fees&from=2024-06-01&to=2024-06-02', ({ days }) => days[0].posted],
+    ['totals?ledger=USD&pattern=fees&before=2024-06-02', ({ posted }) => posted],
+    ['accounts/fees/balance?before=2024-06-02', ({ posted = '0.00' }) => posted],
+  ])('%s uses the effective time, unless it asks for the posting time', async (path, figureOf) => {
+    const read = async (by: string) => figureOf(await (await fetch(`${node.url}/api/v1/${path}${by}`)).json());
+    expect([await read(''), await read('&by=posting')]).toEqual(['9.00', '0.00']);
+  });
+
+  test('gRPC tells a missing kind of time from the posting time, whose number is 0', async () => {
+    const before = String(Date.UTC(2024, 5, 2) * 1_000);
+    const channel = new Client(node.address, credentials.createInsecure());
+    const call = ({ path, requestSerialize, responseDeserialize }, request: object): Promise<any> =>
+      promisify(channel.makeUnaryRequest.bind(channel))(path, requestSerialize, responseDeserialize, request);
+    const { 'ledger.v1.Ledger': ledgers, 'ledger.v1.Accounting': books } = publishedPackage();
+    const figuresBy = async (by: object): Promise<string[]> => [
+      (await call(ledgers.ListTransfers, { account: 'fees', to_time: before, ...by })).closing.posted,
+      (await call(books.GetStatement, { account: 'fees', to_time: before, ...by })).closing.posted,
+      (await call(books.GetTotals, { ledger: 'USD', pattern: 'fees', at: { before, ...by } })).posted,
+      (await call(books.GetDailyBalances, { account: 'fees', from_day: '2024-06-01', page_size: 1, ...by })).days[0]
+        .posted,
+    ];
+    try {
+      expect(await figuresBy({})).toEqual(Array(4).fill('9.00'));
+      expect(await figuresBy({ by: TimeBasis.BY_POSTING })).toEqual(Array(4).fill('0.00'));
+    } finally {
+      channel.close();
+    }
+  });
+
+  test('the client uses the effective time for a range, and the order of the log without one', async () => {
+    await runLine('send 1 --id older --ledger USD --from till --to tips --effective-time 2024-05-20');
+    const ids = async (filter: object) =>
+      (await node.client.listTransfers({ account: 'till', ...filter })).transfers.map(({ transaction }) => transaction);
+    expect(await ids({})).toEqual(['old', 'older']);
+    expect(await ids({ fromOffset: 0 })).toEqual(['old', 'older']);
+    expect(await ids({ fromTime: '2024-05-01' })).toEqual(['older', 'old']);
+    expect(await ids({ fromTime: '2024-05-01', by: 'posting' })).toEqual(['old', 'older']);
+    await expect(ids({ fromOffset: 0, toTime: '2024-06-02' })).rejects.toThrow('set by to posting');
+  });
+
+  test('a page token does not continue a list by the other kind of time', async () => {
+    const read = async (more: string) =>
+      (await fetch(`${node.url}/api/v1/accounts/till/statement?from=2024-05-01&page_size=1${more}`)).json();
+    const token = `&page_token=${(await read('')).next_page_token}`;
+    expect(await read(`${token}&by=effective`)).toMatchObject({ entries: [{ transaction: 'old' }] });
+    expect(await read(`${token}&by=posting`)).toMatchObject({ code: 'page_token_invalid' });
+  });
+}
+
+function zones(): void {
   test.each([
     ['lookup old', '2024-06-01T06:00:00'],
     ['transfers --account fees', '2024-05-31T23:00:00.000000-07:00'],

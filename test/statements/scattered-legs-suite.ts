@@ -159,14 +159,15 @@ function refusals(): void {
 }
 
 function dailyBalances(): void {
-  test('the command points to the other time only if that has other balances', async () => {
+  test('the command uses the effective time, unless it is asked for the posting time', async () => {
     await call('transfers', leg('old:1', 'a', '9', { id: 'early', effective_time: '2024-05-02' }));
-    const notesOf = async (name: string, to: string): Promise<string> =>
-      (await ledger(['--addr', node.address, 'daily-balances', ...name.split(' '), '--from', '2024-05-01', '--to', to]))
-        .stderr;
+    const postedOf = async (words: string): Promise<string[]> => {
+      const line = `--addr ${node.address} daily-balances ${words} --from 2024-05-01 --to 2024-05-03 --output json`;
+      return JSON.parse((await ledger(line.split(' '))).stdout).days.map(({ posted }) => posted);
+    };
     for (const name of ['old:1', 'old:* --ledger EUR']) {
-      expect(await notesOf(name, '2024-05-04')).toContain('With --by effective, it has other balances.');
-      expect(await notesOf(name, '2024-05-02')).toBe('');
+      expect(await postedOf(name)).toEqual(['0.00', '-9.00']);
+      expect(await postedOf(`${name} --by posting`)).toEqual(['0.00', '0.00']);
     }
   });
 

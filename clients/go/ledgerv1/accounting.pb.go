@@ -1078,11 +1078,11 @@ type GetStatementRequest struct {
 	// "transaction" gives one row for each transaction, which a page never splits. The default is "transfer".
 	Group string `protobuf:"bytes,2,opt,name=group,proto3" json:"group,omitempty"`
 	// These fields have the same meaning as in ListTransfersRequest.
-	By          TimeBasis    `protobuf:"varint,3,opt,name=by,proto3,enum=ledger.v1.TimeBasis" json:"by,omitempty"`
 	FromOffset  *int64       `protobuf:"varint,4,opt,name=from_offset,json=fromOffset,proto3,oneof" json:"from_offset,omitempty"`
 	ToOffset    *int64       `protobuf:"varint,5,opt,name=to_offset,json=toOffset,proto3,oneof" json:"to_offset,omitempty"`
 	FromTime    *uint64      `protobuf:"varint,6,opt,name=from_time,json=fromTime,proto3,oneof" json:"from_time,omitempty"`
 	ToTime      *uint64      `protobuf:"varint,7,opt,name=to_time,json=toTime,proto3,oneof" json:"to_time,omitempty"`
+	By          *TimeBasis   `protobuf:"varint,3,opt,name=by,proto3,enum=ledger.v1.TimeBasis,oneof" json:"by,omitempty"`
 	NewestFirst bool         `protobuf:"varint,8,opt,name=newest_first,json=newestFirst,proto3" json:"newest_first,omitempty"`
 	Labels      []*Label     `protobuf:"bytes,9,rep,name=labels,proto3" json:"labels,omitempty"`
 	PageSize    uint32       `protobuf:"varint,10,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
@@ -1140,13 +1140,6 @@ func (x *GetStatementRequest) GetGroup() string {
 	return ""
 }
 
-func (x *GetStatementRequest) GetBy() TimeBasis {
-	if x != nil {
-		return x.By
-	}
-	return TimeBasis_BY_POSTING
-}
-
 func (x *GetStatementRequest) GetFromOffset() int64 {
 	if x != nil && x.FromOffset != nil {
 		return *x.FromOffset
@@ -1173,6 +1166,13 @@ func (x *GetStatementRequest) GetToTime() uint64 {
 		return *x.ToTime
 	}
 	return 0
+}
+
+func (x *GetStatementRequest) GetBy() TimeBasis {
+	if x != nil && x.By != nil {
+		return *x.By
+	}
+	return TimeBasis_BY_POSTING
 }
 
 func (x *GetStatementRequest) GetNewestFirst() bool {
@@ -1381,7 +1381,9 @@ type GetStatementResponse struct {
 	Opening *Balance `protobuf:"bytes,4,opt,name=opening,proto3" json:"opening,omitempty"`
 	Closing *Balance `protobuf:"bytes,5,opt,name=closing,proto3" json:"closing,omitempty"`
 	// With subaccounts: the number of accounts that are covered.
-	Accounts      *uint32 `protobuf:"varint,6,opt,name=accounts,proto3,oneof" json:"accounts,omitempty"`
+	Accounts *uint32 `protobuf:"varint,6,opt,name=accounts,proto3,oneof" json:"accounts,omitempty"`
+	// See ListTransfersResponse.
+	RetiredBefore *uint64 `protobuf:"varint,7,opt,name=retired_before,json=retiredBefore,proto3,oneof" json:"retired_before,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1458,6 +1460,13 @@ func (x *GetStatementResponse) GetAccounts() uint32 {
 	return 0
 }
 
+func (x *GetStatementResponse) GetRetiredBefore() uint64 {
+	if x != nil && x.RetiredBefore != nil {
+		return *x.RetiredBefore
+	}
+	return 0
+}
+
 type GetDailyBalancesRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Set either `account`, or `ledger` and `pattern`. The balances of the accounts that match a pattern are summed.
@@ -1469,8 +1478,9 @@ type GetDailyBalancesRequest struct {
 	// The day after the last one. By default, the last day is today.
 	ToDay string `protobuf:"bytes,5,opt,name=to_day,json=toDay,proto3" json:"to_day,omitempty"`
 	// The zone whose midnight ends each day, such as "Europe/Paris" or "+02:00". Default: UTC.
-	TimeZone string    `protobuf:"bytes,6,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
-	By       TimeBasis `protobuf:"varint,7,opt,name=by,proto3,enum=ledger.v1.TimeBasis" json:"by,omitempty"`
+	TimeZone string `protobuf:"bytes,6,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	// Default: BY_EFFECT.
+	By *TimeBasis `protobuf:"varint,7,opt,name=by,proto3,enum=ledger.v1.TimeBasis,oneof" json:"by,omitempty"`
 	// Maximum number of days per page, at most 1,000. 0 selects the default of 100.
 	PageSize      uint32       `protobuf:"varint,8,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	PageToken     string       `protobuf:"bytes,9,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
@@ -1552,8 +1562,8 @@ func (x *GetDailyBalancesRequest) GetTimeZone() string {
 }
 
 func (x *GetDailyBalancesRequest) GetBy() TimeBasis {
-	if x != nil {
-		return x.By
+	if x != nil && x.By != nil {
+		return *x.By
 	}
 	return TimeBasis_BY_POSTING
 }
@@ -4468,16 +4478,16 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"conversion\x18\x05 \x01(\v2\x15.ledger.v1.ConversionH\x00R\n" +
 	"conversion\x88\x01\x01\x123\n" +
 	"\bposition\x18\x06 \x01(\v2\x17.ledger.v1.ReadPositionR\bpositionB\r\n" +
-	"\v_conversion\"\xd5\x04\n" +
+	"\v_conversion\"\xe1\x04\n" +
 	"\x13GetStatementRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x14\n" +
 	"\x05group\x18\x02 \x01(\tR\x05group\x12$\n" +
-	"\x02by\x18\x03 \x01(\x0e2\x14.ledger.v1.TimeBasisR\x02by\x12$\n" +
 	"\vfrom_offset\x18\x04 \x01(\x03H\x00R\n" +
 	"fromOffset\x88\x01\x01\x12 \n" +
 	"\tto_offset\x18\x05 \x01(\x03H\x01R\btoOffset\x88\x01\x01\x12 \n" +
 	"\tfrom_time\x18\x06 \x01(\x04H\x02R\bfromTime\x88\x01\x01\x12\x1c\n" +
-	"\ato_time\x18\a \x01(\x04H\x03R\x06toTime\x88\x01\x01\x12!\n" +
+	"\ato_time\x18\a \x01(\x04H\x03R\x06toTime\x88\x01\x01\x12)\n" +
+	"\x02by\x18\x03 \x01(\x0e2\x14.ledger.v1.TimeBasisH\x04R\x02by\x88\x01\x01\x12!\n" +
 	"\fnewest_first\x18\b \x01(\bR\vnewestFirst\x12(\n" +
 	"\x06labels\x18\t \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12\x1b\n" +
 	"\tpage_size\x18\n" +
@@ -4485,15 +4495,16 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\n" +
 	"page_token\x18\v \x01(\tR\tpageToken\x128\n" +
 	"\vconsistency\x18\f \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12*\n" +
-	"\x0eparent_account\x18\r \x01(\tH\x04R\rparentAccount\x88\x01\x01\x12\x1b\n" +
-	"\x06ledger\x18\x0e \x01(\tH\x05R\x06ledger\x88\x01\x01B\x0e\n" +
+	"\x0eparent_account\x18\r \x01(\tH\x05R\rparentAccount\x88\x01\x01\x12\x1b\n" +
+	"\x06ledger\x18\x0e \x01(\tH\x06R\x06ledger\x88\x01\x01B\x0e\n" +
 	"\f_from_offsetB\f\n" +
 	"\n" +
 	"_to_offsetB\f\n" +
 	"\n" +
 	"_from_timeB\n" +
 	"\n" +
-	"\b_to_timeB\x11\n" +
+	"\b_to_timeB\x05\n" +
+	"\x03_byB\x11\n" +
 	"\x0f_parent_accountB\t\n" +
 	"\a_ledger\"\x96\x03\n" +
 	"\fStatementRow\x12\x0e\n" +
@@ -4510,28 +4521,31 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	" \x01(\x04R\reffectiveTime\x12\x12\n" +
 	"\x04code\x18\v \x01(\rR\x04code\x12\x1b\n" +
 	"\tuser_data\x18\f \x01(\x04R\buserData\x12\x1a\n" +
-	"\bmetadata\x18\r \x01(\fR\bmetadata\"\xaa\x02\n" +
+	"\bmetadata\x18\r \x01(\fR\bmetadata\"\xe9\x02\n" +
 	"\x14GetStatementResponse\x12+\n" +
 	"\x04rows\x18\x01 \x03(\v2\x17.ledger.v1.StatementRowR\x04rows\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
 	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12,\n" +
 	"\aopening\x18\x04 \x01(\v2\x12.ledger.v1.BalanceR\aopening\x12,\n" +
 	"\aclosing\x18\x05 \x01(\v2\x12.ledger.v1.BalanceR\aclosing\x12\x1f\n" +
-	"\baccounts\x18\x06 \x01(\rH\x00R\baccounts\x88\x01\x01B\v\n" +
-	"\t_accounts\"\xd0\x02\n" +
+	"\baccounts\x18\x06 \x01(\rH\x00R\baccounts\x88\x01\x01\x12*\n" +
+	"\x0eretired_before\x18\a \x01(\x04H\x01R\rretiredBefore\x88\x01\x01B\v\n" +
+	"\t_accountsB\x11\n" +
+	"\x0f_retired_before\"\xdc\x02\n" +
 	"\x17GetDailyBalancesRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x18\n" +
 	"\apattern\x18\x03 \x01(\tR\apattern\x12\x19\n" +
 	"\bfrom_day\x18\x04 \x01(\tR\afromDay\x12\x15\n" +
 	"\x06to_day\x18\x05 \x01(\tR\x05toDay\x12\x1b\n" +
-	"\ttime_zone\x18\x06 \x01(\tR\btimeZone\x12$\n" +
-	"\x02by\x18\a \x01(\x0e2\x14.ledger.v1.TimeBasisR\x02by\x12\x1b\n" +
+	"\ttime_zone\x18\x06 \x01(\tR\btimeZone\x12)\n" +
+	"\x02by\x18\a \x01(\x0e2\x14.ledger.v1.TimeBasisH\x00R\x02by\x88\x01\x01\x12\x1b\n" +
 	"\tpage_size\x18\b \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\t \x01(\tR\tpageToken\x128\n" +
 	"\vconsistency\x18\n" +
-	" \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"\x84\x01\n" +
+	" \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistencyB\x05\n" +
+	"\x03_by\"\x84\x01\n" +
 	"\fDailyBalance\x12\x10\n" +
 	"\x03day\x18\x01 \x01(\tR\x03day\x12\x16\n" +
 	"\x06posted\x18\x02 \x01(\tR\x06posted\x12#\n" +
@@ -5017,6 +5031,7 @@ func file_ledger_v1_accounting_proto_init() {
 	file_ledger_v1_accounting_proto_msgTypes[12].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[13].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[15].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[16].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[19].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[23].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[27].OneofWrappers = []any{}

@@ -2772,8 +2772,8 @@ type PointInTime struct {
 	Offset *int64                 `protobuf:"varint,1,opt,name=offset,proto3,oneof" json:"offset,omitempty"`
 	// Microseconds since the Unix epoch.
 	Time *uint64 `protobuf:"varint,2,opt,name=time,proto3,oneof" json:"time,omitempty"`
-	// The kind of time that `time` refers to. Offsets always refer to posting order.
-	By TimeBasis `protobuf:"varint,3,opt,name=by,proto3,enum=ledger.v1.TimeBasis" json:"by,omitempty"`
+	// The kind of time that `time` and `before` refer to. Default: BY_EFFECT. Offsets always refer to posting order.
+	By *TimeBasis `protobuf:"varint,3,opt,name=by,proto3,enum=ledger.v1.TimeBasis,oneof" json:"by,omitempty"`
 	// Like `time`, but exclusive, as the end of a statement or a report is. The start of June gives the end of May.
 	Before        *uint64 `protobuf:"varint,4,opt,name=before,proto3,oneof" json:"before,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2825,8 +2825,8 @@ func (x *PointInTime) GetTime() uint64 {
 }
 
 func (x *PointInTime) GetBy() TimeBasis {
-	if x != nil {
-		return x.By
+	if x != nil && x.By != nil {
+		return *x.By
 	}
 	return TimeBasis_BY_POSTING
 }
@@ -4438,14 +4438,15 @@ type ListTransfersRequest struct {
 	// balancing transfer.
 	MinAmount string `protobuf:"bytes,8,opt,name=min_amount,json=minAmount,proto3" json:"min_amount,omitempty"`
 	MaxAmount string `protobuf:"bytes,9,opt,name=max_amount,json=maxAmount,proto3" json:"max_amount,omitempty"`
-	// Determines the sort order, and the kind of time that from_time and to_time refer to.
-	By TimeBasis `protobuf:"varint,10,opt,name=by,proto3,enum=ledger.v1.TimeBasis" json:"by,omitempty"`
 	// The range to list. The `from_` bounds are inclusive and the `to_` bounds are exclusive. Offsets can be used only
 	// with BY_POSTING.
 	FromOffset *int64  `protobuf:"varint,11,opt,name=from_offset,json=fromOffset,proto3,oneof" json:"from_offset,omitempty"`
 	ToOffset   *int64  `protobuf:"varint,12,opt,name=to_offset,json=toOffset,proto3,oneof" json:"to_offset,omitempty"`
 	FromTime   *uint64 `protobuf:"varint,13,opt,name=from_time,json=fromTime,proto3,oneof" json:"from_time,omitempty"`
 	ToTime     *uint64 `protobuf:"varint,14,opt,name=to_time,json=toTime,proto3,oneof" json:"to_time,omitempty"`
+	// Determines the sort order, and the kind of time that from_time and to_time refer to. Default: BY_EFFECT if one of
+	// them is set, and otherwise BY_POSTING.
+	By *TimeBasis `protobuf:"varint,10,opt,name=by,proto3,enum=ledger.v1.TimeBasis,oneof" json:"by,omitempty"`
 	// Maximum number of transfers per page, at most 1,000. 0 selects the default of 100.
 	PageSize uint32 `protobuf:"varint,15,opt,name=page_size,json=pageSize,proto3" json:"page_size,omitempty"`
 	// The next_page_token of the previous response, or empty for the first page. All pages reflect the same state as the
@@ -4557,13 +4558,6 @@ func (x *ListTransfersRequest) GetMaxAmount() string {
 	return ""
 }
 
-func (x *ListTransfersRequest) GetBy() TimeBasis {
-	if x != nil {
-		return x.By
-	}
-	return TimeBasis_BY_POSTING
-}
-
 func (x *ListTransfersRequest) GetFromOffset() int64 {
 	if x != nil && x.FromOffset != nil {
 		return *x.FromOffset
@@ -4590,6 +4584,13 @@ func (x *ListTransfersRequest) GetToTime() uint64 {
 		return *x.ToTime
 	}
 	return 0
+}
+
+func (x *ListTransfersRequest) GetBy() TimeBasis {
+	if x != nil && x.By != nil {
+		return *x.By
+	}
+	return TimeBasis_BY_POSTING
 }
 
 func (x *ListTransfersRequest) GetPageSize() uint32 {
@@ -4646,7 +4647,10 @@ type ListTransfersResponse struct {
 	Opening *Balance `protobuf:"bytes,4,opt,name=opening,proto3" json:"opening,omitempty"`
 	Closing *Balance `protobuf:"bytes,5,opt,name=closing,proto3" json:"closing,omitempty"`
 	// With subaccounts: the number of accounts that are covered.
-	Accounts      *uint32 `protobuf:"varint,6,opt,name=accounts,proto3,oneof" json:"accounts,omitempty"`
+	Accounts *uint32 `protobuf:"varint,6,opt,name=accounts,proto3,oneof" json:"accounts,omitempty"`
+	// Set if the list has no start, begins with the newest transfer and reaches retired history: the time at which its
+	// pages end. The page after them fails with HISTORY_RETIRED.
+	RetiredBefore *uint64 `protobuf:"varint,7,opt,name=retired_before,json=retiredBefore,proto3,oneof" json:"retired_before,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -4719,6 +4723,13 @@ func (x *ListTransfersResponse) GetClosing() *Balance {
 func (x *ListTransfersResponse) GetAccounts() uint32 {
 	if x != nil && x.Accounts != nil {
 		return *x.Accounts
+	}
+	return 0
+}
+
+func (x *ListTransfersResponse) GetRetiredBefore() uint64 {
+	if x != nil && x.RetiredBefore != nil {
+		return *x.RetiredBefore
 	}
 	return 0
 }
@@ -7738,14 +7749,15 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\n" +
 	"LateChange\x12%\n" +
 	"\x0eeffective_time\x18\x01 \x01(\x04R\reffectiveTime\x12\x16\n" +
-	"\x06change\x18\x02 \x01(\tR\x06change\"\xa5\x01\n" +
+	"\x06change\x18\x02 \x01(\tR\x06change\"\xb1\x01\n" +
 	"\vPointInTime\x12\x1b\n" +
 	"\x06offset\x18\x01 \x01(\x03H\x00R\x06offset\x88\x01\x01\x12\x17\n" +
-	"\x04time\x18\x02 \x01(\x04H\x01R\x04time\x88\x01\x01\x12$\n" +
-	"\x02by\x18\x03 \x01(\x0e2\x14.ledger.v1.TimeBasisR\x02by\x12\x1b\n" +
-	"\x06before\x18\x04 \x01(\x04H\x02R\x06before\x88\x01\x01B\t\n" +
+	"\x04time\x18\x02 \x01(\x04H\x01R\x04time\x88\x01\x01\x12)\n" +
+	"\x02by\x18\x03 \x01(\x0e2\x14.ledger.v1.TimeBasisH\x02R\x02by\x88\x01\x01\x12\x1b\n" +
+	"\x06before\x18\x04 \x01(\x04H\x03R\x06before\x88\x01\x01B\t\n" +
 	"\a_offsetB\a\n" +
-	"\x05_timeB\t\n" +
+	"\x05_timeB\x05\n" +
+	"\x03_byB\t\n" +
 	"\a_before\"\xb7\x01\n" +
 	"\x11GetBalanceRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x128\n" +
@@ -7884,7 +7896,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x14ListAccountsResponse\x129\n" +
 	"\baccounts\x18\x01 \x03(\v2\x1d.ledger.v1.GetAccountResponseR\baccounts\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
-	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xf3\x05\n" +
+	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xff\x05\n" +
 	"\x14ListTransfersRequest\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12#\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x0f.ledger.v1.SideR\x04side\x12\x10\n" +
@@ -7897,36 +7909,39 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"min_amount\x18\b \x01(\tR\tminAmount\x12\x1d\n" +
 	"\n" +
 	"max_amount\x18\t \x01(\tR\tmaxAmount\x12$\n" +
-	"\x02by\x18\n" +
-	" \x01(\x0e2\x14.ledger.v1.TimeBasisR\x02by\x12$\n" +
 	"\vfrom_offset\x18\v \x01(\x03H\x00R\n" +
 	"fromOffset\x88\x01\x01\x12 \n" +
 	"\tto_offset\x18\f \x01(\x03H\x01R\btoOffset\x88\x01\x01\x12 \n" +
 	"\tfrom_time\x18\r \x01(\x04H\x02R\bfromTime\x88\x01\x01\x12\x1c\n" +
-	"\ato_time\x18\x0e \x01(\x04H\x03R\x06toTime\x88\x01\x01\x12\x1b\n" +
+	"\ato_time\x18\x0e \x01(\x04H\x03R\x06toTime\x88\x01\x01\x12)\n" +
+	"\x02by\x18\n" +
+	" \x01(\x0e2\x14.ledger.v1.TimeBasisH\x04R\x02by\x88\x01\x01\x12\x1b\n" +
 	"\tpage_size\x18\x0f \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x10 \x01(\tR\tpageToken\x128\n" +
 	"\vconsistency\x18\x11 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12!\n" +
 	"\fnewest_first\x18\x12 \x01(\bR\vnewestFirst\x12(\n" +
 	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12/\n" +
-	"\x11with_hold_endings\x18) \x01(\bH\x04R\x0fwithHoldEndings\x88\x01\x01B\x0e\n" +
+	"\x11with_hold_endings\x18) \x01(\bH\x05R\x0fwithHoldEndings\x88\x01\x01B\x0e\n" +
 	"\f_from_offsetB\f\n" +
 	"\n" +
 	"_to_offsetB\f\n" +
 	"\n" +
 	"_from_timeB\n" +
 	"\n" +
-	"\b_to_timeB\x14\n" +
-	"\x12_with_hold_endings\"\xb7\x02\n" +
+	"\b_to_timeB\x05\n" +
+	"\x03_byB\x14\n" +
+	"\x12_with_hold_endings\"\xf6\x02\n" +
 	"\x15ListTransfersResponse\x127\n" +
 	"\ttransfers\x18\x01 \x03(\v2\x19.ledger.v1.ListedTransferR\ttransfers\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
 	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\x12,\n" +
 	"\aopening\x18\x04 \x01(\v2\x12.ledger.v1.BalanceR\aopening\x12,\n" +
 	"\aclosing\x18\x05 \x01(\v2\x12.ledger.v1.BalanceR\aclosing\x12\x1f\n" +
-	"\baccounts\x18\x06 \x01(\rH\x00R\baccounts\x88\x01\x01B\v\n" +
-	"\t_accounts\"\xfc\x02\n" +
+	"\baccounts\x18\x06 \x01(\rH\x00R\baccounts\x88\x01\x01\x12*\n" +
+	"\x0eretired_before\x18\a \x01(\x04H\x01R\rretiredBefore\x88\x01\x01B\v\n" +
+	"\t_accountsB\x11\n" +
+	"\x0f_retired_before\"\xfc\x02\n" +
 	"\x0eListedTransfer\x123\n" +
 	"\btransfer\x18\x01 \x01(\v2\x17.ledger.v1.TransferViewR\btransfer\x12/\n" +
 	"\x05entry\x18\x02 \x01(\v2\x19.ledger.v1.StatementEntryR\x05entry\x122\n" +

@@ -75,7 +75,7 @@ export async function listTransfers(
     api.limits,
   );
   const consistency = (): Consistency => decodeConsistency(request.consistency);
-  const { owner, answer, nextPageToken, position } = await readTransferPage(
+  const { owner, answer, nextPageToken, position, retiredBefore } = await readTransferPage(
     node.ledger,
     checkedQuery,
     consistency,
@@ -102,6 +102,7 @@ export async function listTransfers(
     position,
     opening: bounds ? pastBalanceToWire(bounds.owner, bounds.opening) : null,
     closing: bounds ? pastBalanceToWire(bounds.owner, bounds.closing) : null,
+    ...(retiredBefore !== undefined && { retired_before: retiredBefore }),
     ...(owner?.accounts !== undefined && { accounts: owner.accounts }),
   };
 }
@@ -143,6 +144,7 @@ export async function getStatement(
     position: page.position,
     opening: owner && answer.opening ? pastBalanceToWire(owner, answer.opening) : null,
     closing: owner && answer.closing ? pastBalanceToWire(owner, answer.closing) : null,
+    ...(page.retiredBefore !== undefined && { retired_before: page.retiredBefore }),
     ...(owner?.accounts !== undefined && { accounts: owner.accounts }),
   };
 }
@@ -272,7 +274,8 @@ export function parsePoint({ offset, time, before, by }: PointInTime): HistoryPo
   return pointOf(parseOffset(offset, 'at.offset'), parseTimestamp(time, 'at.time'), parseTimeBasis(by));
 }
 
-export function parseTimeBasis(by: number): TimeBasis {
+export function parseTimeBasis(by: number | undefined): TimeBasis | undefined {
+  if (by === undefined) return undefined;
   if (by === Basis.BY_POSTING) return 'posting';
   if (by === Basis.BY_EFFECT) return 'effective';
   throw invalid('by', 'FILTER_INVALID', `There is no time basis ${by}.`);

@@ -1,5 +1,5 @@
 /** Decodes the requests for reports and sums. */
-import * as wire from '../../proto/generated/ledger-v1';
+import type * as wire from '../../proto/generated/ledger-v1';
 import { type LabelSumsRequest } from '../../service/accounting/label-sums';
 import { REPORT_KINDS } from '../../service/accounting/report-rows';
 import { type ReportRequest } from '../../service/accounting/reports';
@@ -12,7 +12,7 @@ export function parseRange(
   return {
     from: parseTimestamp(request.from, 'from'),
     to: parseTimestamp(request.to, 'to'),
-    by: parseTimeBasis(request.by ?? wire.TimeBasis.BY_EFFECT),
+    by: parseTimeBasis(request.by) ?? 'effective',
     timeZone: request.time_zone,
   };
 }

@@ -22,8 +22,10 @@ const MAX_CODE = 0xffff_ffff;
 
 const TimeBasisParameter = z
   .enum(['posting', 'effective'])
-  .default('posting')
-  .describe('Whether ordering and times refer to posting time or effective time.');
+  .optional()
+  .describe(
+    'Which time of a transfer counts. Default: `effective` if a date or a time is given, and otherwise `posting`.',
+  );
 
 const TimeZoneParameter = optionalText(
   'The zone of dates, and of times without an offset, such as Europe/Paris. Default: UTC.',
@@ -72,8 +74,8 @@ export const TRANSFER_FILTERS = {
   code: optionalList('Only transfers with one of these codes.'),
 };
 
-export function parseTimeBasis(query: URLSearchParams): TimeBasis {
-  return enumParameter(query, 'by', ['posting', 'effective']) ?? 'posting';
+export function parseTimeBasis(query: URLSearchParams): TimeBasis | undefined {
+  return enumParameter(query, 'by', ['posting', 'effective']);
 }
 
 /** Parses `at` or `before`, which is an offset, a date or a time. Returns undefined, meaning now, if both are absent. */
@@ -88,7 +90,7 @@ export function parsePointInTime(query: URLSearchParams): HistoryPoint | undefin
     return name === 'before' ? pointBefore(point) : point;
   }
   zoneOf(query);
-  if (by === 'posting') return undefined;
+  if (by !== 'effective') return undefined;
   throw invalid('by', 'MOMENT_INVALID', 'A balance by effective time needs a point in time: specify it with at.');
 }
 

@@ -125,6 +125,8 @@ export interface StatementPage {
   readonly closing: BalanceView | undefined;
   /** With `subaccounts`: the number of accounts that are covered. */
   readonly accounts?: number;
+  /** Set if the pages end at this time because older history is retired. The page after them fails. */
+  readonly retiredBefore?: number;
 }
 
 /** The accounts of a ledger whose names match a pattern, such as `sellers:*:payable`. */
@@ -140,7 +142,7 @@ export interface DailyBalanceOptions extends ReadOptions {
   readonly to?: string;
   /** The zone whose midnight ends each day, such as `Europe/Paris` or `+02:00`. Default: UTC. */
   readonly timeZone?: string;
-  /** Which time of a transfer counts. Default: `posting`. */
+  /** Which time of a transfer counts. Default: `effective`. */
   readonly by?: TimeBasis;
   /** Maximum number of days per page, from 1 to 1,000. Default: 100. */
   readonly pageSize?: number;

@@ -14,6 +14,7 @@ export function statementPage(response: wire.GetStatementResponse): StatementPag
     opening: opening === null ? undefined : balanceView(opening),
     closing: closing === null ? undefined : balanceView(closing),
     ...(response.accounts !== undefined && { accounts: response.accounts }),
+    ...(response.retired_before !== undefined && { retiredBefore: Number(response.retired_before) }),
   };
 }
 

@@ -2,7 +2,7 @@
 import { apiPath, CallError, get, getIfExists, getText, saveAsDownload } from '../api/http';
 import { inParallel } from '../api/in-parallel';
 import { type Account, type Report, type ReportRow } from '../api/types';
-import { csvLine } from '../format/csv';
+import { csvLine, escapedRowsOf } from '../format/csv';
 import { sum } from '../format/money';
 import { decodeBase64 } from '../format/text';
 import { dayOf } from '../format/time';
@@ -51,12 +51,9 @@ function linesOf(kind: string, report: Report): Line[] {
   ];
 }
 
-/** Gives the node's file the columns and the total of a small report. Its cells are escaped already, and have no line breaks. */
+/** Gives the node's file the columns and the total of a small report. */
 function wholeTrialBalance(streamed: string, { ledger, conversion }: Tree, period: string): string[] {
-  const rows = streamed
-    .trimEnd()
-    .split('\n')
-    .map((line) => Array.from(`${line},`.matchAll(/("(?:[^"]|"")*"|[^,]*),/g), ([, cell = '']) => cell));
+  const rows = escapedRowsOf(streamed);
   const [[, ...columns] = [], end = []] = [rows.shift(), rows.pop()];
   if (end[0] !== `(end of ${rows.length} rows)`) throw new Error('The file is incomplete. Export it again.');
   const afterAmounts = 2 + TRIAL_BALANCE_FIELDS.length;

@@ -11,3 +11,16 @@ function csvField(text: string): string {
 export function csvLine(fields: readonly (string | number | null)[]): string {
   return `${fields.map((field) => csvField(String(field ?? ''))).join(',')}\n`;
 }
+
+/** Splits a file into the cells of its rows, which stay escaped. A quoted cell can have line breaks. */
+export function escapedRowsOf(file: string): string[][] {
+  const rows: string[][] = [];
+  let cells: string[] = [];
+  for (const [, cell = '', end] of file.matchAll(/((?:"[^"]*")+|[^,\n]*)([,\n])/gy)) {
+    cells.push(cell);
+    if (end === ',') continue;
+    rows.push(cells);
+    cells = [];
+  }
+  return rows;
+}

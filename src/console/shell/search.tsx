@@ -8,6 +8,7 @@ import { type Account, type Accounts, type SearchResults, type Transfer } from '
 import { useAsync, useDebounced } from '../api/use-loaded';
 import { normalBalanceOf } from '../books/account-signs';
 import { parseAmount } from '../format/money';
+import { dayOf, formatDay } from '../format/time';
 import { Totals } from '../transactions/transaction-table';
 import { groupTransfers, kindName, mainTransfers, type TransferGroup } from '../transactions/transfer-groups';
 import { Icon, type IconName } from '../ui/icon';
@@ -27,7 +28,7 @@ interface Match {
 }
 
 /** Looks up a whole name or id. This is the only search that a node without a projection supports. */
-async function lookUp(text: string): Promise<Pick<SearchResults, 'accounts' | 'transfers'>> {
+async function lookUp(text: string): Promise<SearchResults> {
   const [account, transfer] = await Promise.all([
     getIfExists<Account>(apiPath(['accounts', text])),
     getIfExists<Transfer>(apiPath(['transfers', text], { page_size: 1 })),
@@ -93,9 +94,15 @@ function customerMatches(text: string, accounts: readonly Account[]): Match[] {
     .map(([href, { title }]) => ({ href, icon: 'accounts', title, detail: WITH_SUBACCOUNTS }));
 }
 
-async function findMatches(text: string): Promise<Match[]> {
-  if (text === '') return [];
-  const [{ accounts, transfers }, below] = await Promise.all([
+interface Found {
+  readonly matches: readonly Match[];
+  /** Set if the transfers before this time are retired, and were not searched. */
+  readonly retiredBefore?: number | undefined;
+}
+
+async function findMatches(text: string): Promise<Found> {
+  if (text === '') return { matches: [] };
+  const [{ accounts, transfers, retired_before: retiredBefore }, below] = await Promise.all([
     get<SearchResults>(apiPath(['search'], { q: text })).catch((error: unknown) => {
       if (error instanceof CallError && error.code === 'no_projection') return lookUp(text);
       throw error;
@@ -129,7 +136,7 @@ async function findMatches(text: string): Promise<Match[]> {
   const isSecondary = ({ isFollowUp, title }: Match): number => Number(isFollowUp === true && title !== text);
   matches.sort((a, b) => isSecondary(a) - isSecondary(b) || rankOf(a) - rankOf(b));
   // A whole number is more likely a part of an id, so this comes last.
-  return [...matches, ...amountMatches(text)];
+  return { matches: [...matches, ...amountMatches(text)], retiredBefore };
 }
 
 function amountMatches(text: string): Match[] {
@@ -165,7 +172,8 @@ export function Search() {
   const [active, setActive] = useState(0);
   /** Whether Enter was pressed, which can happen before the matches have arrived. */
   const [isSubmitted, setSubmitted] = useState(false);
-  const { value: matches, error } = useMatches(typed.trim());
+  const { value: found, error } = useMatches(typed.trim());
+  const { matches, retiredBefore } = found ?? {};
   const count = matches?.length ?? 0;
   const onTextTyped = (text: string): void => {
     setTyped(text);
@@ -208,6 +216,11 @@ export function Search() {
       <div class="matches" hidden={typed.trim() === ''} onMouseDown={(event) => event.preventDefault()}>
         <Matches matches={matches ?? []} active={active} open={open} />
         {count === 0 && <p role="status">{error?.message ?? (matches ? 'Nothing matches.' : 'Searching…')}</p>}
+        {retiredBefore !== undefined && (
+          <p role="status">
+            Transfers before {formatDay(dayOf(retiredBefore / 1_000))} are retired, and were not searched.
+          </p>
+        )}
       </div>
     </div>
   );

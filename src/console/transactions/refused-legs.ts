@@ -20,7 +20,7 @@ async function loadRefusalsAt(timestamps: readonly number[]): Promise<Transfer[]
   let remaining = distinct(timestamps).sort((a, b) => a - b);
   while (remaining.length > 0) {
     const start = remaining[0]!;
-    const range = { from: exactTime(start), to: exactTime(remaining.at(-1)! + 1) };
+    const range = { by: 'posting', from: exactTime(start), to: exactTime(remaining.at(-1)! + 1) };
     const path = apiPath(['transfers'], { ...range, result: 'refused', page_size: PAGE_SIZE });
     const read: Transfer[] = [];
     let completeBefore = start;

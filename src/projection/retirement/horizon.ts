@@ -13,6 +13,10 @@ export interface Horizon {
   readonly isSwept: boolean;
 }
 
+export const RETIRED_ADVICE =
+  'Ask about a later time. Older history is in the log or its archive, from which a node without --history-retention ' +
+  'fills an empty database. See "Retire closed periods" in docs/postgres.md.';
+
 export const NOTHING_RETIRED: Horizon = { before: 0, firstOffset: 0, closes: [], isSwept: true };
 
 export const RETIRED_BEFORE_SQL = `coalesce(${microsSql('ledger.retired_before()')}, '0')`;

@@ -1374,7 +1374,7 @@ export interface GetDailyBalancesRequest<N = string> {
   from_day: string;
   to_day: string;
   time_zone: string;
-  by: number;
+  by?: number;
   page_size: number;
   page_token: string;
   consistency: Consistency<N> | null;
@@ -1502,7 +1502,7 @@ export interface GetReportResponseOut {
 export interface GetStatementRequest<N = string> {
   account: string;
   group: string;
-  by: number;
+  by?: number;
   from_offset?: N;
   to_offset?: N;
   from_time?: N;
@@ -1540,6 +1540,7 @@ export interface GetStatementResponse<N = string> {
   opening: Balance<N> | null;
   closing: Balance<N> | null;
   accounts?: number;
+  retired_before?: N;
 }
 
 export interface GetStatementResponseOut {
@@ -1549,6 +1550,7 @@ export interface GetStatementResponseOut {
   opening?: BalanceOut | null;
   closing?: BalanceOut | null;
   accounts?: number;
+  retired_before?: Int64;
 }
 
 export interface GetSumsRequest<N = string> {
@@ -2081,7 +2083,7 @@ export interface ListTransfersRequest<N = string> {
   codes: number[];
   min_amount: string;
   max_amount: string;
-  by: number;
+  by?: number;
   from_offset?: N;
   to_offset?: N;
   from_time?: N;
@@ -2124,6 +2126,7 @@ export interface ListTransfersResponse<N = string> {
   opening: Balance<N> | null;
   closing: Balance<N> | null;
   accounts?: number;
+  retired_before?: N;
 }
 
 export interface ListTransfersResponseOut {
@@ -2133,6 +2136,7 @@ export interface ListTransfersResponseOut {
   opening?: BalanceOut | null;
   closing?: BalanceOut | null;
   accounts?: number;
+  retired_before?: Int64;
 }
 
 export interface ListedTransfer<N = string> {
@@ -2496,7 +2500,7 @@ export interface PlaceGroupOut {
 export interface PointInTime<N = string> {
   offset?: N;
   time?: N;
-  by: number;
+  by?: number;
   before?: N;
 }
 

@@ -908,6 +908,9 @@ export const SCHEMA: object = {
                 _time: {
                   oneof: ["time"],
                 },
+                _by: {
+                  oneof: ["by"],
+                },
                 _before: {
                   oneof: ["before"],
                 },
@@ -915,7 +918,7 @@ export const SCHEMA: object = {
               fields: {
                 offset: {"type":"int64","id":1,"options":{"proto3_optional":true}},
                 time: {"type":"uint64","id":2,"options":{"proto3_optional":true}},
-                by: {"type":"TimeBasis","id":3},
+                by: {"type":"TimeBasis","id":3,"options":{"proto3_optional":true}},
                 before: {"type":"uint64","id":4,"options":{"proto3_optional":true}},
               },
             },
@@ -1151,6 +1154,9 @@ export const SCHEMA: object = {
                 _to_time: {
                   oneof: ["to_time"],
                 },
+                _by: {
+                  oneof: ["by"],
+                },
                 _with_hold_endings: {
                   oneof: ["with_hold_endings"],
                 },
@@ -1165,11 +1171,11 @@ export const SCHEMA: object = {
                 codes: {"rule":"repeated","type":"uint32","id":7},
                 min_amount: {"type":"string","id":8},
                 max_amount: {"type":"string","id":9},
-                by: {"type":"TimeBasis","id":10},
                 from_offset: {"type":"int64","id":11,"options":{"proto3_optional":true}},
                 to_offset: {"type":"int64","id":12,"options":{"proto3_optional":true}},
                 from_time: {"type":"uint64","id":13,"options":{"proto3_optional":true}},
                 to_time: {"type":"uint64","id":14,"options":{"proto3_optional":true}},
+                by: {"type":"TimeBasis","id":10,"options":{"proto3_optional":true}},
                 page_size: {"type":"uint32","id":15},
                 page_token: {"type":"string","id":16},
                 consistency: {"type":"Consistency","id":17},
@@ -1183,6 +1189,9 @@ export const SCHEMA: object = {
                 _accounts: {
                   oneof: ["accounts"],
                 },
+                _retired_before: {
+                  oneof: ["retired_before"],
+                },
               },
               fields: {
                 transfers: {"rule":"repeated","type":"ListedTransfer","id":1},
@@ -1191,6 +1200,7 @@ export const SCHEMA: object = {
                 opening: {"type":"Balance","id":4},
                 closing: {"type":"Balance","id":5},
                 accounts: {"type":"uint32","id":6,"options":{"proto3_optional":true}},
+                retired_before: {"type":"uint64","id":7,"options":{"proto3_optional":true}},
               },
             },
             ListedTransfer: {
@@ -2645,6 +2655,9 @@ export const SCHEMA: object = {
                 _to_time: {
                   oneof: ["to_time"],
                 },
+                _by: {
+                  oneof: ["by"],
+                },
                 _parent_account: {
                   oneof: ["parent_account"],
                 },
@@ -2655,11 +2668,11 @@ export const SCHEMA: object = {
               fields: {
                 account: {"type":"string","id":1},
                 group: {"type":"string","id":2},
-                by: {"type":"TimeBasis","id":3},
                 from_offset: {"type":"int64","id":4,"options":{"proto3_optional":true}},
                 to_offset: {"type":"int64","id":5,"options":{"proto3_optional":true}},
                 from_time: {"type":"uint64","id":6,"options":{"proto3_optional":true}},
                 to_time: {"type":"uint64","id":7,"options":{"proto3_optional":true}},
+                by: {"type":"TimeBasis","id":3,"options":{"proto3_optional":true}},
                 newest_first: {"type":"bool","id":8},
                 labels: {"rule":"repeated","type":"Label","id":9},
                 page_size: {"type":"uint32","id":10},
@@ -2691,6 +2704,9 @@ export const SCHEMA: object = {
                 _accounts: {
                   oneof: ["accounts"],
                 },
+                _retired_before: {
+                  oneof: ["retired_before"],
+                },
               },
               fields: {
                 rows: {"rule":"repeated","type":"StatementRow","id":1},
@@ -2699,9 +2715,15 @@ export const SCHEMA: object = {
                 opening: {"type":"Balance","id":4},
                 closing: {"type":"Balance","id":5},
                 accounts: {"type":"uint32","id":6,"options":{"proto3_optional":true}},
+                retired_before: {"type":"uint64","id":7,"options":{"proto3_optional":true}},
               },
             },
             GetDailyBalancesRequest: {
+              oneofs: {
+                _by: {
+                  oneof: ["by"],
+                },
+              },
               fields: {
                 account: {"type":"string","id":1},
                 ledger: {"type":"string","id":2},
@@ -2709,7 +2731,7 @@ export const SCHEMA: object = {
                 from_day: {"type":"string","id":4},
                 to_day: {"type":"string","id":5},
                 time_zone: {"type":"string","id":6},
-                by: {"type":"TimeBasis","id":7},
+                by: {"type":"TimeBasis","id":7,"options":{"proto3_optional":true}},
                 page_size: {"type":"uint32","id":8},
                 page_token: {"type":"string","id":9},
                 consistency: {"type":"Consistency","id":10},

@@ -27,7 +27,8 @@ export interface DailyBalancesRequest {
   readonly from: string;
   readonly to: string;
   readonly timeZone: string;
-  readonly by: TimeBasis;
+  /** Default: `effective`. */
+  readonly by: TimeBasis | undefined;
   readonly pageSize: number;
   readonly pageToken: string;
 }
@@ -52,7 +53,7 @@ export async function readDailyBalances(
   limits: Limits,
   context: CallContext,
 ): Promise<Read<DailyBalances>> {
-  const { account, pattern, by, from, to, timeZone, pageToken } = request;
+  const { account, pattern, by = 'effective', from, to, timeZone, pageToken } = request;
   if ((account === '') === (pattern === '') || (account !== '' && request.ledger !== ''))
     throw invalid('account', 'FILTER_INVALID', 'Give either an account, or a ledger and a pattern.');
   const zone = checkedZone(timeZone);
@@ -70,7 +71,7 @@ export async function readDailyBalances(
   const earlier = index === undefined ? undefined : { index, offset: nextOffset - 1 };
   const { value, position } =
     account === ''
-      ? await readPatternBalances(ledger, request, ends, consistency, context)
+      ? await readPatternBalances(ledger, { ...request, by }, ends, consistency, context)
       : await readAccountBalances(ledger, account, { ends, by, asOf: earlier }, consistency, context);
   const { balances, asOf = { index: 0, offset: -1 } } = value;
   const days = balances.map((balance, i) => ({ day: dateText(midnights[i] as number), ...balance }));
@@ -105,7 +106,7 @@ async function readAccountBalances(
 /** Each day takes a query of every partition, so the page ends early once half of the time has been used. */
 async function readPatternBalances(
   ledger: Ledger,
-  { ledger: code, pattern, by }: DailyBalancesRequest,
+  { ledger: code, pattern, by }: DailyBalancesRequest & Pick<BalancesQuery, 'by'>,
   ends: readonly number[],
   consistency: Consistency,
   context: CallContext,

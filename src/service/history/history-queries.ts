@@ -54,7 +54,8 @@ export interface TransferListRequest extends Pick<
   readonly minAmount: string;
   readonly maxAmount: string;
   readonly labels?: readonly Label[];
-  readonly by: TimeBasis;
+  /** See {@link listBasisOf} for the default. */
+  readonly by: TimeBasis | undefined;
   readonly newestFirst: boolean;
   readonly fromOffset: number | undefined;
   readonly toOffset: number | undefined;
@@ -92,6 +93,8 @@ export interface TransferPage {
   readonly position: ReadPosition;
   /** Set if the caller has asked for tags, and the page can have one; see page-tags.ts. */
   readonly tag?: string | undefined;
+  /** Set if the pages end at the horizon of the retired history; see retired-pages.ts. */
+  readonly retiredBefore?: number;
 }
 
 /** A validated query for an account and its subaccounts. */
@@ -112,7 +115,7 @@ export function checkTransferQuery(
   refuseRetiredPage(request.pageToken);
   // V8 creates new hidden classes each time that a literal begins with a spread and adds fields.
   const filters = Object.assign({}, filtersOf(request, limits), rangeOf(request), {
-    by: request.by,
+    by: listBasisOf(request),
     ...definedFields({
       reconciled: request.reconciled,
       labelsAt: request.labelsAt,
@@ -212,29 +215,34 @@ function parseAmount(text: string, field: string): string | undefined {
   throw errorForResult(refusalInfo(normalisedAmount.error), field);
 }
 
+/** A time means the effective time, as in a report. A list without one keeps the order of the log, which is faster. */
+export function listBasisOf({ by, fromTime, toTime }: TransferListRequest): TimeBasis {
+  return by ?? ((fromTime ?? toTime) === undefined ? 'posting' : 'effective');
+}
+
 function rangeOf(
   request: TransferListRequest,
 ): Pick<PastTransfersQuery, 'fromOffset' | 'toOffset' | 'fromTime' | 'toTime'> {
-  const { by, fromOffset, toOffset, fromTime, toTime } = request;
+  const { fromOffset, toOffset, fromTime, toTime } = request;
   const hasOffsets = fromOffset !== undefined || toOffset !== undefined;
-  if (hasOffsets && by === 'effective') {
-    throw filterError('by', 'Offsets follow posting order: specify times instead, or order by posting.');
+  if (hasOffsets && listBasisOf(request) === 'effective') {
+    throw filterError('by', 'Offsets follow posting order: give only times or only offsets, or set by to posting.');
   }
   return definedFields({ fromOffset, toOffset, fromTime, toTime });
 }
 
 /**
  * Builds a `HistoryPoint` from either `offset` or `time`. Exactly one of them must be given.
- * @param by must be `posting` if `offset` is given
+ * @param by cannot be `effective` for an offset, and is that by default for a time
  */
-export function pointOf(offset: number | undefined, time: number | undefined, by: TimeBasis): HistoryPoint {
+export function pointOf(offset: number | undefined, time: number | undefined, by: TimeBasis | undefined): HistoryPoint {
   if ((offset === undefined) === (time === undefined)) {
     throw invalid('at', 'MOMENT_INVALID', 'A point in time is an offset or a time: exactly one of the two.');
   }
   if (offset !== undefined && by === 'effective') {
     throw invalid('at', 'MOMENT_INVALID', 'Offsets follow posting order: specify a time instead.');
   }
-  return offset === undefined ? { time: time ?? 0, by } : { offset };
+  return offset === undefined ? { time: time ?? 0, by: by ?? 'effective' } : { offset };
 }
 
 /** Returns the last point before `point`. Offsets and times are whole numbers. */

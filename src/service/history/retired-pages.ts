@@ -4,8 +4,7 @@
  */
 import { NodeError } from '../../errors/node-error';
 import { type PastTransfersQuery } from '../../partitions/history';
-import { horizonText } from '../../projection/retirement/horizon';
-import { RETIRED_ADVICE } from '../../projection/schema/migrations/retired-history';
+import { horizonText, RETIRED_ADVICE } from '../../projection/retirement/horizon';
 import { readTime } from '../../text/time-text';
 import { ApiError } from '../errors';
 

@@ -27,6 +27,8 @@ const CANDIDATE_LIMITS = { readable: 100, unfiltered: 1_000 };
 export interface Matches {
   readonly accounts: readonly AccountState[];
   readonly transfers: readonly TransferView[];
+  /** Set if history is retired: the time before which transfers are not found. */
+  readonly retiredBefore: number | undefined;
 }
 
 export async function search(ledger: Ledger, searchText: string, context: CallContext): Promise<Matches> {
@@ -69,9 +71,10 @@ export async function search(ledger: Ledger, searchText: string, context: CallCo
       .slice(0, MAX_MATCHES)
       .map((account) => stateOf(reader, account)),
   );
-  const { value: candidates, retiredBefore } = await untilHorizon(async (shorten) =>
+  const { value: candidates, retiredBefore: listEnd = 0 } = await untilHorizon(async (shorten) =>
     ids.length === 0 ? [] : readTransfers(ledger, shorten(queryOfIds(ids)), context),
   );
+  const retiredBefore = Math.max(listEnd, ...partitionResults.map((found) => found.retiredBefore ?? 0)) || undefined;
   // Several transfers can have the same id, and the one that matched may be another caller's.
   const transfers = candidates.filter((past) => mayReadAll || exactIds.includes(past.id) || matchesText(past, text));
   if (retiredBefore !== undefined && accounts.length + transfers.length === 0)
@@ -79,6 +82,7 @@ export async function search(ledger: Ledger, searchText: string, context: CallCo
   return {
     accounts,
     transfers: bestMatches(transfers, text).map((past) => transferViewOf(past, ledger.reader)),
+    retiredBefore,
   };
 }
 

@@ -96,12 +96,22 @@ function heldChangeOf({
 }
 
 /**
- * Formats the CSV line of the opening or closing balance.
- * @param kind `opening` or `closing`
+ * Formats the lines of the opening and closing balances. A statement that is filtered has no balances, but still says
+ * where it begins if that is not where it was asked to.
+ * @param horizon the time before which the history is retired, as text, if the statement begins there for that reason
  */
-export function csvBalance(kind: string, posted: string, layout: CsvLayout): string {
-  const columns = columnsOf(layout);
-  return csvLine(columns.map((column) => (column === 'kind' ? kind : column === 'balance' ? posted : '')));
+export function csvBalances(
+  { opening, closing }: Partial<Record<'opening' | 'closing', { readonly posted: string } | undefined>>,
+  layout: CsvLayout,
+  horizon?: string,
+): Record<'opening' | 'closing', string> {
+  const lineOf = (cells: Readonly<Record<string, string | undefined>>): string =>
+    csvLine(columnsOf(layout).map((column) => cells[column] ?? ''));
+  const start = { kind: 'opening', balance: opening?.posted, time: horizon, effective_time: horizon };
+  return {
+    opening: (opening ?? horizon) ? lineOf(start) : '',
+    closing: closing ? lineOf({ kind: 'closing', balance: closing.posted }) : '',
+  };
 }
 
 function csvLine(cells: readonly string[]): string {

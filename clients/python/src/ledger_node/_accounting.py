@@ -11,7 +11,7 @@ from typing import Literal
 from ._arguments import names_wrong_arguments
 from ._books import account_type_of
 from ._caller import ACCOUNTING, Caller
-from ._inputs import point_in_time
+from ._inputs import point_in_time, time_basis
 from ._values import Amount, Time, amount_text, label_dict, label_list, microseconds, names, optional_decimal, time_of
 from .proto import accounting_pb2 as pb
 from .proto.ledger_pb2 import BY_EFFECT, BY_POSTING, Consistency
@@ -218,7 +218,7 @@ class AccountingCalls:
         at: Time | None = None,
         before: Time | None = None,
         time_zone: str = "",
-        by_effective_time: bool = False,
+        by_effective_time: bool | None = None,
         consistency: Consistency | None = None,
         timeout: float | None = None,
     ) -> Totals:
@@ -286,7 +286,7 @@ class AccountingCalls:
         since: Time | None = None,
         before: Time | None = None,
         time_zone: str = "",
-        by_effective_time: bool = False,
+        by_effective_time: bool | None = None,
         newest_first: bool = False,
         page_size: int = 1000,
         consistency: Consistency | None = None,
@@ -304,7 +304,7 @@ class AccountingCalls:
             labels=label_list(labels),
             from_time=microseconds(since, time_zone),
             to_time=microseconds(before, time_zone),
-            by=BY_EFFECT if by_effective_time else BY_POSTING,
+            by=time_basis(by_effective_time, since, before),
             newest_first=newest_first,
             page_size=page_size,
             consistency=consistency,
@@ -327,7 +327,7 @@ class AccountingCalls:
         since: date | str,
         before: date | str | None = None,
         time_zone: str = "",
-        by_effective_time: bool = False,
+        by_effective_time: bool = True,
         page_size: int = 1000,
         consistency: Consistency | None = None,
         timeout: float | None = None,

@@ -199,7 +199,7 @@ class AccountCalls:
         at: Time | None = None,
         before: Time | None = None,
         time_zone: str = "",
-        by_effective_time: bool = False,
+        by_effective_time: bool | None = None,
         grants: bool = False,
         consistency: pb.Consistency | None = None,
         timeout: float | None = None,

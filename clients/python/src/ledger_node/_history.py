@@ -6,6 +6,7 @@ from typing import Literal
 from ._arguments import names_wrong_arguments
 from ._caller import LEDGER, Caller
 from ._ids import Id, id_text
+from ._inputs import time_basis
 from ._values import Amount, Time, label_list, microseconds, names, optional_amount
 from ._views import PastTransaction, PastTransfer, transaction_of, transfer_of
 from .proto import ledger_pb2 as pb
@@ -104,7 +105,7 @@ class HistoryCalls:
         since: Time | None = None,
         before: Time | None = None,
         time_zone: str = "",
-        by_effective_time: bool = False,
+        by_effective_time: bool | None = None,
         newest_first: bool = False,
         page_size: int = 1000,
         consistency: pb.Consistency | None = None,
@@ -125,7 +126,7 @@ class HistoryCalls:
             max_amount=optional_amount(max_amount),
             from_time=microseconds(since, time_zone),
             to_time=microseconds(before, time_zone),
-            by=pb.BY_EFFECT if by_effective_time else pb.BY_POSTING,
+            by=time_basis(by_effective_time, since, before),
             newest_first=newest_first,
             page_size=page_size,
             consistency=consistency,

@@ -47,7 +47,16 @@ def limit_change(limit: Limit) -> pb.LimitChange:
     return pb.LIMIT_NONE if limit is UNLIMITED else pb.LIMIT_SET
 
 
-def point_in_time(at: Time | None, before: Time | None, zone: str, by_effective_time: bool) -> pb.PointInTime | None:
+def time_basis(by_effective_time: bool | None, *times: Time | None) -> pb.TimeBasis:
+    """By default, a time means the effective time, and a request without one follows the order of the log."""
+    if by_effective_time is None:
+        by_effective_time = any(time is not None for time in times)
+    return pb.BY_EFFECT if by_effective_time else pb.BY_POSTING
+
+
+def point_in_time(
+    at: Time | None, before: Time | None, zone: str, by_effective_time: bool | None
+) -> pb.PointInTime | None:
     if at is not None and before is not None:
         raise TypeError("Give at or before, but not both.")
     if at is None and before is None and not by_effective_time:
@@ -55,7 +64,7 @@ def point_in_time(at: Time | None, before: Time | None, zone: str, by_effective_
     # The microsecond before the end means the same.
     end = microseconds(before, zone)
     time = microseconds(at, zone) if end is None else max(0, end - 1)
-    return pb.PointInTime(time=time, by=pb.BY_EFFECT if by_effective_time else pb.BY_POSTING)
+    return pb.PointInTime(time=time, by=time_basis(by_effective_time, at, before))
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -3,13 +3,15 @@ import { z } from 'zod';
 import { withoutDeadline } from '../../../service/deadline';
 import { readChangedPage, readPastBalance, readTransferPage } from '../../../service/history/history-answers';
 import { type HistoryPoint, type PastBalance, type PastTransfer } from '../../../partitions/history';
-import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
+import { csvBalances, csvEntry, csvHeader } from '../../../service/history/statement-csv';
 import { type Ledger } from '../../../partitions/ledger';
 import { READ_ACCOUNTS, READ_LIST } from '../../../security/permissions/call-permissions';
-import { checkTransferQuery, type TransferPage } from '../../../service/history/history-queries';
+import { checkTransferQuery, listBasisOf, type TransferPage } from '../../../service/history/history-queries';
+import { retiredError } from '../../../service/history/retired-pages';
 import { otherAccountsOf, requestIdOf } from '../../../service/history/statement-rows';
 import { transfersJson } from '../../../projection/history/transfer-json';
 import { type AccountState, type ReadPosition } from '../../../service/ledger/reads';
+import { horizonText } from '../../../projection/retirement/horizon';
 import { type Calendar } from '../../../text/calendar';
 import { conditionOf, matchesAnyTag, NOT_MODIFIED_RESPONSE, notModified, tagHeaders } from '../conditional';
 import { consistencyOf, enumParameter } from '../query';
@@ -45,7 +47,7 @@ import { DAILY_BALANCES_ROUTE } from './daily-balances';
 
 const CSV_TYPE = 'text/csv; charset=utf-8';
 
-const PendingTotalSchema = Text.nullable().describe('Decimal text; null with `by=effective`.');
+const PendingTotalSchema = Text.nullable().describe('Decimal text; null by effective time.');
 
 export const PAST_BALANCE_VIEW = view<PastBalance>()({
   posted: [Decimal, (balance) => balance.posted],
@@ -105,6 +107,9 @@ const PAGE_FIELDS = {
   accounts: Integer.optional().describe('With `subaccounts`: the number of accounts that are covered.'),
   opening: RangeBalanceSchema,
   closing: RangeBalanceSchema,
+  retired_before: Microseconds.optional().describe(
+    'Present if the pages end at this time because older history is retired. The page after them fails.',
+  ),
   next_page_token: NextPageToken,
   ...POSITION_FIELDS,
 };
@@ -232,28 +237,31 @@ async function csvReply(
   request: AccountRequest,
   zone: Calendar | undefined,
 ): Promise<Reply<string> | StreamedReply> {
-  const { node, limits } = services;
   const query = new URLSearchParams(request.query);
   const isPaged = query.has('page_size');
-  if (!isPaged) query.set('page_size', String(limits.pageItems));
-  const first = await readPage(services, request, request.params.name, query);
+  if (!isPaged) query.set('page_size', String(services.limits.pageItems));
+  let first = await readPage(services, request, request.params.name, query);
   if ('status' in first) return first;
+  const horizon = isPaged ? undefined : first.retiredBefore;
+  if (horizon !== undefined) {
+    beginAtHorizon(query, request.params.name, horizon);
+    // A tag would also be that of the statement which was asked to begin there, whose opening line has no time.
+    first = await readUntagged(services, request, query);
+  }
+  const start = horizon === undefined ? undefined : (zone?.textAt(horizon) ?? horizonText(horizon));
+  const csvOf = (page: TransferPage): string => csvOfPage(page, query, zone, start);
   const { offset, token } = first.position;
   const headers = { 'Ledger-Offset': String(offset), 'Ledger-Token': token, ...tagHeaders(first.tag) };
-  if (first.nextPageToken === '') return text(csvOf(first, query, zone), CSV_TYPE, headers);
-  if (isPaged)
-    return text(csvOf(first, query, zone), CSV_TYPE, { ...headers, 'Ledger-Next-Page-Token': first.nextPageToken });
+  if (first.nextPageToken === '') return text(csvOf(first), CSV_TYPE, headers);
+  if (isPaged) return text(csvOf(first), CSV_TYPE, { ...headers, 'Ledger-Next-Page-Token': first.nextPageToken });
   await request.access.checkBeforeResponse();
   // The call's memory and timeline end with this handler. The stream is charged for the page that it is sending.
   const budget = { ...withoutDeadline(request.budget), memory: undefined, timeline: undefined };
-  const readNext = (): Promise<TransferPage> => {
-    const checked = checkTransferQuery(node.ledger, parseListRequest(query, request.params.name), limits);
-    return readTransferPage(node.ledger, checked, () => consistencyOf(query), { ...request, budget });
-  };
+  const readNext = (): Promise<TransferPage> => readUntagged(services, { ...request, budget }, query);
   const firstPage = first;
   async function* parts(signal: AbortSignal): AsyncGenerator<string, void, undefined> {
     for (let page = firstPage; ; page = await readNext()) {
-      yield csvOf(page, query, zone);
+      yield csvOf(page);
       if (page.nextPageToken === '') return;
       signal.throwIfAborted();
       query.set('page_token', page.nextPageToken);
@@ -262,16 +270,35 @@ async function csvReply(
   return { contentType: CSV_TYPE, headers, parts };
 }
 
+function readUntagged(
+  { node, limits }: Services,
+  request: AccountRequest,
+  query: URLSearchParams,
+): Promise<TransferPage> {
+  const checked = checkTransferQuery(node.ledger, parseListRequest(query, request.params.name), limits);
+  return readTransferPage(node.ledger, checked, () => consistencyOf(query), request);
+}
+
+/** A file has no further page that could fail, so it becomes the whole statement from the horizon on, in the same order. */
+function beginAtHorizon(query: URLSearchParams, account: string, horizon: number): void {
+  if (query.get('page_token')) throw retiredError('The rest of the statement would be incomplete.', horizon);
+  query.set('by', listBasisOf(parseListRequest(query, account)));
+  query.set('from', horizonText(horizon));
+}
+
 /** The opening balance is on the first page and the closing balance on the last page; `newest_first` swaps them. */
-function csvOf({ answer, nextPageToken }: TransferPage, query: URLSearchParams, zone: Calendar | undefined): string {
-  const { opening, closing, transfers } = answer;
+function csvOfPage(
+  { answer, nextPageToken }: TransferPage,
+  query: URLSearchParams,
+  zone: Calendar | undefined,
+  horizon: string | undefined,
+): string {
   const details = enumParameter(query, 'details', ['true', 'false']) === 'true';
   const layout = { details, subaccounts: parseSubaccounts(query) };
   const isFirstPage = !query.has('page_token');
-  const openingLine = opening ? csvBalance('opening', opening.posted, layout) : '';
-  const closingLine = closing ? csvBalance('closing', closing.posted, layout) : '';
-  const [top, bottom] = parseNewestFirst(query) ? [closingLine, openingLine] : [openingLine, closingLine];
-  const lines = transfers.map((past) => {
+  const { opening, closing } = csvBalances(answer, layout, horizon);
+  const [top, bottom] = parseNewestFirst(query) ? [closing, opening] : [opening, closing];
+  const lines = answer.transfers.map((past) => {
     const { side = '', change = '', pendingChange = '', pendingBySide, balance, accounts } = past.entry ?? {};
     const effectiveTime = past.effectiveTime ?? past.timestamp;
     const line = {
@@ -298,11 +325,21 @@ function namesOf({ account }: AccountState): AccountNames {
   return { account: account.name, ledger: account.ledger.code };
 }
 
-function pageJson({ owner, answer, nextPageToken, position }: TransferPage): Json<z.ZodObject<typeof PAGE_FIELDS>> {
+function pageJson({
+  owner,
+  answer,
+  nextPageToken,
+  position,
+  retiredBefore,
+}: TransferPage): Json<z.ZodObject<typeof PAGE_FIELDS>> {
   const { opening, closing } = answer;
   const balances = opening &&
     closing && { opening: PAST_BALANCE_VIEW.json(opening), closing: PAST_BALANCE_VIEW.json(closing) };
-  return Object.assign(balances ?? {}, { accounts: owner?.accounts, next_page_token: nextPageToken }, position);
+  return Object.assign(
+    balances ?? {},
+    { accounts: owner?.accounts, retired_before: retiredBefore, next_page_token: nextPageToken },
+    position,
+  );
 }
 
 function soleOtherAccountOf(past: PastTransfer): string {

@@ -18,6 +18,9 @@ export const SearchResultsSchema = namedSchema(
     transfers: z
       .array(z.object(STORED_TRANSFER_VIEW.shape))
       .describe(`Of at most ${MAX_MATCHES} transactions or single transfers.`),
+    retired_before: Microseconds.optional().describe(
+      'Present if the transfers before this time are retired, and were not searched.',
+    ),
   }),
 );
 
@@ -60,8 +63,12 @@ export const OVERVIEW_ROUTES = [
     query: { q: Text.meta({ description: 'The text to search for.', examples: ['1234'] }) },
     responses: { 200: ['The closest matches.', SearchResultsSchema] },
     async handle(request, { node }) {
-      const { accounts, transfers } = await search(node.ledger, request.query.get('q') ?? '', request);
-      return ok({ accounts: accounts.map(ACCOUNT_VIEW.json), transfers: transfers.map(STORED_TRANSFER_VIEW.json) });
+      const { accounts, transfers, retiredBefore } = await search(node.ledger, request.query.get('q') ?? '', request);
+      return ok({
+        accounts: accounts.map(ACCOUNT_VIEW.json),
+        transfers: transfers.map(STORED_TRANSFER_VIEW.json),
+        retired_before: retiredBefore,
+      });
     },
   }),
   route('GET /api/v1/ledgers/{code}/activity', {

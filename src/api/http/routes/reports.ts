@@ -140,7 +140,7 @@ export function parseRange(
     from: parseTime(query.get('from'), 'from', query.get('time_zone')),
     to: parseTime(query.get('to'), 'to', query.get('time_zone')),
     timeZone: query.get('time_zone') ?? '',
-    by: query.has('by') ? parseTimeBasis(query) : 'effective',
+    by: parseTimeBasis(query) ?? 'effective',
   };
 }
 

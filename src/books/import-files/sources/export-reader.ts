@@ -178,7 +178,7 @@ class ExportConverter {
     if (result === '') throw new UsageError(`import: line ${line} of the export has no result; write ok there`);
     if (result !== 'ok') return undefined;
     if (time !== '' && time < this.time) {
-      const advice = 'export it again without --newest-first and --by effective';
+      const advice = 'export it again with --by posting, and without --newest-first';
       throw new UsageError(`import: line ${line} of the export is older than the line before it; ${advice}`);
     }
     this.time = time || this.time;

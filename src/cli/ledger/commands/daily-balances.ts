@@ -9,9 +9,6 @@ import { oneOf, type Session } from '../session';
 import { throwIfInterrupted } from '../terminal';
 import { TIME_BASES } from './transfers';
 
-/** A day is over in every time zone this long after it began in UTC. */
-const LATEST_END_OF_DAY_MS = 36 * 3_600_000;
-
 interface DailyBalanceFlags extends ConsistencyOptions {
   readonly from: string;
   readonly to?: string;
@@ -36,22 +33,10 @@ export function addDailyBalancesCommand(program: Command, session: () => Session
         '--by <basis>',
         `which time of a transfer counts: ${TIME_BASES.join(', ')}`,
         oneOf('--by', TIME_BASES),
-        'posting',
+        'effective',
       )
       .option('--ledger <code>', 'ledger of a pattern (default: the only one)'),
   ).action((name: string, flags: DailyBalanceFlags) => printDailyBalances(session(), name, flags));
-}
-
-/** Whether `read` gives another balance for one of the days. Without a note, a backdated month would just look empty. */
-async function hasOtherBalances(
-  days: readonly DailyBalance[],
-  read: (pageToken: string) => Promise<DailyBalancePage>,
-): Promise<boolean> {
-  const shown = new Map(days.map(({ day, posted }) => [day, posted]));
-  for (let page = await read(''); ; page = await read(page.nextPageToken)) {
-    if (page.days.some(({ day, posted }) => (shown.get(day) ?? posted) !== posted)) return true;
-    if (page.nextPageToken === '') return false;
-  }
 }
 
 async function printDailyBalances(session: Session, name: string, flags: DailyBalanceFlags): Promise<void> {
@@ -63,7 +48,6 @@ async function printDailyBalances(session: Session, name: string, flags: DailyBa
       ? { pattern: name, ledger: flags.ledger ?? (await chosenLedger(client, undefined)).code }
       : name;
     const days: DailyBalance[] = [];
-    const other = by === 'posting' ? 'effective' : 'posting';
     let page: DailyBalancePage | undefined;
     do {
       throwIfInterrupted(session.terminal);
@@ -75,13 +59,5 @@ async function printDailyBalances(session: Session, name: string, flags: DailyBa
       ['day', 'posted', 'debits', 'credits'],
       days.map(({ day, posted, debitsPosted, creditsPosted }) => [day, posted, debitsPosted, creditsPosted]),
     );
-    const readOther = (pageToken: string): Promise<DailyBalancePage> => {
-      throwIfInterrupted(session.terminal);
-      return client.accounting.dailyBalances(accounts, { ...range, by: other, pageToken });
-    };
-    // New transfers can change a day that is not over between the two reads.
-    const pastDays = days.filter(({ day }) => Date.parse(day) + LATEST_END_OF_DAY_MS <= Date.now());
-    if (pastDays.length > 0 && (await hasOtherBalances(pastDays, readOther)))
-      session.output.note(`This range is by ${by} time. With --by ${other}, it has other balances.`);
   });
 }

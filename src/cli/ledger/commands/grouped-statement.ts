@@ -1,10 +1,10 @@
 /** `ledger statement --group transaction`. */
 import { type LedgerClient, type StatementPage, type StatementRow } from '../../../client';
-import { csvBalance, csvEntry, csvHeader } from '../../../service/history/statement-csv';
+import { csvBalances, csvEntry, csvHeader } from '../../../service/history/statement-csv';
 import { type Calendar } from '../../../text/calendar';
 import { rejectTimesParsedAsOffsets } from '../arguments';
 import { consistencyOf } from '../consistency';
-import { type OtherBasisNote, rangeOf, type RangeOptions } from '../history-range';
+import { openingTimeOf, rangeOf, type RangeOptions } from '../history-range';
 import { type Cell } from '../output';
 import { type Session } from '../session';
 import { type SubaccountFlags, subaccountsOf } from '../subaccount-options';
@@ -17,7 +17,6 @@ export async function printGroupedStatement(
   client: LedgerClient<'return'>,
   name: string,
   options: RangeOptions & SubaccountFlags,
-  note: OtherBasisNote,
   zone: Calendar,
 ): Promise<void> {
   const { output, terminal } = session;
@@ -34,21 +33,21 @@ export async function printGroupedStatement(
   rejectTimesParsedAsOffsets(options, first.position.offset);
   const isCsv = output.format === 'csv';
   const [top, bottom] = newestFirst ? (['closing', 'opening'] as const) : (['opening', 'closing'] as const);
-  const balanceLine = (end: typeof top): string => (first[end] ? csvBalance(end, first[end].posted, options) : '');
-  if (isCsv) terminal.stdout.write(csvHeader(options) + balanceLine(top));
+  const times = { opening: openingTimeOf(options, zone), closing: undefined };
+  const balanceLines = csvBalances(first, options, times.opening);
+  if (isCsv) terminal.stdout.write(csvHeader(options) + balanceLines[top]);
   const rows: StatementRow[] = [];
   for (let page = first; ; page = await read(page.nextPageToken)) {
-    note.add(page.rows);
     if (isCsv) terminal.stdout.write(page.rows.map((row) => csvLineOf(row, details, zone)).join(''));
     else rows.push(...page.rows);
     if (page.nextPageToken === '') break;
     throwIfInterrupted(terminal);
   }
-  if (isCsv) return void terminal.stdout.write(balanceLine(bottom));
+  if (isCsv) return void terminal.stdout.write(balanceLines[bottom]);
   const { opening, closing, position } = first;
   const entries = rows.map((row) => ({ ...row, metadata: row.metadata.toString('base64') }));
   const balanceRow = (end: typeof top): Cell[] => [
-    '',
+    times[end] ?? '',
     '',
     end,
     '',
@@ -63,6 +62,7 @@ export async function printGroupedStatement(
       account: name,
       ledger: opening?.ledger,
       accounts: first.accounts,
+      retiredBefore: options.retiredBefore,
       opening: opening?.posted,
       closing: closing?.posted,
       entries,

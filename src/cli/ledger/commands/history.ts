@@ -2,7 +2,7 @@
 import { type Command } from 'commander';
 import { type LedgerClient, type ListedTransfer, type ListTransfersOptions, type TransferPage } from '../../../client';
 import { definedFields } from '../../../platform/values';
-import { csvBalance, csvEntry, csvHeader, type StatementLine } from '../../../service/history/statement-csv';
+import { csvBalances, csvEntry, csvHeader, type StatementLine } from '../../../service/history/statement-csv';
 import { Calendar } from '../../../text/calendar';
 import { rejectTimesParsedAsOffsets, wholeNumberParser } from '../arguments';
 import { consistencyOf } from '../consistency';
@@ -11,7 +11,8 @@ import { ExportUsage } from '../export-usage';
 import { warnOfUnknownEndings } from '../export-warnings';
 import {
   addRangeOptions,
-  OtherBasisNote,
+  keptRangeOf,
+  openingTimeOf,
   type RangeFlags,
   rangeOf,
   type RangeOptions,
@@ -103,7 +104,6 @@ async function* pagesOf(
   client: LedgerClient<'return'>,
   options: ListTransfersOptions,
   range: RangeOptions,
-  note: OtherBasisNote,
 ): AsyncGenerator<TransferPage> {
   let pageToken = options.pageToken ?? '';
   let transfers = 0;
@@ -112,7 +112,6 @@ async function* pagesOf(
     // Only the first page can take long, so only it gets a waiting indicator.
     const page = await (transfers === 0 ? session.waiting('waiting for the first page', fetchPage) : fetchPage());
     rejectTimesParsedAsOffsets(range, page.position.offset);
-    note.add(page.transfers);
     transfers += page.transfers.length;
     if (session.output.format === 'csv') session.reportPrinted(transfers, 'transfers');
     else session.progress.showText(`${transfers} transfers`);
@@ -135,38 +134,36 @@ function shownZone(
   return new Calendar(timeZone);
 }
 
-async function runStatement(session: Session, name: string, options: WithPoints<StatementFlags>): Promise<void> {
-  const query = { account: name, ...subaccountsOf(options), consistency: consistencyOf(options), ...rangeOf(options) };
-  const note = new OtherBasisNote(options);
-  const zone = shownZone(session, options);
+async function runStatement(session: Session, name: string, given: WithPoints<StatementFlags>): Promise<void> {
+  const accounts = { account: name, ...subaccountsOf(given), consistency: consistencyOf(given) };
+  const zone = shownZone(session, given);
   await session.connected(async (client) => {
-    if (options.group === 'transaction') {
-      await printGroupedStatement(session, client, name, options, note, zone);
-    } else if (session.output.format === 'csv') {
-      await printCsv(session, pagesOf(session, client, query, options, note), options, zone);
-    } else {
-      const pages = await Array.fromAsync(pagesOf(session, client, query, options, note));
-      printStatement(session, name, pages, options, zone);
-    }
-    await note.print(session, client, query);
+    const options = await keptRangeOf(session, given, zone, () =>
+      session.waiting('waiting for the first page', () =>
+        client.listTransfers({ ...accounts, ...rangeOf(given), pageSize: 1 }),
+      ),
+    );
+    if (options.group === 'transaction') return printGroupedStatement(session, client, name, options, zone);
+    const pages = pagesOf(session, client, { ...accounts, ...rangeOf(options) }, options);
+    if (session.output.format === 'csv') await printCsv(session, pages, options, zone);
+    else printStatement(session, name, await Array.fromAsync(pages), options, zone);
   });
 }
 
 async function printCsv(
   session: Session,
   pages: AsyncIterable<TransferPage>,
-  { newestFirst, details, subaccounts }: RangeOptions & SubaccountFlags,
+  options: RangeOptions & SubaccountFlags,
   zone: Calendar,
 ): Promise<void> {
   const { stdout } = session.terminal;
-  const layout = { details, subaccounts };
+  const { newestFirst, details } = options;
   let bottom: string | undefined;
-  for await (const { closing, opening, transfers } of pages) {
+  for await (const { transfers, ...balances } of pages) {
     if (bottom === undefined) {
-      const openingLine = opening ? csvBalance('opening', opening.posted, layout) : '';
-      const closingLine = closing ? csvBalance('closing', closing.posted, layout) : '';
-      stdout.write(csvHeader(layout) + (newestFirst ? closingLine : openingLine));
-      bottom = newestFirst ? openingLine : closingLine;
+      const { opening, closing } = csvBalances(balances, options, openingTimeOf(options, zone));
+      stdout.write(csvHeader(options) + (newestFirst ? closing : opening));
+      bottom = newestFirst ? opening : closing;
     }
     for (const transfer of transfers) stdout.write(csvEntry(statementLineOf(transfer, details), zone));
   }
@@ -208,9 +205,10 @@ function printStatement(
   { output }: Session,
   name: string,
   pages: readonly TransferPage[],
-  { by, newestFirst, subaccounts }: RangeOptions & SubaccountFlags,
+  options: RangeOptions & SubaccountFlags,
   zone: Calendar,
 ): void {
+  const { by, newestFirst, subaccounts, retiredBefore } = options;
   const [first] = pages;
   if (!first) throw new Error('A statement has at least one page.');
   const { opening, closing, position } = first;
@@ -225,11 +223,14 @@ function printStatement(
   const times = showsBothTimes ? ['posted at', 'effective at'] : ['time'];
   const hasSubjects = entries.some(({ subject }) => subject !== undefined);
   const ifSubaccounts = (cell: string): string[] => (subaccounts ? [cell] : []);
-  const balanceRow = (label: string, posted: string | undefined): (string | undefined)[] => {
-    const [before, after] = [['', ...times.map(() => ''), ''], hasSubjects ? [''] : []];
+  const balanceRow = (label: string, posted: string | undefined, time = ''): (string | undefined)[] => {
+    const [before, after] = [['', ...times.map(() => time), ''], hasSubjects ? [''] : []];
     return [...before, label, ...ifSubaccounts(''), '', '', posted, ...after];
   };
-  const balanceLines = [balanceRow('opening', opening?.posted), balanceRow('closing', closing?.posted)];
+  const balanceLines = [
+    balanceRow('opening', opening?.posted, openingTimeOf(options, zone)),
+    balanceRow('closing', closing?.posted),
+  ];
   const [top = [], bottom = []] = newestFirst ? balanceLines.reverse() : balanceLines;
   const rows = entries.map((transfer) => [
     transfer.offset,
@@ -247,6 +248,7 @@ function printStatement(
       account: name,
       ledger: opening?.ledger,
       accounts: first.accounts,
+      retiredBefore,
       opening: opening?.posted,
       closing: closing?.posted,
       entries: entries.map(entryJson),
@@ -299,22 +301,18 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
     throw new UsageError('--local-times: an export of transfers is in UTC; use the table, or `ledger statement`');
   const zone = shownZone(session, options);
   const columns = exportColumns(TRANSFER_EXPORT_COLUMNS, options.details);
-  const note = new OtherBasisNote(options);
   if (isCsv && options.limit === undefined) {
     return session.connected(async (client) => {
-      const pages = pagesOf(session, client, { ...query, withHoldEndings: true }, options, note);
+      const pages = pagesOf(session, client, { ...query, withHoldEndings: true }, options);
       await output.longCsv(columns, exportRows(session, client, pages, options.details));
-      await note.print(session, client, query);
     });
   }
   const [page, usages] = await session.withClient(async (client) => {
     const listed = await client.listTransfers({ ...query, pageSize: options.limit ?? 100, withHoldEndings: isCsv });
     if (isCsv) await warnOfUnknownEndings(session, client, listed.transfers);
-    note.add(listed.transfers);
-    await note.print(session, client, query);
     return [listed, await new ExportUsage(client).cellsOf(isCsv ? listed.transfers : [])] as const;
   });
-  const { nextPageToken, position } = page;
+  const { nextPageToken, position, retiredBefore } = page;
   rejectTimesParsedAsOffsets(options, position.offset);
   // The column comes last, so that the others keep their places.
   const isDated = page.transfers.some(({ effectiveTime }) => effectiveTime !== 0);
@@ -323,7 +321,7 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
     ...(isDated ? [zone.textAt(transfer.effectiveTime || transfer.timestamp)] : []),
   ];
   output.list(
-    { transfers: page.transfers.map(entryJson), nextPageToken, ...position },
+    { transfers: page.transfers.map(entryJson), nextPageToken, retiredBefore, ...position },
     isCsv ? columns : [...TRANSFER_LIST_COLUMNS, ...(isDated ? ['effective at'] : [])],
     page.transfers.map((transfer) =>
       isCsv ? transferExportRow(transfer, options.details, usages.get(transfer)) : listRow(transfer),

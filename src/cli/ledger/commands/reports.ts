@@ -13,7 +13,6 @@ import { definedFields } from '../../../platform/values';
 import { formatRates, splitList, splitRates } from '../../../text/rates';
 import { wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, consistencyOf, type ConsistencyOptions } from '../consistency';
-import { noteEffectiveBalance } from '../effective-balance-note';
 import { DETAILS_OPTION } from '../export-rows';
 import { addLabel } from '../label-options';
 import { chosenLedger, LEDGER_OPTION, ledgerOfParent } from '../ledger-choice';
@@ -82,11 +81,7 @@ export function addReportCommands(program: Command, session: () => Session): voi
     .option('--at <time|offset>', 'point in the past (default: now)')
     .option(...BEFORE_OPTION)
     .option(...TIME_ZONE_OPTION)
-    .option(
-      BY_OPTION,
-      'which time of a transfer counts (default: posting, but effective with --sum-by)',
-      parseTimeBasis,
-    )
+    .option(BY_OPTION, 'which time of a transfer counts (default: effective)', parseTimeBasis)
     .option('--sum-by <list>', 'sum transfers by up to three labels, and by day or month, such as product,day', append)
     .option('--from <time>', 'with --sum-by: start of the range')
     .option('--to <time>', 'with --sum-by: time before which the range ends')
@@ -164,11 +159,8 @@ async function printTotals(session: Session, pattern: string, flags: TotalsFlags
   const consistency = consistencyOf(flags);
   const [ledger, sums] = await session.withClient(async (client) => {
     const code = await ledgerOfTotals(client, pattern, flags);
-    const read = (when: typeof past) =>
-      client.accounting.totals(code, pattern, { consistency, subaccounts: flags.subaccounts ?? false, ...when });
-    const totals = await read(past);
-    await noteEffectiveBalance(session, flags, totals.posted, read);
-    return [code, totals] as const;
+    const options = { consistency, subaccounts: flags.subaccounts ?? false, ...past };
+    return [code, await client.accounting.totals(code, pattern, options)] as const;
   });
   const hasHolds = [sums.debitsPending, sums.creditsPending].some((held = '0') => /[1-9]/.test(held));
   session.output.record({ ledger, pattern, ...sums }, [

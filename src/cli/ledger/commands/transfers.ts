@@ -5,7 +5,6 @@ import {
   type Controls,
   type FollowingInput,
   type ItemOutcome,
-  LedgerError,
   type TransferInput,
   type TransferOutcome,
 } from '../../../client';
@@ -15,7 +14,6 @@ import { type Point } from '../../../text/time-text';
 import { addUserDataOptions, userDataInput, type UserDataOptions, wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { runDryRun } from '../dry-run';
-import { noteEffectiveBalance } from '../effective-balance-note';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session, type WriteRequest } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
@@ -43,7 +41,6 @@ export interface TransferOptions extends CommonOptions {
 }
 
 interface BalanceOptions extends ConsistencyOptions, PastPointFlags {
-  readonly by: TimeBasis;
   readonly grants: boolean;
 }
 
@@ -56,9 +53,8 @@ export function addBalanceCommand(program: Command, session: () => Session): voi
     .option(...TIME_ZONE_OPTION)
     .option(
       '--by <basis>',
-      `which transfer time --at or --before refers to: ${TIME_BASES.join(', ')}`,
+      `which transfer time --at or --before refers to: ${TIME_BASES.join(', ')} (default: effective)`,
       oneOf('--by', TIME_BASES),
-      'posting',
     )
     .option('--grants', 'also show the unexpired grants, and what is spendable with them', false)
     .action((name: string, options: BalanceOptions) => printBalance(session(), name, options));
@@ -189,21 +185,15 @@ async function printBalance(session: Session, name: string, options: BalanceOpti
   const { grants } = options;
   if (grants && at !== undefined) throw new UsageError('balance: --grants is only for the current balance');
   const consistency = consistencyOf(options);
-  const { position, ...view } = await session.withClient(async (client) => {
-    const read = (point: typeof pointInTime) => client.balance(name, { consistency, grants, ...point });
-    const balance = await read(pointInTime).catch(async (error: unknown) => {
-      if (error instanceof LedgerError && error.reason === 'ACCOUNT_NOT_FOUND')
-        await noteEffectiveBalance(session, options, undefined, read);
-      throw error;
-    });
-    await noteEffectiveBalance(session, options, balance.posted, read);
-    return balance;
-  });
+  const { position, ...view } = await session.withClient((client) =>
+    client.balance(name, { consistency, grants, ...pointInTime }),
+  );
+  const basis = at === undefined ? 'now' : (options.by ?? ('time' in at ? 'effective' : 'posting'));
   const { output } = session;
   output.record({ ...balanceJson(view), ...(grants && { spendable: view.spendable ?? null }), ...position }, [
     ['account', view.account],
     ['ledger', view.ledger],
-    ...balanceRows(view, at === undefined ? 'now' : options.by),
+    ...balanceRows(view, basis),
     ...(grants ? [['spendable', view.spendable ?? 'no limit'] as const] : []),
     ['as of offset', position.offset],
     ['token', position.token],
@@ -222,8 +212,8 @@ async function printBalance(session: Session, name: string, options: BalanceOpti
  * Rejects `--by effective` without `--at <time>`. The current balance includes all transfers, even those with an
  * effective time in the future, so the option would have no effect.
  */
-function requireTimeForEffectiveBasis(at: Point | undefined, by: TimeBasis): void {
-  if (by === 'posting' || (at !== undefined && 'time' in at)) return;
+function requireTimeForEffectiveBasis(at: Point | undefined, by: TimeBasis | undefined): void {
+  if (by !== 'effective' || (at !== undefined && 'time' in at)) return;
   const hint = at === undefined ? '' : '; an offset has no effective time';
   throw new UsageError(`balance: --by effective needs the --at <time> option, such as 2024-05-31${hint}`);
 }

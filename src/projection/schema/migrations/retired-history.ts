@@ -9,7 +9,7 @@ import { balanceAtOffsetSql, historyViewsSql, LATER_PARTS_CHECK_SQL, requirePart
 /** The SQLSTATE of a question about retired history. */
 export const RETIRED_CODE = 'LN002';
 
-export const RETIRED_ADVICE =
+const RETIRED_ADVICE =
   'Ask about a later time. Older history is in the log or its archive, from which a node without --history-retention ' +
   'fills an empty database. See "Retire closed periods" in docs/projection.md.';
 

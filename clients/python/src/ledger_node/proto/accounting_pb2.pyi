@@ -194,14 +194,14 @@ class GetSumsResponse(_message.Message):
     def __init__(self, ledger: _Optional[str] = ..., rows: _Optional[_Iterable[_Union[Sum, _Mapping]]] = ..., rounding: _Optional[_Union[Sum, _Mapping]] = ..., total: _Optional[_Union[Sum, _Mapping]] = ..., conversion: _Optional[_Union[Conversion, _Mapping]] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
 
 class GetStatementRequest(_message.Message):
-    __slots__ = ("account", "group", "by", "from_offset", "to_offset", "from_time", "to_time", "newest_first", "labels", "page_size", "page_token", "consistency", "parent_account", "ledger")
+    __slots__ = ("account", "group", "from_offset", "to_offset", "from_time", "to_time", "by", "newest_first", "labels", "page_size", "page_token", "consistency", "parent_account", "ledger")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     GROUP_FIELD_NUMBER: _ClassVar[int]
-    BY_FIELD_NUMBER: _ClassVar[int]
     FROM_OFFSET_FIELD_NUMBER: _ClassVar[int]
     TO_OFFSET_FIELD_NUMBER: _ClassVar[int]
     FROM_TIME_FIELD_NUMBER: _ClassVar[int]
     TO_TIME_FIELD_NUMBER: _ClassVar[int]
+    BY_FIELD_NUMBER: _ClassVar[int]
     NEWEST_FIRST_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
@@ -211,11 +211,11 @@ class GetStatementRequest(_message.Message):
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     account: str
     group: str
-    by: _ledger_pb2.TimeBasis
     from_offset: int
     to_offset: int
     from_time: int
     to_time: int
+    by: _ledger_pb2.TimeBasis
     newest_first: bool
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
     page_size: int
@@ -223,7 +223,7 @@ class GetStatementRequest(_message.Message):
     consistency: _ledger_pb2.Consistency
     parent_account: str
     ledger: str
-    def __init__(self, account: _Optional[str] = ..., group: _Optional[str] = ..., by: _Optional[_Union[_ledger_pb2.TimeBasis, str]] = ..., from_offset: _Optional[int] = ..., to_offset: _Optional[int] = ..., from_time: _Optional[int] = ..., to_time: _Optional[int] = ..., newest_first: _Optional[bool] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ..., parent_account: _Optional[str] = ..., ledger: _Optional[str] = ...) -> None: ...
+    def __init__(self, account: _Optional[str] = ..., group: _Optional[str] = ..., from_offset: _Optional[int] = ..., to_offset: _Optional[int] = ..., from_time: _Optional[int] = ..., to_time: _Optional[int] = ..., by: _Optional[_Union[_ledger_pb2.TimeBasis, str]] = ..., newest_first: _Optional[bool] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ..., parent_account: _Optional[str] = ..., ledger: _Optional[str] = ...) -> None: ...
 
 class StatementRow(_message.Message):
     __slots__ = ("id", "transaction", "kind", "labels", "entry", "other_accounts", "force", "offset", "timestamp", "effective_time", "code", "user_data", "metadata")
@@ -256,20 +256,22 @@ class StatementRow(_message.Message):
     def __init__(self, id: _Optional[str] = ..., transaction: _Optional[str] = ..., kind: _Optional[str] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., entry: _Optional[_Union[_ledger_pb2.StatementEntry, _Mapping]] = ..., other_accounts: _Optional[_Iterable[str]] = ..., force: _Optional[bool] = ..., offset: _Optional[int] = ..., timestamp: _Optional[int] = ..., effective_time: _Optional[int] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ...) -> None: ...
 
 class GetStatementResponse(_message.Message):
-    __slots__ = ("rows", "next_page_token", "position", "opening", "closing", "accounts")
+    __slots__ = ("rows", "next_page_token", "position", "opening", "closing", "accounts", "retired_before")
     ROWS_FIELD_NUMBER: _ClassVar[int]
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
     OPENING_FIELD_NUMBER: _ClassVar[int]
     CLOSING_FIELD_NUMBER: _ClassVar[int]
     ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    RETIRED_BEFORE_FIELD_NUMBER: _ClassVar[int]
     rows: _containers.RepeatedCompositeFieldContainer[StatementRow]
     next_page_token: str
     position: _ledger_pb2.ReadPosition
     opening: _ledger_pb2.Balance
     closing: _ledger_pb2.Balance
     accounts: int
-    def __init__(self, rows: _Optional[_Iterable[_Union[StatementRow, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ..., opening: _Optional[_Union[_ledger_pb2.Balance, _Mapping]] = ..., closing: _Optional[_Union[_ledger_pb2.Balance, _Mapping]] = ..., accounts: _Optional[int] = ...) -> None: ...
+    retired_before: int
+    def __init__(self, rows: _Optional[_Iterable[_Union[StatementRow, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ..., opening: _Optional[_Union[_ledger_pb2.Balance, _Mapping]] = ..., closing: _Optional[_Union[_ledger_pb2.Balance, _Mapping]] = ..., accounts: _Optional[int] = ..., retired_before: _Optional[int] = ...) -> None: ...
 
 class GetDailyBalancesRequest(_message.Message):
     __slots__ = ("account", "ledger", "pattern", "from_day", "to_day", "time_zone", "by", "page_size", "page_token", "consistency")

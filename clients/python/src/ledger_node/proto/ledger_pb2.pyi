@@ -771,7 +771,7 @@ class ListAccountsResponse(_message.Message):
     def __init__(self, accounts: _Optional[_Iterable[_Union[GetAccountResponse, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ...) -> None: ...
 
 class ListTransfersRequest(_message.Message):
-    __slots__ = ("account", "side", "ids", "ledger", "kinds", "results", "codes", "min_amount", "max_amount", "by", "from_offset", "to_offset", "from_time", "to_time", "page_size", "page_token", "consistency", "newest_first", "labels", "with_hold_endings")
+    __slots__ = ("account", "side", "ids", "ledger", "kinds", "results", "codes", "min_amount", "max_amount", "from_offset", "to_offset", "from_time", "to_time", "by", "page_size", "page_token", "consistency", "newest_first", "labels", "with_hold_endings")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     SIDE_FIELD_NUMBER: _ClassVar[int]
     IDS_FIELD_NUMBER: _ClassVar[int]
@@ -781,11 +781,11 @@ class ListTransfersRequest(_message.Message):
     CODES_FIELD_NUMBER: _ClassVar[int]
     MIN_AMOUNT_FIELD_NUMBER: _ClassVar[int]
     MAX_AMOUNT_FIELD_NUMBER: _ClassVar[int]
-    BY_FIELD_NUMBER: _ClassVar[int]
     FROM_OFFSET_FIELD_NUMBER: _ClassVar[int]
     TO_OFFSET_FIELD_NUMBER: _ClassVar[int]
     FROM_TIME_FIELD_NUMBER: _ClassVar[int]
     TO_TIME_FIELD_NUMBER: _ClassVar[int]
+    BY_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
@@ -801,34 +801,36 @@ class ListTransfersRequest(_message.Message):
     codes: _containers.RepeatedScalarFieldContainer[int]
     min_amount: str
     max_amount: str
-    by: TimeBasis
     from_offset: int
     to_offset: int
     from_time: int
     to_time: int
+    by: TimeBasis
     page_size: int
     page_token: str
     consistency: Consistency
     newest_first: bool
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
     with_hold_endings: bool
-    def __init__(self, account: _Optional[str] = ..., side: _Optional[_Union[Side, str]] = ..., ids: _Optional[_Iterable[str]] = ..., ledger: _Optional[str] = ..., kinds: _Optional[_Iterable[str]] = ..., results: _Optional[_Iterable[str]] = ..., codes: _Optional[_Iterable[int]] = ..., min_amount: _Optional[str] = ..., max_amount: _Optional[str] = ..., by: _Optional[_Union[TimeBasis, str]] = ..., from_offset: _Optional[int] = ..., to_offset: _Optional[int] = ..., from_time: _Optional[int] = ..., to_time: _Optional[int] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., newest_first: _Optional[bool] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., with_hold_endings: _Optional[bool] = ...) -> None: ...
+    def __init__(self, account: _Optional[str] = ..., side: _Optional[_Union[Side, str]] = ..., ids: _Optional[_Iterable[str]] = ..., ledger: _Optional[str] = ..., kinds: _Optional[_Iterable[str]] = ..., results: _Optional[_Iterable[str]] = ..., codes: _Optional[_Iterable[int]] = ..., min_amount: _Optional[str] = ..., max_amount: _Optional[str] = ..., from_offset: _Optional[int] = ..., to_offset: _Optional[int] = ..., from_time: _Optional[int] = ..., to_time: _Optional[int] = ..., by: _Optional[_Union[TimeBasis, str]] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., consistency: _Optional[_Union[Consistency, _Mapping]] = ..., newest_first: _Optional[bool] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., with_hold_endings: _Optional[bool] = ...) -> None: ...
 
 class ListTransfersResponse(_message.Message):
-    __slots__ = ("transfers", "next_page_token", "position", "opening", "closing", "accounts")
+    __slots__ = ("transfers", "next_page_token", "position", "opening", "closing", "accounts", "retired_before")
     TRANSFERS_FIELD_NUMBER: _ClassVar[int]
     NEXT_PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     POSITION_FIELD_NUMBER: _ClassVar[int]
     OPENING_FIELD_NUMBER: _ClassVar[int]
     CLOSING_FIELD_NUMBER: _ClassVar[int]
     ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    RETIRED_BEFORE_FIELD_NUMBER: _ClassVar[int]
     transfers: _containers.RepeatedCompositeFieldContainer[ListedTransfer]
     next_page_token: str
     position: ReadPosition
     opening: Balance
     closing: Balance
     accounts: int
-    def __init__(self, transfers: _Optional[_Iterable[_Union[ListedTransfer, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ..., opening: _Optional[_Union[Balance, _Mapping]] = ..., closing: _Optional[_Union[Balance, _Mapping]] = ..., accounts: _Optional[int] = ...) -> None: ...
+    retired_before: int
+    def __init__(self, transfers: _Optional[_Iterable[_Union[ListedTransfer, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ..., opening: _Optional[_Union[Balance, _Mapping]] = ..., closing: _Optional[_Union[Balance, _Mapping]] = ..., accounts: _Optional[int] = ..., retired_before: _Optional[int] = ...) -> None: ...
 
 class ListedTransfer(_message.Message):
     __slots__ = ("transfer", "entry", "changed_hold", "amount_held", "after_expiry", "keep_rest", "whole_transaction")
