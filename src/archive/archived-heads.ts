@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
+import { MOMENT_SCHEMA } from '../group/moments';
 import { BOUNDARY_SCHEMA } from '../raft/backup';
 import { type Archive } from './archive';
 import { ArchiveError, returnObjectError } from './archive-error';
@@ -32,6 +33,11 @@ const HEAD_SCHEMA = z.object({
     .default([]),
   /** Whether a `HistoryCheck` covers the archived entries. An older release drops this field. */
   isHistoryChecked: z.boolean().optional(),
+  /**
+   * In group 0, the newest moment of all groups. Their logs reach it a little later. It is omitted if there is no other
+   * group, and an older release drops it.
+   */
+  moment: MOMENT_SCHEMA.optional(),
 });
 
 /** A head records how far a group's log is archived. */
@@ -150,6 +156,27 @@ export class ArchivedHeads {
       if (until !== undefined && inverted(Number(until)) <= time) return inverted(Number.parseInt(name, 10));
     }
     return 0;
+  }
+
+  /**
+   * Yields the intact heads that end at or before `lastIndex`, newest first. Of those that are complete up to the
+   * log time `until`, only the oldest is read.
+   */
+  async *before(lastIndex: number, until = Infinity): AsyncGenerator<Head, void, undefined> {
+    let skipped: string | undefined;
+    const intact = async (name: string): Promise<Head[]> => {
+      const head = await this.find(this.folder + name).catch(returnObjectError);
+      return head && !(head instanceof ArchiveError) ? [head] : [];
+    };
+    for await (const name of this.archive.names(this.folder, paddedIndex(inverted(lastIndex)))) {
+      const [, time] = NAME_PATTERN.exec(name) ?? [];
+      if (time === undefined) continue;
+      const isLate = inverted(Number(time)) >= until;
+      if (skipped !== undefined && !isLate) yield* await intact(skipped);
+      skipped = isLate ? name : undefined;
+      if (!isLate) yield* await intact(name);
+    }
+    if (skipped !== undefined) yield* await intact(skipped);
   }
 
   async find(key: string): Promise<Head | undefined> {

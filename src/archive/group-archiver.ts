@@ -1,4 +1,6 @@
 import { type GroupRuntime } from '../group/group-runtime';
+import { type Moment, type Moments } from '../group/moments';
+import { NodeError } from '../errors/node-error';
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
 import { type EventLog } from '../platform/environment';
 import { errorText } from '../platform/error-text';
@@ -12,6 +14,7 @@ import { type HistoryCheck } from './history-check';
 export interface GroupArchiverOptions {
   readonly uploader: Uploader;
   readonly history: Pick<HistoryCheck, 'limitFor' | 'claimStream' | 'isPaused' | 'addConfirmed'>;
+  readonly moments?: Pick<Moments, 'take' | 'isClusterStopping' | 'appliedEnds' | 'onArchiveMoment'> | undefined;
   /** Ends the wait for a majority, which would keep a stopping node from uploading what it has applied. */
   readonly barrierSignal: AbortSignal;
   readonly intervalMs: number;
@@ -29,6 +32,11 @@ export interface GroupArchiverOptions {
 export type ArchiveJob = 'log' | 'snapshot' | 'copy' | 'audit' | 'head';
 
 const BARRIER_TIMEOUT_MS = 10_000;
+/** A moment that failed, as it does during an election, is tried again after this time at the latest. */
+const MOMENT_RETRY_MS = 5_000;
+const MOMENT_OVERDUE_MS = 60_000;
+/** A group that uploads after each moment waits this much longer for the next one, or it would upload twice. */
+const MOMENT_GRACE_MS = 1_000;
 /** Cloudflare R2 and Google Cloud Storage allow one write per second to a key. */
 const COPY_PAUSE_MS = 1_050;
 /** A bucket may keep every version of the copy, and allow only a few thousand. */
@@ -57,6 +65,12 @@ export class GroupArchiver {
   private hasLed = false;
   private triedCopyAt = -Infinity;
   private lastChange = { index: -1, at: 0 };
+  /** The end of this group at the newest moment, and when that was noted. */
+  private momentEnd = { index: 0, at: -Infinity };
+  /** In group 0, when the next moment is due, and why the attempts have failed. */
+  private momentDueAt = -Infinity;
+  private momentFailure: { readonly since: number; readonly reason: string } | undefined;
+  private hasMoments = false;
 
   constructor(
     readonly group: GroupRuntime,
@@ -87,9 +101,17 @@ export class GroupArchiver {
     });
   }
 
-  /** Describes an object that the archive has lost and that this leader cannot upload again. */
+  /** Describes what a restore would lack: a lost object that this leader cannot upload again, or a recent moment. */
   get loss(): string | undefined {
-    return this.isLeader ? this.auditor.loss : undefined;
+    if (!this.isLeader) return undefined;
+    const { momentFailure: failure, options } = this;
+    const isOverdue = failure && options.now() - failure.since >= MOMENT_OVERDUE_MS;
+    return this.auditor.loss ?? (isOverdue ? failure.reason : undefined);
+  }
+
+  /** Makes the next upload due, because a restore can use a moment only once all groups have uploaded their part. */
+  onMoment(lastIndex: number): void {
+    this.momentEnd = { index: lastIndex, at: this.options.now() };
   }
 
   /**
@@ -162,7 +184,8 @@ export class GroupArchiver {
     this.recordLeadership();
     if (!this.isLeader || !this.isBehind) this.upToDateAt = now();
     if (!this.isLeader) {
-      this.uploadedAt = -Infinity;
+      this.uploadedAt = this.momentDueAt = -Infinity;
+      this.momentFailure = undefined;
       this.copiedAt = now();
       // A stream may have retention limits of its own.
       const mayTrim = hasRetention || id >= FIRST_STREAM_GROUP;
@@ -174,7 +197,10 @@ export class GroupArchiver {
     }
     // A head is written even if a ledger partition is idle, because a restore must know that the partition's
     // archived log is complete, and a clone must see that the archive is in use.
-    const isIntervalOver = now() - this.uploadedAt >= intervalMs && (this.isBehind || id < FIRST_STREAM_GROUP);
+    const awaitsMoment = this.isBehind && id > 0 && now() - this.momentEnd.at < intervalMs + MOMENT_GRACE_MS;
+    const isIntervalOver =
+      now() - this.uploadedAt >= intervalMs && (this.isBehind || id < FIRST_STREAM_GROUP) && !awaitsMoment;
+    const isMomentDue = this.archivedIndex < this.momentEnd.index || (this.hasMoments && now() >= this.momentDueAt);
     // Under load, entries are uploaded while they are still in the log's cache.
     const hasFullObject = log.stats().bytes - this.logBytesAtLastUpload >= LOG_OBJECT_BYTES;
     // Entries that a snapshot covers are archived promptly. A member that joins from the snapshot never receives these
@@ -185,7 +211,7 @@ export class GroupArchiver {
     // An upload shows that the archive has this cluster's history, which must be certain before anything is replaced.
     const mayAudit = this.uploadedAt > -Infinity || (id >= FIRST_STREAM_GROUP && !this.isBehind);
     return [
-      ...(isIntervalOver || isDueEarly ? (['log'] as const) : []),
+      ...(isIntervalOver || isMomentDue || isDueEarly ? (['log'] as const) : []),
       ...(hasSnapshot ? (['snapshot'] as const) : []),
       ...(this.isCopyDue ? (['copy'] as const) : []),
       ...(mayAudit && this.auditor.isDue && now() - this.auditedAt >= intervalMs ? (['audit'] as const) : []),
@@ -226,14 +252,15 @@ export class GroupArchiver {
     const head = await this.log.heads.recent();
     const { bytes } = log.stats();
     const time = await this.passBarrier();
+    const moment = recent === Infinity ? undefined : await this.takeMoment();
     const { appliedIndex } = replica;
+    const neededIndex = Math.max((head?.last.index ?? Infinity) + 1, this.momentEnd.index);
     const limit = await this.options.history.limitFor(
       this.group,
-      (check) =>
-        check.index >= appliedIndex || (check.startedAt >= recent && check.index > (head?.last.index ?? Infinity)),
+      (check) => check.index >= appliedIndex || (check.startedAt >= recent && check.index >= neededIndex),
     );
     const isComplete = limit.index >= appliedIndex;
-    await this.uploadEntries(head, limit.index, isComplete ? time : 0);
+    await this.uploadEntries(head, limit.index, isComplete ? time : 0, moment);
     this.uploadedAt = this.upToDateAt = isComplete ? startedAt : limit.startedAt;
     this.logBytesAtLastUpload = bytes;
     this.checkedAt = startedAt;
@@ -246,9 +273,49 @@ export class GroupArchiver {
     const startedAt = this.options.now();
     const time = await this.passBarrier();
     if (head.last.index !== this.group.replica.appliedIndex) return false;
-    await this.uploader.renewHead(head, time);
+    await this.uploader.renewHead(head, time, await this.takeMoment());
     this.uploadedAt = startedAt;
     return true;
+  }
+
+  /** In group 0, returns a new moment if one is due, null if the cluster has no moments, and otherwise undefined. */
+  private async takeMoment(): Promise<Moment | null | undefined> {
+    const { moments, intervalMs, now } = this.options;
+    const startedAt = now();
+    // Uploads are frequent under load, and each moment makes writes wait.
+    if (!moments || this.group.id > 0 || (this.hasMoments && startedAt < this.momentDueAt - intervalMs / 2))
+      return undefined;
+    try {
+      const moment = await moments.take('archive', 0);
+      this.hasMoments = moment !== undefined;
+      this.momentDueAt = startedAt + intervalMs;
+      this.momentFailure = undefined;
+      return moment ?? null;
+    } catch (error) {
+      if (!(error instanceof NodeError)) throw error;
+      this.hasMoments = true;
+      this.momentDueAt = startedAt + Math.min(intervalMs, MOMENT_RETRY_MS);
+      this.momentFailure = { since: this.momentFailure?.since ?? startedAt, reason: error.message };
+      return undefined;
+    }
+  }
+
+  /**
+   * In group 0, records that no write follows these ends if the whole cluster is stopping. No moment can be taken without
+   * a majority, and a restore would otherwise leave out the writes since the last one.
+   */
+  async markStop(ends: Moment['ends']): Promise<void> {
+    if (!(await this.options.moments?.isClusterStopping())) return;
+    const head = await this.log.heads.newest();
+    // A node that is behind the archive may merely be cut off from the others.
+    if (!head?.moment || head.last.index > this.lastIndexToArchive) return;
+    const earlier = new Map(head.moment.ends.map((end) => [end.group, end]));
+    const latest = ends.map((end) =>
+      (earlier.get(end.group)?.lastIndex ?? 0) > end.lastIndex ? earlier.get(end.group)! : end,
+    );
+    const time = Math.max(head.completeUntil, head.moment.time);
+    // The later time sorts this head before the one that it repeats.
+    await this.uploader.renewHead(head, head.completeUntil + 1, { ...head.moment, time, ends: latest, isLast: true });
   }
 
   /** Afterwards, this node has applied every archived entry, and every write acknowledged before the returned log time. */
@@ -304,10 +371,15 @@ export class GroupArchiver {
     if (archive.isFolder && !this.options.barrierSignal.aborted) await intents.prune(this.archivedIndex);
   }
 
-  private async uploadEntries(head: Head | undefined, lastIndex: number, completeUntil: number): Promise<void> {
+  private async uploadEntries(
+    head: Head | undefined,
+    lastIndex: number,
+    completeUntil: number,
+    moment?: Moment | null,
+  ): Promise<void> {
     const { history, intervalMs, now } = this.options;
     await history.claimStream(this.log, this.group, head, lastIndex, now() - intervalMs);
-    for await (const index of this.uploader.uploadLog(head, lastIndex, completeUntil)) {
+    for await (const index of this.uploader.uploadLog(head, lastIndex, completeUntil, moment)) {
       this.archivedIndex = index;
       history.addConfirmed(this.group.id, index);
     }

@@ -1,3 +1,4 @@
+import { type Moment } from '../group/moments';
 import { listedIn } from '../group/pages/group-attachments';
 import { type StoredEntry } from '../group/storage/stored-entries';
 import { type SeenOffset } from '../ledger/codecs/seen-offsets';
@@ -85,11 +86,13 @@ export class GroupUploader {
    * Uploads the applied entries up to `lastIndex`, and yields the archived index after each step.
    * @param archived the head as it was read before `lastIndex` was chosen
    * @param completeUntil a log time, or 0 if unknown. All writes acknowledged before it are at or before `lastIndex`.
+   * @param moment replaces that of the head
    */
   async *uploadLog(
     archived: Head | undefined,
     lastIndex: number,
     completeUntil: number,
+    moment = earlierMoment(archived),
   ): AsyncGenerator<number, void, undefined> {
     let head = archived;
     const streams = this.source.streams();
@@ -113,6 +116,7 @@ export class GroupUploader {
         clusterName: this.uploader.clusterName,
         completeUntil: newCompleteUntil,
         snapshotIndex,
+        moment: moment ?? undefined,
         ...(head.partitions > 1 && { isHistoryChecked: true }),
         ...(next > lastIndex && { streams: streams.filter(({ createdAt }) => createdAt <= time) }),
       };
@@ -124,10 +128,12 @@ export class GroupUploader {
   }
 
   /** Records that the log has not grown since the last upload until the log time `completeUntil`, without any read. */
-  async renewHead(head: Head, completeUntil: number): Promise<void> {
+  async renewHead(head: Head, completeUntil: number, moment = earlierMoment(head)): Promise<void> {
     const snapshotIndex = Math.max(head.snapshotIndex, this.snapshotIndex);
-    const renewed = { ...head, snapshotIndex, completeUntil: Math.max(head.completeUntil, completeUntil) };
+    const until = Math.max(head.completeUntil, completeUntil);
+    const renewed = { ...head, snapshotIndex, completeUntil: until, moment: moment ?? undefined };
     this.uploader.onStored(await this.log.heads.write(renewed));
+    if (head === this.uploadedHead) this.uploadedHead = renewed;
   }
 
   /** Uploads the newest snapshot, and any of its attachments that are not in the archive yet. */
@@ -281,6 +287,11 @@ export class GroupUploader {
       this.uploader.signal.throwIfAborted();
     }
   }
+}
+
+/** Returns the moment that a later head repeats unless there is a newer one, or null if there is none. */
+function earlierMoment(head: Head | undefined): Moment | null {
+  return head?.moment ? { ...head.moment, isLast: undefined } : null;
 }
 
 function logStartOf({ index, baseOffset, time, previousHash }: BatchHeader): Head['first'] {

@@ -31,7 +31,7 @@ export async function timeLimit(
     if (head.completeUntil >= limit) continue;
     throw new ArchiveError(
       `Partition ${log.group} is archived only until ${timeText(head.completeUntil)}, not until ${timeText(limit)}. ` +
-        'Give an earlier --until, or leave it out to restore everything that is archived.',
+        'Give an earlier --until, or leave it out to restore the newest moment that is archived.',
     );
   }
   return limit;

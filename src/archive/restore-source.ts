@@ -1,6 +1,7 @@
 /**
  * Presents the archive as a backup, so that a restore from the archive uses the same code to write and verify the data.
  */
+import { type Moment } from '../group/moments';
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
 import { type NamedGroup, partitionNames } from '../ledger/metadata/partition-names';
 import { INITIAL_BOUNDARY } from '../log/continuity';
@@ -14,10 +15,11 @@ import { ArchivedLog, namedGroupsOf, streamGroupsOf } from './archived-log';
 import { ArchivedSnapshots, type SnapshotManifest } from './archived-snapshots';
 import { withOutcomes } from './log-object';
 import { findMixedHistories } from './mixed-histories';
+import { ArchivedMoments, endAt, type SafePosition, streamEndBefore } from './restore-moment';
 import {
   type ArchivedGroup,
+  consistentEnds,
   requestTime,
-  findEndBeforeTime,
   timeLimit,
   timeText,
   type RestoreLimit,
@@ -38,7 +40,27 @@ export type RestorePlan = readonly [GroupPlan, ...GroupPlan[]] & {
   readonly earlierLimit: number | undefined;
   /** A warning that the partitions may have different histories. */
   readonly historyWarning: string | undefined;
+  /** The log time of the recorded moment at which the restore ends. */
+  readonly momentTime: number | undefined;
+  /** Whether there are several groups, and nothing says how their ends relate, as in the archive of an older release. */
+  readonly lacksMoment: boolean;
+  /** The positions to which consumers go back, and their time, if the restore may go beyond a moment in some groups. */
+  readonly earlierPositions: { readonly time: number; readonly of: SafePosition } | undefined;
 };
+
+/** Where a restore cuts the logs. */
+interface Cut {
+  /** The log time of group 0 before which entries are restored. */
+  readonly limit: number;
+  readonly ends: readonly PartitionEnd[];
+  readonly earlierLimit?: number | undefined;
+  /** The recorded moment at which all groups end. */
+  readonly at?: Moment | undefined;
+  /** The last recorded moment before the limit. */
+  readonly after?: Moment | undefined;
+  /** Whether a position may be ahead of the writes that it stands for. */
+  readonly isUneven?: boolean;
+}
 
 /**
  * Returns the id of the requested cluster, or of the only cluster in the archive. Rejects with ArchiveError or
@@ -73,12 +95,13 @@ export async function requireHead(log: ArchivedLog): Promise<ArchivedGroup> {
 
 /**
  * Chooses, for each group, where the restored log ends and which snapshot is used. Rejects with ArchiveError.
+ * @param until `end` takes each group as far as it is archived. The default is the newest moment of all groups
  * @param acceptedLoss the stream groups that the operator has agreed to leave out
  */
 export async function planRestore(
   archive: Archive,
   clusterId: string,
-  until: RestoreLimit | undefined,
+  until: RestoreLimit | 'end' | undefined,
   acceptedLoss: readonly number[] = [],
 ): Promise<RestorePlan> {
   const openGroup = (group: number): Promise<ArchivedGroup> => requireHead(new ArchivedLog(archive, clusterId, group));
@@ -86,32 +109,70 @@ export async function planRestore(
   const partitions = [first];
   while (partitions.length < first.head.partitions) partitions.push(await openGroup(partitions.length));
   // A limit must lie within the archive of every partition, so it precedes a second history.
-  const mixed = until ? undefined : await findMixedHistories(partitions);
+  const mixed = typeof until === 'object' ? undefined : await findMixedHistories(partitions);
   if (mixed?.isUnsafe) throw new ArchiveError(mixed.description);
-  const requestedLimit = await timeLimit(partitions, until);
-  const time =
-    until && 'offset' in until ? await requestTime(partitions, until.partition, until.offset) : requestedLimit;
-  const { limit, ends } = await restoreEnds(partitions, time);
-  const plan: [GroupPlan, ...GroupPlan[]] = [await planGroup(first, ends[0] as PartitionEnd)];
-  for (const partition of partitions.slice(1)) plan.push(await planGroup(partition, ends[plan.length] as PartitionEnd));
-  const streamGroups = new Set(streamGroupsOf(first.head, limit));
-  const lostGroups: number[] = [];
-  for (const group of new Set([...streamGroups, ...(await archive.groups(clusterId))])) {
+  const streams = new Map<number, ArchivedGroup>();
+  for (const group of await archive.groups(clusterId)) {
     if (group < FIRST_STREAM_GROUP || acceptedLoss.includes(group)) continue;
     const log = new ArchivedLog(archive, clusterId, group);
     const head = await log.extent();
-    if (!head && streamGroups.has(group)) lostGroups.push(group);
+    if (head) streams.set(group, { log, head });
+  }
+  const moments = new ArchivedMoments(new Map([...partitions.entries(), ...streams]));
+  const cut = await (typeof until === 'object'
+    ? cutAtLimit(partitions, moments, until)
+    : newestCut(partitions, moments, until));
+  const { limit, ends, at, after } = cut;
+  const plan: [GroupPlan, ...GroupPlan[]] = [await planGroup(first, ends[0] as PartitionEnd)];
+  for (const partition of partitions.slice(1)) plan.push(await planGroup(partition, ends[plan.length] as PartitionEnd));
+  const streamGroups = new Set(streamGroupsOf(first.head, limit));
+  for (const [group, stream] of streams) {
     // Any other stream was created after the restore point, or has been deleted. Only the replay shows whether such a
     // stream existed at the restore point, so `assertNoStreamIsLost` is called again after the replay.
-    if (head && (streamGroups.has(group) || head.first.time < Math.min(limit, first.head.completeUntil))) {
-      plan.push(await planGroup({ log, head }, await findEndBeforeTime({ log, head }, limit)));
-    }
+    const mayExist = streamGroups.has(group) || stream.head.first.time < Math.min(limit, first.head.completeUntil);
+    const end = at ? endAt(at, stream) : mayExist && (await streamEndBefore(stream, limit, after));
+    if (end) plan.push(await planGroup(stream, end));
   }
+  const lostGroups = [...streamGroups].filter((group) => !streams.has(group));
   assertNoStreamIsLost(first.log, lostGroups, acceptedLoss, namedGroupsOf(first.head));
+  const rewindTo = cut.isUneven ? after : undefined;
   return Object.assign(plan, {
-    earlierLimit: limit < requestedLimit ? limit : undefined,
+    earlierLimit: cut.earlierLimit,
     historyWarning: mixed?.description,
+    momentTime: at?.time,
+    lacksMoment: cut.isUneven === true && !after && (partitions.length > 1 || streamGroups.size > 0),
+    earlierPositions: rewindTo && { time: rewindTo.time, of: await moments.positionsAt(rewindTo, ends[0]!.lastIndex) },
   });
+}
+
+async function newestCut(
+  partitions: readonly ArchivedGroup[],
+  moments: ArchivedMoments,
+  until: 'end' | undefined,
+): Promise<Cut> {
+  if (moments.isComplete) return restoreEnds(partitions, Infinity);
+  const moment = await moments.newest();
+  if (!moment || until === 'end')
+    return { ...(await restoreEnds(partitions, Infinity)), after: moment, isUneven: true };
+  const ends = await consistentEnds(
+    partitions,
+    partitions.map((partition) => endAt(moment, partition)!),
+  );
+  return { limit: moment.time, ends, at: moment };
+}
+
+async function cutAtLimit(
+  partitions: readonly ArchivedGroup[],
+  moments: ArchivedMoments,
+  until: RestoreLimit,
+): Promise<Cut> {
+  const requestedLimit = await timeLimit(partitions, until);
+  const time = 'offset' in until ? await requestTime(partitions, until.partition, until.offset) : requestedLimit;
+  await moments.assertStreamsReach(time);
+  const { limit, ends } = await restoreEnds(partitions, time);
+  const after = await moments.before(limit, ends);
+  const earlierLimit = limit < requestedLimit ? limit : undefined;
+  return { limit, ends, earlierLimit, after, isUneven: after?.hasOneClock === false };
 }
 
 /**

@@ -469,7 +469,7 @@ export class GroupRuntime {
     handle(PEER_CALLS.backup, quarantine.guardHandler(backup));
     const serveCall = (call: IncomingCall) =>
       serveReplicaCall(this, call.body, { remainingMs: () => remainingMs(call.deadline) });
-    if (this.id < FIRST_STREAM_GROUP) handle(PEER_CALLS.replica, quarantine.guardHandler(serveCall));
+    handle(PEER_CALLS.replica, quarantine.guardHandler(serveCall));
     handle(PEER_CALLS.checks, async () => this.stateMonitor.comparison.serve());
     handle(PEER_CALLS.changeMember, (call) => this.memberChanges.serve(call.body));
     handle(PEER_CALLS.transferLeadership, (call) => this.leadership.serve(call.body));

@@ -20,6 +20,7 @@ import { DataDirectory, FIRST_GROUP } from './data/data-directory';
 import { NodeCertificates } from './certificates';
 import { keepLogForConsumers } from './consumer-retention';
 import { openConsumerCoordinator } from './consumers';
+import { Moments } from '../group/moments';
 import { createArchiver } from './archiving';
 import { NodeAudit } from './auditing';
 import { ApiServers } from './api-servers';
@@ -144,6 +145,7 @@ export class LedgerNode {
   private topology: TopologyWatch | undefined;
   private projection: NodeProjection | undefined;
   private archiver: NodeArchiver | undefined;
+  private moments: Moments | undefined;
   private stuckPartitions = (): readonly number[] => [];
   private readonly brokenInvariants = new BrokenInvariants();
   private readonly otherClusters = new OtherClusters(() => systemClock.monotonicMs());
@@ -229,6 +231,7 @@ export class LedgerNode {
       health: () => this.health,
       auditor: () => this.audit?.auditor,
       archiveStatus: () => this.archiver?.status(),
+      moments: () => this.moments,
       idleHistory: (isTrimmed) => idleHistoryForBackup(config, isTrimmed),
       projectionStatus: () =>
         this.projection?.view() ?? { state: config.database.kind === 'off' ? 'off' : 'starting', lagRecords: 0 },
@@ -291,7 +294,9 @@ export class LedgerNode {
     checkPartitions(config, data.partitions, events);
     gossip.setTags(gossipTags(config, data, this.rpcAddr, this.rules.newest));
     const groups = (): GroupRuntime[] => (this.group ? [this.group, ...(this.groups?.all() ?? [])] : []);
-    this.archiver = archive && createArchiver({ archive, config, data, transport: rpc.transport, groups, events });
+    const { transport } = rpc;
+    const moments = (this.moments = new Moments({ data, transport, groups, isStopping: () => this.stopping }));
+    this.archiver = archive && createArchiver({ archive, config, data, transport, groups, moments, events });
     const addresses = new PeerAddresses(data.nodeId, rpc.transport);
     this.serveHealth(data, rpc);
     this.audit = new NodeAudit(this.backend, data.partitions, config, events);

@@ -1,5 +1,6 @@
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import type { SafePosition } from '../archive/restore-moment';
 import type { Command } from '../ledger/commands/commands';
 import type { NamedGroup } from '../ledger/metadata/partition-names';
 import type { LedgerReader } from '../ledger/reader';
@@ -27,6 +28,8 @@ export interface RestoreOptions {
   readonly copy?: boolean | undefined;
   /** Whether the webhooks wait for an operator, because nothing says that the original has stopped for good. */
   readonly pausesWebhooks?: boolean;
+  /** Limits the positions of consumers, if the source's groups may not end at one moment. */
+  readonly safePosition?: SafePosition | undefined;
   /** The system commands of group 0 after the restore point, if the source has them. */
   readonly laterCommands?: AsyncIterable<Command>;
   readonly files: FileSystem;

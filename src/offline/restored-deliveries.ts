@@ -1,4 +1,5 @@
 /** Prepares the webhooks and named consumers of a restored cluster for its first start. */
+import { type SafePosition } from '../archive/restore-moment';
 import { type Command } from '../ledger/commands/commands';
 import { PAUSED_IN_COPY } from '../ledger/metadata/webhook-rules';
 import { type ConsumerPositions } from '../ledger/metadata/position-table';
@@ -18,13 +19,20 @@ export interface RestoredWebhook {
 const PAUSED_BY_RESTORE =
   'This cluster was restored, and would post with the secret of the original, which may still be running.';
 
+interface DeliveryOptions {
+  readonly copy?: boolean | undefined;
+  readonly pausesWebhooks?: boolean;
+  /** Limits the positions of consumers, if the groups are not restored to one moment. */
+  readonly safePosition?: SafePosition | undefined;
+}
+
 export class RestoredDeliveries {
   private storedWebhooks: readonly Webhook[] = [];
   private consumers: readonly ConsumerPositions[] = [];
   /** The groups of the streams' partitions, keyed by stream name and partition. */
   private readonly groups = new Map<string, number>();
 
-  constructor(private readonly options: { readonly copy?: boolean | undefined; readonly pausesWebhooks?: boolean }) {}
+  constructor(private readonly options: DeliveryOptions) {}
 
   /** Keeps what is needed of the catalog at the restore point. */
   read(catalog: CatalogReader): void {
@@ -67,8 +75,9 @@ export class RestoredDeliveries {
     return this.consumers.flatMap(({ consumer, stream, epochs, offsets }): Command[] => {
       const positions = [...offsets].flatMap((offset, partition) => {
         const group = stream === '' ? partition : this.groups.get(`${stream}/${partition}`);
-        const end = group === undefined ? undefined : ends.get(group);
-        return end !== undefined && offset > end ? { partition, epoch: epochs[partition]!, nextOffset: end } : [];
+        const logEnd = group === undefined ? undefined : ends.get(group);
+        const end = Math.min(logEnd ?? offset, this.options.safePosition?.(consumer, stream, partition) ?? offset);
+        return offset > end ? { partition, epoch: epochs[partition]!, nextOffset: end } : [];
       });
       return positions.length > 0 ? [{ kind: 'commit_positions', consumer, stream, positions }] : [];
     });

@@ -123,7 +123,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 async function withRestored(
   path: string,
-  until: RestoreLimit | undefined,
+  until: RestoreLimit | 'end' | undefined,
   work: (client: LedgerClient<'return'>, plan: RestorePlan) => Promise<void>,
   givenUp: readonly number[] = [],
 ): Promise<void> {
@@ -166,7 +166,7 @@ test("credits are left out if the payer's partition was not archived that far", 
 }, 600_000);
 
 test('an id is not paid again if its transfer was archived and its claim was not', async () => {
-  await withRestored(lagging, undefined, async (client) => {
+  await withRestored(lagging, 'end', async (client) => {
     const { result } = await client.transfer({ ...CLAIMED, debitAccount: PAYER });
     expect(result).toBe('exists_with_different_debit_account');
     expect(await client.transfer(CLAIMED)).toMatchObject({ result: 'ok', replayed: true });

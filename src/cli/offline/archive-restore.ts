@@ -6,6 +6,7 @@ import {
   chooseCluster,
   type GroupPlan,
   planRestore,
+  type RestorePlan,
   RestoreSource,
 } from '../../archive/restore-source';
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
@@ -13,7 +14,7 @@ import { partitionName } from '../../ledger/metadata/partition-names';
 import { OptionError } from '../../node/config/units';
 import { restore, type RestoreResult } from '../../offline/restore';
 import { NodeFiles } from '../../platform/node-files';
-import { readPoint } from '../../text/time-text';
+import { calendarMicros, readPoint } from '../../text/time-text';
 import { type ArchiveOptions, withArchive } from './archive-options';
 import type { Printer } from './printer';
 
@@ -44,6 +45,8 @@ export interface ArchiveRestore {
   readonly groups: readonly RestoredGroup[];
   /** The time at which the restore ends, if that is earlier than `--until`. */
   readonly movedBackTo: string | undefined;
+  /** The time at which the restore ends, if that is the newest moment of a cluster that was not stopped. */
+  readonly moment: string | undefined;
   /** A human-readable summary of the restore. */
   readonly lines: readonly string[];
 }
@@ -66,6 +69,7 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
       dataDir: options.dataDir,
       copy: options.copy,
       pausesWebhooks: true,
+      safePosition: plan.earlierPositions?.of,
       laterCommands: laterSystemCommands(plan[0], ({ message }) => {
         const what = `${message} An access key that was revoked in these entries works again.`;
         printer.print({ type: 'note', what }, `note: ${what}`);
@@ -87,12 +91,41 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
       `restored cluster ${oldClusterId} from ${archive.url}`,
       ...groups.map((group) => groupLine(group, names)),
     ];
-    if (until !== undefined && 'time' in until) lines.push(`--until was read as ${timeText(until.time)}.`);
+    if (typeof until === 'object' && 'time' in until) lines.push(`--until was read as ${timeText(until.time)}.`);
     const movedBackTo = plan.earlierLimit === undefined ? undefined : timeText(plan.earlierLimit);
     if (movedBackTo !== undefined)
       lines.push(`The restore point was moved back to ${movedBackTo} to leave out the transfers that were in flight.`);
-    return { restored, oldClusterId, groups, movedBackTo, lines };
+    const moment = plan.momentTime === undefined ? undefined : timeText(plan.momentTime);
+    return { restored, oldClusterId, groups, movedBackTo, moment, lines: [...lines, ...momentLines(plan, groups)] };
   });
+}
+
+/** Says what it has cost to restore the ledger, the streams and the positions so that they fit together. */
+function momentLines(
+  { momentTime, lacksMoment, earlierPositions }: RestorePlan,
+  groups: readonly RestoredGroup[],
+): string[] {
+  if (lacksMoment) {
+    return [
+      'The archive has no moment of all groups, which releases up to 0.8.0 do not record, so each is restored as far as it is archived. ' +
+        'Unless all nodes were stopped in order, a consumer may have passed records whose results are missing, so reset it to an earlier time.',
+    ];
+  }
+  if (earlierPositions) {
+    return [
+      `Consumers and webhooks go back to their positions at ${timeText(earlierPositions.time)}, the last recorded moment of all groups, ` +
+        'because the results of later records may be missing. They get those records again.',
+    ];
+  }
+  if (momentTime === undefined) return [];
+  const leftOut = (isLedger: boolean): number =>
+    groups.reduce((sum, each) => sum + (each.group < FIRST_STREAM_GROUP === isLedger ? each.recordsLeftOut : 0), 0);
+  const line = `The restore ends at ${timeText(momentTime)}, the newest moment that the archive has of the ledger and all streams.`;
+  if (leftOut(true) + leftOut(false) === 0) return [line];
+  return [
+    `${line} It leaves out ${leftOut(true)} later records of the ledger and ${leftOut(false)} of streams.`,
+    'To get the later payments instead, restore into another directory with "--until end". Streams may then lack records that belong to them.',
+  ];
 }
 
 function parseStreamGroup(text: string): number {
@@ -111,12 +144,20 @@ function parseUnixTime(text: string): number {
   throw new OptionError(`--until: "${text}" is not a Unix time in seconds, such as @1772443800`);
 }
 
-function parseUntil(text: string): RestoreLimit {
+function parseUntil(text: string): RestoreLimit | 'end' {
+  if (text === 'end') return text;
   if (text.startsWith('@')) return { time: parseUnixTime(text) };
   const [, partition, offset] = /^(\d{1,4}):(\d{1,15})$/.exec(text) ?? [];
   if (offset !== undefined) return { partition: Number(partition), offset: Number(offset) };
   const point = readPoint(text, 'to');
   if (typeof point === 'string') throw new OptionError(`--until: ${point}`);
+  // A text without a zone is the only one whose time depends on the default offset.
+  if (calendarMicros(text.trim()) !== calendarMicros(text.trim(), () => 1)) {
+    throw new OptionError(
+      `--until: "${text}" has no time zone, and a wrong guess would lose hours of payments. ` +
+        'Write a time with Z or an offset, such as 2026-03-02T09:30:00Z or 2026-03-02T04:30:00-05:00',
+    );
+  }
   return 'time' in point ? point : { partition: 0, offset: point.offset };
 }
 

@@ -78,6 +78,11 @@ async function withSource(
   if (archiveUrl !== undefined) throw new OptionError('--from is an archive already, so leave out --archive-url');
   return withArchive('--from', from, options, async (archive) => {
     const plan = await planRestore(archive, await chooseCluster(archive, options.cluster), undefined);
+    if (plan.momentTime !== undefined && plan.some(({ head, end }) => end.nextOffset < head.last.nextOffset)) {
+      const problem =
+        'the archive has records after its newest moment, so its cluster is running or was not stopped in order';
+      throw new StartupError(`${problem}. Stop all its nodes, or restore it and give a backup of the result`, 1);
+    }
     await work({
       source: withWholeLog(new RestoreSource(plan), archive),
       dataDir,

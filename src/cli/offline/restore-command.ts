@@ -21,7 +21,7 @@ export function addRestoreCommand(program: Command): void {
     .option('--copy', "make a test system: pause its webhooks, and never write to the original's archive or database")
     .option(
       '--until <TIME|OFFSET>',
-      'from an archive: restore what is before this time, @UNIX_SECONDS, offset or PARTITION:OFFSET',
+      'from an archive: restore what is before this time with a zone, @UNIX_SECONDS, offset or PARTITION:OFFSET, or each part to its "end" (default: the newest moment of all parts)',
     )
     .option('--accept-loss <GROUPS>', 'from an archive: leave out these lost or damaged groups of streams');
   addOutputOptions(addArchiveOptions(command)).action(async (options: RestoreOptions) =>

@@ -91,6 +91,8 @@ export const PEER_CALLS = {
   submitInTurn: 101,
   /** Asks a leader to wait for the writes in turns that it has received; see group/turn-fence.ts. */
   fence: 102,
+  /** Notes where the logs of all groups end at one instant; see group/moments.ts. */
+  moment: 110,
 } as const;
 
 /** Calls another member of the group with one of PEER_CALLS. Rejects with CallError. */

@@ -1,6 +1,7 @@
 /** The encoding of PEER_CALLS.replica, which carries one of the ReplicaCalls. */
 import { isReason } from '../../errors/catalogue';
 import { NodeError } from '../../errors/node-error';
+import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { type LedgerReader } from '../../ledger/reader';
 import { CallError } from '../../raft/transport';
 import { type CallName } from '../queries/call-replica';
@@ -79,6 +80,7 @@ export function replicaCallError(error: unknown, partition: number): NodeError {
   if (!(error instanceof CallError) && !(error instanceof PeerBodyError)) throw error;
   if (error instanceof CallError && error.remote && error.code !== 'UNAVAILABLE' && isReason(error.reason))
     return new NodeError(error.reason, error.message, { cause: error });
-  const message = `A node with partition ${partition} of the ledger did not answer: ${error.message}`;
+  const what = partition < FIRST_STREAM_GROUP ? `partition ${partition} of the ledger` : `group ${partition}`;
+  const message = `A node with ${what} did not answer: ${error.message}`;
   return new NodeError('NOT_READY', message, { retryAfterMs: RETRY_AFTER_MS, cause: error });
 }

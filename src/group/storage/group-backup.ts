@@ -187,7 +187,8 @@ class LiveBackupSource implements BackupSource {
       nextOffset,
       commitIndex: lastIndex,
       isAccessChecked: true,
-      configuration: replica.configurationAt(lastIndex),
+      // The replica forgets a configuration once it has applied the next one.
+      configuration: replica.configurationAt(Math.max(lastIndex, replica.appliedIndex)),
       snapshot: reader && headerOf(reader),
     };
   }

@@ -1,6 +1,7 @@
 import { type KeyObject } from 'node:crypto';
 import { type SealStatement, type SignedSeal, signSeal } from '../../proof/balance-proof';
 import { groupNotFound, NodeError } from '../../errors/node-error';
+import { type Moments } from '../../group/moments';
 import type { GroupRuntime } from '../../group/group-runtime';
 import type { MemberView, ServerView } from '../../group/member-views';
 import type { RunningBackup } from '../../group/node-port';
@@ -23,6 +24,7 @@ export interface NodeClusterOptions {
   readonly projection?: () => NodeProjection | undefined;
   /** The history for a backup while there is no projection. */
   readonly idleHistory?: (isTrimmed: boolean) => Promise<RunningBackup | undefined>;
+  readonly moments?: () => Pick<Moments, 'take'> | undefined;
   readonly maxRulesVersion?: number | undefined;
   readonly metricsText: (scrape: Scrape) => Promise<string>;
   /** Returns the node's signing key, or undefined until the key is loaded. */
@@ -210,6 +212,7 @@ export class NodeCluster implements Cluster {
         ],
         get: (group) => others?.get(group),
         history: () => this.historyForBackup(),
+        takeMoment: async (remainingMs) => this.options.moments?.()?.take('backup', remainingMs),
         remoteBackup: (group, remainingMs) =>
           others?.backupElsewhere(group, remainingMs) ?? Promise.reject(groupNotFound(group)),
       },

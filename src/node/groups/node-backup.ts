@@ -1,4 +1,5 @@
 import type { GroupRuntime } from '../../group/group-runtime';
+import type { Moment } from '../../group/moments';
 import type { GroupBackup, PreparedBackup } from '../../group/storage/group-backup';
 import { NodeError } from '../../errors/node-error';
 import { type RunningBackup } from '../../group/node-port';
@@ -6,6 +7,10 @@ import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { consistentCut, dependentEntry, type DependentEntry, type PartitionEnd } from '../../partitions/consistent-cut';
 
 const RETRY_DELAY_MS = 100;
+const MAX_MOMENTS = 10;
+
+/** A node of release 0.8.0 or earlier chooses the end of a stream's backup by itself, when that backup begins. */
+export type StreamBackup = PreparedBackup | { readonly beginOnOlderNode: () => Promise<RunningBackup> };
 
 interface NodeToBackUp {
   /** The partitions of the ledger. The first partition contains the catalog. */
@@ -18,48 +23,96 @@ interface NodeToBackUp {
    * group may be closing.
    */
   readonly get: (group: number) => Pick<GroupRuntime, 'backup'> | undefined;
-  /** Gets the backup of a group from another node. Rejects with NodeError. */
-  readonly remoteBackup: (group: number, timeoutMs: number) => Promise<RunningBackup>;
+  /** Prepares the backup of a stream's group on another node. Rejects with NodeError. */
+  readonly remoteBackup: (group: number, timeoutMs: number) => Promise<StreamBackup>;
+  /** See `Moments.take`. */
+  readonly takeMoment: (timeoutMs: number) => Promise<Moment | undefined>;
   /** Starts the copy of the rows that the logs cannot rebuild, if the node has such rows. */
   readonly history?: () => Promise<RunningBackup | undefined>;
 }
 
-/**
- * Backs up the ledger first and the streams second, so that every stream in the backed-up catalog already exists when
- * the streams are read. Rejects with a NodeError.
- */
+/** Backs up the ledger and all streams as they were at one moment. Rejects with a NodeError. */
 export async function backupOfNode(node: NodeToBackUp, timeoutMs: number): Promise<RunningBackup> {
-  const { ledger } = node;
-  const { partitions, history } = await ledgerBackups(node, timeoutMs);
-  const runningBackups = new Set([...partitions, ...(history ? [history] : [])]);
-  const close = async (item: RunningBackup): Promise<void> => {
-    if (runningBackups.delete(item)) await item.close();
-  };
-  const streams = placedStreams(ledger[0]);
-  async function* bytes(): AsyncGenerator<Buffer, void, undefined> {
-    for (const partition of partitions) {
-      yield* partition.bytes;
-      await close(partition);
+  const open = new Set<Pick<RunningBackup, 'close'>>();
+  const close = (): Promise<void> => Promise.all([...open].map((item) => item.close())).then(() => open.clear());
+  try {
+    const parts = await startParts(node, timeoutMs, open);
+    async function* bytes(): AsyncGenerator<Buffer, void, undefined> {
+      for (const part of parts) {
+        const running = typeof part === 'function' ? await part() : part;
+        open.add(running);
+        yield* running.bytes;
+        open.delete(running);
+        await running.close();
+      }
     }
-    for (const group of streams) {
-      const stream = await streamBackup(node, group, timeoutMs);
-      if (!stream) continue;
-      runningBackups.add(stream);
-      yield* stream.bytes;
-      await close(stream);
-    }
-    if (history) yield* history.bytes;
+    const expectedBytes = parts.reduce((sum, part) => sum + (typeof part === 'function' ? 0 : part.expectedBytes), 0);
+    return { expectedBytes, bytes: bytes(), close };
+  } catch (error) {
+    await close();
+    throw error;
   }
-  const localStreamBytes = streams.flatMap((group) => node.get(group)?.backup.logBytes ?? 0);
-  const expectedBytes = [...Array.from(runningBackups, (item) => item.expectedBytes), ...localStreamBytes].reduce(
-    (a, b) => a + b,
-    0,
-  );
-  return {
-    expectedBytes,
-    bytes: bytes(),
-    close: () => Promise.all([...runningBackups].map(close)).then(() => undefined),
+}
+
+type Part = RunningBackup | (() => Promise<RunningBackup>);
+
+/**
+ * Returns the parts of a backup in their order. Every snapshot is chosen before the moment, so that none goes beyond it.
+ * @param open gets everything that has to be closed
+ */
+async function startParts(
+  node: NodeToBackUp,
+  timeoutMs: number,
+  open: Set<Pick<RunningBackup, 'close'>>,
+): Promise<Part[]> {
+  const partitions: PreparedBackup[] = [];
+  for (const { backup } of node.ledger) open.add(partitions[partitions.push(await backup.prepare()) - 1]!);
+  const history = await node.history?.();
+  if (history) open.add(history);
+  const streams = new Map<number, StreamBackup | undefined>();
+  const prepareNew = async (groups: readonly number[]): Promise<boolean> => {
+    const added = groups.filter((group) => group >= FIRST_STREAM_GROUP && !streams.has(group));
+    for (const group of added) {
+      const prepare = (ms: number): Promise<StreamBackup> =>
+        node.get(group)?.backup.prepare() ?? node.remoteBackup(group, ms);
+      const stream = await whileStreamExists(node, group, timeoutMs, prepare);
+      streams.set(group, stream);
+      if (stream && 'close' in stream) open.add(stream);
+    }
+    return added.length > 0;
   };
+  await partitions[0]!.end(timeoutMs);
+  await prepareNew(placedStreams(node.ledger[0]));
+  let moment = await node.takeMoment(timeoutMs);
+  for (let attempts = 1; moment && (await prepareNew(moment.ends.map(({ group }) => group))); attempts++) {
+    if (attempts === MAX_MOMENTS)
+      throw new NodeError('NOT_READY', 'Streams keep being created; begin the backup again.');
+    moment = await node.takeMoment(timeoutMs);
+  }
+  const ends = new Map(moment?.ends.map(({ group, lastIndex, nextOffset }) => [group, { lastIndex, nextOffset }]));
+  // This also waits until the replicas that are read have reached the moment.
+  const currentEnds = (): Promise<PartitionEnd[]> => Promise.all(partitions.map((item) => item.end(timeoutMs)));
+  let ledgerEnds: readonly PartitionEnd[] = await currentEnds();
+  // Without a moment, the ledger ends before the streams, so that no position is ahead of what it stands for.
+  if (!moment && partitions.length > 1)
+    ledgerEnds = await findConsistentEnds(partitions, ledgerEnds, await currentEnds());
+  if (!moment) await prepareNew(placedStreams(node.ledger[0]));
+  const run = (item: PreparedBackup, end: PartitionEnd): RunningBackup => {
+    const running = item.run(end);
+    open.delete(item);
+    open.add(running);
+    return running;
+  };
+  const parts: Part[] = partitions.map((item, group) => run(item, ends.get(group) ?? ledgerEnds[group]!));
+  for (const [group, stream] of [...streams].sort(([a], [b]) => a - b)) {
+    if (!stream || (moment && !ends.has(group))) continue;
+    if ('beginOnOlderNode' in stream) parts.push(stream.beginOnOlderNode);
+    else {
+      const reached = await whileStreamExists(node, group, timeoutMs, (ms) => stream.end(ms));
+      if (reached) parts.push(run(stream, ends.get(group) ?? reached));
+    }
+  }
+  return history ? [...parts, history] : parts;
 }
 
 /** Returns the numbers of all placed stream groups, in ascending order. */
@@ -70,20 +123,20 @@ function placedStreams({ machine }: NodeToBackUp['ledger'][0]): readonly number[
 }
 
 /**
- * Starts the backup of a stream's group. The group is not closed while the backup runs. A failed start is retried,
- * because the group may have only just been created or may be moving to another node. Resolves to undefined if the
- * stream has been deleted.
+ * Repeats a step of the backup of a stream's group, which may have only just been created or may be moving to another
+ * node. Resolves to undefined if the stream has been deleted.
  */
-async function streamBackup(
-  { ledger, get, remoteBackup }: NodeToBackUp,
+async function whileStreamExists<T>(
+  { ledger }: NodeToBackUp,
   group: number,
   timeoutMs: number,
-): Promise<RunningBackup | undefined> {
+  step: (remainingMs: number) => Promise<T>,
+): Promise<T | undefined> {
   const deadline = performance.now() + timeoutMs;
   while (ledger[0].machine.reader.catalog.group(group) !== undefined) {
     const remainingMs = Math.max(1, deadline - performance.now());
     try {
-      return await (get(group)?.backup.begin(remainingMs) ?? remoteBackup(group, remainingMs));
+      return await step(remainingMs);
     } catch (error) {
       const hasTimedOut = performance.now() + RETRY_DELAY_MS >= deadline;
       if (!(error instanceof NodeError) || error.reason === 'BACKUP_UNDER_WAY' || hasTimedOut) throw error;
@@ -91,29 +144,6 @@ async function streamBackup(
     await new Promise((resolve) => setTimeout(resolve, RETRY_DELAY_MS));
   }
   return undefined;
-}
-
-/** Starts one backup per partition. The end positions of these backups form a consistent cut. */
-async function ledgerBackups(
-  node: NodeToBackUp,
-  timeoutMs: number,
-): Promise<{ partitions: readonly RunningBackup[]; history: RunningBackup | undefined }> {
-  let history: RunningBackup | undefined;
-  const preparedBackups: PreparedBackup[] = [];
-  const currentEnds = (): Promise<PartitionEnd[]> => Promise.all(preparedBackups.map((item) => item.end(timeoutMs)));
-  try {
-    for (const { backup } of node.ledger) preparedBackups.push(await backup.prepare());
-    history = await node.history?.();
-    const acknowledgedEnds = await currentEnds();
-    const ends =
-      node.ledger.length === 1
-        ? acknowledgedEnds
-        : await findConsistentEnds(preparedBackups, acknowledgedEnds, await currentEnds());
-    return { partitions: preparedBackups.map((item, partition) => item.run(ends[partition] as PartitionEnd)), history };
-  } catch (error) {
-    await Promise.all([...preparedBackups.map((item) => item.close()), history?.close()]);
-    throw error;
-  }
 }
 
 /**

@@ -6,7 +6,8 @@ import { REPLICAS } from '../../ledger/metadata/replication';
 import type { StreamRetention } from '../../ledger/metadata/stream-retention';
 import { localPosition, type MemberPosition } from '../../group/peers/member-position';
 import { NodeError } from '../../errors/node-error';
-import { type GroupPort, type RunningBackup } from '../../group/node-port';
+import { type GroupPort } from '../../group/node-port';
+import { prepareOnMember } from '../../group/storage/remote-backup';
 import { backupFromMember } from '../../group/peers/peer-backup';
 import { type CallMember, encodeJson, PEER_CALLS } from '../../group/peers/peer-calls';
 import type { EventLog } from '../../platform/environment';
@@ -23,6 +24,7 @@ import { GroupRetention } from './group-retention';
 import { GroupSet } from './group-set';
 import { HeldPartitions } from './held-partitions';
 import { LedGroups } from './led-groups';
+import { type StreamBackup } from './node-backup';
 import { obstacleToRemoving } from './removal-check';
 import { ACCESS_CONTROL_VERSION } from '../../ledger/commands/versions';
 
@@ -175,12 +177,13 @@ export class NodeGroups {
     return this.portToGroup(group);
   }
 
-  /** Gets a group's backup from another node. Rejects with a NodeError. */
-  backupElsewhere(group: number, timeoutMs: number): Promise<RunningBackup> {
+  /** Prepares the backup of a stream's group on another node. Rejects with a NodeError. */
+  async backupElsewhere(group: number, timeoutMs: number): Promise<StreamBackup> {
     const { transport } = this.options.optionsOf(group);
     const call: CallMember = (to, method, body, callMs) =>
       transport.call(to, group, method, body, { timeoutMs: callMs });
-    return backupFromMember(this.peersInGroup(group), call, timeoutMs);
+    const prepared = await prepareOnMember(group, this.peersInGroup(group), call, timeoutMs);
+    return prepared ?? { beginOnOlderNode: () => backupFromMember(this.peersInGroup(group), call, timeoutMs) };
   }
 
   /** Wakes all readers that are waiting for a record. Called when this node stops. */

@@ -13,6 +13,7 @@ import type { ReplicaOptions } from './replica-options';
  */
 export class Proposer {
   private pumpDeferred = false;
+  private pauses = 0;
   private readonly checkedWrites: CheckedWrites;
   /** Index and term of the last applied entry. */
   private appliedPosition = { index: 0, term: 0 };
@@ -60,7 +61,7 @@ export class Proposer {
   /** Proposes batches until the queue is empty, the disk falls behind, or the core refuses more. */
   pump(): void {
     if (this.options.diskFull?.()) this.queue.rejectAll(diskFullError());
-    while (this.queue.size > 0) {
+    while (this.queue.size > 0 && this.pauses === 0) {
       const { log, limits } = this.options;
       if (log.durableIndex < log.lastIndex && this.queue.queuedBytes < limits.eagerBytes) return;
       const proposals = this.queue.take();
@@ -72,6 +73,15 @@ export class Proposer {
       const admittedProposals = this.checkedWrites.admit(proposals);
       if (admittedProposals.length > 0 && !this.propose(admittedProposals)) return;
     }
+  }
+
+  /** Keeps new writes in the queue until the returned function is called, which must happen exactly once. */
+  pause(): () => void {
+    this.pauses += 1;
+    return () => {
+      this.pauses -= 1;
+      if (this.queue.size > 0) this.deferPump();
+    };
   }
 
   /** Called after each applied entry. */

@@ -154,6 +154,11 @@ export class Replica {
     return this.proposer.submit(kind, chunk, count, this.options.clock.monotonicMs() + timeoutMs);
   }
 
+  /** Proposes no writes until the returned function is called; see Proposer.pause. */
+  pauseProposals(): () => void {
+    return this.proposer.pause();
+  }
+
   /** Resolves when this replica's state includes every write that any node had acknowledged before this call. */
   async linearizable(timeoutMs: number): Promise<void> {
     const startedAt = this.options.clock.monotonicMs();

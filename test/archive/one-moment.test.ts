@@ -1,0 +1,239 @@
+/**
+ * A worker consumes commands, pays and produces outcomes, on three nodes whose groups have different clocks. Meanwhile the
+ * archive is copied and backups are taken. Whatever is restored, the worker must be able to go on.
+ */
+import { cpSync, existsSync, linkSync, mkdirSync, readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout } from 'node:timers/promises';
+import { Archive } from '../../src/archive/archive';
+import { ArchivedLog } from '../../src/archive/archived-log';
+import { timeText } from '../../src/archive/restore-point';
+import { planRestore } from '../../src/archive/restore-source';
+import { writeBackupToTarget } from '../../src/cli/offline/backup-file';
+import { onlineBackup } from '../../src/cli/offline/online-backup';
+import { type LedgerClient, partitionOfKey } from '../../src/client';
+import { Rules } from '../../src/ledger/rules-versions';
+import { LogTime } from '../../src/raft/replica/log-time';
+import { NodesInProcess } from '../node/node-in-process';
+import { runOffline } from '../offline/run-offline';
+import { SeededRandom } from '../support/seeded-random';
+import { testSeed } from '../support/test-seed';
+import { testSize } from '../support/test-size';
+import { eventually, until } from '../support/until';
+
+type Client = LedgerClient<'return'>;
+
+const SEED = testSeed('LEDGER_SEED');
+const [COPIES, BACKUPS] = [testSize(4, 50), testSize(2, 6)];
+/** A restored cluster waits some seconds before it assigns partitions, so several run side by side. */
+const RESTORES_AT_ONCE = 12;
+const MAX_SKEW_MICROS = 600_000;
+const NAMES = ['a', 'b', 'c'];
+const ACCOUNTS = Array.from({ length: 20 }, (_, i) => `account-${i}`);
+/** The payer is in another partition than the positions. */
+const [PAYEE = '', PAYER = ''] = [0, 1].map((number) => ACCOUNTS.find((name) => partitionOfKey(name, 2) === number));
+
+const random = new SeededRandom(SEED);
+const scratch = new NodesInProcess();
+const live = join(scratch.folder, 'archive');
+const copies: string[] = [];
+const backups: string[] = [];
+let clusterId: string;
+let producedCount = 0;
+let midTime: number;
+
+const open = (path: string): Promise<Archive> =>
+  Archive.open({ location: { kind: 'folder', path }, keyFile: undefined }, {});
+
+async function work(client: Client, signal: AbortSignal): Promise<void> {
+  for await (const { value } of client.stream('commands').join('worker', { signal })) {
+    const id = String(value);
+    const { result } = await client.transfer({ id, debitAccount: PAYER, creditAccount: PAYEE, amount: '1' });
+    expect(result).toBe('ok');
+    await client.stream('outcomes').produce(id, { idempotencyKey: id });
+  }
+}
+
+async function valuesOf(client: Client, stream: string): Promise<string[]> {
+  const values: string[] = [];
+  const end = (await client.describeStream(stream)).partitions[0]!.nextOffset;
+  if (end > 0) for await (const { value } of client.stream(stream).consume({ until: end })) values.push(String(value));
+  return values;
+}
+
+async function positionOf(client: Client): Promise<number> {
+  return (await client.describeStream('commands')).positions[0]?.nextOffset ?? 0;
+}
+
+/** Objects never change, so links are enough. An upload that is in progress may rename its file meanwhile. */
+function copyFolder(from: string, to: string): void {
+  mkdirSync(to);
+  for (const entry of readdirSync(from, { withFileTypes: true })) {
+    const [source, target] = [join(from, entry.name), join(to, entry.name)];
+    try {
+      if (entry.isDirectory()) copyFolder(source, target);
+      else linkSync(source, target);
+    } catch (error) {
+      if (existsSync(source)) throw error;
+    }
+  }
+}
+
+/** Gives each replica a clock of its own, and so each leader. */
+function skewClocks(): jest.SpyInstance {
+  const skews = new WeakMap<LogTime, number>();
+  const original = Reflect.get(LogTime.prototype, 'at');
+  return jest.spyOn(LogTime.prototype, 'at').mockImplementation(function (this: LogTime, wallMicros) {
+    if (!skews.has(this)) skews.set(this, random.below(MAX_SKEW_MICROS));
+    return original.call(this, wallMicros === undefined ? undefined : wallMicros - skews.get(this)!);
+  });
+}
+
+async function saveUnderLoad(nodes: NodesInProcess, client: Client): Promise<void> {
+  const archive = await open(live);
+  await eventually('a moment after the first command', async () => {
+    const plan = await planRestore(archive, clusterId, undefined);
+    return plan.momentTime !== undefined && plan.length === 5 && plan.at(-1)!.end.nextOffset > 0;
+  });
+  for (let i = 0; i < COPIES; i++) {
+    await setTimeout(random.below(testSize(700, 300)));
+    copyFolder(live, copies[copies.push(join(scratch.folder, `copy-${i}`)) - 1]!);
+    if (backups.length >= BACKUPS) continue;
+    const file = backups[backups.push(join(scratch.folder, `backup-${i}`)) - 1]!;
+    await writeBackupToTarget(
+      file,
+      onlineBackup(nodes.address(NAMES[i % NAMES.length]!), () => undefined),
+    );
+  }
+  midTime = (await planRestore(archive, clusterId, undefined)).momentTime! + 300_000;
+  // The copy "lagging" gets the later uploads of all groups but that of the outcomes.
+  const outcomes = join(clusterId, String((await client.describeStream('outcomes')).partitions[0]!.group));
+  copyFolder(join(live, outcomes), join(scratch.folder, 'old-outcomes'));
+  const [position, log] = [await positionOf(client), new ArchivedLog(archive, clusterId, 0)];
+  await until('a later position', async () => (await log.extent())!.moment!.positions[0]!.offsets[0]! > position + 2);
+  mkdirSync(join(scratch.folder, 'lagging', clusterId), { recursive: true });
+  for (const name of readdirSync(join(live, clusterId), { withFileTypes: true })) {
+    const path = join(clusterId, name.name);
+    const source = path === outcomes ? join(scratch.folder, 'old-outcomes') : join(live, path);
+    (name.isDirectory() ? copyFolder : cpSync)(source, join(scratch.folder, 'lagging', path));
+  }
+}
+
+beforeAll(async () => {
+  mkdirSync(live);
+  const clocks = skewClocks();
+  const nodes = new NodesInProcess({ partitions: '2', 'archive-url': live, 'archive-interval': '1s' });
+  try {
+    for (const name of NAMES) await nodes.start(name, new Rules());
+    await nodes.untilVoters('a', NAMES.length);
+    const client = await nodes.client('a');
+    clusterId = client.clusterId!;
+    await client.openAccounts([PAYER, PAYEE].map((name) => ({ name, ledger: 'USD', minBalance: null })));
+    for (const name of ['idle', 'commands', 'outcomes']) await client.createStream(name, 1);
+    await client.stream('idle').produce('nothing follows');
+    await until('several leaders', async () => (await nodes.groupsLedBy('a')).length < 4);
+    const stop = new AbortController();
+    const produce = async (): Promise<void> => {
+      for (; !stop.signal.aborted; await setTimeout(testSize(40, 80)))
+        await client.stream('commands').produce(`command-${producedCount++}`);
+    };
+    const load = Promise.all([produce(), work(client, stop.signal)]);
+    await Promise.race([load, saveUnderLoad(nodes, client)]).finally(() => stop.abort());
+    await load;
+    await client.close();
+    await Promise.all(NAMES.map((name) => nodes.stop(name)));
+  } finally {
+    await nodes.close();
+    clocks.mockRestore();
+  }
+}, 600_000);
+afterAll(() => scratch.close());
+
+/** Restores, lets the worker finish, and returns what the command has printed and the number of restored commands. */
+async function restoreAndGoOn(from: string, ...flags: string[]): Promise<{ printed: string; count: number }> {
+  const nodes = new NodesInProcess();
+  try {
+    const ended = await runOffline([
+      'restore',
+      '--from',
+      from,
+      '--data-dir',
+      join(nodes.folder, 'r'),
+      '--node-name',
+      'r',
+      ...flags,
+    ]);
+    expect(ended).toMatchObject({ code: 0, stderr: '' });
+    await nodes.start('r', new Rules());
+    const client = await nodes.client('r');
+    const stop = new AbortController();
+    try {
+      const paidCount = async (): Promise<number> => -Number((await client.balance(PAYER)).posted) + 0;
+      const [commands, outcomes] = [await valuesOf(client, 'commands'), await valuesOf(client, 'outcomes')];
+      // The worker takes these steps in this order, so at any one moment no step is ahead of the one before it.
+      const steps = [await positionOf(client), outcomes.length, await paidCount(), commands.length];
+      if (flags.length === 0) expect({ from, steps }).toEqual({ from, steps: steps.toSorted((a, b) => a - b) });
+      const working = work(client, stop.signal);
+      await Promise.race([working, until('the worker', async () => (await positionOf(client)) === commands.length)]);
+      stop.abort();
+      await working;
+      const [finalOutcomes, paid] = [await valuesOf(client, 'outcomes'), await paidCount()];
+      // A cut by time is only as exact as the comparison of the clocks, so it may have the results of later commands.
+      const end = flags.length === 0 ? Infinity : commands.length;
+      expect({ from, outcomes: finalOutcomes.slice(0, end), paid: Math.min(paid, end) }).toEqual({
+        from,
+        outcomes: commands,
+        paid: commands.length,
+      });
+      return { printed: ended.stdout, count: commands.length };
+    } finally {
+      stop.abort();
+      await client.close();
+    }
+  } finally {
+    await nodes.close();
+  }
+}
+
+describe(`LEDGER_SEED=${SEED}`, () => {
+  test('after each restore, every command has exactly one payment and one outcome', async () => {
+    const counts: number[] = [];
+    const sources = [...copies, ...backups];
+    for (let at = 0; at < sources.length; at += RESTORES_AT_ONCE) {
+      const restored = await Promise.all(sources.slice(at, at + RESTORES_AT_ONCE).map((from) => restoreAndGoOn(from)));
+      counts.push(...restored.map(({ count }) => count));
+    }
+    // The idle stream has held nothing back.
+    expect(counts[COPIES - 1]).toBeGreaterThan(counts[0]!);
+  }, 600_000);
+
+  test('a stream that lags moves the restore back, unless the operator asks for the later payments', async () => {
+    const lagging = join(scratch.folder, 'lagging');
+    const [moment, end, timed, stopped] = await Promise.all([
+      restoreAndGoOn(lagging),
+      restoreAndGoOn(lagging, '--until', 'end'),
+      restoreAndGoOn(live, '--until', timeText(midTime)),
+      restoreAndGoOn(live),
+    ]);
+    expect(moment.printed).toMatch(/leaves out [1-9]\d* later records of the ledger[^]*"--until end"/);
+    expect(end.count).toBeGreaterThan(moment.count);
+    for (const { printed } of [end, timed]) expect(printed).toContain('go back to their positions at');
+    // No moment can be taken while all nodes stop, and yet nothing is left out.
+    expect(stopped.count).toBe(producedCount);
+    const heads = await Promise.all(
+      [0, 1].map(async (group) => new ArchivedLog(await open(lagging), clusterId, group).extent()),
+    );
+    const time = Math.min(...heads.map((head) => head!.completeUntil));
+    await expect(planRestore(await open(lagging), clusterId, { time })).rejects.toThrow(/may lack records.*"outcomes"/);
+  }, 600_000);
+
+  test.each(['2026-03-02T09:30:00', '2026-03-02 09:30', '2026-03-02', '20260302T0930'])(
+    '--until %s is refused, because it has no zone',
+    async (time) => {
+      const dataDir = join(scratch.folder, 'never');
+      const ended = await runOffline(['restore', '--from', live, '--data-dir', dataDir, '--until', time]);
+      expect(ended).toMatchObject({ code: 2, stderr: expect.stringContaining('has no time zone') });
+      expect(existsSync(dataDir)).toBe(false);
+    },
+  );
+});
