@@ -2,8 +2,10 @@
 
 package ledger
 
-var newestRequiredRules uint32 = 0
+var newestRequiredRules uint32 = 10
 
-var fieldRules = []fieldRule{}
+var fieldRules = []fieldRule{
+	{"ledger.v1.AccountUpdate.unfreeze", 10, ""},
+}
 
 var valueRules = []valueRule{}

@@ -105,6 +105,7 @@ const (
 	ResultSettingLocked                        Result = "setting_locked"
 	ResultSourceMayOverdraw                    Result = "source_may_overdraw"
 	ResultSourceUnlimited                      Result = "source_unlimited"
+	ResultSpendingLimitDropped                 Result = "spending_limit_dropped"
 	ResultSpendingLimitExceeded                Result = "spending_limit_exceeded"
 	ResultTimeInvalid                          Result = "time_invalid"
 	ResultTimeoutInvalid                       Result = "timeout_invalid"

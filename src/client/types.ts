@@ -400,6 +400,8 @@ export interface AccountInput {
   readonly timeZone?: string;
   /** At most 8. Default: those of the account's chart entry. */
   readonly spendingLimits?: readonly SpendingLimit[];
+  /** Allows `spendingLimits` to leave out a limit of the chart. */
+  readonly replaceLimits?: boolean;
   /** Makes the account a grant. Its name must begin with the owner's name and a colon. */
   readonly grant?: GrantInput;
 }
@@ -461,11 +463,16 @@ export interface AccountChange {
   readonly maxBalance?: string | null;
   /** `true` closes the account, `false` reopens it. */
   readonly closed?: boolean;
+  /** Freezes this side in addition to what is frozen. `'none'` lifts the whole freeze. */
   readonly frozen?: Freeze;
+  /** Lifts the freeze of this side. */
+  readonly unfreeze?: Exclude<Freeze, 'none'>;
   /** For administrators: locks or unlocks the freeze and the limits that this change names, or both if it names neither. */
   readonly locked?: boolean;
-  /** Replaces all spending limits. `[]` means none, and `'default'` means those of the chart. */
+  /** All spending limits of the account. `[]` means none, and `'default'` means those of the chart. */
   readonly spendingLimits?: readonly SpendingLimit[] | 'default';
+  /** Allows `spendingLimits` to leave out a limit that the account has. Otherwise the result is `spending_limit_dropped`. */
+  readonly replaceLimits?: boolean;
   readonly labels?: LabelChange;
 }
 

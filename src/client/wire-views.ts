@@ -85,6 +85,7 @@ export function accountSpecToWire(account: AccountInput): wire.AccountSpecOut {
     ...(metadata === undefined ? {} : { metadata: Buffer.from(metadata) }),
     imported_time: String(microsOf(importedTime, account.timeZone)),
     spending_limits: spendingSettingToWire(account.spendingLimits),
+    ...(account.replaceLimits && { replace_limits: true }),
     labels: labelsToWire(account.labels),
     ...(account.grant && { grant: grantToWire(account.grant, account.timeZone) }),
   };
@@ -102,6 +103,8 @@ export function accountUpdateToWire(change: AccountChange): wire.AccountUpdateOu
     ...(closed === undefined ? {} : { closed }),
     ...labelChangeToWire(change.labels),
     ...(change.frozen && { frozen: change.frozen }),
+    ...(change.unfreeze && { unfreeze: change.unfreeze }),
+    ...(change.replaceLimits && { replace_limits: true }),
     ...(change.locked !== undefined && { locked: change.locked }),
     spending_limits: spendingSettingToWire(change.spendingLimits),
   };

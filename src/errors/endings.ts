@@ -19,6 +19,7 @@ const PROVISIONAL_RESULTS = new Set([
   'account_not_in_chart',
   'limit_violated',
   'setting_locked',
+  'spending_limit_dropped',
   'accounts_must_have_the_same_ledger',
   'overflow',
   'pending_transfer_amount_exceeded',

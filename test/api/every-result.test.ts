@@ -133,8 +133,8 @@ const OF_SENDS = [
   'grant_overdrawn',
   'too_many_transfers',
 ];
-/** whole-transactions.test.ts and guarded-changes.test.ts have these. */
-const OF_CHANGES = ['amount_not_divisible', 'setting_locked', 'exists_with_different_change'];
+/** whole-transactions.test.ts, guarded-changes.test.ts and tightening.test.ts have these. */
+const OF_CHANGES = ['amount_not_divisible', 'setting_locked', 'spending_limit_dropped', 'exists_with_different_change'];
 /** test/accounting has these, because they need a chart or a closed period. */
 const OF_ACCOUNTING = ['account_not_in_chart', 'period_closed', 'close_time_in_future', 'too_many_closed_periods'];
 

@@ -41,6 +41,7 @@ const refusal = (text: string) => ({ reason: 'RULES_TOO_OLD', message: expect.st
 
 const EXAMPLES: Readonly<Record<string, () => Promise<unknown>>> = {
   'AccountUpdate.locked': () => client.updateAccounts([{ account: 'b', locked: false }]),
+  'AccountUpdate.unfreeze': () => client.updateAccounts([{ account: 'b', unfreeze: 'debits' }]),
   'FollowUpRequest.divide': () => refund({ divide: 'in_order' }),
   'SendDestination.max': () => client.send({ ...SEND, to: [...SEND.to, { account: 'c', max: '1' }] }),
   'SendSource.grants': () => client.send({ ...SEND, from: [{ account: 'a', grants: true }] }),

@@ -197,6 +197,18 @@ function accounts(): void {
     });
   });
 
+  test('a second freeze adds to the first, also if they overlap, and one side can be lifted', async () => {
+    await Promise.all(['debits', 'credits'].map((frozen) => http(`PATCH /accounts/${wallet}`, { frozen })));
+    expect(await command(`account freeze ${wallet} --only credits`)).toMatch(/ok +all +all/);
+    expect(await command(`account unfreeze ${wallet} --only credits`)).toMatch(/ok +all +debits/);
+    expect((await client.transfer(pay('1'))).result).toBe('debit_account_frozen');
+    await client.updateAccounts([{ account: wallet, frozen: 'credits', unfreeze: 'debits' }]);
+    await command(`account freeze ${wallet} --only debits`);
+    const { events } = await http(`GET /events?account=${wallet}&type=account.updated`);
+    expect(events.slice(1).map(({ data }) => data.frozen)).toEqual(['all', 'debits', 'credits', 'all']);
+    expect((await http(`PATCH /accounts/${wallet}`, { frozen: 'all', unfreeze: 'debits' })).status).toBe(400);
+  });
+
   test('only a caller who may read an account sees what is left of its limits', async () => {
     await command(`account limits ${wallet} --spending-limit amount=30,count=2,per=month,time_zone=Europe/Berlin`);
     expect((await client.transfer(pay('31'))).result).toBe('spending_limit_exceeded');
@@ -215,11 +227,18 @@ function accounts(): void {
     const chart = await command('chart show --ledger EUR');
     await client.accounting.setChart('EUR', { accounts: [] });
     await command('chart set -', chart);
+    expect(await http(`PATCH /accounts/${wallet}`, { spending_limits: [] })).toMatchObject({
+      status: 422,
+      code: 'spending_limit_dropped',
+    });
+    const further = `account limits ${wallet} --spending-limit amount=80,per=transaction`;
+    expect(await command(further)).toContain('--replace-limits');
+    expect(await command(`${further} --replace-limits`)).toMatch(/ ok/);
     for (const [spending_limits, result] of [
       [[], 'ok'],
       ['default', 'spending_limit_exceeded'],
     ]) {
-      await http(`PATCH /accounts/${wallet}`, { spending_limits });
+      await http(`PATCH /accounts/${wallet}`, { spending_limits, replace_limits: true });
       expect((await client.transfer(pay('1'))).result).toBe(result);
     }
     expect((await client.account(wallet)).account).toMatchObject({

@@ -48,6 +48,7 @@ const EXAMPLES: Readonly<Record<string, (fixture: Fixture, item: object) => obje
   share: () => ({ share: '90%' }),
   spending_limits: () => ({ spending_limits: { limits: [{ per: 'transaction', amount: '10' }] } }),
   timeout_ms: () => ({ timeout_ms: 2 ** 40 }),
+  unfreeze: () => ({ unfreeze: 'debits' }),
   user_data: () => ({ user_data: 9 }),
   // This is no field, but the form of id that a packed row needs.
   uuid: (f) => ({ id: f.transferUuid() }),

@@ -370,7 +370,9 @@ type SetChartRequest struct {
 	// If set, a new name that matches no pattern is refused with account_not_in_chart.
 	Strict bool `protobuf:"varint,2,opt,name=strict,proto3" json:"strict,omitempty"`
 	// At most 500. The first matching entry applies.
-	Accounts      []*ChartEntrySpec `protobuf:"bytes,3,rep,name=accounts,proto3" json:"accounts,omitempty"`
+	Accounts []*ChartEntrySpec `protobuf:"bytes,3,rep,name=accounts,proto3" json:"accounts,omitempty"`
+	// Allows an entry to take accounts away from another one without repeating its limits and its lock.
+	ReplaceLimits bool `protobuf:"varint,4,opt,name=replace_limits,json=replaceLimits,proto3" json:"replace_limits,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -424,6 +426,13 @@ func (x *SetChartRequest) GetAccounts() []*ChartEntrySpec {
 		return x.Accounts
 	}
 	return nil
+}
+
+func (x *SetChartRequest) GetReplaceLimits() bool {
+	if x != nil {
+		return x.ReplaceLimits
+	}
+	return false
 }
 
 type GetChartRequest struct {
@@ -4408,11 +4417,12 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"_auto_openB\x0e\n" +
 	"\f_min_balanceB\x0e\n" +
 	"\f_max_balanceB\t\n" +
-	"\a_locked\"x\n" +
+	"\a_locked\"\x9f\x01\n" +
 	"\x0fSetChartRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06strict\x18\x02 \x01(\bR\x06strict\x125\n" +
-	"\baccounts\x18\x03 \x03(\v2\x19.ledger.v1.ChartEntrySpecR\baccounts\"}\n" +
+	"\baccounts\x18\x03 \x03(\v2\x19.ledger.v1.ChartEntrySpecR\baccounts\x12%\n" +
+	"\x0ereplace_limits\x18\x04 \x01(\bR\rreplaceLimits\"}\n" +
 	"\x0fGetChartRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x128\n" +
 	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12\x18\n" +

@@ -732,7 +732,9 @@ type AccountSpec struct {
 	// If not set, the account has the spending limits of its chart entry.
 	SpendingLimits *SpendingLimits `protobuf:"bytes,41,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"` // rules: any
 	// Makes the account a grant. The caller also needs the permission to open its owner.
-	Grant         *GrantTerms `protobuf:"bytes,42,opt,name=grant,proto3,oneof" json:"grant,omitempty"` // rules: any
+	Grant *GrantTerms `protobuf:"bytes,42,opt,name=grant,proto3,oneof" json:"grant,omitempty"` // rules: any
+	// Allows `spending_limits` to leave out a limit of the chart. See AccountUpdate.
+	ReplaceLimits bool `protobuf:"varint,43,opt,name=replace_limits,json=replaceLimits,proto3" json:"replace_limits,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -844,6 +846,13 @@ func (x *AccountSpec) GetGrant() *GrantTerms {
 	return nil
 }
 
+func (x *AccountSpec) GetReplaceLimits() bool {
+	if x != nil {
+		return x.ReplaceLimits
+	}
+	return false
+}
+
 // A grant is an account that a send can spend through its owner; see SendSource.grants. Its terms never change, and its
 // minimum balance is 0. An owner has at most 100 open and unexpired grants.
 type GrantTerms struct {
@@ -912,7 +921,7 @@ func (x *GrantTerms) GetPriority() uint32 {
 
 type SpendingLimits struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// At most 8. An empty list means that the account has none, whatever the chart says.
+	// At most 8. An empty list means that the account has none.
 	Limits []*SpendingLimit `protobuf:"bytes,1,rep,name=limits,proto3" json:"limits,omitempty"`
 	// The limits are those of the account's chart entry. A request must then leave `limits` empty.
 	FromChart     bool `protobuf:"varint,2,opt,name=from_chart,json=fromChart,proto3" json:"from_chart,omitempty"`
@@ -1227,13 +1236,18 @@ type AccountUpdate struct {
 	Labels []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
 	// Keys of labels to delete.
 	DeleteLabels []string `protobuf:"bytes,41,rep,name=delete_labels,json=deleteLabels,proto3" json:"delete_labels,omitempty"`
-	// Which new transfers the account refuses: `debits`, `credits`, `all` or `none`.
+	// Freezes `debits`, `credits` or `all`, in addition to what is frozen already. `none` lifts the whole freeze.
 	Frozen *string `protobuf:"bytes,42,opt,name=frozen,proto3,oneof" json:"frozen,omitempty"` // rules: any
-	// Replaces all spending limits of the account.
+	// The account's new spending limits. A list that leaves out one of its present limits is refused with
+	// `spending_limit_dropped`, unless `replace_limits` is set.
 	SpendingLimits *SpendingLimits `protobuf:"bytes,43,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"` // rules: any
 	// Locks or unlocks the freeze and the limits that this update names, or both if it names neither. Only an
 	// administrator can set this field, or change what is locked. Requires rules version 6.
-	Locked        *bool `protobuf:"varint,44,opt,name=locked,proto3,oneof" json:"locked,omitempty"` // rules: any
+	Locked *bool `protobuf:"varint,44,opt,name=locked,proto3,oneof" json:"locked,omitempty"` // rules: any
+	// Lifts the freeze of `debits`, `credits` or `all`.
+	Unfreeze *string `protobuf:"bytes,45,opt,name=unfreeze,proto3,oneof" json:"unfreeze,omitempty"` // rules: 10
+	// Allows `spending_limits` to leave out a limit that the account has.
+	ReplaceLimits bool `protobuf:"varint,46,opt,name=replace_limits,json=replaceLimits,proto3" json:"replace_limits,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1348,6 +1362,20 @@ func (x *AccountUpdate) GetSpendingLimits() *SpendingLimits {
 func (x *AccountUpdate) GetLocked() bool {
 	if x != nil && x.Locked != nil {
 		return *x.Locked
+	}
+	return false
+}
+
+func (x *AccountUpdate) GetUnfreeze() string {
+	if x != nil && x.Unfreeze != nil {
+		return *x.Unfreeze
+	}
+	return ""
+}
+
+func (x *AccountUpdate) GetReplaceLimits() bool {
+	if x != nil {
+		return x.ReplaceLimits
 	}
 	return false
 }
@@ -7540,7 +7568,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\aledgers\x18\x01 \x03(\v2\x15.ledger.v1.LedgerSpecR\aledgers\"}\n" +
 	"\x15CreateLedgersResponse\x12/\n" +
 	"\aresults\x18\x01 \x03(\v2\x15.ledger.v1.ItemResultR\aresults\x123\n" +
-	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xd3\x03\n" +
+	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xfa\x03\n" +
 	"\vAccountSpec\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12$\n" +
@@ -7554,7 +7582,8 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\rimported_time\x18\b \x01(\x04R\fimportedTime\x12(\n" +
 	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12B\n" +
 	"\x0fspending_limits\x18) \x01(\v2\x19.ledger.v1.SpendingLimitsR\x0espendingLimits\x120\n" +
-	"\x05grant\x18* \x01(\v2\x15.ledger.v1.GrantTermsH\x02R\x05grant\x88\x01\x01B\x0e\n" +
+	"\x05grant\x18* \x01(\v2\x15.ledger.v1.GrantTermsH\x02R\x05grant\x88\x01\x01\x12%\n" +
+	"\x0ereplace_limits\x18+ \x01(\bR\rreplaceLimitsB\x0e\n" +
 	"\f_min_balanceB\x0e\n" +
 	"\f_max_balanceB\b\n" +
 	"\x06_grant\"i\n" +
@@ -7592,7 +7621,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"Z\n" +
 	"\x11OpenAccountResult\x12-\n" +
 	"\x06result\x18\x01 \x01(\v2\x15.ledger.v1.ItemResultR\x06result\x12\x16\n" +
-	"\x06handle\x18\x02 \x01(\x04R\x06handle\"\xfc\x03\n" +
+	"\x06handle\x18\x02 \x01(\x04R\x06handle\"\xd1\x04\n" +
 	"\rAccountUpdate\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06handle\x18\x02 \x01(\x04R\x06handle\x125\n" +
@@ -7609,10 +7638,13 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\rdelete_labels\x18) \x03(\tR\fdeleteLabels\x12\x1b\n" +
 	"\x06frozen\x18* \x01(\tH\x01R\x06frozen\x88\x01\x01\x12B\n" +
 	"\x0fspending_limits\x18+ \x01(\v2\x19.ledger.v1.SpendingLimitsR\x0espendingLimits\x12\x1b\n" +
-	"\x06locked\x18, \x01(\bH\x02R\x06locked\x88\x01\x01B\t\n" +
+	"\x06locked\x18, \x01(\bH\x02R\x06locked\x88\x01\x01\x12\x1f\n" +
+	"\bunfreeze\x18- \x01(\tH\x03R\bunfreeze\x88\x01\x01\x12%\n" +
+	"\x0ereplace_limits\x18. \x01(\bR\rreplaceLimitsB\t\n" +
 	"\a_closedB\t\n" +
 	"\a_frozenB\t\n" +
-	"\a_locked\"M\n" +
+	"\a_lockedB\v\n" +
+	"\t_unfreeze\"M\n" +
 	"\x15UpdateAccountsRequest\x124\n" +
 	"\baccounts\x18\x01 \x03(\v2\x18.ledger.v1.AccountUpdateR\baccounts\"~\n" +
 	"\x16UpdateAccountsResponse\x12/\n" +

@@ -136,86 +136,89 @@ const (
 	// A forced transfer would take a grant below zero.
 	ResultCode_GRANT_OVERDRAWN    ResultCode = 91
 	ResultCode_TOO_MANY_TRANSFERS ResultCode = 95
+	// The new spending limits leave out one that the account has.
+	ResultCode_SPENDING_LIMIT_DROPPED ResultCode = 100
 )
 
 // Enum value maps for ResultCode.
 var (
 	ResultCode_name = map[int32]string{
-		0:  "OK",
-		1:  "DEBIT_ACCOUNT_NOT_FOUND",
-		2:  "CREDIT_ACCOUNT_NOT_FOUND",
-		3:  "ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER",
-		4:  "DEBIT_ACCOUNT_CLOSED",
-		5:  "CREDIT_ACCOUNT_CLOSED",
-		6:  "INSUFFICIENT_FUNDS",
-		7:  "EXCEEDS_MAX_BALANCE",
-		8:  "OVERFLOW",
-		9:  "EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT",
-		10: "EXISTS_WITH_DIFFERENT_CREDIT_ACCOUNT",
-		11: "EXISTS_WITH_DIFFERENT_AMOUNT",
-		12: "EXISTS_WITH_DIFFERENT_CODE",
-		13: "EXISTS_WITH_DIFFERENT_USER_DATA",
-		14: "EXISTS_WITH_DIFFERENT_METADATA",
-		15: "EXISTS_WITH_DIFFERENT_FLAGS",
-		16: "LEDGER_NOT_FOUND",
-		17: "EXISTS_WITH_DIFFERENT_LEDGER",
-		18: "EXISTS_WITH_DIFFERENT_LIMITS",
-		19: "EXISTS_WITH_DIFFERENT_SCALE",
-		20: "EXISTS_WITH_DIFFERENT_OPTIONS",
-		21: "MALFORMED_RECORD",
-		22: "AMOUNT_PRECISION",
-		23: "AMOUNT_MUST_NOT_BE_ZERO",
-		24: "AMOUNT_TOO_LARGE",
-		25: "ACCOUNTS_MUST_BE_DIFFERENT",
-		26: "PENDING_TRANSFER_NOT_FOUND",
-		27: "PENDING_TRANSFER_NOT_PENDING",
-		28: "PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS",
-		29: "PENDING_TRANSFER_AMOUNT_EXCEEDED",
-		30: "PENDING_TRANSFER_ALREADY_POSTED",
-		31: "PENDING_TRANSFER_ALREADY_VOIDED",
-		32: "PENDING_TRANSFER_EXPIRED",
-		33: "LINKED_TRANSFER_FAILED",
-		34: "LIMIT_VIOLATED",
-		35: "ID_EXPIRED",
-		36: "ACCOUNT_NOT_FOUND",
-		37: "REVERSED_TRANSFER_NOT_FOUND",
-		38: "REVERSED_TRANSFER_NOT_POSTED",
-		39: "REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS",
-		40: "REVERSED_TRANSFER_AMOUNT_EXCEEDED",
-		41: "EXISTS",
-		42: "EXISTS_WITH_DIFFERENT_PENDING_ID",
-		43: "EXISTS_WITH_DIFFERENT_REVERSES",
-		44: "EXISTS_WITH_DIFFERENT_TIMEOUT",
-		45: "EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME",
-		46: "EXISTS_WITH_DIFFERENT_IMPORTED_TIME",
-		47: "EXISTS_WITH_DIFFERENT_TRANSFERS",
-		48: "ID_MUST_CARRY_TIME",
-		49: "IMPORTED_TIME_IN_FUTURE",
-		50: "TRANSFER_UNDER_WAY",
-		51: "PARTITION_UNAVAILABLE",
-		52: "EXISTS_WITH_DIFFERENT_LABELS",
-		53: "LABELS_TOO_LARGE",
-		54: "CONDITION_FAILED",
-		55: "SOURCE_UNLIMITED",
-		56: "SEND_AMOUNTS_MISMATCH",
-		57: "RECORD_UNUSED",
-		70: "ACCOUNT_NOT_IN_CHART",
-		71: "PERIOD_CLOSED",
-		72: "CLOSE_TIME_IN_FUTURE",
-		73: "TOO_MANY_CLOSED_PERIODS",
-		80: "DEBIT_ACCOUNT_FROZEN",
-		81: "CREDIT_ACCOUNT_FROZEN",
-		82: "SPENDING_LIMIT_EXCEEDED",
-		83: "AMOUNT_NOT_DIVISIBLE",
-		84: "SETTING_LOCKED",
-		85: "EXISTS_WITH_DIFFERENT_CHANGE",
-		86: "GRANT_INVALID",
-		87: "TOO_MANY_GRANTS",
-		88: "EXISTS_WITH_DIFFERENT_GRANT",
-		89: "GRANTS_CHANGED",
-		90: "SOURCE_MAY_OVERDRAW",
-		91: "GRANT_OVERDRAWN",
-		95: "TOO_MANY_TRANSFERS",
+		0:   "OK",
+		1:   "DEBIT_ACCOUNT_NOT_FOUND",
+		2:   "CREDIT_ACCOUNT_NOT_FOUND",
+		3:   "ACCOUNTS_MUST_HAVE_THE_SAME_LEDGER",
+		4:   "DEBIT_ACCOUNT_CLOSED",
+		5:   "CREDIT_ACCOUNT_CLOSED",
+		6:   "INSUFFICIENT_FUNDS",
+		7:   "EXCEEDS_MAX_BALANCE",
+		8:   "OVERFLOW",
+		9:   "EXISTS_WITH_DIFFERENT_DEBIT_ACCOUNT",
+		10:  "EXISTS_WITH_DIFFERENT_CREDIT_ACCOUNT",
+		11:  "EXISTS_WITH_DIFFERENT_AMOUNT",
+		12:  "EXISTS_WITH_DIFFERENT_CODE",
+		13:  "EXISTS_WITH_DIFFERENT_USER_DATA",
+		14:  "EXISTS_WITH_DIFFERENT_METADATA",
+		15:  "EXISTS_WITH_DIFFERENT_FLAGS",
+		16:  "LEDGER_NOT_FOUND",
+		17:  "EXISTS_WITH_DIFFERENT_LEDGER",
+		18:  "EXISTS_WITH_DIFFERENT_LIMITS",
+		19:  "EXISTS_WITH_DIFFERENT_SCALE",
+		20:  "EXISTS_WITH_DIFFERENT_OPTIONS",
+		21:  "MALFORMED_RECORD",
+		22:  "AMOUNT_PRECISION",
+		23:  "AMOUNT_MUST_NOT_BE_ZERO",
+		24:  "AMOUNT_TOO_LARGE",
+		25:  "ACCOUNTS_MUST_BE_DIFFERENT",
+		26:  "PENDING_TRANSFER_NOT_FOUND",
+		27:  "PENDING_TRANSFER_NOT_PENDING",
+		28:  "PENDING_TRANSFER_HAS_DIFFERENT_ACCOUNTS",
+		29:  "PENDING_TRANSFER_AMOUNT_EXCEEDED",
+		30:  "PENDING_TRANSFER_ALREADY_POSTED",
+		31:  "PENDING_TRANSFER_ALREADY_VOIDED",
+		32:  "PENDING_TRANSFER_EXPIRED",
+		33:  "LINKED_TRANSFER_FAILED",
+		34:  "LIMIT_VIOLATED",
+		35:  "ID_EXPIRED",
+		36:  "ACCOUNT_NOT_FOUND",
+		37:  "REVERSED_TRANSFER_NOT_FOUND",
+		38:  "REVERSED_TRANSFER_NOT_POSTED",
+		39:  "REVERSED_TRANSFER_HAS_DIFFERENT_ACCOUNTS",
+		40:  "REVERSED_TRANSFER_AMOUNT_EXCEEDED",
+		41:  "EXISTS",
+		42:  "EXISTS_WITH_DIFFERENT_PENDING_ID",
+		43:  "EXISTS_WITH_DIFFERENT_REVERSES",
+		44:  "EXISTS_WITH_DIFFERENT_TIMEOUT",
+		45:  "EXISTS_WITH_DIFFERENT_EFFECTIVE_TIME",
+		46:  "EXISTS_WITH_DIFFERENT_IMPORTED_TIME",
+		47:  "EXISTS_WITH_DIFFERENT_TRANSFERS",
+		48:  "ID_MUST_CARRY_TIME",
+		49:  "IMPORTED_TIME_IN_FUTURE",
+		50:  "TRANSFER_UNDER_WAY",
+		51:  "PARTITION_UNAVAILABLE",
+		52:  "EXISTS_WITH_DIFFERENT_LABELS",
+		53:  "LABELS_TOO_LARGE",
+		54:  "CONDITION_FAILED",
+		55:  "SOURCE_UNLIMITED",
+		56:  "SEND_AMOUNTS_MISMATCH",
+		57:  "RECORD_UNUSED",
+		70:  "ACCOUNT_NOT_IN_CHART",
+		71:  "PERIOD_CLOSED",
+		72:  "CLOSE_TIME_IN_FUTURE",
+		73:  "TOO_MANY_CLOSED_PERIODS",
+		80:  "DEBIT_ACCOUNT_FROZEN",
+		81:  "CREDIT_ACCOUNT_FROZEN",
+		82:  "SPENDING_LIMIT_EXCEEDED",
+		83:  "AMOUNT_NOT_DIVISIBLE",
+		84:  "SETTING_LOCKED",
+		85:  "EXISTS_WITH_DIFFERENT_CHANGE",
+		86:  "GRANT_INVALID",
+		87:  "TOO_MANY_GRANTS",
+		88:  "EXISTS_WITH_DIFFERENT_GRANT",
+		89:  "GRANTS_CHANGED",
+		90:  "SOURCE_MAY_OVERDRAW",
+		91:  "GRANT_OVERDRAWN",
+		95:  "TOO_MANY_TRANSFERS",
+		100: "SPENDING_LIMIT_DROPPED",
 	}
 	ResultCode_value = map[string]int32{
 		"OK":                                       0,
@@ -293,6 +296,7 @@ var (
 		"SOURCE_MAY_OVERDRAW":                      90,
 		"GRANT_OVERDRAWN":                          91,
 		"TOO_MANY_TRANSFERS":                       95,
+		"SPENDING_LIMIT_DROPPED":                   100,
 	}
 )
 
@@ -1439,8 +1443,10 @@ type UpdateAccount struct {
 	// If absent, the spending limits stay as they are.
 	SpendingLimits *LoggedSpendingLimits `protobuf:"bytes,9,opt,name=spending_limits,json=spendingLimits,proto3" json:"spending_limits,omitempty"`
 	// Whether only an administrator may change the freeze, or the limits: 0 for unchanged, 1 for yes, 2 for no.
-	FreezeLocked  uint32       `protobuf:"varint,10,opt,name=freeze_locked,json=freezeLocked,proto3" json:"freeze_locked,omitempty"`
-	LimitsLocked  uint32       `protobuf:"varint,11,opt,name=limits_locked,json=limitsLocked,proto3" json:"limits_locked,omitempty"`
+	FreezeLocked uint32 `protobuf:"varint,10,opt,name=freeze_locked,json=freezeLocked,proto3" json:"freeze_locked,omitempty"`
+	LimitsLocked uint32 `protobuf:"varint,11,opt,name=limits_locked,json=limitsLocked,proto3" json:"limits_locked,omitempty"`
+	// The side whose freeze stays as it is, whatever `frozen` says: 0 for neither, 1 for debits, 2 for credits.
+	KeptSide      uint32       `protobuf:"varint,12,opt,name=kept_side,json=keptSide,proto3" json:"kept_side,omitempty"`
 	Labels        *LabelChange `protobuf:"bytes,40,opt,name=labels,proto3" json:"labels,omitempty"`
 	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1550,6 +1556,13 @@ func (x *UpdateAccount) GetFreezeLocked() uint32 {
 func (x *UpdateAccount) GetLimitsLocked() uint32 {
 	if x != nil {
 		return x.LimitsLocked
+	}
+	return 0
+}
+
+func (x *UpdateAccount) GetKeptSide() uint32 {
+	if x != nil {
+		return x.KeptSide
 	}
 	return 0
 }
@@ -5736,9 +5749,11 @@ type Outcome struct {
 	DebitAccount  string `protobuf:"bytes,17,opt,name=debit_account,json=debitAccount,proto3" json:"debit_account,omitempty"`
 	CreditAccount string `protobuf:"bytes,18,opt,name=credit_account,json=creditAccount,proto3" json:"credit_account,omitempty"`
 	// Set under rules version 5 if an update of an account or a change of labels left everything as it was.
-	Unchanged     *bool `protobuf:"varint,19,opt,name=unchanged,proto3,oneof" json:"unchanged,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Unchanged *bool `protobuf:"varint,19,opt,name=unchanged,proto3,oneof" json:"unchanged,omitempty"`
+	// Set if the side in UpdateAccount.kept_side is frozen.
+	KeptSideFrozen *bool `protobuf:"varint,20,opt,name=kept_side_frozen,json=keptSideFrozen,proto3,oneof" json:"kept_side_frozen,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Outcome) Reset() {
@@ -5900,6 +5915,13 @@ func (x *Outcome) GetCreditAccount() string {
 func (x *Outcome) GetUnchanged() bool {
 	if x != nil && x.Unchanged != nil {
 		return *x.Unchanged
+	}
+	return false
+}
+
+func (x *Outcome) GetKeptSideFrozen() bool {
+	if x != nil && x.KeptSideFrozen != nil {
+		return *x.KeptSideFrozen
 	}
 	return false
 }
@@ -6690,7 +6712,9 @@ type ChangeGuard struct {
 	// 16 bytes that all attempts of the change share, followed by 8 bytes of a digest of its content.
 	Key []byte `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
 	// Set if the caller is not an administrator.
-	ObeysLocks    bool `protobuf:"varint,2,opt,name=obeys_locks,json=obeysLocks,proto3" json:"obeys_locks,omitempty"`
+	ObeysLocks bool `protobuf:"varint,2,opt,name=obeys_locks,json=obeysLocks,proto3" json:"obeys_locks,omitempty"`
+	// Set if new spending limits must not leave out one that the account has.
+	KeepsLimits   bool `protobuf:"varint,3,opt,name=keeps_limits,json=keepsLimits,proto3" json:"keeps_limits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6735,6 +6759,13 @@ func (x *ChangeGuard) GetKey() []byte {
 func (x *ChangeGuard) GetObeysLocks() bool {
 	if x != nil {
 		return x.ObeysLocks
+	}
+	return false
+}
+
+func (x *ChangeGuard) GetKeepsLimits() bool {
+	if x != nil {
+		return x.KeepsLimits
 	}
 	return false
 }
@@ -6826,7 +6857,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x05owner\x18\x01 \x01(\tR\x05owner\x12\x1d\n" +
 	"\n" +
 	"expires_at\x18\x02 \x01(\x04R\texpiresAt\x12\x1a\n" +
-	"\bpriority\x18\x03 \x01(\rR\bpriority\"\xdb\x03\n" +
+	"\bpriority\x18\x03 \x01(\rR\bpriority\"\xf8\x03\n" +
 	"\rUpdateAccount\x12\x18\n" +
 	"\aaccount\x18\x01 \x01(\tR\aaccount\x12\x16\n" +
 	"\x06handle\x18\x02 \x01(\x04R\x06handle\x12\x19\n" +
@@ -6841,7 +6872,8 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x0fspending_limits\x18\t \x01(\v2\x1f.ledger.v1.LoggedSpendingLimitsR\x0espendingLimits\x12#\n" +
 	"\rfreeze_locked\x18\n" +
 	" \x01(\rR\ffreezeLocked\x12#\n" +
-	"\rlimits_locked\x18\v \x01(\rR\flimitsLocked\x12.\n" +
+	"\rlimits_locked\x18\v \x01(\rR\flimitsLocked\x12\x1b\n" +
+	"\tkept_side\x18\f \x01(\rR\bkeptSide\x12.\n" +
 	"\x06labels\x18( \x01(\v2\x16.ledger.v1.LabelChangeR\x06labels\x12,\n" +
 	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"m\n" +
 	"\x14LoggedSpendingLimits\x126\n" +
@@ -7219,7 +7251,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x0ecredit_account\x18\x03 \x01(\tR\rcreditAccount\x12\x10\n" +
 	"\x03leg\x18\x04 \x01(\rR\x03leg\x12\x17\n" +
 	"\x04step\x18\x05 \x01(\rH\x00R\x04step\x88\x01\x01B\a\n" +
-	"\x05_step\"\x81\x05\n" +
+	"\x05_step\"\xc5\x05\n" +
 	"\aOutcome\x12-\n" +
 	"\x06result\x18\x01 \x01(\x0e2\x15.ledger.v1.ResultCodeR\x06result\x12\x1a\n" +
 	"\breplayed\x18\x02 \x01(\bR\breplayed\x12!\n" +
@@ -7242,9 +7274,11 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"holdTextId\x12#\n" +
 	"\rdebit_account\x18\x11 \x01(\tR\fdebitAccount\x12%\n" +
 	"\x0ecredit_account\x18\x12 \x01(\tR\rcreditAccount\x12!\n" +
-	"\tunchanged\x18\x13 \x01(\bH\x00R\tunchanged\x88\x01\x01B\f\n" +
+	"\tunchanged\x18\x13 \x01(\bH\x00R\tunchanged\x88\x01\x01\x12-\n" +
+	"\x10kept_side_frozen\x18\x14 \x01(\bH\x01R\x0ekeptSideFrozen\x88\x01\x01B\f\n" +
 	"\n" +
-	"_unchanged\"\xb5\x01\n" +
+	"_unchangedB\x13\n" +
+	"\x11_kept_side_frozen\"\xb5\x01\n" +
 	"\bSetChart\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06strict\x18\x02 \x01(\bR\x06strict\x12/\n" +
@@ -7313,11 +7347,12 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\aMovedId\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vtransaction\x18\x02 \x01(\bR\vtransaction\x12\x0e\n" +
-	"\x02to\x18\x03 \x01(\rR\x02to\"@\n" +
+	"\x02to\x18\x03 \x01(\rR\x02to\"c\n" +
 	"\vChangeGuard\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x1f\n" +
 	"\vobeys_locks\x18\x02 \x01(\bR\n" +
-	"obeysLocks*\x87\x11\n" +
+	"obeysLocks\x12!\n" +
+	"\fkeeps_limits\x18\x03 \x01(\bR\vkeepsLimits*\xa3\x11\n" +
 	"\n" +
 	"ResultCode\x12\x06\n" +
 	"\x02OK\x10\x00\x12\x1b\n" +
@@ -7397,7 +7432,8 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x0eGRANTS_CHANGED\x10Y\x12\x17\n" +
 	"\x13SOURCE_MAY_OVERDRAW\x10Z\x12\x13\n" +
 	"\x0fGRANT_OVERDRAWN\x10[\x12\x16\n" +
-	"\x12TOO_MANY_TRANSFERS\x10_*j\n" +
+	"\x12TOO_MANY_TRANSFERS\x10_\x12\x1a\n" +
+	"\x16SPENDING_LIMIT_DROPPED\x10d*j\n" +
 	"\vAccountType\x12\x1c\n" +
 	"\x18ACCOUNT_TYPE_UNSPECIFIED\x10\x00\x12\t\n" +
 	"\x05ASSET\x10\x01\x12\r\n" +

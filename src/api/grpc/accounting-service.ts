@@ -39,8 +39,10 @@ function accountingCalls(api: GrpcApi): UnaryHandlers<'partial'> {
       const { value, position } = await listLedgers(node.ledger, decodeConsistency(consistency), context);
       return { ledgers: value.map(ledgerToWire), position };
     },
-    SetChart: async ({ ledger, strict, accounts }, context) =>
-      chartToWire(await setChart(node, ledger, { strict, accounts: accounts.map(parseChartEntry) }, context)),
+    SetChart: async ({ ledger, strict, accounts, replace_limits }, context) =>
+      chartToWire(
+        await setChart(node, ledger, { strict, replace_limits, accounts: accounts.map(parseChartEntry) }, context),
+      ),
     GetChart: async ({ ledger, account, consistency }, context) =>
       chartToWire(await getChart(node, { code: ledger, account }, decodeConsistency(consistency), context)),
     async GetTotals(request, context) {

@@ -28,6 +28,22 @@ export function parseSpendingOptions(values: readonly string[]): SpendingLimit[]
   return values.join() === 'none' ? [] : values.map(parseLimit);
 }
 
+export const REPLACE_LIMITS_OPTION = [
+  '--replace-limits',
+  'drop the spending limits that --spending-limit does not repeat',
+] as const;
+
+export interface SpendingOptions {
+  readonly spendingLimit?: readonly string[];
+  readonly replaceLimits?: boolean;
+}
+
+/** The word `none` itself asks to drop all limits. */
+export function replacesLimits({ spendingLimit, replaceLimits }: SpendingOptions): true | undefined {
+  if (replaceLimits && !spendingLimit) throw new UsageError('--replace-limits needs --spending-limit');
+  return replaceLimits || spendingLimit?.join() === 'none' || undefined;
+}
+
 function parseLimit(text: string): SpendingLimit {
   const pairs = text.split(',').map((pair) => pair.trim().split('='));
   if (pairs.some((pair) => pair.length !== 2) || new Set(pairs.map(([key]) => key)).size < pairs.length)

@@ -52,7 +52,7 @@ const chartEntry = objectOf<ChartEntryInput>(
 
 export const chart = objectOf<ChartInput>(
   'a chart',
-  { strict: flag, accounts: listOf(chartEntry) },
+  { strict: flag, replaceLimits: flag, accounts: listOf(chartEntry) },
   { required: ['accounts'] },
 );
 

@@ -61,6 +61,8 @@ export interface ChartInput {
   readonly strict?: boolean;
   /** The chart's entries, at most 500. If several entries match an account, the first applies. */
   readonly accounts: readonly ChartEntryInput[];
+  /** Allows an entry to take accounts away from another one without repeating its limits and its lock. */
+  readonly replaceLimits?: boolean;
 }
 
 export interface ChartView {

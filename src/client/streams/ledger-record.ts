@@ -93,6 +93,7 @@ const OMITTED_WHEN_EMPTY = new Set([
   'force',
   'return_balances',
   'frozen',
+  'kept_side',
   'freeze_locked',
   'limits_locked',
   'share',

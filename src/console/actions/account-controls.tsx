@@ -34,6 +34,15 @@ function useLock(wasLocked = false) {
   return { field, change: locked === wasLocked ? {} : { locked } };
 }
 
+/** Lifts only what the page shows as frozen, because somebody may have frozen the other side since it was loaded. */
+function freezeChange(shown: Account['frozen'], chosen = ''): object {
+  const lifted = (['debits', 'credits'] as const).filter(
+    (side) => [side, 'all'].includes(shown) && ![side, 'all'].includes(chosen),
+  );
+  if (lifted.length === 2 || (chosen === 'none' && shown === 'none')) return { frozen: 'none' };
+  return { ...(chosen !== 'none' && { frozen: chosen }), ...(lifted[0] && { unfreeze: lifted[0] }) };
+}
+
 export function FreezeDialog({ account, close, update }: ControlProps) {
   const lock = useLock(account.freeze_locked);
   return (
@@ -41,7 +50,7 @@ export function FreezeDialog({ account, close, update }: ControlProps) {
       title={`Freeze ${account.name}`}
       action="Save"
       close={close}
-      submit={({ frozen }) => update({ frozen, ...lock.change }, close)}
+      submit={({ frozen }) => update({ ...freezeChange(account.frozen, frozen), ...lock.change }, close)}
     >
       <SelectField
         label="The account refuses"
@@ -56,11 +65,18 @@ export function FreezeDialog({ account, close, update }: ControlProps) {
 }
 
 /** Returns no limit for a row that has neither an amount nor a count. */
-function limitOfRow(values: FormValues, row: number): object[] {
+function limitOfRow(values: FormValues, row: number): Partial<SpendingLimit>[] {
   const [amount, count, per, zone] = ['amount', 'count', 'per', 'zone'].map((name) => values[`${name}-${row}`]?.trim());
   if (!amount && !count) return [];
   if (count && !/^\d{1,10}$/.test(count)) throw new Error(`Payments ${row} must be a whole number, such as 20.`);
-  return [{ per, ...(amount && { amount }), ...(count && { count: Number(count) }), ...(zone && { time_zone: zone }) }];
+  return [
+    {
+      ...(per && { per }),
+      ...(amount && { amount }),
+      ...(count && { count: Number(count) }),
+      ...(zone && { time_zone: zone }),
+    },
+  ];
 }
 
 function LimitFields({ limit, row }: { limit: SpendingLimit; row: number }) {
@@ -82,11 +98,21 @@ export function SpendingDialog({ account, close, update }: ControlProps) {
     setRows([...rows, NEW_LIMIT]);
     focusAfterRender(() => document.querySelector(`dialog [name="amount-${rows.length + 1}"]`));
   };
-  const submit = (values: FormValues): Promise<void> =>
-    update(
-      { spending_limits: usesChart ? 'default' : rows.flatMap((_, i) => limitOfRow(values, i + 1)), ...lock.change },
-      close,
-    );
+  const submit = (values: FormValues): Promise<void> => {
+    if (usesChart) return update({ spending_limits: 'default', ...lock.change }, close);
+    const limits = rows.map((_, i) => limitOfRow(values, i + 1));
+    // Only an edit of a shown limit asks to drop it. Otherwise the server keeps the limits that the page has not seen.
+    const replace_limits = account.spending_limits.some(({ per, amount, count, time_zone }, i) => {
+      const [now] = limits[i] ?? [];
+      return (
+        now?.per !== per ||
+        now.time_zone !== time_zone ||
+        (amount !== undefined && !now.amount) ||
+        (count !== undefined && now.count === undefined)
+      );
+    });
+    return update({ spending_limits: limits.flat(), replace_limits, ...lock.change }, close);
+  };
   return (
     <FormDialog title="Limit spending" action="Save" close={close} submit={submit}>
       {!usesChart && (

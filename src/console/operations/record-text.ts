@@ -72,6 +72,7 @@ function valueText(name: string, value: unknown, ledger: unknown): string {
   if (value === true) return 'yes';
   const text = String(value);
   if (name === 'frozen') return FREEZE_LABELS[Number(text)] ?? text;
+  if (name === 'kept_side') return FREEZE_LABELS[Number(text) + 1] ?? text;
   if (name === 'timeout_ms') return formatDuration(Number(text));
   if (TIME_FIELD_PATTERN.test(name) && /^\d+$/.test(text)) return formatTime(Number(text) / 1_000);
   if (name === 'amount_minor') return formatAmount(text);

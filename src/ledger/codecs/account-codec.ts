@@ -10,7 +10,7 @@ import { hasLabels, type LabelChange } from '../labels/labels';
 import { decodeLabelChange, decodeLabels, encodeLabelChange, encodeLabels } from '../labels/labels-codec';
 import { decodeSpendingSetting, encodeSpendingSetting } from '../spending/spending-codec';
 import { type LimitSpec, type OpenAccountCommand, type UpdateAccountCommand } from '../commands/commands';
-import { FREEZES } from '../commands/freezes';
+import { FREEZES, SIDES } from '../commands/freezes';
 import {
   MALFORMED,
   type CommandCodec,
@@ -72,6 +72,7 @@ const UPDATE = recordCodec<Stored<UpdateAccountCommand> & { account: string; han
   spendingLimits: spendingSetting,
   freezeLocked: optionalChoice([true, false]),
   limitsLocked: optionalChoice([true, false]),
+  keptSide: optionalChoice(SIDES),
   labels: optionalBytes(encodeLabelChange, (bytes) => unlessEmpty(decodeLabelChange(bytes))),
 });
 

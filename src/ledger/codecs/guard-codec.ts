@@ -14,6 +14,7 @@ const GUARD_CODEC = recordCodec<ChangeGuard>(ChangeGuardField, {
     (bytes) => bytes.toString('base64') || undefined,
   ),
   obeysLocks: optionalFlag,
+  keepsLimits: optionalFlag,
 });
 
 const reader = new WireReader();

@@ -5,7 +5,7 @@
 import { type AccountingCommand } from '../accounting/accounting-commands';
 import { type GrantTerms } from '../grants/grant-terms';
 import { type SpendingLimit, type SpendingSetting } from '../spending/spending-limits';
-import { type Freeze } from './freezes';
+import { type Freeze, type Side } from './freezes';
 import { type TransferId } from './identifiers';
 import { type LabelChange, type Labels } from '../labels/labels';
 import { type Condition } from './conditions';
@@ -20,6 +20,8 @@ export interface ChangeGuard {
   readonly key?: string | undefined;
   /** Set if the caller is not an administrator. */
   readonly obeysLocks?: boolean | undefined;
+  /** Set if new spending limits must not leave out one that the account has. Requires rules version 10. */
+  readonly keepsLimits?: boolean | undefined;
 }
 
 export interface Guarded {
@@ -77,6 +79,8 @@ export interface UpdateAccountCommand extends Guarded {
   /** True closes the account, and false reopens it. */
   readonly closed: boolean | undefined;
   readonly frozen?: Freeze | undefined;
+  /** This side stays frozen if it is, although `frozen` leaves it out. Requires rules version 10. */
+  readonly keptSide?: Side | undefined;
   readonly spendingLimits?: SpendingSetting | undefined;
   /** Whether only an administrator may change the freeze, or the balance and spending limits. */
   readonly freezeLocked?: boolean | undefined;

@@ -22,6 +22,7 @@ import {
   CONTROLS_VERSION,
   GRANT_FLOOR_VERSION,
   GRANTS_VERSION,
+  KEPT_CONTROLS_VERSION,
   KEPT_GRANTS_VERSION,
   LOCKED_SETTINGS_VERSION,
   MONEY_FLOWS_VERSION,
@@ -74,13 +75,15 @@ export function versionOfLabelChange({ group, seen }: LabelTransferCommand): num
   return (group ?? seen) === undefined ? 0 : CONTROLS_VERSION;
 }
 
-export function versionOfOpening({ grant, spendingLimits, labels }: OpenAccountCommand): number {
+export function versionOfOpening({ grant, guard, spendingLimits, labels }: OpenAccountCommand): number {
+  if (guard?.keepsLimits) return KEPT_CONTROLS_VERSION;
   if (grant !== undefined) return GRANTS_VERSION;
   if (spendingLimits !== undefined) return CONTROLS_VERSION;
   return labels === undefined ? 0 : MONEY_FLOWS_VERSION;
 }
 
 export function versionOfUpdate(command: UpdateAccountCommand): number {
+  if (command.keptSide !== undefined || command.guard?.keepsLimits) return KEPT_CONTROLS_VERSION;
   if ((command.freezeLocked ?? command.limitsLocked) !== undefined) return LOCKED_SETTINGS_VERSION;
   if ((command.frozen ?? command.spendingLimits) !== undefined) return CONTROLS_VERSION;
   return command.labels === undefined ? 0 : MONEY_FLOWS_VERSION;

@@ -189,6 +189,7 @@ export enum ResultCode {
   SOURCE_MAY_OVERDRAW = 90,
   GRANT_OVERDRAWN = 91,
   TOO_MANY_TRANSFERS = 95,
+  SPENDING_LIMIT_DROPPED = 100,
 }
 
 /**
@@ -305,6 +306,9 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
   ),
   [ResultCode.SETTING_LOCKED]: refusalDetails(
     'The freeze or the limits are locked, so only an administrator can change them, or close the account or its grants. Spending limits from the chart must be locked in the chart.',
+  ),
+  [ResultCode.SPENDING_LIMIT_DROPPED]: refusalDetails(
+    'The new spending limits leave out an amount or a count that now limits the account, perhaps through the chart. List all its limits, or set replace_limits (--replace-limits) to drop the others.',
   ),
   [ResultCode.EXISTS_WITH_DIFFERENT_CHANGE]: {
     ...conflictDetails(''),

@@ -114,3 +114,5 @@ export const BOUNDED_CONDITIONS_VERSION = 9;
 
 /** A named consumer stores its filter, and its threshold for the age of unprocessed records. */
 export const CONSUMER_SETTINGS_VERSION = 10;
+/** An update can freeze or unfreeze one side and keep the other, and can be refused if it drops a spending limit. */
+export const KEPT_CONTROLS_VERSION = 10;

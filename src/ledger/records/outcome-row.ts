@@ -64,6 +64,8 @@ export const OutcomeFlag = {
   KEEPS_HOLD: 0x200,
   /** The transfer inherited labels from the transfer that it refers to. */
   INHERITS_LABELS: 0x400,
+  /** No bit is free, so an updated account has two that no other row without a hold has together: its kept side is frozen. */
+  KEPT_SIDE_FROZEN: 0x440,
   /** The record belongs to a split and became one of the split's legs; see splits/split.ts. */
   LEG: 0x800,
   /**
@@ -120,6 +122,7 @@ export interface OutcomeRow {
   readonly inheritsLabels?: true | undefined;
   readonly isHiddenStep?: true | undefined;
   readonly hasZeroMinimum?: true | undefined;
+  readonly keptSideFrozen?: true | undefined;
   /** Number of the condition that failed, counted from 1. */
   readonly condition?: number | undefined;
   /** Set if the record is a leg of a split. */
@@ -200,6 +203,8 @@ export function decodeOutcomeRow(rows: Buffer, at = 0): OutcomeRow {
     keepsHold: (flags & OutcomeFlag.KEEPS_HOLD) !== 0 || undefined,
     inheritsLabels: (flags & OutcomeFlag.INHERITS_LABELS) !== 0 || undefined,
     hasZeroMinimum: (effect === 'none' && (flags & OutcomeFlag.ZERO_MINIMUM) !== 0) || undefined,
+    keptSideFrozen:
+      (effect === 'none' && (flags & OutcomeFlag.KEPT_SIDE_FROZEN) === OutcomeFlag.KEPT_SIDE_FROZEN) || undefined,
     isHiddenStep: (flags & OutcomeFlag.HIDDEN_STEP) !== 0 || undefined,
     condition: u16(rows, at + LEGS_AND_CONDITION_AT) >>> CONDITION_SHIFT || undefined,
     leg: (flags & OutcomeFlag.LEG) === 0 ? undefined : readLegMark(rows, at, stored),

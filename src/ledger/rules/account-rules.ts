@@ -7,12 +7,13 @@ import {
   type OpenAccountCommand,
   type UpdateAccountCommand,
 } from '../commands/commands';
+import { freezeAfter, freezesSide } from '../commands/freezes';
 import { isLedgerCode, NAME_MAX_BYTES } from '../commands/identifiers';
 import { type GrantTerms, isSameGrant } from '../grants/grant-terms';
 import { hasRoomFor, listGrant, storeGrant, termsOfGrant } from '../grants/stored-grants';
 import { OutcomeFlag } from '../records/outcome-row';
 import { ResultCode } from '../commands/result-codes';
-import { checkSpendingScale, isSameSpendingSetting } from '../spending/spending-limits';
+import { checkSpendingScale, dropsSpendingLimit, isSameSpendingSetting } from '../spending/spending-limits';
 import { ACCOUNT_WAS_FORCED } from '../tables/account-table';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
@@ -107,6 +108,8 @@ export class AccountRules {
     const hasOwnLimits = command.spendingLimits !== undefined || !this.equalsRow(limits, policy.limits);
     if (hasOwnLimits && command.guard?.obeysLocks && isLockedByChart(this.tables, ledger.code, command.name))
       return context.write(ResultCode.SETTING_LOCKED, 0, 0, 0, ledger);
+    if (this.dropsLimit(command, ledger, command.name))
+      return context.write(ResultCode.SPENDING_LIMIT_DROPPED, 0, 0, 0, ledger);
     const ownLimits = this.hasZeroMinimum(command) ? { ...limits, min: 0n } : limits;
     const grantResult = command.grant
       ? this.checkGrant(command.name, command.grant, ledger, ownLimits, context.time)
@@ -118,6 +121,24 @@ export class AccountRules {
       this.tables.notes.add(NoteKind.FIRST_ACCOUNT_LABELS, noteKey(opened), encodeLabels(command.labels));
     if (command.grant) storeGrant(this.tables, opened, command.grant, context.time);
     context.write(ResultCode.OK, ownLimits.min === limits.min ? 0 : OutcomeFlag.ZERO_MINIMUM, 0, opened, ledger);
+  }
+
+  /** An empty list can only be meant to remove an account's own limits, so it is refused only for those of the chart. */
+  private dropsLimit(
+    command: OpenAccountCommand | UpdateAccountCommand,
+    ledger: LedgerEntry,
+    account: string | number,
+  ): boolean {
+    const { guard, spendingLimits: next = 'chart' } = command;
+    if (!guard?.keepsLimits || next === 'chart') return false;
+    const { accounts, spendingPolicies } = this.tables;
+    const ofChart = spendingPolicies.ofName(ledger, typeof account === 'string' ? account : accounts.name(account));
+    if (next.length === 0 && ofChart.limits.length === 0) return false;
+    const { limits } = typeof account === 'string' ? ofChart : spendingPolicies.of(account);
+    return dropsSpendingLimit(
+      limits.map(({ limit }) => limit),
+      next,
+    );
   }
 
   /** A grant does not take the default minimum of its ledger or chart. */
@@ -157,7 +178,7 @@ export class AccountRules {
    * succeeds again.
    */
   updateAccount(command: UpdateAccountCommand, context: ApplyContext): void {
-    const { accounts, ledgers, limits } = this.tables;
+    const { accounts, ledgers } = this.tables;
     if (!isValidUpdate(command)) {
       context.write(ResultCode.MALFORMED_RECORD, 0, 0, 0, undefined);
       return;
@@ -172,6 +193,21 @@ export class AccountRules {
       context.write(ResultCode.CREDIT_ACCOUNT_CLOSED, 0, 0, handle, ledger);
       return;
     }
+    const { keptSide } = command;
+    const isKeptFrozen = keptSide !== undefined && freezesSide(accounts.freezeOf(handle), keptSide);
+    const whole = isKeptFrozen ? { ...command, frozen: freezeAfter(command, true) } : command;
+    this.applyUpdate(handle, ledger, whole, isKeptFrozen ? OutcomeFlag.KEPT_SIDE_FROZEN : 0, context);
+  }
+
+  /** @param flags those of a successful outcome */
+  private applyUpdate(
+    handle: number,
+    ledger: LedgerEntry,
+    command: UpdateAccountCommand,
+    flags: number,
+    context: ApplyContext,
+  ): void {
+    const { accounts, limits } = this.tables;
     const currentLimits = accounts.limitsOf(handle);
     const requestedLimits = this.readLimits(command, ledger, currentLimits);
     if (typeof requestedLimits === 'number') {
@@ -189,6 +225,8 @@ export class AccountRules {
     }
     const scaleResult = checkSpendingScale(command.spendingLimits, ledger.scale);
     if (scaleResult !== ResultCode.OK) return context.write(scaleResult, 0, 0, handle, ledger);
+    if (this.dropsLimit(command, ledger, handle))
+      return context.write(ResultCode.SPENDING_LIMIT_DROPPED, 0, 0, handle, ledger);
     const grantResult = this.checkGrantUpdate(handle, command, requestedLimits, context.time);
     if (grantResult !== ResultCode.OK) return context.write(grantResult, 0, 0, handle, ledger);
     // The update may be part of a delivery that has to be undone.
@@ -213,7 +251,7 @@ export class AccountRules {
     if (command.frozen !== undefined) accounts.setFreeze(handle, command.frozen);
     if (command.spendingLimits) this.tables.spendingPolicies.set(handle, command.spendingLimits);
     this.tables.accountsChangedAt = Math.max(context.offset, this.tables.nextOffset) + 1;
-    context.write(ResultCode.OK, isRepeated ? OutcomeFlag.UNCHANGED : 0, 0, handle, ledger);
+    context.write(ResultCode.OK, isRepeated ? flags | OutcomeFlag.UNCHANGED : flags, 0, handle, ledger);
   }
 
   /** The account's lock cannot protect spending limits that others may change in the chart. */

@@ -40,6 +40,20 @@ export function checkSpendingScale(setting: SpendingSetting | undefined, scale: 
   return ResultCode.OK;
 }
 
+/**
+ * Whether `next` has no counterpart for an amount or a count of `present`. A counterpart has the same period, and may have
+ * another value or time zone, because a request that states those has asked for the change.
+ */
+export function dropsSpendingLimit(present: readonly SpendingLimit[], next: readonly SpendingLimit[]): boolean {
+  const zonesOf = (limits: readonly SpendingLimit[], per: SpendingPeriod, bound: 'amount' | 'count'): number => {
+    const found = limits.filter((limit) => limit.per === per && limit[bound] !== undefined);
+    return new Set(found.map(({ zone }) => (per === 'transaction' ? '' : zone.name.toLowerCase()))).size;
+  };
+  return present.some(({ per }) =>
+    (['amount', 'count'] as const).some((bound) => zonesOf(next, per, bound) < zonesOf(present, per, bound)),
+  );
+}
+
 export function isSameSpendingSetting(a: SpendingSetting, b: SpendingSetting): boolean {
   return spendingSettingText(a) === spendingSettingText(b);
 }

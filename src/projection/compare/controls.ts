@@ -1,4 +1,5 @@
 /** Computes the expected rows of `ledger.account_controls`. */
+import { freezeAfter } from '../../ledger/commands/freezes';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type SpendingLimit, type SpendingSetting } from '../../ledger/spending/spending-limits';
 import { COLUMNS } from '../rows/table-rows';
@@ -8,9 +9,9 @@ import { comparedTable, type ExpectedRow } from './table';
 export const CONTROL_TABLE = comparedTable('account_controls', 'change of controls', COLUMNS.account_controls);
 
 export function controlRows(records: readonly DecidedRecord[]): ExpectedRow[] {
-  return records.flatMap(({ command, offset, outcome: { creditHandle, result, scale } }) => {
+  return records.flatMap(({ command, offset, outcome: { creditHandle, result, scale, keptSideFrozen } }) => {
     if (result !== ResultCode.OK || (command?.kind !== 'open_account' && command?.kind !== 'update_account')) return [];
-    const frozen = command.kind === 'update_account' ? command.frozen : undefined;
+    const frozen = command.kind === 'update_account' ? freezeAfter(command, keptSideFrozen) : undefined;
     const limits = command.spendingLimits && settingText(command.spendingLimits, scale);
     return (frozen ?? limits) ? [{ offset, values: [String(creditHandle), frozen ?? null, limits ?? null] }] : [];
   });

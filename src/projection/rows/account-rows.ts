@@ -9,6 +9,7 @@ import {
 } from '../../ledger/codecs/command-codec';
 import { formatAccountRef, isLedgerCode } from '../../ledger/commands/identifiers';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
+import { freezeAfter } from '../../ledger/commands/freezes';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { type ChangedAccounts } from './changed-accounts';
 import { type GroupTotals } from './group-totals';
@@ -125,7 +126,8 @@ export class AccountRows {
     if (account && outcome.result === ResultCode.OK) {
       account.settings = applyUpdate(account.settings, command, account.ledger);
       this.changed.markSettingsChanged(account);
-      this.addControls(account.handle, command, account.ledger, context);
+      const frozen = freezeAfter(command, outcome.keptSideFrozen);
+      this.addControls(account.handle, { ...command, frozen }, account.ledger, context);
     }
     const { changes } = this.rows;
     changes.row();

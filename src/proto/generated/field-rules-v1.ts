@@ -14,4 +14,5 @@ export interface FieldRule {
 }
 
 export const FIELD_RULES: readonly FieldRule[] = [
+  {"message":"AccountUpdate","field":"unfreeze","version":10,"hasPresence":true},
 ];

@@ -131,6 +131,7 @@ export const UpdateAccountField = {
   SPENDING_LIMITS: 9,
   FREEZE_LOCKED: 10,
   LIMITS_LOCKED: 11,
+  KEPT_SIDE: 12,
   LABELS: 40,
 } as const;
 
@@ -555,6 +556,7 @@ export const OutcomeField = {
   DEBIT_ACCOUNT: 17,
   CREDIT_ACCOUNT: 18,
   UNCHANGED: 19,
+  KEPT_SIDE_FROZEN: 20,
 } as const;
 
 export const SetChartField = {
@@ -639,6 +641,7 @@ export const MovedIdField = {
 export const ChangeGuardField = {
   KEY: 1,
   OBEYS_LOCKS: 2,
+  KEEPS_LIMITS: 3,
 } as const;
 
 /** The number of each command in LogRecord, and the numbers of its own fields. */
@@ -692,7 +695,7 @@ export const WIRE_TYPES = {
   CreateLedger: 'bnnnbb',
   OpenAccount: 'bbnnbbnbnbb----------------------------b',
   LoggedGrant: 'bnn',
-  UpdateAccount: 'bnnnbbnnbnn----------------------------b',
+  UpdateAccount: 'bnnnbbnnbnnn---------------------------b',
   LoggedSpendingLimits: 'bn',
   LoggedSpendingLimit: 'bnnb',
   LoggedTimeZone: 'bnb',
@@ -742,7 +745,7 @@ export const WIRE_TYPES = {
   SplitSource: 'bbbn',
   SplitDestination: 'bbbbb',
   SplitTarget: 'bbbnn',
-  Outcome: 'nnnnbbnnnnnbbnbbbbn',
+  Outcome: 'nnnnbbnnnnnbbnbbbbnn',
   SetChart: 'bnbn',
   ChartEntry: 'bnnbbbn',
   ClosePeriod: 'bnb',
@@ -753,5 +756,5 @@ export const WIRE_TYPES = {
   ApplyRound: 'nnbbb',
   RoundEffect: 'nnnnnbbnbbbb',
   MovedId: 'bnn',
-  ChangeGuard: 'bn',
+  ChangeGuard: 'bnn',
 } as const;

@@ -120,6 +120,7 @@ export const ResultCode = {
   SOURCE_MAY_OVERDRAW: 90,
   GRANT_OVERDRAWN: 91,
   TOO_MANY_TRANSFERS: 95,
+  SPENDING_LIMIT_DROPPED: 100,
 } as const;
 
 export const Rounding = {
@@ -199,6 +200,7 @@ export interface AccountSpec<N = string> {
   labels: Label[];
   spending_limits: SpendingLimits<N> | null;
   grant?: GrantTerms<N> | null;
+  replace_limits: boolean;
 }
 
 export interface AccountSpecOut {
@@ -213,6 +215,7 @@ export interface AccountSpecOut {
   labels?: LabelOut[];
   spending_limits?: SpendingLimitsOut | null;
   grant?: GrantTermsOut | null;
+  replace_limits?: boolean;
 }
 
 export interface AccountUpdate<N = string> {
@@ -228,6 +231,8 @@ export interface AccountUpdate<N = string> {
   frozen?: string;
   spending_limits: SpendingLimits<N> | null;
   locked?: boolean;
+  unfreeze?: string;
+  replace_limits: boolean;
 }
 
 export interface AccountUpdateOut {
@@ -243,6 +248,8 @@ export interface AccountUpdateOut {
   frozen?: string;
   spending_limits?: SpendingLimitsOut | null;
   locked?: boolean;
+  unfreeze?: string;
+  replace_limits?: boolean;
 }
 
 export interface AppliedCounts {
@@ -382,11 +389,13 @@ export interface BatchedResultOut {
 export interface ChangeGuard {
   key: Buffer;
   obeys_locks: boolean;
+  keeps_limits: boolean;
 }
 
 export interface ChangeGuardOut {
   key?: Buffer;
   obeys_locks?: boolean;
+  keeps_limits?: boolean;
 }
 
 export interface ChartEntry<N = string> {
@@ -2463,6 +2472,7 @@ export interface Outcome<N = string> {
   debit_account: string;
   credit_account: string;
   unchanged?: boolean;
+  kept_side_frozen?: boolean;
 }
 
 export interface OutcomeOut {
@@ -2485,6 +2495,7 @@ export interface OutcomeOut {
   debit_account?: string;
   credit_account?: string;
   unchanged?: boolean;
+  kept_side_frozen?: boolean;
 }
 
 export interface PlaceGroup {
@@ -2999,12 +3010,14 @@ export interface SetChartRequest<N = string> {
   ledger: string;
   strict: boolean;
   accounts: ChartEntrySpec<N>[];
+  replace_limits: boolean;
 }
 
 export interface SetChartRequestOut {
   ledger?: string;
   strict?: boolean;
   accounts?: ChartEntrySpecOut[];
+  replace_limits?: boolean;
 }
 
 export interface SetDedupAge<N = string> {
@@ -3821,6 +3834,7 @@ export interface UpdateAccount<N = string> {
   spending_limits: LoggedSpendingLimits<N> | null;
   freeze_locked: number;
   limits_locked: number;
+  kept_side: number;
   labels: LabelChange | null;
   guard: ChangeGuard | null;
 }
@@ -3837,6 +3851,7 @@ export interface UpdateAccountOut {
   spending_limits?: LoggedSpendingLimitsOut | null;
   freeze_locked?: number;
   limits_locked?: number;
+  kept_side?: number;
   labels?: LabelChangeOut | null;
   guard?: ChangeGuardOut | null;
 }

@@ -580,6 +580,7 @@ export const SCHEMA: object = {
                 labels: {"rule":"repeated","type":"Label","id":40},
                 spending_limits: {"type":"SpendingLimits","id":41},
                 grant: {"type":"GrantTerms","id":42,"options":{"proto3_optional":true}},
+                replace_limits: {"type":"bool","id":43},
               },
             },
             GrantTerms: {
@@ -664,6 +665,9 @@ export const SCHEMA: object = {
                 _locked: {
                   oneof: ["locked"],
                 },
+                _unfreeze: {
+                  oneof: ["unfreeze"],
+                },
               },
               fields: {
                 account: {"type":"string","id":1},
@@ -678,6 +682,8 @@ export const SCHEMA: object = {
                 frozen: {"type":"string","id":42,"options":{"proto3_optional":true}},
                 spending_limits: {"type":"SpendingLimits","id":43},
                 locked: {"type":"bool","id":44,"options":{"proto3_optional":true}},
+                unfreeze: {"type":"string","id":45,"options":{"proto3_optional":true}},
+                replace_limits: {"type":"bool","id":46},
               },
             },
             UpdateAccountsRequest: {
@@ -1688,6 +1694,7 @@ export const SCHEMA: object = {
                 SOURCE_MAY_OVERDRAW: 90,
                 GRANT_OVERDRAWN: 91,
                 TOO_MANY_TRANSFERS: 95,
+                SPENDING_LIMIT_DROPPED: 100,
               },
             },
             LogRecord: {
@@ -1798,6 +1805,7 @@ export const SCHEMA: object = {
                 spending_limits: {"type":"LoggedSpendingLimits","id":9},
                 freeze_locked: {"type":"uint32","id":10},
                 limits_locked: {"type":"uint32","id":11},
+                kept_side: {"type":"uint32","id":12},
                 labels: {"type":"LabelChange","id":40},
                 guard: {"type":"ChangeGuard","id":99},
               },
@@ -2314,6 +2322,9 @@ export const SCHEMA: object = {
                 _unchanged: {
                   oneof: ["unchanged"],
                 },
+                _kept_side_frozen: {
+                  oneof: ["kept_side_frozen"],
+                },
               },
               fields: {
                 result: {"type":"ResultCode","id":1},
@@ -2335,6 +2346,7 @@ export const SCHEMA: object = {
                 debit_account: {"type":"string","id":17},
                 credit_account: {"type":"string","id":18},
                 unchanged: {"type":"bool","id":19,"options":{"proto3_optional":true}},
+                kept_side_frozen: {"type":"bool","id":20,"options":{"proto3_optional":true}},
               },
             },
             AccountType: {
@@ -2441,6 +2453,7 @@ export const SCHEMA: object = {
               fields: {
                 key: {"type":"bytes","id":1},
                 obeys_locks: {"type":"bool","id":2},
+                keeps_limits: {"type":"bool","id":3},
               },
             },
             Accounting: {
@@ -2525,6 +2538,7 @@ export const SCHEMA: object = {
                 ledger: {"type":"string","id":1},
                 strict: {"type":"bool","id":2},
                 accounts: {"rule":"repeated","type":"ChartEntrySpec","id":3},
+                replace_limits: {"type":"bool","id":4},
               },
             },
             GetChartRequest: {

@@ -1,4 +1,5 @@
 import { type LimitSpec, type OpenAccountCommand, type UpdateAccountCommand } from '../../ledger/commands/commands';
+import { freezeAfter } from '../../ledger/commands/freezes';
 import { withChange } from '../../ledger/labels/labels';
 import { type SpendingSetting } from '../../ledger/spending/spending-limits';
 import { definedFields } from '../../platform/values';
@@ -29,7 +30,8 @@ export function accountEvent(
     const stored = definedFields({ user_data: userData.toString(), metadata, imported_time: importedTime, grant });
     return { type: 'account.opened', account: { ...common, ...stored, label_change: null } };
   }
-  const { closed, frozen, freezeLocked, limitsLocked, labels } = command;
+  const { closed, freezeLocked, limitsLocked, labels } = command;
+  const frozen = freezeAfter(command, outcome.keptSideFrozen);
   return {
     type: 'account.updated',
     account: {

@@ -1,5 +1,5 @@
 /** Turns the accounts and ledgers of a request into commands. */
-import { FREEZES } from '../../ledger/commands/freezes';
+import { FREEZES, freezesSide, SIDES } from '../../ledger/commands/freezes';
 import { METADATA_MAX_BYTES } from '../../ledger/rules/account-rules';
 import { MAX_SCALE, minorFromLimit, normaliseLimit } from '../../ledger/commands/amounts';
 import {
@@ -11,9 +11,11 @@ import {
 } from '../../ledger/codecs/command-codec';
 import { isLedgerCode, normaliseName } from '../../ledger/commands/identifiers';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
+import { KEPT_CONTROLS_VERSION } from '../../ledger/commands/versions';
 import { isPlausibleMicros } from '../../ledger/commands/time-numbers';
 import { DEFAULT_GRANT_PRIORITY, type GrantTerms, MAX_GRANT_PRIORITY } from '../../ledger/grants/grant-terms';
 import { type LedgerReader } from '../../ledger/reader';
+import { type SpendingSetting } from '../../ledger/spending/spending-limits';
 import { definedFields } from '../../platform/values';
 import { type AccountSpec, type AccountUpdate, type LedgerSpec, LimitChange } from '../../proto/generated/ledger-v1';
 import { ItemError, itemError, namedItemError } from './item-error';
@@ -56,7 +58,43 @@ export function openAccountCommand(spec: AccountSpec, reader: LedgerReader): Ope
     ...(typeof spendingLimits === 'object' && { spendingLimits }),
     ...(labels && { labels }),
     ...(grant && { grant }),
+    ...guardOfLimits(spendingLimits, spec, reader),
   };
+}
+
+/** The rules check this, so that two overlapping requests cannot drop each other's limits. */
+function guardOfLimits(
+  setting: SpendingSetting | undefined,
+  { replace_limits: replaces }: Pick<AccountUpdate, 'replace_limits'>,
+  reader: LedgerReader,
+): Pick<UpdateAccountCommand, 'guard'> {
+  const isChecked = typeof setting === 'object' && !replaces && reader.rulesVersion() >= KEPT_CONTROLS_VERSION;
+  return isChecked ? { guard: { keepsLimits: true } } : {};
+}
+
+/** A side that the request does not name stays as it is. Rules before version 10 can only set both sides. */
+function freezeChangeOf(
+  update: AccountUpdate,
+  reader: LedgerReader,
+): Pick<UpdateAccountCommand, 'frozen' | 'keptSide'> | ItemError {
+  const frozen = FREEZES.find((freeze) => freeze === update.frozen);
+  if (frozen !== update.frozen)
+    return namedItemError('limits_invalid', 'frozen', `The value must be one of ${FREEZES.join(', ')}.`);
+  const lifted = FREEZES.find((freeze) => freeze === update.unfreeze && freeze !== 'none');
+  if (lifted !== update.unfreeze)
+    return namedItemError('limits_invalid', 'unfreeze', 'The value must be debits, credits or all.');
+  if (
+    frozen &&
+    lifted &&
+    (frozen === 'none' || SIDES.some((side) => freezesSide(frozen, side) && freezesSide(lifted, side)))
+  )
+    return namedItemError('limits_invalid', 'unfreeze', 'It can be combined only with a freeze of the other side.');
+  const named = frozen ?? lifted;
+  if (named === undefined) return {};
+  const keepsSide =
+    named !== 'none' && !(frozen && lifted) && (lifted !== undefined || reader.rulesVersion() >= KEPT_CONTROLS_VERSION);
+  const keptSide = keepsSide ? SIDES.find((side) => !freezesSide(named, side)) : undefined;
+  return { frozen: frozen ?? 'none', ...definedFields({ keptSide }) };
 }
 
 /** The state machine checks what depends on the owner. */
@@ -87,9 +125,9 @@ export function updateAccountCommand(update: AccountUpdate, reader: LedgerReader
   if (labels instanceof ItemError) return labels;
   const spendingLimits = spendingSettingOf(update.spending_limits, scale, () => view?.spending?.limits);
   if (spendingLimits instanceof ItemError) return withAccountLookup(spendingLimits);
-  const frozen = FREEZES.find((freeze) => freeze === update.frozen);
-  if (frozen !== update.frozen)
-    return namedItemError('limits_invalid', 'frozen', `The value must be one of ${FREEZES.join(', ')}.`);
+  const freeze = freezeChangeOf(update, reader);
+  if (freeze instanceof ItemError) return freeze;
+  const { frozen, keptSide } = freeze;
   const { closed, locked } = update;
   if ((min ?? max ?? closed ?? labels ?? frozen ?? spendingLimits ?? locked) === undefined)
     return itemError('change_empty', 'closed');
@@ -102,7 +140,8 @@ export function updateAccountCommand(update: AccountUpdate, reader: LedgerReader
     min,
     max,
     closed,
-    ...definedFields({ labels, frozen, spendingLimits, freezeLocked, limitsLocked }),
+    ...definedFields({ labels, frozen, keptSide, spendingLimits, freezeLocked, limitsLocked }),
+    ...guardOfLimits(spendingLimits, update, reader),
   };
 }
 

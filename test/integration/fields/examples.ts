@@ -55,6 +55,7 @@ export function accountExamples({ id, payer: account, handles }: Names): Example
     update({ ...limits, min_change: LimitChange.SET, max_change: LimitChange.SET, labels, delete_labels: ['old'] }),
     update({ closed: true, frozen: 'debits', spending_limits }),
     update({ locked: true }),
+    update({ unfreeze: 'credits' }),
     { before: [update({ spending_limits }).request], ...update({ spending_limits: { from_chart: true } }) },
     { request: ['AccountUpdate', { handle: handles[0], closed: true }] },
   ];

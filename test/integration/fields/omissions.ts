@@ -16,7 +16,12 @@ const CURRENT_USAGE = { 'It depends on the time of reading.': [...USAGE, 'grant_
 const HOLD_NUMBER = { 'Callers identify a hold by the id of its transfer.': ['hold.number'] };
 
 export const NOT_WRITTEN: Record<keyof typeof WRITERS | 'all', Omissions> = {
-  all: { account: { 'Only responses have it.': [...USAGE, 'AccountSpec.spending_limits.from_chart'] } },
+  all: {
+    account: {
+      'Only responses have it.': [...USAGE, 'AccountSpec.spending_limits.from_chart'],
+      'It only allows a request; see tightening.test.ts.': ['replace_limits'],
+    },
+  },
   HTTP: {
     account: { 'The URL names the account.': ['handle'] },
     transfer: { 'HTTP names accounts.': ['debit_handle', 'credit_handle'] },
@@ -33,6 +38,7 @@ export const NOT_WRITTEN: Record<keyof typeof WRITERS | 'all', Omissions> = {
         'AccountUpdate.max_balance',
         'AccountUpdate.labels',
       ],
+      'A row states controls, and not changes of them.': ['unfreeze'],
       'A row without spending limits has those of the chart.': ['AccountUpdate.spending_limits.from_chart'],
     },
     transfer: {
@@ -46,7 +52,15 @@ export const NOT_WRITTEN: Record<keyof typeof WRITERS | 'all', Omissions> = {
 export const NOT_READ: Record<keyof typeof READERS | 'all' | 'copy', Omissions> = {
   all: {
     account: {
-      'It says how to change another field.': ['no_min_balance', 'min_change', 'max_change', 'delete_labels', 'locked'],
+      'It says how to change another field.': [
+        'no_min_balance',
+        'min_change',
+        'max_change',
+        'delete_labels',
+        'locked',
+        'unfreeze',
+        'replace_limits',
+      ],
       'Only responses have it.': USAGE.flatMap((path) => [`AccountSpec.${path}`, `AccountUpdate.${path}`]),
       'The node of this test has no chart.': ['spending_limits.from_chart'],
     },

@@ -1,6 +1,6 @@
 import { CONDITION_TESTS } from '../../../src/ledger/commands/conditions';
 import { type Destination } from '../../../src/ledger/commands/split-command';
-import { FREEZES } from '../../../src/ledger/commands/freezes';
+import { FREEZES, SIDES } from '../../../src/ledger/commands/freezes';
 import { type TransferId, normaliseId } from '../../../src/ledger/commands/identifiers';
 import { TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
 import { type TimeZone } from '../../../src/ledger/spending/calendar';
@@ -85,6 +85,10 @@ export class ControlDrawer {
     }
     const guard = { key: random.bytes(24).toString('base64'), obeysLocks: random.chance(0.5) || undefined };
     const lock = () => (guard.obeysLocks ? undefined : flows.pick([undefined, true, true, false]));
+    if (this.rulesVersion >= 10) {
+      Object.assign(guard, { keepsLimits: random.chance(0.5) || undefined });
+      Object.assign(command, { keptSide: flows.pick([undefined, ...SIDES]) });
+    }
     changes.push({ ...command, guard, freezeLocked: lock(), limitsLocked: lock() } as Command);
     return changes.at(-1)!;
   }

@@ -193,6 +193,10 @@ export class FieldDrawer {
     };
   }
 
+  private keepingLimits(guard: ChangeGuard | undefined): ChangeGuard | undefined {
+    return guard && this.controls.rulesVersion >= 10 ? { ...guard, keepsLimits: this.maybe(true, 0.5) } : guard;
+  }
+
   private opening(): Command {
     const labels = Object.entries(this.labelChange()).filter(([, value]) => value !== null);
     return {
@@ -202,7 +206,7 @@ export class FieldDrawer {
       importedTime: this.maybe(this.ledger.time - HOUR),
       spendingLimits: this.maybe(this.limits(), 0.7),
       labels: labels.length > 0 ? Object.fromEntries(labels) : undefined,
-      guard: this.guard(),
+      guard: this.keepingLimits(this.guard()),
     } as Command;
   }
 

@@ -7,7 +7,7 @@ import {
 } from '../../../src/ledger/codecs/command-codec';
 import { FIRST_NUMBER } from '../../../src/ledger/tables/first-number';
 import { readDecimal, toMinor } from './decimals';
-import { hasOwnLimits, limitsOf, paymentOf, spend } from './spending';
+import { dropsLimit, hasOwnLimits, limitsOf, paymentOf, spend } from './spending';
 import {
   BURNS,
   contentOf,
@@ -188,6 +188,12 @@ export class Model {
       if (hasOwn && command.guard?.obeysLocks && entryOf(known, command.name)?.locked)
         return this.answer('setting_locked');
       const { grant, spendingLimits } = command;
+      if (
+        command.guard?.keepsLimits &&
+        spendingLimits &&
+        dropsLimit({ ledger: known, name: command.name }, spendingLimits)
+      )
+        return this.answer('spending_limit_dropped');
       const ownMin = hasZeroMinimum ? 0n : (min as bigint);
       const refusal = grant && grantError(this.facts, command.name, known, grant, ownMin, this.time);
       if (refusal) return this.answer(refusal);
@@ -232,7 +238,17 @@ export class Model {
     if (typeof min === 'string') return this.answer(min);
     if (typeof max === 'string') return this.answer(max);
     const setting = command.spendingLimits;
-    const changesFreeze = command.frozen !== undefined && command.frozen !== (account.frozen ?? 'none');
+    const isFrozen = (side: string): boolean =>
+      ['all', side].includes((side === command.keptSide && account.frozen) || '') ||
+      ['all', side].includes(command.frozen ?? account.frozen ?? '');
+    const frozen = isFrozen('debits')
+      ? isFrozen('credits')
+        ? 'all'
+        : 'debits'
+      : isFrozen('credits')
+        ? 'credits'
+        : 'none';
+    const changesFreeze = frozen !== (account.frozen ?? 'none');
     const changesSpending = setting === 'chart' ? account.spendingLimits : setting && !hasOwnLimits(account, setting);
     const changesLimits = min !== account.min || max !== account.max || changesSpending;
     const areLimitsLocked = account.limitsLocked || entryOf(account.ledger, account.name)?.locked;
@@ -253,16 +269,18 @@ export class Model {
     const isAbove =
       max !== undefined && posted + account.creditsHeld > max && (account.max === undefined || max < account.max);
     if (isBelow || isAbove) return this.answer('limit_violated');
+    if (command.guard?.keepsLimits && typeof setting === 'object' && dropsLimit(account, setting))
+      return this.answer('spending_limit_dropped');
     const grant = account.ledger.hasRules9 ? account.grant : undefined;
     if (grant && min !== 0n && min !== account.min) return this.answer('grant_invalid');
     if (grant && account.closed && command.closed === false && hasNoRoom(this.facts, grant, this.time))
       return this.answer('too_many_grants');
-    const { closed = account.closed, frozen = account.frozen, spendingLimits = account.spendingLimits } = command;
+    const { closed = account.closed, spendingLimits = account.spendingLimits } = command;
     Object.assign(account, {
       min,
       max,
       closed,
-      frozen,
+      frozen: command.frozen ? frozen : account.frozen,
       freezeLocked: command.freezeLocked ?? (changesFreeze && frozen === 'none' ? false : account.freezeLocked),
       limitsLocked: command.limitsLocked ?? account.limitsLocked,
       spendingLimits: spendingLimits === 'chart' ? undefined : spendingLimits,

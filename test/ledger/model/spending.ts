@@ -34,6 +34,23 @@ export function limitsOf({ spendingLimits, ledger, name }: Payer): readonly Spen
   return spendingLimits ?? entryOf(ledger, name)?.spendingLimits ?? [];
 }
 
+/** Whether a list leaves out an amount or a count of one period. An empty list may remove limits that the chart lacks. */
+export function dropsLimit(payer: Payer, next: readonly SpendingLimit[]): boolean {
+  if (next.length === 0 && limitsOf({ ...payer, spendingLimits: undefined }).length === 0) return false;
+  const kindsOf = (limits: readonly SpendingLimit[]): string[] =>
+    [
+      ...new Set(
+        limits.flatMap(({ per, zone, amount, count }) =>
+          [amount !== undefined && 'amount', count !== undefined && 'count'].flatMap((bound) =>
+            bound ? `${per} ${bound} ${per === 'transaction' ? '' : zone.name}` : [],
+          ),
+        ),
+      ),
+    ].map((kind) => kind.split(' ', 2).join(' '));
+  const offered = kindsOf(next);
+  return kindsOf(limitsOf(payer)).some((kind) => !offered.includes(kind) || !offered.splice(offered.indexOf(kind), 1));
+}
+
 export function hasOwnLimits({ spendingLimits }: Payer, limits: readonly SpendingLimit[]): boolean {
   const textOf = ({ amount, count, per, zone }: SpendingLimit): string => `${amount} ${count} ${per} ${zone.name}`;
   return spendingLimits?.map(textOf).join() === limits.map(textOf).join();

@@ -143,7 +143,7 @@ function testLocks(): void {
     expect(await asTenant('POST /accounts', { name: 'a:5', ledger: 'USD', spending_limits: [] })).toMatchObject(LOCKED);
     expect(await asTenant('POST /ledgers/USD/chart', { accounts: [entry] })).toMatchObject(LOCKED);
     expect(await asTenant('POST /accounts', { name: 'a:5', ledger: 'USD' })).toMatchObject({ isOk: true });
-    await must('PATCH /accounts/a:4', { spending_limits: [] });
+    await must('PATCH /accounts/a:4', { spending_limits: [], replace_limits: true });
   });
 }
 

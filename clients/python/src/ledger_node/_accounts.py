@@ -64,6 +64,7 @@ class AccountCalls:
         min_balance: Limit = None,
         max_balance: Amount | None = None,
         spending_limits: Sequence[SpendingLimit] | None = None,
+        replace_limits: bool = False,
         grant: Grant | None = None,
         labels: Mapping[str, str] | None = None,
         user_data: int = 0,
@@ -81,6 +82,7 @@ class AccountCalls:
                 max_balance=optional_amount(max_balance),
                 labels=label_list(labels),
                 spending_limits=spending,
+                replace_limits=replace_limits,
                 grant=grant_message(grant),
                 user_data=user_data,
                 metadata=metadata,
@@ -99,15 +101,18 @@ class AccountCalls:
         max_balance: Limit = None,
         closed: bool | None = None,
         frozen: Freeze | None = None,
+        unfreeze: Literal["debits", "credits", "all"] | None = None,
         locked: bool | None = None,
         spending_limits: Sequence[SpendingLimit] | Literal["default"] | None = None,
+        replace_limits: bool = False,
         labels: Mapping[str, str] | None = None,
         delete_labels: Iterable[str] = (),
         timeout: float | None = None,
     ) -> None:
         """Changes the given settings. The change takes effect at most once, even if the client retries it.
 
-        `spending_limits` replaces all of them: `[]` means none, and "default" means those of the chart.
+        `frozen` adds to the freeze, and `unfreeze` lifts a side of it. `spending_limits` lists all limits: `[]` means
+        none, and "default" means those of the chart. To leave out a limit that the account has, set `replace_limits`.
         With `locked`, only an administrator can change the freeze or limits of this call, or both if it has neither.
         """
         update = pb.AccountUpdate(
@@ -117,6 +122,8 @@ class AccountCalls:
             max_change=limit_change(max_balance),
             max_balance=limit_text(max_balance),
             frozen=frozen,
+            unfreeze=unfreeze,
+            replace_limits=replace_limits,
             spending_limits=spending_message(spending_limits),
             labels=label_list(labels),
             delete_labels=names(delete_labels),

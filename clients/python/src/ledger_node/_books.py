@@ -134,13 +134,21 @@ class BookCalls:
     _caller: Caller
 
     async def set_chart(
-        self, ledger: str, entries: Iterable[ChartEntry], *, strict: bool = False, timeout: float | None = None
+        self,
+        ledger: str,
+        entries: Iterable[ChartEntry],
+        *,
+        strict: bool = False,
+        replace_limits: bool = False,
+        timeout: float | None = None,
     ) -> Chart:
         """Replaces the chart of accounts of a ledger. The first entry that matches an account applies.
 
         With `strict`, a new account must match an entry. Existing accounts keep their balance limits.
+        With `replace_limits`, an entry may take accounts away from another one without repeating its limits.
         """
-        request = pb.SetChartRequest(ledger=ledger, strict=strict, accounts=[_entry_message(each) for each in entries])
+        accounts = [_entry_message(each) for each in entries]
+        request = pb.SetChartRequest(ledger=ledger, strict=strict, accounts=accounts, replace_limits=replace_limits)
         m = await self._caller.call(ACCOUNTING + "SetChart", request, pb.ChartResponse, "idempotent", timeout)
         return _chart_of(m)
 

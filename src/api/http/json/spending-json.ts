@@ -30,7 +30,8 @@ export const changedSpendingLimitsField = z
   .meta({
     ...spendingLimitsField.meta(),
     anyOf: undefined,
-    description: 'Replaces all spending limits. `[]` means none, and the text `default` means those of the chart.',
+    description:
+      'All spending limits of the account; see `replace_limits`. `[]` means none, and the text `default` means those of the chart.',
   });
 
 export function parseSpendingLimits(list: readonly unknown[], path = 'spending_limits'): SpendingLimitSpec[] {

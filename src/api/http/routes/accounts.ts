@@ -1,7 +1,7 @@
 /** `/api/v1/accounts`: opens, updates, shows and lists accounts. */
 import { z } from 'zod';
 import { type OpenAccountCommand, type UpdateAccountCommand } from '../../../ledger/codecs/command-codec';
-import { FREEZES } from '../../../ledger/commands/freezes';
+import { FREEZES, SIDES } from '../../../ledger/commands/freezes';
 import { normaliseName } from '../../../ledger/commands/identifiers';
 import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { DEFAULT_GRANT_PRIORITY, MAX_GRANT_PRIORITY } from '../../../ledger/grants/grant-terms';
@@ -100,6 +100,7 @@ const AccountRequest = requestBody(
     labels: labelsField,
     imported_time: field.time.describe(`${field.TIME_FORMS}; for imports: when it was opened in the source system.`),
     spending_limits: spendingLimitsField.optional().describe('At most 8. Those of the chart if omitted.'),
+    replace_limits: field.flag.default(false).describe('Allows `spending_limits` to leave out a limit of the chart.'),
     time_zone: timeZoneField.describe(
       'The zone of `imported_time` and `grant.expires_at`, if they have no offset. Default: UTC.',
     ),
@@ -135,8 +136,18 @@ const AccountUpdate = requestBody(
     labels: labelChangeField,
     no_min_balance: field.flag.default(false).describe('Removes the minimum.'),
     no_max_balance: field.flag.default(false).describe('Removes the maximum.'),
-    frozen: field.oneOf(FREEZES).optional().describe('Which new transfers the account refuses.'),
+    frozen: field
+      .oneOf(FREEZES)
+      .optional()
+      .describe('Freezes this side in addition to what is frozen. `none` lifts the whole freeze.'),
+    unfreeze: field
+      .oneOf([...SIDES, 'all'])
+      .optional()
+      .describe('Lifts the freeze of this side.'),
     spending_limits: changedSpendingLimitsField,
+    replace_limits: field.flag
+      .default(false)
+      .describe('Allows `spending_limits` to leave out a limit that the account has.'),
     locked: field.flag
       .optional()
       .describe(
@@ -235,6 +246,8 @@ export const ACCOUNT_ROUTES = [
         max_balance,
         ...labelChangeFields(body.labels),
         ...(body.frozen && { frozen: body.frozen }),
+        ...(body.unfreeze && { unfreeze: body.unfreeze }),
+        replace_limits: body.replace_limits,
         ...(body.locked !== undefined && { locked: body.locked }),
         spending_limits: parseSpendingSetting(body.spending_limits),
       };

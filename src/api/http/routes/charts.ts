@@ -34,6 +34,9 @@ const ChartRequest = requestBody(
   {
     strict: field.flag.default(false).describe('Refuses a new name that matches no pattern.'),
     accounts: field.listOf(ChartEntryRequest).describe('At most 500. The first matching entry applies.'),
+    replace_limits: field.flag
+      .default(false)
+      .describe('Allows an entry to take accounts away from another one without repeating its limits and its lock.'),
   },
   { example: { strict: false, accounts: [{ pattern: 'sellers:*:payable', type: 'liability', auto_open: true }] } },
 );
@@ -61,11 +64,11 @@ export const CHART_ROUTES = [
     body: ChartRequest,
     responses: { 200: ['The chart, with the defaults filled in.', ChartSchema], 404: 'There is no such ledger.' },
     async handle(request, { node }) {
-      const { strict, accounts } = request.body;
+      const { accounts, ...chart } = request.body;
       const { value, position } = await setChart(
         node,
         request.params.code,
-        { strict, accounts: accounts.map(entryOf) },
+        { ...chart, accounts: accounts.map(entryOf) },
         request,
       );
       return ok({ ...value, ...position });

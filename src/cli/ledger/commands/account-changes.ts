@@ -1,16 +1,22 @@
 /** The subcommands of `account` that change existing accounts. */
 import { type Command } from 'commander';
 import { type AccountChange, type LedgerClient, LedgerError } from '../../../client';
+import { type Side, SIDES } from '../../../ledger/commands/freezes';
 import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
 import { definedFields } from '../../../platform/values';
 import { type LimitOptions, limitOrNone, collectRepeated } from '../arguments';
 import { oneOf, type Session } from '../session';
-import { SPENDING_LIMIT_HELP, parseSpendingOptions } from '../spending-options';
+import {
+  REPLACE_LIMITS_OPTION,
+  replacesLimits,
+  SPENDING_LIMIT_HELP,
+  type SpendingOptions,
+  parseSpendingOptions,
+} from '../spending-options';
 import { CommandRefusedError, UsageError } from '../terminal';
 import { labelChangeOf } from '../label-options';
 
-interface LimitChangeOptions extends LimitOptions {
-  readonly spendingLimit?: readonly string[];
+interface LimitChangeOptions extends LimitOptions, SpendingOptions {
   readonly locked?: boolean;
 }
 
@@ -33,21 +39,20 @@ export function addAccountChangeCommands(account: Command, session: () => Sessio
     .command('freeze')
     .description('refuse new debits, credits or both; existing holds can still be posted and voided')
     .argument('<name...>')
-    .option(
-      '--only <debits|credits>',
-      'freeze one side, and unfreeze the other',
-      oneOf('--only', ['debits', 'credits']),
-    )
+    .option('--only <debits|credits>', 'freeze one side, and leave the other as it is', oneOf('--only', SIDES))
     .option('--locked', 'only an administrator can change this freeze')
     .option('--no-locked', 'remove that lock')
-    .action((names: string[], { only, locked }: { readonly only?: 'debits' | 'credits'; readonly locked?: boolean }) =>
+    .action((names: string[], { only, locked }: { readonly only?: Side; readonly locked?: boolean }) =>
       updateAccounts(session(), names, { frozen: only ?? 'all', ...definedFields({ locked }) }),
     );
   account
     .command('unfreeze')
     .description('accept debits and credits again')
     .argument('<name...>')
-    .action((names: string[]) => updateAccounts(session(), names, { frozen: 'none' }));
+    .option('--only <debits|credits>', 'unfreeze one side, and leave the other as it is', oneOf('--only', SIDES))
+    .action((names: string[], { only }: { readonly only?: Side }) =>
+      updateAccounts(session(), names, only ? { unfreeze: only } : { frozen: 'none' }),
+    );
   account
     .command('label')
     .description('set and delete labels of an account')
@@ -78,9 +83,10 @@ function addLimitsCommand(account: Command, session: () => Session): void {
     .option('--max-balance <amount|none|default>', "maximum balance; 'default' uses the ledger's setting")
     .option(
       '--spending-limit <limit|none|default>',
-      `${SPENDING_LIMIT_HELP}; replaces all; 'default' uses the chart`,
+      `${SPENDING_LIMIT_HELP}; list all limits; 'default' uses the chart`,
       collectRepeated,
     )
+    .option(...REPLACE_LIMITS_OPTION)
     .option('--locked', 'only an administrator can change the limits')
     .option('--no-locked', 'remove that lock')
     .action((names: string[], options: LimitChangeOptions) => {
@@ -99,6 +105,7 @@ function addLimitsCommand(account: Command, session: () => Session): void {
           minBalance: limitOrNone(minBalance),
           maxBalance: limitOrNone(maxBalance),
           spendingLimits,
+          replaceLimits: replacesLimits(options),
           locked,
         }),
       );
@@ -108,13 +115,17 @@ function addLimitsCommand(account: Command, session: () => Session): void {
 async function updateAccounts(session: Session, names: readonly string[], update: AccountChange): Promise<void> {
   if (names.length > MAX_BATCH_ITEMS) throw new UsageError(`account: at most ${MAX_BATCH_ITEMS} accounts at once`);
   const changes = names.map((account) => ({ account, ...update }));
-  const { frozen } = update;
+  const frozen = update.frozen ?? update.unfreeze;
   const results = await session.withClient(async (client) => {
-    const before = frozen && (await Promise.all(names.map((name) => freezeOf(client, name))));
-    return (await client.updateAccounts(changes)).map((outcome, i) => ({
+    const readFreezes = async (): Promise<(string | null)[] | undefined> =>
+      frozen && Promise.all(names.map((name) => freezeOf(client, name)));
+    const before = await readFreezes();
+    const outcomes = await client.updateAccounts(changes);
+    const after = await readFreezes();
+    return outcomes.map((outcome, i) => ({
       name: names[i]!,
       ...outcome,
-      ...(before && { frozenBefore: before[i], frozen: outcome.result === 'ok' ? frozen : before[i] }),
+      ...(before && after && { frozenBefore: before[i], frozen: after[i] }),
     }));
   });
   session.output.list(

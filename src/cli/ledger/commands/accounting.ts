@@ -29,6 +29,10 @@ interface CloseFlags extends LedgerFlag {
   readonly yes: boolean;
 }
 
+interface ChartFlags extends LedgerFlag {
+  readonly replaceLimits?: boolean;
+}
+
 export function addAccountingCommands(program: Command, session: () => Session): void {
   program
     .command('ledgers')
@@ -40,7 +44,11 @@ export function addAccountingCommands(program: Command, session: () => Session):
     .description('replace the chart; existing accounts and balances do not change')
     .argument('<file>', 'YAML file with the chart, or "-" for stdin')
     .option('--ledger <code>', 'ledger (default: the one that the file names, or the only one)')
-    .action((file: string, { ledger }: LedgerFlag) => setChart(session(), file, ledger));
+    .option(
+      '--replace-limits',
+      'let an entry take accounts away from another without repeating its limits and its lock',
+    )
+    .action((file: string, options: ChartFlags) => setChart(session(), file, options));
   chart
     .command('show')
     .description('print the chart as YAML')
@@ -162,7 +170,8 @@ async function listLedgers(session: Session): Promise<void> {
   session.output.list({ ledgers }, columnNames, rows);
 }
 
-async function setChart(session: Session, file: string, ledgerFlag: string | undefined): Promise<void> {
+async function setChart(session: Session, file: string, options: ChartFlags): Promise<void> {
+  const { ledger: ledgerFlag, replaceLimits = false } = options;
   const { parseChart } = await import('../chart-file.js');
   const { ledger: ledgerOption, chart } = parseChart(file, await readDocument(session.terminal, 'chart set', file));
   if (ledgerFlag !== undefined && ledgerOption !== undefined && ledgerFlag !== ledgerOption) {
@@ -170,7 +179,7 @@ async function setChart(session: Session, file: string, ledgerFlag: string | und
   }
   const [ledger, stored] = await session.withClient(async (client) => {
     const code = ledgerFlag ?? ledgerOption ?? (await chosenLedger(client, undefined)).code;
-    return [code, await client.accounting.setChart(code, chart)] as const;
+    return [code, await client.accounting.setChart(code, { ...chart, replaceLimits })] as const;
   });
   session.output.record({ ledger, ...stored }, [
     ['ledger', ledger],

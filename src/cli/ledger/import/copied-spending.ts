@@ -35,6 +35,7 @@ export class CopiedSpending implements RowSink {
         [...run.limits].map(([account, spendingLimits]) => ({
           account,
           spendingLimits: spendingLimits.length > 0 ? spendingLimits : 'default',
+          replaceLimits: true,
         })),
       );
       results.push(...(await this.next.submit(run.units, isWholeInput && runs.length === 1)));

@@ -10,7 +10,6 @@ import {
 } from '../../../client';
 import { resultInfo } from '../../../ledger/commands/result-codes';
 import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
-import { definedFields } from '../../../platform/values';
 import { UsageError } from '../terminal';
 import { type RowUnit } from './input-chunks';
 import { PackableRows } from './packable-rows';
@@ -134,7 +133,10 @@ export class RowSender implements RowSink {
   private controlChangesOf({ account, controls: { lock, ...controls } = {} }: ImportRow): AccountChange[] {
     if (!account) return [];
     const { name, spendingLimits } = account;
-    const settings = { ...controls, ...(this.setsOnlyControls && definedFields({ spendingLimits })) };
+    const settings = {
+      ...controls,
+      ...(this.setsOnlyControls && spendingLimits && { spendingLimits, replaceLimits: true }),
+    };
     const changes: AccountChange[] = Object.keys(settings).length > 0 ? [{ account: name, ...settings }] : [];
     // A change locks the settings that it names, or all if it names none.
     const named = {

@@ -69,14 +69,16 @@ class ChartEntrySpec(_message.Message):
     def __init__(self, pattern: _Optional[str] = ..., type: _Optional[_Union[_record_pb2.AccountType, str]] = ..., auto_open: _Optional[bool] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., spending_limits: _Optional[_Iterable[_Union[_ledger_pb2.SpendingLimit, _Mapping]]] = ..., locked: _Optional[bool] = ...) -> None: ...
 
 class SetChartRequest(_message.Message):
-    __slots__ = ("ledger", "strict", "accounts")
+    __slots__ = ("ledger", "strict", "accounts", "replace_limits")
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     STRICT_FIELD_NUMBER: _ClassVar[int]
     ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    REPLACE_LIMITS_FIELD_NUMBER: _ClassVar[int]
     ledger: str
     strict: bool
     accounts: _containers.RepeatedCompositeFieldContainer[ChartEntrySpec]
-    def __init__(self, ledger: _Optional[str] = ..., strict: _Optional[bool] = ..., accounts: _Optional[_Iterable[_Union[ChartEntrySpec, _Mapping]]] = ...) -> None: ...
+    replace_limits: bool
+    def __init__(self, ledger: _Optional[str] = ..., strict: _Optional[bool] = ..., accounts: _Optional[_Iterable[_Union[ChartEntrySpec, _Mapping]]] = ..., replace_limits: _Optional[bool] = ...) -> None: ...
 
 class GetChartRequest(_message.Message):
     __slots__ = ("ledger", "consistency", "account")

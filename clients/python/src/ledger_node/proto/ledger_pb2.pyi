@@ -128,7 +128,7 @@ class CreateLedgersResponse(_message.Message):
     def __init__(self, results: _Optional[_Iterable[_Union[ItemResult, _Mapping]]] = ..., position: _Optional[_Union[ReadPosition, _Mapping]] = ...) -> None: ...
 
 class AccountSpec(_message.Message):
-    __slots__ = ("name", "ledger", "min_balance", "no_min_balance", "max_balance", "user_data", "metadata", "imported_time", "labels", "spending_limits", "grant")
+    __slots__ = ("name", "ledger", "min_balance", "no_min_balance", "max_balance", "user_data", "metadata", "imported_time", "labels", "spending_limits", "grant", "replace_limits")
     NAME_FIELD_NUMBER: _ClassVar[int]
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
@@ -140,6 +140,7 @@ class AccountSpec(_message.Message):
     LABELS_FIELD_NUMBER: _ClassVar[int]
     SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
     GRANT_FIELD_NUMBER: _ClassVar[int]
+    REPLACE_LIMITS_FIELD_NUMBER: _ClassVar[int]
     name: str
     ledger: str
     min_balance: str
@@ -151,7 +152,8 @@ class AccountSpec(_message.Message):
     labels: _containers.RepeatedCompositeFieldContainer[_record_pb2.Label]
     spending_limits: SpendingLimits
     grant: GrantTerms
-    def __init__(self, name: _Optional[str] = ..., ledger: _Optional[str] = ..., min_balance: _Optional[str] = ..., no_min_balance: _Optional[bool] = ..., max_balance: _Optional[str] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., imported_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., spending_limits: _Optional[_Union[SpendingLimits, _Mapping]] = ..., grant: _Optional[_Union[GrantTerms, _Mapping]] = ...) -> None: ...
+    replace_limits: bool
+    def __init__(self, name: _Optional[str] = ..., ledger: _Optional[str] = ..., min_balance: _Optional[str] = ..., no_min_balance: _Optional[bool] = ..., max_balance: _Optional[str] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., imported_time: _Optional[int] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., spending_limits: _Optional[_Union[SpendingLimits, _Mapping]] = ..., grant: _Optional[_Union[GrantTerms, _Mapping]] = ..., replace_limits: _Optional[bool] = ...) -> None: ...
 
 class GrantTerms(_message.Message):
     __slots__ = ("of", "expires_at", "priority")
@@ -212,7 +214,7 @@ class OpenAccountResult(_message.Message):
     def __init__(self, result: _Optional[_Union[ItemResult, _Mapping]] = ..., handle: _Optional[int] = ...) -> None: ...
 
 class AccountUpdate(_message.Message):
-    __slots__ = ("account", "handle", "min_change", "min_balance", "max_change", "max_balance", "closed", "labels", "delete_labels", "frozen", "spending_limits", "locked")
+    __slots__ = ("account", "handle", "min_change", "min_balance", "max_change", "max_balance", "closed", "labels", "delete_labels", "frozen", "spending_limits", "locked", "unfreeze", "replace_limits")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     HANDLE_FIELD_NUMBER: _ClassVar[int]
     MIN_CHANGE_FIELD_NUMBER: _ClassVar[int]
@@ -225,6 +227,8 @@ class AccountUpdate(_message.Message):
     FROZEN_FIELD_NUMBER: _ClassVar[int]
     SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
     LOCKED_FIELD_NUMBER: _ClassVar[int]
+    UNFREEZE_FIELD_NUMBER: _ClassVar[int]
+    REPLACE_LIMITS_FIELD_NUMBER: _ClassVar[int]
     account: str
     handle: int
     min_change: LimitChange
@@ -237,7 +241,9 @@ class AccountUpdate(_message.Message):
     frozen: str
     spending_limits: SpendingLimits
     locked: bool
-    def __init__(self, account: _Optional[str] = ..., handle: _Optional[int] = ..., min_change: _Optional[_Union[LimitChange, str]] = ..., min_balance: _Optional[str] = ..., max_change: _Optional[_Union[LimitChange, str]] = ..., max_balance: _Optional[str] = ..., closed: _Optional[bool] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., delete_labels: _Optional[_Iterable[str]] = ..., frozen: _Optional[str] = ..., spending_limits: _Optional[_Union[SpendingLimits, _Mapping]] = ..., locked: _Optional[bool] = ...) -> None: ...
+    unfreeze: str
+    replace_limits: bool
+    def __init__(self, account: _Optional[str] = ..., handle: _Optional[int] = ..., min_change: _Optional[_Union[LimitChange, str]] = ..., min_balance: _Optional[str] = ..., max_change: _Optional[_Union[LimitChange, str]] = ..., max_balance: _Optional[str] = ..., closed: _Optional[bool] = ..., labels: _Optional[_Iterable[_Union[_record_pb2.Label, _Mapping]]] = ..., delete_labels: _Optional[_Iterable[str]] = ..., frozen: _Optional[str] = ..., spending_limits: _Optional[_Union[SpendingLimits, _Mapping]] = ..., locked: _Optional[bool] = ..., unfreeze: _Optional[str] = ..., replace_limits: _Optional[bool] = ...) -> None: ...
 
 class UpdateAccountsRequest(_message.Message):
     __slots__ = ("accounts",)

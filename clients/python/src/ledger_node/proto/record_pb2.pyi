@@ -84,6 +84,7 @@ class ResultCode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     SOURCE_MAY_OVERDRAW: _ClassVar[ResultCode]
     GRANT_OVERDRAWN: _ClassVar[ResultCode]
     TOO_MANY_TRANSFERS: _ClassVar[ResultCode]
+    SPENDING_LIMIT_DROPPED: _ClassVar[ResultCode]
 
 class AccountType(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = ()
@@ -168,6 +169,7 @@ GRANTS_CHANGED: ResultCode
 SOURCE_MAY_OVERDRAW: ResultCode
 GRANT_OVERDRAWN: ResultCode
 TOO_MANY_TRANSFERS: ResultCode
+SPENDING_LIMIT_DROPPED: ResultCode
 ACCOUNT_TYPE_UNSPECIFIED: AccountType
 ASSET: AccountType
 LIABILITY: AccountType
@@ -326,7 +328,7 @@ class LoggedGrant(_message.Message):
     def __init__(self, owner: _Optional[str] = ..., expires_at: _Optional[int] = ..., priority: _Optional[int] = ...) -> None: ...
 
 class UpdateAccount(_message.Message):
-    __slots__ = ("account", "handle", "min_kind", "max_kind", "min_balance", "max_balance", "closed", "frozen", "spending_limits", "freeze_locked", "limits_locked", "labels", "guard")
+    __slots__ = ("account", "handle", "min_kind", "max_kind", "min_balance", "max_balance", "closed", "frozen", "spending_limits", "freeze_locked", "limits_locked", "kept_side", "labels", "guard")
     ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     HANDLE_FIELD_NUMBER: _ClassVar[int]
     MIN_KIND_FIELD_NUMBER: _ClassVar[int]
@@ -338,6 +340,7 @@ class UpdateAccount(_message.Message):
     SPENDING_LIMITS_FIELD_NUMBER: _ClassVar[int]
     FREEZE_LOCKED_FIELD_NUMBER: _ClassVar[int]
     LIMITS_LOCKED_FIELD_NUMBER: _ClassVar[int]
+    KEPT_SIDE_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     GUARD_FIELD_NUMBER: _ClassVar[int]
     account: str
@@ -351,9 +354,10 @@ class UpdateAccount(_message.Message):
     spending_limits: LoggedSpendingLimits
     freeze_locked: int
     limits_locked: int
+    kept_side: int
     labels: LabelChange
     guard: ChangeGuard
-    def __init__(self, account: _Optional[str] = ..., handle: _Optional[int] = ..., min_kind: _Optional[int] = ..., max_kind: _Optional[int] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., closed: _Optional[int] = ..., frozen: _Optional[int] = ..., spending_limits: _Optional[_Union[LoggedSpendingLimits, _Mapping]] = ..., freeze_locked: _Optional[int] = ..., limits_locked: _Optional[int] = ..., labels: _Optional[_Union[LabelChange, _Mapping]] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
+    def __init__(self, account: _Optional[str] = ..., handle: _Optional[int] = ..., min_kind: _Optional[int] = ..., max_kind: _Optional[int] = ..., min_balance: _Optional[str] = ..., max_balance: _Optional[str] = ..., closed: _Optional[int] = ..., frozen: _Optional[int] = ..., spending_limits: _Optional[_Union[LoggedSpendingLimits, _Mapping]] = ..., freeze_locked: _Optional[int] = ..., limits_locked: _Optional[int] = ..., kept_side: _Optional[int] = ..., labels: _Optional[_Union[LabelChange, _Mapping]] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class LoggedSpendingLimits(_message.Message):
     __slots__ = ("limits", "from_chart")
@@ -1082,7 +1086,7 @@ class SplitTarget(_message.Message):
     def __init__(self, id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., leg: _Optional[int] = ..., step: _Optional[int] = ...) -> None: ...
 
 class Outcome(_message.Message):
-    __slots__ = ("result", "replayed", "debit_handle", "credit_handle", "amount_moved", "ledger", "scale", "offset", "timestamp", "opened_debit", "opened_credit", "amount_held", "amount_released", "hold", "hold_id", "hold_text_id", "debit_account", "credit_account", "unchanged")
+    __slots__ = ("result", "replayed", "debit_handle", "credit_handle", "amount_moved", "ledger", "scale", "offset", "timestamp", "opened_debit", "opened_credit", "amount_held", "amount_released", "hold", "hold_id", "hold_text_id", "debit_account", "credit_account", "unchanged", "kept_side_frozen")
     RESULT_FIELD_NUMBER: _ClassVar[int]
     REPLAYED_FIELD_NUMBER: _ClassVar[int]
     DEBIT_HANDLE_FIELD_NUMBER: _ClassVar[int]
@@ -1102,6 +1106,7 @@ class Outcome(_message.Message):
     DEBIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     CREDIT_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     UNCHANGED_FIELD_NUMBER: _ClassVar[int]
+    KEPT_SIDE_FROZEN_FIELD_NUMBER: _ClassVar[int]
     result: ResultCode
     replayed: bool
     debit_handle: int
@@ -1121,7 +1126,8 @@ class Outcome(_message.Message):
     debit_account: str
     credit_account: str
     unchanged: bool
-    def __init__(self, result: _Optional[_Union[ResultCode, str]] = ..., replayed: _Optional[bool] = ..., debit_handle: _Optional[int] = ..., credit_handle: _Optional[int] = ..., amount_moved: _Optional[bytes] = ..., ledger: _Optional[str] = ..., scale: _Optional[int] = ..., offset: _Optional[int] = ..., timestamp: _Optional[int] = ..., opened_debit: _Optional[bool] = ..., opened_credit: _Optional[bool] = ..., amount_held: _Optional[bytes] = ..., amount_released: _Optional[bytes] = ..., hold: _Optional[int] = ..., hold_id: _Optional[bytes] = ..., hold_text_id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., unchanged: _Optional[bool] = ...) -> None: ...
+    kept_side_frozen: bool
+    def __init__(self, result: _Optional[_Union[ResultCode, str]] = ..., replayed: _Optional[bool] = ..., debit_handle: _Optional[int] = ..., credit_handle: _Optional[int] = ..., amount_moved: _Optional[bytes] = ..., ledger: _Optional[str] = ..., scale: _Optional[int] = ..., offset: _Optional[int] = ..., timestamp: _Optional[int] = ..., opened_debit: _Optional[bool] = ..., opened_credit: _Optional[bool] = ..., amount_held: _Optional[bytes] = ..., amount_released: _Optional[bytes] = ..., hold: _Optional[int] = ..., hold_id: _Optional[bytes] = ..., hold_text_id: _Optional[str] = ..., debit_account: _Optional[str] = ..., credit_account: _Optional[str] = ..., unchanged: _Optional[bool] = ..., kept_side_frozen: _Optional[bool] = ...) -> None: ...
 
 class SetChart(_message.Message):
     __slots__ = ("ledger", "strict", "entries", "revision", "guard")
@@ -1264,9 +1270,11 @@ class MovedId(_message.Message):
     def __init__(self, id: _Optional[str] = ..., transaction: _Optional[bool] = ..., to: _Optional[int] = ...) -> None: ...
 
 class ChangeGuard(_message.Message):
-    __slots__ = ("key", "obeys_locks")
+    __slots__ = ("key", "obeys_locks", "keeps_limits")
     KEY_FIELD_NUMBER: _ClassVar[int]
     OBEYS_LOCKS_FIELD_NUMBER: _ClassVar[int]
+    KEEPS_LIMITS_FIELD_NUMBER: _ClassVar[int]
     key: bytes
     obeys_locks: bool
-    def __init__(self, key: _Optional[bytes] = ..., obeys_locks: _Optional[bool] = ...) -> None: ...
+    keeps_limits: bool
+    def __init__(self, key: _Optional[bytes] = ..., obeys_locks: _Optional[bool] = ..., keeps_limits: _Optional[bool] = ...) -> None: ...
