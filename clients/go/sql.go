@@ -9,20 +9,28 @@ import (
 	"time"
 
 	"ledger-node/clients/go/clusterv1"
+	"ledger-node/clients/go/ledgerv1"
 )
-
-const maxSQLRows = 10_000
 
 var arrayEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`)
 
-// SQL runs a read-only query on a node that has a projection. The rows reflect everything that this client has read or
-// written, and their values are in Postgres's text format. Truncated says whether rows were left out, which happens
-// beyond 10,000 rows or about a megabyte.
+// SQL runs a read-only query on a node that has a projection. The rows reflect every acknowledged write, and their
+// values are in Postgres's text format. A result of more than 10,000 rows or about a megabyte fails with
+// [ReasonResultTooLarge].
 //
 // The parameters for $1, $2 and so on are values that database/sql accepts, or slices of them. A float is refused,
-// because it may be an amount that has lost precision.
+// because it may be an amount that has lost precision. A [Consistency], such as that of [Stale], may follow the
+// parameters.
 func (c *Client) SQL(ctx context.Context, statement string, parameters ...any) (*clusterv1.SqlResponse, error) {
-	request := &clusterv1.SqlRequest{Statement: statement, MaxRows: maxSQLRows, Token: c.seen.token()}
+	request := &clusterv1.SqlRequest{Statement: statement, Token: c.seen.token()}
+	if last := len(parameters) - 1; last >= 0 {
+		if consistency, ok := parameters[last].(*Consistency); ok {
+			request.Consistency, parameters = consistency, parameters[:last]
+			if consistency.GetLevel() != ledgerv1.ConsistencyLevel_LINEARIZABLE {
+				request.Token = consistency.GetToken()
+			}
+		}
+	}
 	for i, parameter := range parameters {
 		value := sqlValue(parameter)
 		if value == nil {

@@ -124,6 +124,12 @@ func TestWithANode(t *testing.T) {
 		}
 	})
 
+	t.Run("SQL passes on its consistency", func(t *testing.T) {
+		if _, err := client.SQL(t.Context(), "SELECT $1", 1, &ledger.Consistency{Level: 9}); !errors.Is(err, ledger.ReasonConsistencyInvalid) {
+			t.Error(err)
+		}
+	})
+
 	t.Run("a float is no SQL parameter", func(t *testing.T) {
 		if _, err := client.SQL(t.Context(), "SELECT $1", []float64{0.1}); !errors.Is(err, ledger.ReasonInvalidArgument) {
 			t.Error(err)

@@ -19,6 +19,8 @@ const PACKAGES = ['cluster', 'ledger', 'log'];
 const GENERATOR = join(dirname(require.resolve('@grpc/proto-loader')), '..', 'bin', 'proto-loader-gen-types.js');
 /** These must match the options in src/proto/load.ts. */
 const LOADER_OPTIONS = ['--keepCase', '--longs=String', '--defaults'];
+/** The prefix of a message of another package. */
+const FOREIGN_TYPE_PATTERN = /\b_([a-z]+)_v1_/g;
 
 /** @typedef {{ name: string, isOptional: boolean, type: string }} Field */
 /** @typedef {{ name: string, sent: Field[], received: Field[] }} Message */
@@ -80,7 +82,14 @@ function joinPackage(packageName, folder) {
       return `${method}: { request: ${packageName}.${request}; complete: ${complete}; partial: ${packageName}.${response}Out }`;
     },
   );
-  return { text: `${parts.join('\n\n')}\n`, methods };
+  return { text: withImports(`${parts.join('\n\n')}\n`), methods };
+}
+
+/** @param {string} text a file that may use the messages of other packages */
+function withImports(text) {
+  const packages = new Set(Array.from(text.matchAll(FOREIGN_TYPE_PATTERN), ([, name]) => name));
+  const imports = [...packages].map((name) => `import type * as ${name} from './${name}-v1';\n`).join('');
+  return text.replaceAll(FOREIGN_TYPE_PATTERN, '$1.').replace("proto-loader';\n", `$&${imports}`);
 }
 
 /** @param {string[]} methods one member for each unary method */
@@ -167,7 +176,7 @@ function declare({ name, isOptional, type }, convert) {
  * @param {Message[]} messages
  */
 function isMessage(type, messages) {
-  return messages.some(({ name }) => name === type);
+  return type.search(FOREIGN_TYPE_PATTERN) === 0 || messages.some(({ name }) => name === type);
 }
 
 /**

@@ -1082,16 +1082,13 @@ export interface StatusOptions extends CallOptions {
 export interface SqlOptions extends CallOptions {
   /** Name or address of the server. Default: the first of `addresses`. */
   readonly server?: string;
-  /** Maximum number of rows to return, at most 10,000. Default: 1,000. */
+  /** Returns only the first rows, at most 10,000. Without it, the result has all rows, or the call fails. */
   readonly maxRows?: number;
   /** The values of `$1`, `$2`, …, at most 1,000. */
   readonly parameters?: readonly SqlParameter[];
   /** The zone in which the statement reads and prints dates and times. Default: the database's setting. */
   readonly timeZone?: string;
-  /**
-   * Waits until the projection has reached this consistency token. Default: everything that this client has written or
-   * read. With an empty token, the query does not wait.
-   */
+  /** A consistency token that the rows must reflect, whatever `consistency` says. */
   readonly token?: string;
 }
 

@@ -102,7 +102,7 @@ async function waitForSql(client: LedgerClient<Refusals>): Promise<void> {
 
 async function isSqlAvailable(client: LedgerClient<Refusals>): Promise<boolean> {
   try {
-    await client.sql('SELECT 1');
+    await client.sql('SELECT 1', { consistency: 'stale' });
     return true;
   } catch (error) {
     if (error instanceof LedgerError && error.code === 'UNAVAILABLE') return false;

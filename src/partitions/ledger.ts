@@ -210,6 +210,6 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   ): Promise<HistoryResultOf<Q>>;
   /** Returns the time before which this node's projection has retired a partition's history, or 0. */
   readonly retiredBefore?: ((partition: number) => number) | undefined;
-  /** Queries the projection, once it has reached the consistency token. With an empty token, it does not wait. */
-  readRows(request: RowsRequest, token: string, timeoutMs: number): Promise<RowsResult>;
+  /** Queries the projection, once it has reached the consistency tokens. An empty token asks for nothing. */
+  readRows(request: RowsRequest, tokens: string | readonly string[], timeoutMs: number): Promise<RowsResult>;
 }

@@ -276,7 +276,10 @@ describeUnless(MISSING, 'history in a cluster of three nodes with an external, a
       const rows = await ledger([...at, 'sql', '--csv', '--token', token, newest]);
       expect(rows).toMatchObject({ exitCode: 0, stdout: 'amount\n0.25\n' });
       const called = await ledger([...at, 'sql', `CALL wait_for_offset('${token}')`]);
-      expect(called).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('--token') as string });
+      expect(called).toMatchObject({
+        exitCode: 1,
+        stderr: expect.stringContaining('waits for all acknowledged writes') as string,
+      });
     },
     MINUTES,
   );

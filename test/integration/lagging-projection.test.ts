@@ -1,6 +1,7 @@
 /** A real node whose embedded Postgres is far behind refuses reads from its forecast, instead of letting them time out. */
 import { Workload } from '../../src/bench/load/workload';
 import { valueOf } from '../../src/bench/metrics-text';
+import { LedgerClient } from '../../src/client';
 import { ClusterInProcess } from '../support/cluster-process';
 import { eventually } from '../support/until';
 
@@ -52,8 +53,15 @@ test('a list is refused with the lag, and can be read stale', async () => {
 });
 
 test('SQL is refused with the lag, and can be read stale', async () => {
-  const { client } = workload;
-  const refusal = await refusalOf(() => client.sql(SQL, { consistency: 'linearizable', timeoutMs: SHORT_TIMEOUT_MS }));
-  expect(refusal).toMatchObject({ reason: 'PROJECTION_UNAVAILABLE' });
-  expect((await client.sql(SQL, { consistency: 'stale' })).rows).toHaveLength(1);
+  // This client has written and read nothing, so only the node knows what the rows must reflect.
+  const client = await LedgerClient.connect({ addresses: cluster.addresses });
+  try {
+    for (const options of [{}, { consistency: { maxStalenessMs: 1_000 } }]) {
+      const refusal = await refusalOf(() => client.sql(SQL, { ...options, timeoutMs: SHORT_TIMEOUT_MS }));
+      expect(refusal).toMatchObject({ reason: 'PROJECTION_UNAVAILABLE' });
+    }
+    expect((await client.sql(SQL, { consistency: 'stale' })).rows).toHaveLength(1);
+  } finally {
+    await client.close();
+  }
 });

@@ -11,6 +11,7 @@ package clusterv1
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	ledgerv1 "ledger-node/clients/go/ledgerv1"
 	reflect "reflect"
 	sync "sync"
 	unsafe "unsafe"
@@ -1573,10 +1574,10 @@ func (x *TakeSnapshotResponse) GetIndex() uint64 {
 type SqlRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Statement string                 `protobuf:"bytes,1,opt,name=statement,proto3" json:"statement,omitempty"`
-	// Maximum number of rows to return, at most 10,000. 0 selects the default of 1,000.
+	// Returns only the first rows, at most 10,000. With 0, the response has all rows. If the requested rows are more than
+	// 10,000 or about a million characters, the call fails with RESULT_TOO_LARGE.
 	MaxRows uint32 `protobuf:"varint,2,opt,name=max_rows,json=maxRows,proto3" json:"max_rows,omitempty"`
-	// Consistency token from an earlier response. The statement waits until the projection has caught up with the token.
-	// If empty, the statement runs immediately on the current rows.
+	// A consistency token from an earlier response, which the rows must reflect whatever `consistency` says.
 	Token string `protobuf:"bytes,3,opt,name=token,proto3" json:"token,omitempty"`
 	// Values for the placeholders $1, $2 and so on. At most 1,000 are allowed.
 	Parameters []*SqlValue `protobuf:"bytes,4,rep,name=parameters,proto3" json:"parameters,omitempty"`
@@ -1584,7 +1585,9 @@ type SqlRequest struct {
 	NodeName string `protobuf:"bytes,5,opt,name=node_name,json=nodeName,proto3" json:"node_name,omitempty"`
 	// The zone in which the statement reads and prints dates and times, such as "America/New_York" or "UTC+2". If empty,
 	// the database's setting applies.
-	TimeZone      string `protobuf:"bytes,6,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	TimeZone string `protobuf:"bytes,6,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	// How current the rows must be. By default, they reflect every acknowledged write.
+	Consistency   *ledgerv1.Consistency `protobuf:"bytes,7,opt,name=consistency,proto3" json:"consistency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1659,6 +1662,13 @@ func (x *SqlRequest) GetTimeZone() string {
 		return x.TimeZone
 	}
 	return ""
+}
+
+func (x *SqlRequest) GetConsistency() *ledgerv1.Consistency {
+	if x != nil {
+		return x.Consistency
+	}
+	return nil
 }
 
 type SqlValue struct {
@@ -1762,8 +1772,7 @@ type SqlResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Columns []string               `protobuf:"bytes,1,rep,name=columns,proto3" json:"columns,omitempty"`
 	Rows    []*SqlRow              `protobuf:"bytes,2,rep,name=rows,proto3" json:"rows,omitempty"`
-	// True if rows were omitted because the result exceeds max_rows or the response size limit (about one million
-	// characters).
+	// True if the statement has more rows than the request's max_rows.
 	Truncated bool `protobuf:"varint,3,opt,name=truncated,proto3" json:"truncated,omitempty"`
 	// Offset of the last record reflected in the rows, or -1 if there is none. If the ledger has several partitions, this
 	// is the offset in partition 0.
@@ -2418,7 +2427,7 @@ var File_cluster_v1_cluster_proto protoreflect.FileDescriptor
 const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"\n" +
 	"\x18cluster/v1/cluster.proto\x12\n" +
-	"cluster.v1\"K\n" +
+	"cluster.v1\x1a\x16ledger/v1/ledger.proto\"K\n" +
 	"\rStatusRequest\x12\x1d\n" +
 	"\n" +
 	"state_hash\x18\x01 \x01(\bR\tstateHash\x12\x1b\n" +
@@ -2535,7 +2544,7 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"\x13TakeSnapshotRequest\x12\x1b\n" +
 	"\tnode_name\x18\x01 \x01(\tR\bnodeName\",\n" +
 	"\x14TakeSnapshotResponse\x12\x14\n" +
-	"\x05index\x18\x01 \x01(\x04R\x05index\"\xcb\x01\n" +
+	"\x05index\x18\x01 \x01(\x04R\x05index\"\x85\x02\n" +
 	"\n" +
 	"SqlRequest\x12\x1c\n" +
 	"\tstatement\x18\x01 \x01(\tR\tstatement\x12\x19\n" +
@@ -2545,7 +2554,8 @@ const file_cluster_v1_cluster_proto_rawDesc = "" +
 	"parameters\x18\x04 \x03(\v2\x14.cluster.v1.SqlValueR\n" +
 	"parameters\x12\x1b\n" +
 	"\tnode_name\x18\x05 \x01(\tR\bnodeName\x12\x1b\n" +
-	"\ttime_zone\x18\x06 \x01(\tR\btimeZone\"7\n" +
+	"\ttime_zone\x18\x06 \x01(\tR\btimeZone\x128\n" +
+	"\vconsistency\x18\a \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"7\n" +
 	"\bSqlValue\x12\x17\n" +
 	"\ais_null\x18\x01 \x01(\bR\x06isNull\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\"6\n" +
@@ -2661,6 +2671,7 @@ var file_cluster_v1_cluster_proto_goTypes = []any{
 	(*GetPolicyResponse)(nil),            // 39: cluster.v1.GetPolicyResponse
 	(*SetPolicyRequest)(nil),             // 40: cluster.v1.SetPolicyRequest
 	(*SetPolicyResponse)(nil),            // 41: cluster.v1.SetPolicyResponse
+	(*ledgerv1.Consistency)(nil),         // 42: ledger.v1.Consistency
 }
 var file_cluster_v1_cluster_proto_depIdxs = []int32{
 	1,  // 0: cluster.v1.StatusResponse.groups:type_name -> cluster.v1.GroupStatus
@@ -2670,48 +2681,49 @@ var file_cluster_v1_cluster_proto_depIdxs = []int32{
 	10, // 4: cluster.v1.MembersResponse.members:type_name -> cluster.v1.Member
 	19, // 5: cluster.v1.ListPartitionsResponse.partitions:type_name -> cluster.v1.LedgerPartition
 	26, // 6: cluster.v1.SqlRequest.parameters:type_name -> cluster.v1.SqlValue
-	26, // 7: cluster.v1.SqlRow.values:type_name -> cluster.v1.SqlValue
-	27, // 8: cluster.v1.SqlResponse.rows:type_name -> cluster.v1.SqlRow
-	34, // 9: cluster.v1.ListAccessKeysResponse.keys:type_name -> cluster.v1.AccessKey
-	0,  // 10: cluster.v1.Cluster.Status:input_type -> cluster.v1.StatusRequest
-	3,  // 11: cluster.v1.Cluster.CheckHealth:input_type -> cluster.v1.CheckHealthRequest
-	6,  // 12: cluster.v1.Cluster.Audit:input_type -> cluster.v1.AuditRequest
-	9,  // 13: cluster.v1.Cluster.Members:input_type -> cluster.v1.MembersRequest
-	12, // 14: cluster.v1.Cluster.TransferLeadership:input_type -> cluster.v1.TransferLeadershipRequest
-	14, // 15: cluster.v1.Cluster.AddMember:input_type -> cluster.v1.AddMemberRequest
-	16, // 16: cluster.v1.Cluster.RemoveMember:input_type -> cluster.v1.RemoveMemberRequest
-	18, // 17: cluster.v1.Cluster.ListPartitions:input_type -> cluster.v1.ListPartitionsRequest
-	21, // 18: cluster.v1.Cluster.SetPartitionReplicas:input_type -> cluster.v1.SetPartitionReplicasRequest
-	23, // 19: cluster.v1.Cluster.TakeSnapshot:input_type -> cluster.v1.TakeSnapshotRequest
-	29, // 20: cluster.v1.Cluster.Backup:input_type -> cluster.v1.BackupRequest
-	25, // 21: cluster.v1.Cluster.Sql:input_type -> cluster.v1.SqlRequest
-	31, // 22: cluster.v1.Cluster.CreateAccessKey:input_type -> cluster.v1.CreateAccessKeyRequest
-	33, // 23: cluster.v1.Cluster.ListAccessKeys:input_type -> cluster.v1.ListAccessKeysRequest
-	36, // 24: cluster.v1.Cluster.RevokeAccessKey:input_type -> cluster.v1.RevokeAccessKeyRequest
-	38, // 25: cluster.v1.Cluster.GetPolicy:input_type -> cluster.v1.GetPolicyRequest
-	40, // 26: cluster.v1.Cluster.SetPolicy:input_type -> cluster.v1.SetPolicyRequest
-	2,  // 27: cluster.v1.Cluster.Status:output_type -> cluster.v1.StatusResponse
-	5,  // 28: cluster.v1.Cluster.CheckHealth:output_type -> cluster.v1.CheckHealthResponse
-	8,  // 29: cluster.v1.Cluster.Audit:output_type -> cluster.v1.AuditResponse
-	11, // 30: cluster.v1.Cluster.Members:output_type -> cluster.v1.MembersResponse
-	13, // 31: cluster.v1.Cluster.TransferLeadership:output_type -> cluster.v1.TransferLeadershipResponse
-	15, // 32: cluster.v1.Cluster.AddMember:output_type -> cluster.v1.AddMemberResponse
-	17, // 33: cluster.v1.Cluster.RemoveMember:output_type -> cluster.v1.RemoveMemberResponse
-	20, // 34: cluster.v1.Cluster.ListPartitions:output_type -> cluster.v1.ListPartitionsResponse
-	22, // 35: cluster.v1.Cluster.SetPartitionReplicas:output_type -> cluster.v1.SetPartitionReplicasResponse
-	24, // 36: cluster.v1.Cluster.TakeSnapshot:output_type -> cluster.v1.TakeSnapshotResponse
-	30, // 37: cluster.v1.Cluster.Backup:output_type -> cluster.v1.BackupChunk
-	28, // 38: cluster.v1.Cluster.Sql:output_type -> cluster.v1.SqlResponse
-	32, // 39: cluster.v1.Cluster.CreateAccessKey:output_type -> cluster.v1.CreateAccessKeyResponse
-	35, // 40: cluster.v1.Cluster.ListAccessKeys:output_type -> cluster.v1.ListAccessKeysResponse
-	37, // 41: cluster.v1.Cluster.RevokeAccessKey:output_type -> cluster.v1.RevokeAccessKeyResponse
-	39, // 42: cluster.v1.Cluster.GetPolicy:output_type -> cluster.v1.GetPolicyResponse
-	41, // 43: cluster.v1.Cluster.SetPolicy:output_type -> cluster.v1.SetPolicyResponse
-	27, // [27:44] is the sub-list for method output_type
-	10, // [10:27] is the sub-list for method input_type
-	10, // [10:10] is the sub-list for extension type_name
-	10, // [10:10] is the sub-list for extension extendee
-	0,  // [0:10] is the sub-list for field type_name
+	42, // 7: cluster.v1.SqlRequest.consistency:type_name -> ledger.v1.Consistency
+	26, // 8: cluster.v1.SqlRow.values:type_name -> cluster.v1.SqlValue
+	27, // 9: cluster.v1.SqlResponse.rows:type_name -> cluster.v1.SqlRow
+	34, // 10: cluster.v1.ListAccessKeysResponse.keys:type_name -> cluster.v1.AccessKey
+	0,  // 11: cluster.v1.Cluster.Status:input_type -> cluster.v1.StatusRequest
+	3,  // 12: cluster.v1.Cluster.CheckHealth:input_type -> cluster.v1.CheckHealthRequest
+	6,  // 13: cluster.v1.Cluster.Audit:input_type -> cluster.v1.AuditRequest
+	9,  // 14: cluster.v1.Cluster.Members:input_type -> cluster.v1.MembersRequest
+	12, // 15: cluster.v1.Cluster.TransferLeadership:input_type -> cluster.v1.TransferLeadershipRequest
+	14, // 16: cluster.v1.Cluster.AddMember:input_type -> cluster.v1.AddMemberRequest
+	16, // 17: cluster.v1.Cluster.RemoveMember:input_type -> cluster.v1.RemoveMemberRequest
+	18, // 18: cluster.v1.Cluster.ListPartitions:input_type -> cluster.v1.ListPartitionsRequest
+	21, // 19: cluster.v1.Cluster.SetPartitionReplicas:input_type -> cluster.v1.SetPartitionReplicasRequest
+	23, // 20: cluster.v1.Cluster.TakeSnapshot:input_type -> cluster.v1.TakeSnapshotRequest
+	29, // 21: cluster.v1.Cluster.Backup:input_type -> cluster.v1.BackupRequest
+	25, // 22: cluster.v1.Cluster.Sql:input_type -> cluster.v1.SqlRequest
+	31, // 23: cluster.v1.Cluster.CreateAccessKey:input_type -> cluster.v1.CreateAccessKeyRequest
+	33, // 24: cluster.v1.Cluster.ListAccessKeys:input_type -> cluster.v1.ListAccessKeysRequest
+	36, // 25: cluster.v1.Cluster.RevokeAccessKey:input_type -> cluster.v1.RevokeAccessKeyRequest
+	38, // 26: cluster.v1.Cluster.GetPolicy:input_type -> cluster.v1.GetPolicyRequest
+	40, // 27: cluster.v1.Cluster.SetPolicy:input_type -> cluster.v1.SetPolicyRequest
+	2,  // 28: cluster.v1.Cluster.Status:output_type -> cluster.v1.StatusResponse
+	5,  // 29: cluster.v1.Cluster.CheckHealth:output_type -> cluster.v1.CheckHealthResponse
+	8,  // 30: cluster.v1.Cluster.Audit:output_type -> cluster.v1.AuditResponse
+	11, // 31: cluster.v1.Cluster.Members:output_type -> cluster.v1.MembersResponse
+	13, // 32: cluster.v1.Cluster.TransferLeadership:output_type -> cluster.v1.TransferLeadershipResponse
+	15, // 33: cluster.v1.Cluster.AddMember:output_type -> cluster.v1.AddMemberResponse
+	17, // 34: cluster.v1.Cluster.RemoveMember:output_type -> cluster.v1.RemoveMemberResponse
+	20, // 35: cluster.v1.Cluster.ListPartitions:output_type -> cluster.v1.ListPartitionsResponse
+	22, // 36: cluster.v1.Cluster.SetPartitionReplicas:output_type -> cluster.v1.SetPartitionReplicasResponse
+	24, // 37: cluster.v1.Cluster.TakeSnapshot:output_type -> cluster.v1.TakeSnapshotResponse
+	30, // 38: cluster.v1.Cluster.Backup:output_type -> cluster.v1.BackupChunk
+	28, // 39: cluster.v1.Cluster.Sql:output_type -> cluster.v1.SqlResponse
+	32, // 40: cluster.v1.Cluster.CreateAccessKey:output_type -> cluster.v1.CreateAccessKeyResponse
+	35, // 41: cluster.v1.Cluster.ListAccessKeys:output_type -> cluster.v1.ListAccessKeysResponse
+	37, // 42: cluster.v1.Cluster.RevokeAccessKey:output_type -> cluster.v1.RevokeAccessKeyResponse
+	39, // 43: cluster.v1.Cluster.GetPolicy:output_type -> cluster.v1.GetPolicyResponse
+	41, // 44: cluster.v1.Cluster.SetPolicy:output_type -> cluster.v1.SetPolicyResponse
+	28, // [28:45] is the sub-list for method output_type
+	11, // [11:28] is the sub-list for method input_type
+	11, // [11:11] is the sub-list for extension type_name
+	11, // [11:11] is the sub-list for extension extendee
+	0,  // [0:11] is the sub-list for field type_name
 }
 
 func init() { file_cluster_v1_cluster_proto_init() }

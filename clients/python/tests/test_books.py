@@ -6,7 +6,7 @@ from decimal import Decimal
 
 import pytest
 
-from ledger_node import UNLIMITED, CallFailed, Chart, ChartEntry, Client, Earnings, Grant, Refused, SpendingLimit
+from ledger_node import UNLIMITED, CallFailed, Chart, ChartEntry, Client, Earnings, Grant, Refused, SpendingLimit, stale
 from ledger_node.testing import TemporaryNode
 
 
@@ -25,6 +25,14 @@ def open_books(client: Client, ledger: str, scale: int) -> None:
 
 def sell(client: Client, ledger: str, amount: str, day: date) -> None:
     client.transfer(f"bank:{ledger}", f"sales:{ledger}", amount, ledger=ledger, effective_time=day)
+
+
+def test_sql_returns_all_rows_or_fails(client: Client) -> None:
+    series = "SELECT generate_series(1, $1::int)"
+    assert len(client.sql(series, [1500]).rows) == 1500
+    assert client.sql(series, [1500], max_rows=2, consistency=stale()).truncated
+    with pytest.raises(CallFailed, match="too large"):
+        client.sql(series, [10_001])
 
 
 def test_a_chart_can_be_read_and_set_again(client: Client) -> None:

@@ -1,4 +1,5 @@
 /** The calls whose answer depends on the node that gives it. The caller has already been authorized. */
+import { type Consistency } from '../../group/node-port';
 import { type GroupStatusView } from '../../group/status-views';
 import { type SignedHead } from '../../proof/signed-head';
 import type {
@@ -15,17 +16,18 @@ import { type Backend } from '../../service/backend';
 import { followAudit } from '../../service/cluster/audit';
 import { snapshotNow } from '../../service/cluster/cluster-changes';
 import { type Budget, remainingTimeoutMs, remainingWorkMs, withTimeout } from '../../service/deadline';
-import { invalid } from '../../service/errors';
+import { ApiError, invalid } from '../../service/errors';
 import { checkpointOf, headOf } from '../../service/ledger/proofs';
+import { readAt } from '../../service/ledger/reads';
 import { parseZone, postgresZoneName, zoneProblem } from '../../text/zone-names';
+import { decodeConsistency } from './ledger-codec';
 
-const DEFAULT_SQL_ROWS = 1_000;
 const MAX_SQL_ROWS = 10_000;
 const MAX_SQL_PARAMETERS = 1_000;
 
 const CALL_STATEMENT_PATTERN = /^\s*call\b/i;
 const CALL_REFUSED_MESSAGE =
-  'CALL statements are not allowed. To wait for a write, pass its consistency token with the query (ledger sql --token).';
+  'CALL statements are not allowed. A query through a node waits for all acknowledged writes by itself.';
 
 export type NodeMethod = 'Status' | 'Audit' | 'TakeSnapshot' | 'Sql' | 'GetHead' | 'GetCheckpoint';
 
@@ -95,8 +97,8 @@ async function sql(
   budget: Budget,
   signal?: AbortSignal,
 ): Promise<SqlResponse<Int64>> {
-  const { statement, token } = request;
-  const maxRows = request.max_rows === 0 ? DEFAULT_SQL_ROWS : request.max_rows;
+  const { statement } = request;
+  const maxRows = request.max_rows || MAX_SQL_ROWS;
   if (statement.trim() === '') throw invalid('statement', 'SQL_REFUSED', 'The SQL statement is empty.');
   if (CALL_STATEMENT_PATTERN.test(statement)) throw invalid('statement', 'SQL_REFUSED', CALL_REFUSED_MESSAGE);
   if (maxRows > MAX_SQL_ROWS) throw invalid('max_rows', 'SQL_REFUSED', `A result has at most ${MAX_SQL_ROWS} rows.`);
@@ -108,9 +110,10 @@ async function sql(
     throw invalid('statement', 'SQL_REFUSED', 'A statement cannot contain a NUL character.');
   const timeZone = sqlZoneOf(request);
   const parameters = request.parameters.map(({ is_null: isNull, text }) => (isNull ? null : text));
+  const tokens = [request.token, await tokenOf(node, decodeConsistency(request.consistency), budget)];
   const pendingRows = node.ledger.readRows(
     { sql: statement, parameters, maxRows, timeZone, isUserStatement: true, ...(signal && { signal }) },
-    token,
+    tokens,
     remainingWorkMs(budget),
   );
   const { columns, isTruncated, offset, offsets, rows } = await withTimeout(
@@ -118,6 +121,7 @@ async function sql(
     remainingTimeoutMs(budget),
     'read',
   );
+  if (isTruncated && rows.length !== request.max_rows) throw tooLargeError(rows.length);
   return {
     columns: [...columns],
     rows: rows.map((row) => ({ values: row.map((text) => ({ is_null: text === null, text: text ?? '' })) })),
@@ -126,6 +130,20 @@ async function sql(
     offsets: [...offsets],
     time_zone: request.time_zone,
   };
+}
+
+/** Returns the token that the rows must reach. An age limits the node's state, so the rows must then catch up with that. */
+async function tokenOf({ ledger }: Backend, consistency: Consistency, budget: Budget): Promise<string> {
+  if (consistency.level === 'AT_LEAST') return consistency.token;
+  if (consistency.level === 'STALE' && consistency.maxStalenessMs === 0) return '';
+  return (await readAt(ledger, consistency, budget, () => undefined)).position.token;
+}
+
+function tooLargeError(fittingRows: number): ApiError {
+  const message =
+    `The result is too large: only its first ${fittingRows} rows fit into a response. Read it in parts with ORDER BY ` +
+    'and LIMIT, or export transfers with "ledger transfers --output csv".';
+  return new ApiError('RESULT_TOO_LARGE', message);
 }
 
 function sqlZoneOf({ time_zone: name }: SqlRequest): string | undefined {

@@ -43,6 +43,11 @@ export const HISTORY_REASONS = {
     'The SQL statement was rejected. The message says why.',
     'Correct the statement. Only read-only statements are allowed.',
   ],
+  RESULT_TOO_LARGE: [
+    'FAILED_PRECONDITION',
+    'The result of the SQL statement has more than 10,000 rows or about a million characters.',
+    'Read it in parts, with ORDER BY, a condition on the last key and LIMIT.',
+  ],
   SQL_TIMEOUT: [
     'DEADLINE_EXCEEDED',
     'The statement took too long and was cancelled.',

@@ -91,10 +91,13 @@ function projectionReads(
       throw new NodeError('NO_PROJECTION', message);
     },
     retiredBefore: (partition) => projection()?.retiredBefore(partition) ?? 0,
-    async readRows(request, token, timeoutMs) {
+    async readRows(request, tokens, timeoutMs) {
       const { partitionCount } = state.running();
-      const positions = token === '' ? [] : decodePositions(state.clusterId, token);
-      if (typeof positions === 'string') throw invalidTokenError('token', positions);
+      const positions = [tokens].flat().flatMap((token) => {
+        const decoded = token === '' ? [] : decodePositions(state.clusterId, token);
+        if (typeof decoded === 'string') throw invalidTokenError('token', decoded);
+        return decoded;
+      });
       const nonLedgerPosition = positions.find(({ group }) => group >= partitionCount);
       if (nonLedgerPosition) {
         const message = `The token belongs to group ${nonLedgerPosition.group}, which is no partition of the ledger: it has no rows.`;

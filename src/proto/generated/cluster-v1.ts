@@ -5,6 +5,7 @@
 // field may be omitted.
 import type { MethodDefinition, ServiceDefinition } from '@grpc/grpc-js';
 import type { MessageTypeDefinition } from '@grpc/proto-loader';
+import type * as ledger from './ledger-v1';
 
 /** A 64-bit integer in a message to send. It is received as a decimal string. */
 export type Int64 = string | number;
@@ -318,6 +319,7 @@ export interface SqlRequest {
   parameters: SqlValue[];
   node_name: string;
   time_zone: string;
+  consistency: ledger.Consistency | null;
 }
 
 export interface SqlRequestOut {
@@ -327,6 +329,7 @@ export interface SqlRequestOut {
   parameters?: SqlValueOut[];
   node_name?: string;
   time_zone?: string;
+  consistency?: ledger.ConsistencyOut | null;
 }
 
 export interface SqlResponse<N = string> {

@@ -3546,6 +3546,7 @@ export const SCHEMA: object = {
                 parameters: {"rule":"repeated","type":"SqlValue","id":4},
                 node_name: {"type":"string","id":5},
                 time_zone: {"type":"string","id":6},
+                consistency: {"type":"ledger.v1.Consistency","id":7},
               },
             },
             SqlValue: {
@@ -3889,7 +3890,9 @@ export const FILES = [
   {
     "name": "cluster/v1/cluster.proto",
     "package": "cluster.v1",
-    "imports": [],
+    "imports": [
+      "ledger/v1/ledger.proto"
+    ],
     "declares": [
       "Cluster",
       "StatusRequest",

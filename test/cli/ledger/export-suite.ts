@@ -193,7 +193,24 @@ describe('exports', () => {
     const sql = (rows: number): Promise<CommandResult> =>
       atSource(['sql', '--csv', '--param', String(rows), 'SELECT generate_series(1, $1::int)']);
     expect(lines((await sql(MANY)).stdout)).toBe(MANY + 1);
-    expect(await sql(10_001)).toMatchObject({ exitCode: 1, stderr: matching('only the first 10000 rows') });
+    expect(await sql(10_001)).toMatchObject({ exitCode: 1, stdout: '', stderr: matching('only its first 10000 rows') });
+  });
+
+  test('SQL returns all rows or fails, unless it is asked for the first ones', async () => {
+    const series = (rows: number, value = 'n'): string => `SELECT ${value} FROM generate_series(1, ${rows}) n`;
+    const tooLarge = { reason: 'RESULT_TOO_LARGE' };
+    expect(await source.sql(series(10_000))).toMatchObject({ rows: { length: 10_000 }, truncated: false });
+    expect(await source.sql(series(10_001), { maxRows: 7 })).toMatchObject({ rows: { length: 7 }, truncated: true });
+    await expect(source.sql(series(10_001))).rejects.toMatchObject(tooLarge);
+    for (const options of [{}, { maxRows: 50 }])
+      await expect(source.sql(series(50, `repeat('x', 100000)`), options)).rejects.toMatchObject(tooLarge);
+    const printed = async (...args: string[]): Promise<unknown> =>
+      JSON.parse((await atSource(['--output', 'json', 'sql', series(1_500), ...args])).stdout);
+    expect(await printed()).toMatchObject({ rows: { length: 1_500 }, truncated: false });
+    expect(await printed('--max-rows', '2', '--consistency', 'stale')).toMatchObject({
+      rows: [['1'], ['2']],
+      truncated: true,
+    });
   });
 
   test('listed transfers and positions can be passed back', async () => {

@@ -10,6 +10,7 @@ from ._arguments import names_wrong_arguments
 from ._caller import Caller
 from ._values import require_zone
 from .proto import cluster_pb2 as pb
+from .proto.ledger_pb2 import LINEARIZABLE, Consistency
 
 Scalar = str | int | bool | Decimal | UUID | date | bytes | None
 
@@ -20,7 +21,7 @@ class SqlRows:
     rows: list[tuple[str | None, ...]]
     """The values are in Postgres's text format, which `Decimal` reads exactly."""
     truncated: bool
-    """True if the query has more rows than the response."""
+    """True if the query has more rows than `max_rows`."""
 
 
 def _text(value: object) -> str:
@@ -48,21 +49,26 @@ class SqlCalls:
         statement: str,
         parameters: Sequence[Scalar | Sequence[Scalar]] = (),
         *,
-        max_rows: int = 1000,
+        max_rows: int | None = None,
+        consistency: Consistency | None = None,
         token: str | None = None,
         timeout: float | None = None,
     ) -> SqlRows:
         """Runs a read-only query, with `parameters` for $1, $2 and so on.
 
-        The rows reflect everything that this client has read or written, or else what the consistency `token` covers.
+        The rows reflect every acknowledged write unless `consistency` asks for less, and always what `token` covers.
+        Without `max_rows`, the result has all rows, or the call fails with `RESULT_TOO_LARGE`.
         """
         if isinstance(parameters, (str, bytes)) or not isinstance(parameters, Sequence):
             raise TypeError("The parameters must be a list.")
+        if token is None:
+            token = self._caller.seen.token() if not consistency or consistency.level == LINEARIZABLE else ""
         request = pb.SqlRequest(
             statement=statement,
             parameters=[pb.SqlValue(is_null=True) if p is None else pb.SqlValue(text=_text(p)) for p in parameters],
             max_rows=max_rows,
-            token=self._caller.seen.token() if token is None else token,
+            consistency=consistency,
+            token=token,
         )
         m = await self._caller.call("/cluster.v1.Cluster/Sql", request, pb.SqlResponse, "read", timeout)
         rows = [tuple(None if value.is_null else value.text for value in row.values) for row in m.rows]

@@ -1,31 +1,30 @@
 /** The `sql` command: queries a node's projection. */
 import { type Command } from 'commander';
 import { collectRepeated, wholeNumberParser } from '../arguments';
+import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { csvLines } from '../output';
 import { type Session } from '../session';
-import { CommandRefusedError, UsageError } from '../terminal';
+import { UsageError } from '../terminal';
 
 const MAX_ROWS = 10_000;
 const MAX_STATEMENT_BYTES = 1024 * 1024;
 
-interface SqlArguments {
+interface SqlArguments extends ConsistencyOptions {
   readonly csv: boolean;
   readonly maxRows?: number;
   readonly param?: readonly string[];
-  readonly token?: string;
   readonly node?: string;
   readonly timeZone?: string;
 }
 
 export function addSqlCommand(program: Command, session: () => Session): void {
-  program
-    .command('sql')
+  addConsistencyOptions(program.command('sql'))
     .description('run a read-only SQL statement on the projection of a node; see docs/projection.md')
     .argument('[statement]', 'the statement (default, or "-": read it from stdin)')
     .option('--csv', 'the same as --output csv', false)
     .option(
       '--max-rows <n>',
-      'maximum number of rows (default: 1000; for CSV 10000)',
+      'print only the first rows (default: all rows, or an error)',
       wholeNumberParser('--max-rows', 1, MAX_ROWS),
     )
     .option('--param <value>', 'the value of $1; repeat it for $2, …', collectRepeated)
@@ -33,20 +32,21 @@ export function addSqlCommand(program: Command, session: () => Session): void {
       '--time-zone <name>',
       "zone in which dates and times are read and printed (default: $LEDGER_TIME_ZONE, or the database's)",
     )
-    .option('--token <token>', 'wait until the projection has caught up with this consistency token')
     .option('--node <node>', 'name or address of the node (default: the first address in --addr)')
     .action((statement: string | undefined, options: SqlArguments) => sql(session(), statement ?? '-', options));
 }
 
 async function sql(session: Session, argument: string, options: SqlArguments): Promise<void> {
   const statement = argument === '-' ? await readAllStdin(session) : argument;
-  const { maxRows, node, param: parameters = [], token = session.terminal.seen?.token ?? '' } = options;
+  const { maxRows = 0, node, param: parameters = [], token, ...withoutToken } = options;
   const { output, terminal } = session;
   const isCsv = options.csv || output.format === 'csv';
   const queryOptions = {
-    maxRows: maxRows ?? (isCsv ? MAX_ROWS : 0),
+    maxRows,
     parameters,
-    token,
+    // A token alone is a further demand on a linearizable query, which checks that it belongs to this cluster.
+    consistency: consistencyOf(options.consistency === 'linearizable' ? withoutToken : options),
+    ...(token !== undefined && { token }),
     server: node ?? '',
     ...(options.timeZone && { timeZone: options.timeZone }),
     signal: terminal.signal,
@@ -59,15 +59,7 @@ async function sql(session: Session, argument: string, options: SqlArguments): P
   const rows = result.rows.map((row) => row.map((value) => value ?? undefined));
   if (isCsv) for (const line of csvLines(result.columns, rows)) output.line(line);
   else output.list(result, result.columns, rows);
-  if (!result.truncated) return;
-  if (isCsv && rows.length !== maxRows) {
-    const advice = 'read it in parts with ORDER BY, LIMIT and OFFSET, or export it with ledger transfers --output csv';
-    throw new CommandRefusedError(
-      'result_too_large',
-      `the CSV has only the first ${rows.length} rows of the result; ${advice}`,
-    );
-  }
-  if (!output.json) output.note(`There are more than these ${rows.length} rows.`);
+  if (result.truncated && !output.json) output.note(`There are more than these ${rows.length} rows.`);
 }
 
 async function readAllStdin({ terminal }: Session): Promise<string> {

@@ -1,3 +1,4 @@
+from ledger_node.proto import ledger_pb2 as _ledger_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
 from google.protobuf import message as _message
@@ -257,20 +258,22 @@ class TakeSnapshotResponse(_message.Message):
     def __init__(self, index: _Optional[int] = ...) -> None: ...
 
 class SqlRequest(_message.Message):
-    __slots__ = ("statement", "max_rows", "token", "parameters", "node_name", "time_zone")
+    __slots__ = ("statement", "max_rows", "token", "parameters", "node_name", "time_zone", "consistency")
     STATEMENT_FIELD_NUMBER: _ClassVar[int]
     MAX_ROWS_FIELD_NUMBER: _ClassVar[int]
     TOKEN_FIELD_NUMBER: _ClassVar[int]
     PARAMETERS_FIELD_NUMBER: _ClassVar[int]
     NODE_NAME_FIELD_NUMBER: _ClassVar[int]
     TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
     statement: str
     max_rows: int
     token: str
     parameters: _containers.RepeatedCompositeFieldContainer[SqlValue]
     node_name: str
     time_zone: str
-    def __init__(self, statement: _Optional[str] = ..., max_rows: _Optional[int] = ..., token: _Optional[str] = ..., parameters: _Optional[_Iterable[_Union[SqlValue, _Mapping]]] = ..., node_name: _Optional[str] = ..., time_zone: _Optional[str] = ...) -> None: ...
+    consistency: _ledger_pb2.Consistency
+    def __init__(self, statement: _Optional[str] = ..., max_rows: _Optional[int] = ..., token: _Optional[str] = ..., parameters: _Optional[_Iterable[_Union[SqlValue, _Mapping]]] = ..., node_name: _Optional[str] = ..., time_zone: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ...) -> None: ...
 
 class SqlValue(_message.Message):
     __slots__ = ("is_null", "text")
