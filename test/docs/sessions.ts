@@ -142,7 +142,14 @@ label order-2 --delete email
 ${DECLINED} ${EMAIL}
 END`,
   }),
-  step(`${ERASURE} 2`, /^not found$/m),
+  step(`${ERASURE} 2`, /^accounts.csv$/m, { after: 'ls *.csv' }),
+  step(`${ERASURE} 3`, /^found in hidden.csv, line 2\nfound in hidden.csv, line 3\nstatus 1$/m, {
+    before: `node() { command node "$@" || echo "status $?"; }
+${file('hidden.csv', `id,metadata,labels\na,${btoa('paid by Someone@example.org')},\nb,,"{""k"":""someone\\u0040example.org""}"\nc,${btoa('other')},`)}`,
+    after: 'unset -f node',
+    values: { 'used-ids.csv': 'used-ids.csv hidden.csv' },
+  }),
+  step(`${ERASURE} 3`, /^not found$/m),
   step(
     'exporting.md#Copy to another cluster',
     /posted +5\.00.*exists_with_different_transfers.*exists_with_different_debit_account.*^found in original$/ms,
