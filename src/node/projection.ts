@@ -242,6 +242,10 @@ export class NodeProjection {
     return this.statusOf(partition).retirement?.before ?? 0;
   }
 
+  buildOf(partition: number): string | undefined {
+    return this.statusOf(partition).build;
+  }
+
   /** Returns a sentence about the lag of all partitions together, or '' if these positions have been reached. */
   describeLag(positions: readonly GroupPosition[]): string {
     const isBehind = positions.some(({ group, index }) => index > this.statusOf(group).checkpointIndex);

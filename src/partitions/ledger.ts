@@ -210,6 +210,8 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   ): Promise<HistoryResultOf<Q>>;
   /** Returns the time before which this node's projection has retired a partition's history, or 0. */
   readonly retiredBefore?: ((partition: number) => number) | undefined;
+  /** Returns an id that changes whenever a partition's rows are rebuilt, or undefined until the database is open. */
+  readonly historyBuild?: ((partition: number) => string | undefined) | undefined;
   /** Queries the projection, once it has reached the consistency tokens. An empty token asks for nothing. */
   readRows(request: RowsRequest, tokens: string | readonly string[], timeoutMs: number): Promise<RowsResult>;
 }

@@ -17,6 +17,8 @@ export interface StoredCheckpoint extends Checkpoint {
   readonly projector: string;
   /** Time of the last projected batch in microseconds since the Unix epoch, or 0 if there is none. */
   readonly batchTime: number;
+  /** See {@link buildOf}. */
+  readonly build: string;
 }
 
 /**
@@ -40,6 +42,18 @@ export class FencedError extends Error {
 const ADVISORY_LOCK_CLASS = 0x6c656467;
 /** Behind a connection pooler, a projector counts as active for this long after it last updated the checkpoint. */
 const LEASE_MS = 10_000;
+
+/**
+ * Each build of the rows has its own range of epochs, chosen by the time at which it began. The epoch holds this because
+ * a new column or table would stop every replication subscriber.
+ */
+export const EPOCHS_PER_BUILD = 2 ** 20;
+const FIRST_EPOCH_SQL = `(extract(epoch FROM clock_timestamp()) * 1000)::bigint * ${EPOCHS_PER_BUILD}`;
+
+/** Returns an id that changes whenever the rows are written anew from the log, but not when another projector takes over. */
+export function buildOf(epoch: string): string {
+  return String(BigInt(epoch) / BigInt(EPOCHS_PER_BUILD));
+}
 
 /**
  * Returns true if no other projector is active. Normally this takes an advisory lock that is held until the session
@@ -97,7 +111,7 @@ export async function readCheckpoint(database: Queries, group: number): Promise<
   const [table] = (await database.query(`SELECT to_regclass('ledger.checkpoint')::text AS name`)).rows;
   if (!table?.['name']) return undefined;
   const { rows } = await database.query(
-    `SELECT cluster_id, projector, raft_index::text, log_offset::text, encode(batch_hash, 'hex') AS hash,
+    `SELECT cluster_id, projector, epoch::text, raft_index::text, log_offset::text, encode(batch_hash, 'hex') AS hash,
             coalesce(round(extract(epoch FROM batch_time) * 1000000)::bigint, 0)::text AS time
        FROM ledger.checkpoint WHERE partition = $1::text::integer`,
     [String(group)],
@@ -109,6 +123,7 @@ export async function readCheckpoint(database: Queries, group: number): Promise<
       clusterId: row['cluster_id'] ?? '',
       projector: row['projector'] ?? '',
       batchTime: safeInteger(row['time']),
+      build: buildOf(row['epoch'] ?? ''),
     }
   );
 }
@@ -123,7 +138,8 @@ function checkpointOf(row: TextRow): Checkpoint {
 
 /**
  * Makes the caller the only projector that can write, by incrementing the fencing epoch. The lock alone is not enough,
- * because a projector may have lost the lock without noticing.
+ * because a projector may have lost the lock without noticing. Without rows, or with those of a release that knew no
+ * builds, it also begins a new build.
  * @throws Error if the database holds another cluster's rows
  */
 export async function claimCheckpoint(
@@ -142,9 +158,10 @@ export async function claimCheckpoint(
   }
   const { rows } = await transaction.query(
     `INSERT INTO ledger.checkpoint AS mine (partition, cluster_id, raft_index, log_offset, batch_hash, epoch, projector)
-     VALUES ($1::text::integer, $2, 0, -1, decode(repeat('00', 32), 'hex'), 1, $3)
+     VALUES ($1::text::integer, $2, 0, -1, decode(repeat('00', 32), 'hex'), ${FIRST_EPOCH_SQL}, $3)
      ON CONFLICT (partition) DO UPDATE
-        SET epoch = mine.epoch + 1, projector = excluded.projector, updated_at = clock_timestamp()
+        SET epoch = greatest(mine.epoch + 1, CASE WHEN mine.raft_index = 0 OR mine.epoch < ${EPOCHS_PER_BUILD} THEN excluded.epoch END),
+            projector = excluded.projector, updated_at = clock_timestamp()
      RETURNING raft_index::text, log_offset::text, encode(batch_hash, 'hex') AS hash, epoch::text`,
     [String(group), clusterId, projector],
   );

@@ -103,6 +103,7 @@ export class Projector {
       checkpointIndex: checkpoint.index,
       checkpointOffset: checkpoint.offset,
       writer: checkpoint.projector,
+      build: checkpoint.build,
       ...(retirement && { retirement }),
     };
     this.updateStatus({ state: 'paused', why: STANDBY_REASON, rowsPerSecond: 0, ...position });
@@ -216,6 +217,11 @@ export class Projector {
   }
 }
 
-function progressOf({ checkpoint, retirement }: ProjectionSession): Partial<ProjectionStatus> {
-  return { checkpointIndex: checkpoint.index, checkpointOffset: checkpoint.offset, ...(retirement && { retirement }) };
+function progressOf({ build, checkpoint, retirement }: ProjectionSession): Partial<ProjectionStatus> {
+  return {
+    checkpointIndex: checkpoint.index,
+    checkpointOffset: checkpoint.offset,
+    build,
+    ...(retirement && { retirement }),
+  };
 }

@@ -1,5 +1,6 @@
 import { adoptRows } from './adoption/adopt';
 import {
+  buildOf,
   type Checkpoint,
   checkpointWrite,
   claimCheckpoint,
@@ -273,6 +274,10 @@ export class ProjectionSession {
       throw new Error(`The database has lost its rows after Raft index ${storedIndex}; they are being written again.`);
     }
     this.renewedAt = performance.now();
+  }
+
+  get build(): string {
+    return buildOf(this.epoch);
   }
 
   get retirement(): RetirementStatus | undefined {

@@ -28,6 +28,8 @@ export interface ProjectionStatus {
   readonly rowsPerSecond: number;
   /** The name of the node that writes the rows. It is valid only on standby. */
   readonly writer?: string;
+  /** Changes whenever the rows are rebuilt. Undefined until the database has been opened. */
+  readonly build?: string;
   /** Undefined if no history is retired. */
   readonly retirement?: RetirementStatus | undefined;
 }

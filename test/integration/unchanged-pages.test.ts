@@ -1,5 +1,7 @@
 /** Conditional requests for pages of transfers on a whole node. lagging-pages/ tests which commands change a page. */
+import { Client } from 'pg';
 import { LedgerClient } from '../../src/client';
+import { runOffline } from '../offline/run-offline';
 import { ClusterInProcess } from '../support/cluster-process';
 import { start, type TestPostgres } from '../support/postgres';
 import { eventually } from '../support/until';
@@ -20,7 +22,7 @@ beforeAll(async () => {
   await client.openAccounts(['ann', 'bob', 'cy'].map((name) => ({ name, ledger: 'USD', minBalance: '-1000' })));
   await pay('ann', 'bob');
   await pay('ann', 'bob');
-  await eventually('the projection', async () => (await get(STATEMENT)).status === 200);
+  await eventually('the projection', async () => (await get(STATEMENT)).tag);
 });
 
 afterAll(async () => {
@@ -45,6 +47,26 @@ async function get(path: string, tag?: string, { key = rootKey, method = 'GET' }
 }
 
 const statusOf = async (...request: Parameters<typeof get>): Promise<number> => (await get(...request)).status;
+
+test('a tag outlasts a restart, but no rebuild of the rows', async () => {
+  const rebuild = ['rebuild-projection', '--data-dir', cluster.node(0).dataDir, '--database-url', postgres.url];
+  const dropSchema = async (): Promise<void> => {
+    const admin = new Client(postgres.url);
+    await admin.connect();
+    await admin.query('DROP SCHEMA ledger CASCADE').finally(() => admin.end());
+  };
+  const statusAfter = async (change: () => Promise<unknown>): Promise<number> => {
+    const { tag } = await get(STATEMENT);
+    await cluster.stop(0);
+    await change();
+    await cluster.restart(0);
+    await eventually('the projection', async () => (await get(STATEMENT)).tag);
+    return statusOf(STATEMENT, tag);
+  };
+  expect(await statusAfter(() => Promise.resolve())).toBe(304);
+  expect(await statusAfter(async () => expect(await runOffline(rebuild)).toMatchObject({ code: 0 }))).toBe(200);
+  expect(await statusAfter(dropSchema)).toBe(200);
+});
 
 test.each([
   STATEMENT,

@@ -7,7 +7,14 @@ import { pageTagsOf } from '../../src/service/history/page-tags';
 
 const QUERY: PastTransfersQuery = { kind: 'transfers', account: 1, results: ['ok'], by: 'posting', limit: 20 };
 const ACCESS = { grants: { allowsAll: () => true } } as unknown as Access;
-const NODE = { clusterId: 'a'.repeat(32), retiredBefore: 0, representation: '0.8.0', applied: 50, changedAt: 10 };
+const NODE = {
+  clusterId: 'a'.repeat(32),
+  retiredBefore: 0,
+  representation: '0.8.0',
+  applied: 50,
+  changedAt: 10,
+  build: '1' as string | undefined,
+};
 
 function tagsOn(node: typeof NODE, knownTags: string[] = []) {
   const log = {
@@ -15,7 +22,12 @@ function tagsOn(node: typeof NODE, knownTags: string[] = []) {
     tokenFor: (index: number) => encodeToken(node.clusterId, { group: 0, index }),
     lastChange: () => node.changedAt,
   };
-  const ledger = { partitionCount: 1, partition: () => log, retiredBefore: () => node.retiredBefore };
+  const ledger = {
+    partitionCount: 1,
+    partition: () => log,
+    retiredBefore: () => node.retiredBefore,
+    historyBuild: () => node.build,
+  };
   return pageTagsOf(ledger as unknown as Ledger, QUERY, ACCESS, { representation: node.representation, knownTags })!;
 }
 
@@ -26,8 +38,10 @@ test.each<[string, Partial<typeof NODE>, boolean]>([
   ['a node that has not reached its state', { applied: 39 }, false],
   ['a restored cluster', { clusterId: 'b'.repeat(32) }, false],
   ['a node that has retired history', { retiredBefore: 1 }, false],
+  ['a node with other or rebuilt rows', { build: '2' }, false],
+  ['a node that has not opened its database yet', { build: undefined }, false],
   ['another release', { representation: '0.9.0' }, false],
 ])('a tag on %s, with %j, is valid: %s', (_, difference, isValid) => {
-  const tag = tagsOn(NODE).tagAt(40);
+  const tag = tagsOn(NODE).tagAt(40)!;
   expect(tagsOn({ ...NODE, ...difference }, [tag]).validTag).toBe(isValid ? tag : undefined);
 });

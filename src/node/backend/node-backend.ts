@@ -81,7 +81,7 @@ async function dryRunSources(state: ServingState, timeoutMs: number): Promise<re
 function projectionReads(
   state: ServingState,
   projection: () => NodeProjection | undefined,
-): Pick<Ledger, 'history' | 'retiredBefore' | 'readRows'> {
+): Pick<Ledger, 'history' | 'retiredBefore' | 'historyBuild' | 'readRows'> {
   return {
     async history(partition, query, needs, timeoutMs) {
       state.running();
@@ -91,6 +91,7 @@ function projectionReads(
       throw new NodeError('NO_PROJECTION', message);
     },
     retiredBefore: (partition) => projection()?.retiredBefore(partition) ?? 0,
+    historyBuild: (partition) => projection()?.buildOf(partition),
     async readRows(request, tokens, timeoutMs) {
       const { partitionCount } = state.running();
       const positions = [tokens].flat().flatMap((token) => {

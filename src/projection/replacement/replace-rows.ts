@@ -3,6 +3,7 @@
  * are written. So privileges, policies, foreign keys, publications and users' views keep working, readers are not
  * blocked, and subscribers receive just the corrections.
  */
+import { EPOCHS_PER_BUILD } from '../checkpoint';
 import { FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
 import { coverRange, type TransferPart } from '../rows/transfer-parts';
 import { transactionIn } from '../schema/named-schema';
@@ -39,11 +40,11 @@ const TABLES_SQL = `
 export async function replaceRows(transaction: Transaction, schema: string): Promise<void> {
   const shadow = shadowOf(schema);
   const run = (sql: string): Promise<void> => transaction.script(sql, FULL_SCAN_TIMEOUT_MS);
-  // A policy must not hide a row from the comparison. Raising the epoch fences off an old projector.
+  // A policy must not hide a row from the comparison. Raising the epoch fences off an old projector, and marks a new build.
   await run(`
     SET LOCAL row_security = off; SET LOCAL jit = off;
     LOCK TABLE ${schema}.checkpoint IN EXCLUSIVE MODE;
-    UPDATE ${shadow}.checkpoint SET epoch = epoch + (SELECT coalesce(max(epoch), 0) FROM ${schema}.checkpoint)`);
+    UPDATE ${shadow}.checkpoint SET epoch = greatest(epoch, (SELECT max(epoch) + ${EPOCHS_PER_BUILD} FROM ${schema}.checkpoint))`);
   const tables = await tablesOf(transaction, schema);
   const live = transactionIn(transaction, schema);
   await removeHorizon(live);

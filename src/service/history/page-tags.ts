@@ -1,6 +1,7 @@
 /**
  * Tags of pages of transfers. A tag has the Raft index of the page's state, and a digest of all else that decides the
- * page. It is valid while nothing after that index has touched the page, which any node with the partition can tell.
+ * page. It is valid while nothing after that index has touched the page, which any node with the partition and the
+ * same database can tell.
  */
 import { hash } from 'node:crypto';
 import { type PastTransfersQuery } from '../../partitions/history';
@@ -27,7 +28,8 @@ export interface PageTags {
   readonly validTag: string | undefined;
   /** The horizon of the retired history for which the tags are valid. */
   readonly retiredBefore: number;
-  tagAt(index: number): string;
+  /** Returns undefined if the node does not know yet which build of the rows it reads. */
+  tagAt(index: number): string | undefined;
 }
 
 /**
@@ -49,11 +51,21 @@ export function pageTagsOf(
   const { appliedIndex } = log.position();
   // A restore gives the cluster a new id, because the same indexes then stand for other records.
   const text = JSON.stringify([withClusterTag(ledger, ''), retiredBefore, representation, query]);
-  const digest = hash('sha256', text, 'base64url').slice(0, DIGEST_LENGTH);
+  // A rebuild may have corrected the rows from which a page was read.
+  const currentDigest = (): string | undefined => {
+    const build = ledger.historyBuild?.(partition);
+    return build && hash('sha256', build + text, 'base64url').slice(0, DIGEST_LENGTH);
+  };
+  const digest = currentDigest();
   const changedAt = lastChangeOf(log, account === undefined ? query : { ...query, account: localHandle(account) });
   const validTag = knownTags.find((tag) => {
     const [, index, known] = TAG_PATTERN.exec(tag) ?? [];
-    return known === digest && changedAt <= Number(index) && Number(index) <= appliedIndex;
+    return known !== undefined && known === digest && changedAt <= Number(index) && Number(index) <= appliedIndex;
   });
-  return { validTag, retiredBefore, tagAt: (index) => `${index}-${digest}` };
+  const tagAt = (index: number): string | undefined => {
+    // The first read after a start has waited for the database to open.
+    const known = digest ?? currentDigest();
+    return known && `${index}-${known}`;
+  };
+  return { validTag, retiredBefore, tagAt };
 }
