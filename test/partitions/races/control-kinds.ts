@@ -40,7 +40,7 @@ export const CONTROL_KINDS: Record<string, Draw> = {
     const limits = [{ per: 'day', time_zone: 'Europe/Berlin', amount: scene.amount() }];
     return {
       method: 'UpdateAccounts',
-      request: { accounts: [{ account: scene.contested.account, spending_limits: { limits } }] },
+      request: { accounts: [{ account: scene.contested.account, spending_limits: { limits }, replace_limits: true }] },
     };
   },
   freeze: ({ contested: { account, position } }) => ({
