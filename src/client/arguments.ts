@@ -12,10 +12,14 @@ import {
   isFieldOfReturnedPosition,
   isFieldOfReturnedAccount,
   isFieldOfReturnedTransfer,
+  isReturnedAccount,
   isReturnedTransfer,
 } from './returned-fields';
 import {
+  blankError,
+  defined,
   type Fields,
+  filled,
   listOf,
   validationMessage,
   objectOf,
@@ -118,6 +122,7 @@ export const text = plain<string>('well-formed text', isText);
  */
 export const name = plain<string>('well-formed, non-empty text', (value) => value !== '' && isText(value));
 export const names = listOf(text);
+export const nameFilter = filled(listOf(name));
 export const amount = plain<string>(
   'text, such as "0.50" (a number may have lost digits)',
   (value) => value !== '' && isText(value) && value.length <= MAX_TEXT_LENGTH,
@@ -212,20 +217,22 @@ const conditionList = listOf(
     'a condition',
     {
       account: shortName,
-      version: wholeNumber,
-      availableGte: amount,
-      postedLessHoldsGte: amount,
-      postedGte: amount,
-      postedLte: amount,
+      version: defined(wholeNumber),
+      availableGte: defined(amount),
+      postedLessHoldsGte: defined(amount),
+      postedGte: defined(amount),
+      postedLte: defined(amount),
     },
     { required: ['account'] },
   ),
 );
-const conditions: Shape<readonly Condition[]> = (given) =>
-  conditionList(given) ??
-  ((given as unknown[]).length > MAX_CONDITIONS
-    ? { path: '', message: `must have at most ${MAX_CONDITIONS} conditions.` }
-    : undefined);
+const conditions = defined<readonly Condition[]>(
+  (given) =>
+    conditionList(given) ??
+    ((given as unknown[]).length > MAX_CONDITIONS
+      ? { path: '', message: `must have at most ${MAX_CONDITIONS} conditions.` }
+      : undefined),
+);
 
 function isUInt64(value: unknown): boolean {
   if (typeof value === 'bigint') return value >= 0n && value <= MAX_U64;
@@ -257,7 +264,7 @@ export const TRANSFER_FIELDS: Fields<TransferInput> = {
   debitHandle: uint64,
   creditAccount: shortText,
   creditHandle: uint64,
-  amount: amountOrNone,
+  amount: defined(amountOrNone),
   ledger: shortText,
   code: uint32,
   userData: uint64,
@@ -280,20 +287,15 @@ const TRANSFER_SHAPE_OPTIONS = {
   hints: TRANSFER_FIELD_HINTS,
   isReturned: isFieldOfReturnedTransfer,
   isNullMissing: true,
-  check: checkBlankFields,
+  check: checkEmptyAmount,
 };
 
 /**
- * An omitted amount can mean all of it, so a null or empty one, which comes from a nullable column or an empty form
- * field, must not count as omitted. In a transfer that the client returned, an empty amount is no mistake of the caller.
+ * An omitted amount can mean all of it, so an empty one, which comes from an empty form field, must not count as omitted.
+ * In a transfer that the client returned, an empty amount is no mistake of the caller.
  */
-function checkBlankFields(transfer: Readonly<Record<string, unknown>>): ValidationError | undefined {
-  const { amount: given } = transfer;
-  const advice = 'Give a value, or leave the field out.';
-  if (given === null) return { path: '.amount', message: `is null. ${advice}` };
-  if (given === '' && !isReturnedTransfer(transfer)) return { path: '.amount', message: `is empty. ${advice}` };
-  if (transfer['if'] === null) return { path: '.if', message: `is null. ${advice}` };
-  return transfer['transactionIf'] === null ? { path: '.transactionIf', message: `is null. ${advice}` } : undefined;
+function checkEmptyAmount(transfer: Readonly<Record<string, unknown>>): ValidationError | undefined {
+  return transfer['amount'] === '' && !isReturnedTransfer(transfer) ? blankError('.amount', '') : undefined;
 }
 
 export const transfer = objectOf<TransferInput>('a transfer', TRANSFER_FIELDS, TRANSFER_SHAPE_OPTIONS);
@@ -346,7 +348,12 @@ export const ledgers = listOf(
 export const spendingLimits = listOf(
   objectOf<SpendingLimit>(
     'a spending limit',
-    { amount, count: uint32, per: oneOf('transaction', 'day', 'week', 'month'), timeZone: shortName },
+    {
+      amount: defined(amount),
+      count: defined(uint32),
+      per: oneOf('transaction', 'day', 'week', 'month'),
+      timeZone: shortName,
+    },
     { required: ['per'], isReturned: (field) => ['amountLeft', 'countLeft', 'resetsAt'].includes(field) },
   ),
 );
@@ -393,6 +400,15 @@ export const accounts = listOf(
   ),
 );
 
+const LOCKABLE_FIELDS = ['frozen', 'minBalance', 'maxBalance', 'spendingLimits'];
+
+/** An undefined setting stays as it is. But `locked` applies to all settings if the change names none. */
+function checkLockedFields(change: Readonly<Record<string, unknown>>): ValidationError | undefined {
+  if (change['locked'] === undefined || isReturnedAccount(change)) return undefined;
+  const blankField = LOCKABLE_FIELDS.find((field) => field in change && change[field] === undefined);
+  return blankField === undefined ? undefined : blankError(`.${blankField}`, undefined);
+}
+
 export const accountChanges = listOf(
   objectOf<AccountChange>(
     'an account change',
@@ -409,7 +425,7 @@ export const accountChanges = listOf(
       locked: flag,
       spendingLimits: (given) => (given === 'default' ? undefined : spendingLimits(given)),
     },
-    { hints: { name: 'account' }, isReturned: isFieldOfReturnedAccount },
+    { hints: { name: 'account' }, isReturned: isFieldOfReturnedAccount, check: checkLockedFields },
   ),
 );
 
@@ -527,80 +543,80 @@ export const sqlOptions = optionsOf<ReadOptions & SqlOptions>({
   token: text,
 });
 export const pathOptions = optionsOf<PathOptions>({ ...COMMON_OPTION_FIELDS, partition: uint32 });
-export const sagaOptions = optionsOf<SagaOptions>({ ...COMMON_OPTION_FIELDS, partition: uint32, id: name });
+export const sagaOptions = optionsOf<SagaOptions>({ ...COMMON_OPTION_FIELDS, partition: uint32, id: filled(name) });
 export const listOptions = optionsOf<ListOptions>({
   ...COMMON_OPTION_FIELDS,
-  ledger: text,
-  prefix: text,
-  pattern: name,
-  minPosted: amount,
-  maxPosted: amount,
-  minAvailable: amount,
-  maxAvailable: amount,
+  ledger: filled(text),
+  prefix: filled(text),
+  pattern: filled(text),
+  minPosted: filled(amount),
+  maxPosted: filled(amount),
+  minAvailable: filled(amount),
+  maxAvailable: filled(amount),
   order: oneOf('posted', '-posted', 'available', '-available'),
   grants: flag,
   overdrawn: flag,
   unswept: flag,
   withLateChanges: flag,
-  labels,
+  labels: filled(labels),
   pageSize: uint32,
   pageToken: text,
 });
 export const listHoldsOptions = optionsOf<ListHoldsOptions>({
   ...COMMON_OPTION_FIELDS,
   subaccounts: flag,
-  ledger: text,
-  side: oneOf('debit', 'credit'),
+  ledger: filled(text),
+  side: filled(oneOf('debit', 'credit')),
   pageSize: uint32,
   pageToken: text,
 });
 export const listTransfersOptions = optionsOf<ListTransfersOptions>({
   ...COMMON_OPTION_FIELDS,
-  account: text,
+  account: filled(text),
   subaccounts: flag,
-  side: oneOf('debit', 'credit'),
-  ids: names,
-  ledger: text,
-  kinds: listOf(oneOf('plain', 'pending', 'post', 'void', 'adjust', 'reversal', 'expiry')),
-  results: names,
-  codes: listOf(uint32),
-  minAmount: amountOrNone,
-  maxAmount: amountOrNone,
-  labels,
+  side: filled(oneOf('debit', 'credit')),
+  ids: nameFilter,
+  ledger: filled(text),
+  kinds: filled(listOf(oneOf('plain', 'pending', 'post', 'void', 'adjust', 'reversal', 'expiry'))),
+  results: nameFilter,
+  codes: filled(listOf(uint32)),
+  minAmount: filled(amount),
+  maxAmount: filled(amount),
+  labels: filled(labels),
   by: oneOf('posting', 'effective'),
   newestFirst: flag,
   withHoldEndings: flag,
-  fromOffset: wholeNumber,
-  toOffset: wholeNumber,
-  fromTime: time,
-  toTime: time,
+  fromOffset: filled(wholeNumber),
+  toOffset: filled(wholeNumber),
+  fromTime: filled(time),
+  toTime: filled(time),
   timeZone,
   pageSize: uint32,
   pageToken: text,
 });
 
 const RECORD_FILTER_FIELDS: Fields<RecordFilter> = {
-  types: listOf(uint32),
-  commands: names,
-  ledgers: names,
-  accounts: names,
-  handles: listOf(uint64),
-  results: names,
+  types: filled(listOf(uint32)),
+  commands: nameFilter,
+  ledgers: nameFilter,
+  accounts: nameFilter,
+  handles: filled(listOf(uint64)),
+  results: nameFilter,
 };
 const recordFilter = objectOf<RecordFilter>('a record filter', RECORD_FILTER_FIELDS);
 /** The server checks the names, because it may know more types than this client. */
-const eventTypes = listOf(plain<EventTypePattern>('an event type', (given) => typeof given === 'string'));
+const eventTypes = filled(listOf(plain<EventTypePattern>('an event type', (given) => name(given) === undefined)));
 const CONSUME_OPTION_FIELDS: Fields<ReadOptions & ConsumeOptions> = {
   ...COMMON_OPTION_FIELDS,
-  filter: recordFilter,
-  until: plain('an offset', (value) => value === Infinity || isUInt64(value)),
+  filter: filled(recordFilter),
+  until: filled(plain('an offset', (value) => value === Infinity || isUInt64(value))),
   onProgress: callback,
 };
 export const consumeOptions = optionsOf(CONSUME_OPTION_FIELDS);
 const webhookFilter = objectOf<WebhookFilter>('a record filter', { ...RECORD_FILTER_FIELDS, eventTypes });
 export const webhookOptions = optionsOf<ReadOptions & WebhookOptions>({
   ...COMMON_OPTION_FIELDS,
-  filter: webhookFilter,
+  filter: filled(webhookFilter),
   format: oneOf(...DELIVERY_FORMATS),
   from: offset,
   batchSize: uint32,
@@ -609,7 +625,7 @@ export const webhookOptions = optionsOf<ReadOptions & WebhookOptions>({
 export const webhookUpdate = optionsOf<ReadOptions & WebhookUpdate>({
   ...COMMON_OPTION_FIELDS,
   url: name,
-  filter: webhookFilter,
+  filter: defined(webhookFilter),
   batchSize: uint32,
   concurrency: uint32,
 });
@@ -627,7 +643,7 @@ export const rotateSecretOptions = optionsOf<ReadOptions & RotateSecretOptions>(
 });
 export const resetConsumerOptions = optionsOf<ReadOptions & { readonly partition?: number }>({
   ...COMMON_OPTION_FIELDS,
-  partition: uint32,
+  partition: filled(uint32),
 });
 const RETENTION_FIELDS: Fields<StreamRetention> = { retentionBytes: offset, retentionMs: offset };
 export const streamRetention = objectOf<StreamRetention>('retention limits', RETENTION_FIELDS);
@@ -655,7 +671,7 @@ const JOIN_OPTION_FIELDS: Fields<ReadOptions & JoinOptions> = {
   onAssigned: plain<NonNullable<JoinOptions['onAssigned']>>('a function', (given) => typeof given === 'function'),
 };
 export const joinOptions = optionsOf(JOIN_OPTION_FIELDS);
-const EVENT_FILTER_FIELDS = { types: eventTypes, accounts: names, ledgers: names };
+const EVENT_FILTER_FIELDS = { types: eventTypes, accounts: nameFilter, ledgers: nameFilter };
 export const eventJoinOptions = optionsOf<ReadOptions & EventJoinOptions>({
   ...JOIN_OPTION_FIELDS,
   ...EVENT_FILTER_FIELDS,
@@ -672,7 +688,7 @@ export const eventListOptions = optionsOf<ReadOptions & EventListOptions>({
   ...COMMON_OPTION_FIELDS,
   ...EVENT_FILTER_FIELDS,
   after: plain<string>('a cursor or "latest"', (given) => typeof given === 'string'),
-  fromTime: time,
+  fromTime: filled(time),
   newestFirst: flag,
   pageSize: uint32,
 });

@@ -4,6 +4,7 @@
  */
 import { endingOfResult } from '../errors/endings';
 import { resultInfo, resultInfoByName } from '../ledger/commands/result-codes';
+import { type Reconciliation } from './accounting/accounting-types';
 import { ClientReason, LedgerError, type LedgerErrorOptions } from './errors';
 import { type FlowOutcome, type Settlement } from './flows/flow-types';
 import { type ItemOutcome, type RowsOutcome, type TransactionOutcome, type TransferOutcome } from './types';
@@ -70,6 +71,16 @@ export function requireAllRows(outcome: RowsOutcome): RowsOutcome {
     `${describe(cause)} (row ${cause.row}) ${tally(outcome.count, refusals, 'rows')} ` +
     "The error's `outcome.refused` lists those that did not.";
   throw errorOf(cause, text, 'Submit the same rows again: their ids prevent duplicates.', { outcome });
+}
+
+/** Returns a reconciliation whose writes have all succeeded, or throws an error that has it. */
+export function requireAllLines(outcome: Reconciliation): Reconciliation {
+  if (outcome.refused.length === 0) return outcome;
+  const cause = causeAmong(outcome.refused);
+  const text =
+    `${describe(cause)} (line ${cause.line}) ` +
+    "The error's `outcome.refused` lists the lines that were not stored, and `outcome.applied` counts the others.";
+  throw errorOf(cause, text, 'It is safe to repeat the call: nothing is done twice.', { outcome });
 }
 
 /** Chooses the item that names the error. A doubt comes first, because the caller must then repeat the call. */

@@ -15,9 +15,12 @@ export interface ValidationError {
 }
 
 /** Returns undefined if the value is a valid `V`. */
-export type Shape<V> = ((value: unknown) => ValidationError | undefined) & { readonly of?: (value: V) => V };
+export type Shape<V> = AnyShape & { readonly of?: (value: V) => V };
 
-type AnyShape = (value: unknown) => ValidationError | undefined;
+type AnyShape = ((value: unknown) => ValidationError | undefined) & {
+  /** Set if a field of this shape is also checked while it is undefined or null. */
+  readonly checksMissing?: true;
+};
 
 export type ObjectShape<T> = Shape<T> & { readonly names: readonly (keyof T)[] };
 
@@ -84,9 +87,43 @@ export function listOf<V>(item: Shape<V>): Shape<readonly V[]> {
   };
 }
 
+/** The error for a field that has no value, although leaving it out would ask for more than the caller can have meant. */
+export function blankError(path: string, value: unknown): ValidationError {
+  const state = value === undefined || value === null ? String(value) : 'empty';
+  return { path, message: `is ${state}. Give a value, or leave the field out.` };
+}
+
 /**
- * Creates the shape of an object with these fields and no others. Undefined fields count as missing. A class instance
- * may have extra fields, unless an extra field looks like a misspelling of an expected field.
+ * For a field whose omission means the whole amount, or no bound. An undefined or null value usually comes from a
+ * misspelt name or a nullable column, so it does not count as omitted.
+ */
+export function defined<V>(shape: Shape<V>): Shape<V> {
+  const check: AnyShape = (value) => (value === undefined || value === null ? blankError('', value) : shape(value));
+  return Object.assign(check, { checksMissing: true } as const);
+}
+
+/** Like `defined`, for a filter. An empty text, list or object is refused too, because it would select everything. */
+export function filled<V>(shape: Shape<V>): Shape<V> {
+  return defined((value) => (isEmpty(value) ? blankError('', value) : shape(value)));
+}
+
+const returnedEmptyLists = new WeakSet<readonly unknown[]>();
+
+/** Marks the empty lists of a filter that the client returns. They are no mistake, so the filter can be passed back. */
+export function returnedLists<Filter extends Record<string, readonly unknown[]>>(filter: Filter): Filter {
+  for (const list of Object.values(filter)) if (list.length === 0) returnedEmptyLists.add(list);
+  return filter;
+}
+
+function isEmpty(value: unknown): boolean {
+  if (Array.isArray(value)) return value.length === 0 && !returnedEmptyLists.has(value);
+  return value === '' || (isObject(value) && isPlainObject(value) && Object.keys(value).length === 0);
+}
+
+/**
+ * Creates the shape of an object with these fields and no others. Undefined fields count as missing, unless their shape
+ * is `defined` or `filled`. A class instance may have extra fields, unless an extra field looks like a misspelling of
+ * an expected field.
  *
  * @param label describes the object in error messages, with its article: `a transfer`
  */
@@ -120,7 +157,8 @@ export function objectOf<T extends object>(
         cachedFieldShapes[i] = shape;
       }
       const value = object[name];
-      const error = value === undefined || (value === null && isNullMissing) ? undefined : shape(value);
+      const isMissing = value === undefined || (value === null && isNullMissing);
+      const error = isMissing && !shape.checksMissing ? undefined : shape(value);
       if (error) return { path: `.${name}${error.path}`, message: error.message };
     }
     return undefined;
@@ -129,8 +167,9 @@ export function objectOf<T extends object>(
   const validateInstance = (object: Readonly<Record<string, unknown>>): ValidationError | undefined => {
     // Loop over the shape's fields, because a loop over the object would miss the accessors of its class.
     for (const [name, shape] of shapes) {
-      const error =
-        object[name] === undefined || (object[name] === null && isNullMissing) ? undefined : shape(object[name]);
+      const value = object[name];
+      const isMissing = value === undefined || (value === null && isNullMissing);
+      const error = isMissing && !(shape.checksMissing && name in object) ? undefined : shape(value);
       if (error) return { path: `.${name}${error.path}`, message: error.message };
     }
     for (const name of Object.keys(object)) {

@@ -956,9 +956,9 @@ export interface StreamDescription extends Omit<StreamView, 'partitions'> {
 export type ConsumerFilter =
   | 'records'
   | {
-      readonly types?: readonly EventTypePattern[] | undefined;
-      readonly accounts?: readonly string[] | undefined;
-      readonly ledgers?: readonly string[] | undefined;
+      readonly types?: readonly EventTypePattern[];
+      readonly accounts?: readonly string[];
+      readonly ledgers?: readonly string[];
     };
 
 export interface ConsumerView {

@@ -7,6 +7,7 @@ import {
   limit,
   wholeNumber,
   name,
+  nameFilter,
   optionsOf,
   pointInTime,
   text,
@@ -15,7 +16,7 @@ import {
   uint32,
   spendingLimits,
 } from '../arguments';
-import { listOf, objectOf, oneOf, plain } from '../shape';
+import { filled, listOf, objectOf, oneOf, plain } from '../shape';
 import { type ReadOptions } from '../types';
 import {
   type AccountPattern,
@@ -56,7 +57,7 @@ export const chart = objectOf<ChartInput>(
   { required: ['accounts'] },
 );
 
-export const chartOptions = optionsOf<ChartOptions>({ ...COMMON_OPTION_FIELDS, account: name });
+export const chartOptions = optionsOf<ChartOptions>({ ...COMMON_OPTION_FIELDS, account: filled(text) });
 
 export const totalsOptions = optionsOf<TotalsOptions>({
   ...COMMON_OPTION_FIELDS,
@@ -71,14 +72,14 @@ const PAGE_FIELDS = { ...COMMON_OPTION_FIELDS, by: oneOf('posting', 'effective')
 export const statementOptions = optionsOf<StatementOptions>({
   ...PAGE_FIELDS,
   subaccounts: flag,
-  ledger: text,
+  ledger: filled(text),
   group: oneOf('transfer', 'transaction'),
-  labels,
+  labels: filled(labels),
   newestFirst: flag,
-  fromOffset: wholeNumber,
-  toOffset: wholeNumber,
-  fromTime: time,
-  toTime: time,
+  fromOffset: filled(wholeNumber),
+  toOffset: filled(wholeNumber),
+  fromTime: filled(time),
+  toTime: filled(time),
   timeZone,
 });
 
@@ -90,8 +91,8 @@ export const accountPattern = objectOf<AccountPattern>(
 
 export const dailyBalanceOptions = optionsOf<DailyBalanceOptions>({
   ...PAGE_FIELDS,
-  from: text,
-  to: text,
+  from: filled(text),
+  to: filled(text),
   timeZone: text,
 });
 
@@ -103,27 +104,27 @@ const rates = plain<Readonly<Record<string, string>>>(
     Object.prototype.toString.call(value) === '[object Object]' &&
     Object.values(value as object).every((rate) => typeof rate === 'string'),
 );
-/** An empty list would reach the server as none, which means all ledgers. */
-const ledgers = plain<readonly string[]>(
-  'a list of one or more ledger codes',
-  (value) => Array.isArray(value) && value.length > 0 && listOf(name)(value) === undefined,
-);
 
 const RANGE_FIELDS = {
   ...COMMON_OPTION_FIELDS,
-  from: time,
-  to: time,
+  from: filled(time),
+  to: filled(time),
   by: oneOf('posting', 'effective'),
   rates,
-  ledgers,
+  ledgers: nameFilter,
   timeZone: text,
 };
 
-const REPORT_FIELDS = { ...RANGE_FIELDS, depth: uint32, prefix: text, fiscalYearStart: text };
+const REPORT_FIELDS = { ...RANGE_FIELDS, depth: uint32, prefix: filled(text), fiscalYearStart: text };
 export const reportOptions = optionsOf<ReportOptions & BalanceSheetOptions>(REPORT_FIELDS);
 export const trialBalanceCsvOptions = optionsOf<TrialBalanceCsvOptions>({ ...REPORT_FIELDS, details: flag });
 
-export const sumsOptions = optionsOf<SumsOptions>({ ...RANGE_FIELDS, sumBy: listOf(text), labels, subaccounts: flag });
+export const sumsOptions = optionsOf<SumsOptions>({
+  ...RANGE_FIELDS,
+  sumBy: listOf(text),
+  labels: filled(labels),
+  subaccounts: flag,
+});
 
 export const balanceProofOptions = optionsOf<BalanceProofOptions & ReadOptions>({
   ...COMMON_OPTION_FIELDS,
@@ -151,8 +152,8 @@ export const reconcileOptions = optionsOf<ReconcileOptions & ReadOptions>({
 export const journalFormat = oneOf('hledger', 'beancount');
 export const journalOptions = optionsOf<JournalOptions>({
   ...COMMON_OPTION_FIELDS,
-  from: time,
-  to: time,
+  from: filled(time),
+  to: filled(time),
   fiscalYearStart: text,
   timeZone: text,
 });

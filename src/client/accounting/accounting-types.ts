@@ -417,7 +417,7 @@ export interface Reconciliation {
   };
   /** How many lines were labelled and booked. Null unless `apply` or a decision was given. */
   readonly applied: { readonly labelled: number; readonly booked: number } | null;
-  /** The lines that could not be labelled or booked. */
+  /** The lines that could not be labelled or booked. The call resolves with any only with `refusals: 'return'`. */
   readonly refused: readonly {
     readonly line: number;
     readonly result: ResultName<Lowercase<ErrorReason>>;

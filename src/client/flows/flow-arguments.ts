@@ -1,6 +1,6 @@
 /** Validators for the arguments of sends and of whole transactions. */
 import { amount, flag, name, TRANSFER_FIELDS } from '../arguments';
-import { type Fields, listOf, objectOf, oneOf } from '../shape';
+import { defined, type Fields, listOf, objectOf, oneOf } from '../shape';
 import {
   type FlowInput,
   type FollowUpInput,
@@ -15,19 +15,18 @@ const { id, code, userData, metadata, effectiveTime, timeZone, labels, timeoutMs
 const DETAIL_FIELDS = { code, userData, metadata, effectiveTime, timeZone, labels, returnBalances: flag };
 const FLOW_FIELDS: Fields<FlowInput> = { ...DETAIL_FIELDS, id, if: TRANSFER_FIELDS.if, dryRun: flag, force: flag };
 
+const bound = defined(amount);
+const share = defined(name);
+
 const hints = { idempotencykey: 'id', requestid: 'id', conditions: 'if' };
 
 const from = listOf(
-  objectOf<SendSource>(
-    'a source',
-    { account: name, max: amount, keep: amount, grants: flag },
-    { required: ['account'] },
-  ),
+  objectOf<SendSource>('a source', { account: name, max: bound, keep: bound, grants: flag }, { required: ['account'] }),
 );
 const to = listOf(
   objectOf<SendDestination>(
     'a destination',
-    { account: name, amount, share: name, max: amount, upTo: amount },
+    { account: name, amount: bound, share, max: bound, upTo: bound },
     { required: ['account'] },
   ),
 );
@@ -42,9 +41,9 @@ export const followUpInput = objectOf<FollowUpInput>(
   'a post, void or reversal',
   {
     ...FLOW_FIELDS,
-    amount,
+    amount: bound,
     ledger: name,
-    share: name,
+    share,
     divide: oneOf('proportional', 'in_order', 'per_payee'),
     keepRest: flag,
   },

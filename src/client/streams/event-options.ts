@@ -3,17 +3,17 @@ import { type CallOptions, type ConsumedRecord, type JoinOptions, type Time } fr
 
 /** An event must match one item of each list that is given. */
 export interface EventFilter {
-  readonly types?: readonly EventTypePattern[] | undefined;
+  readonly types?: readonly EventTypePattern[];
   /** Names, or patterns such as `wallets:*`. */
-  readonly accounts?: readonly string[] | undefined;
-  readonly ledgers?: readonly string[] | undefined;
+  readonly accounts?: readonly string[];
+  readonly ledgers?: readonly string[];
 }
 
 export interface EventListOptions extends EventFilter, CallOptions {
   /** A cursor, or `latest` for new events only. Default: the oldest retained event comes first. */
   readonly after?: string | undefined;
   /** Instead of `after`: begin at this time. */
-  readonly fromTime?: Time | undefined;
+  readonly fromTime?: Time;
   /** Only for `list`. `after` then continues with older events, and `fromTime` ends the list. */
   readonly newestFirst?: boolean | undefined;
   /** At most 1,000. Default: 100. */

@@ -16,7 +16,7 @@ import { checkRecord, logRange, produce, type Values } from './log-calls';
 import { produceStream } from './produce-stream';
 import { type ProducerOrder } from './producer-order';
 import { type PartitionName, recordStream } from './record-stream';
-import { checked, type ObjectShape } from '../shape';
+import { checked, type ObjectShape, returnedLists } from '../shape';
 import {
   type CallOptions,
   type ConsumedRecord,
@@ -267,7 +267,9 @@ function consumerView({ name, filter, max_age_ms, oldest_unprocessed_age_ms, mem
 }
 
 function filterView({ types, event_types, accounts, ledgers }: RecordFilter): ConsumerFilter {
-  return types.length === 0 ? 'records' : { types: event_types as EventTypePattern[], accounts, ledgers };
+  return types.length === 0
+    ? 'records'
+    : returnedLists({ types: event_types as EventTypePattern[], accounts, ledgers });
 }
 
 export function filterMessage(filter: ConsumerFilter): RecordFilter {

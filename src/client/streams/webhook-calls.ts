@@ -2,6 +2,7 @@
 import { definedFields } from '../../platform/values';
 import { type DeliveryFormat, EVENT_RECORD_TYPE, type EventTypePattern } from '../../proto/event-types';
 import { type Webhook, type RecordFilterOut } from '../../proto/generated/log-v1';
+import { returnedLists } from '../shape';
 import { type RecordFilter } from '../types';
 import { filterToWire } from './record-stream';
 
@@ -97,10 +98,15 @@ export function webhookFilterToWire(
 function filterView(message: Webhook['filter']): Pick<WebhookView, 'filter' | 'format'> {
   if (message === null) return { filter: undefined };
   const { event_types: eventTypes, ...lists } = message;
-  if (!lists.types.includes(EVENT_RECORD_TYPE)) return { filter: { ...lists, handles: lists.handles.map(Number) } };
+  if (!lists.types.includes(EVENT_RECORD_TYPE))
+    return { filter: returnedLists({ ...lists, handles: lists.handles.map(Number) }) };
   return {
     format: 'events',
-    filter: { eventTypes: eventTypes as EventTypePattern[], accounts: lists.accounts, ledgers: lists.ledgers },
+    filter: returnedLists({
+      eventTypes: eventTypes as EventTypePattern[],
+      accounts: lists.accounts,
+      ledgers: lists.ledgers,
+    }),
   };
 }
 

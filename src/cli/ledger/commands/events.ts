@@ -1,6 +1,7 @@
 /** The `events` command. */
 import { type Command } from 'commander';
 import { type ConsumerStart, type EventTypePattern, type LedgerClient, type LedgerEvent } from '../../../client';
+import { definedFields } from '../../../platform/values';
 import { UsageError } from '../../../errors/command-errors';
 import { collectRepeated } from '../arguments';
 import { addZoneOfStart, startOption } from '../consumer-start';
@@ -56,15 +57,15 @@ async function* eventsOf(
   signal: AbortSignal,
 ): AsyncGenerator<LedgerEvent, void> {
   const { start = 'earliest', group, newestFirst } = flags;
-  const options = { types: flags.type, accounts: flags.account, ledgers: flags.ledger, signal };
+  const options = { ...definedFields({ types: flags.type, accounts: flags.account, ledgers: flags.ledger }), signal };
   if (group !== undefined) return yield* events.join(group, { ...options, start });
   const fromTime = typeof start === 'object' ? start.time : undefined;
-  let position = { after: start === 'latest' ? start : flags.after, fromTime };
+  let position = definedFields({ after: start === 'latest' ? start : flags.after, fromTime });
   if (flags.follow) return yield* events.watch({ ...options, ...position });
   for (let hasMore = true; hasMore && !signal.aborted;) {
     const page = await events.list({ ...options, ...position, newestFirst, pageSize: 1000 });
     yield* page.events;
-    position = { after: page.nextCursor, fromTime: newestFirst ? fromTime : undefined };
+    position = definedFields({ after: page.nextCursor, fromTime: newestFirst ? fromTime : undefined });
     ({ hasMore } = page);
   }
 }

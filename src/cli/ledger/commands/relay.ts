@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { type Command } from 'commander';
 import { type ConsumerStart } from '../../../client';
+import { definedFields } from '../../../platform/values';
 import { startOfRejoin } from '../../../client/streams/consumer-stream';
 import { assertPackagesInstalled } from '../../../platform/optional-packages';
 import { withTrustAnchors } from '../../../platform/trust-anchors';
@@ -94,7 +95,7 @@ async function run(session: Session, flags: RelayFlags): Promise<void> {
         join: (onStalled) => {
           const options = { signal, start, processingTimeoutMs, onStalled };
           return flags.format === 'events'
-            ? client.events.joinInBatches(group, { ...options, types: flags.eventType })
+            ? client.events.joinInBatches(group, { ...options, ...definedFields({ types: flags.eventType }) })
             : client.stream(stream).joinInBatches(group, { ...options, onAssigned });
         },
         processingTimeoutMs,

@@ -163,7 +163,7 @@ function maxAgeOf(value: string): UpdateFlags['maxAge'] {
 
 function filterOf({ records, events, type, account, ledger }: UpdateFlags): ConsumerFilter | undefined {
   if (records && events) throw new UsageError('give either --records or --events');
-  if (events) return { types: type, accounts: account, ledgers: ledger };
+  if (events) return definedFields({ types: type, accounts: account, ledgers: ledger });
   if (type ?? account ?? ledger)
     throw new UsageError('--type, --account and --ledger replace the whole filter of events: add --events');
   return records ? 'records' : undefined;

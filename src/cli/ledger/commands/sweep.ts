@@ -1,6 +1,7 @@
 /** The `sweep` command, which moves what is left in expired grants to an account, and old debts to their owners. */
 import { type Command } from 'commander';
 import { type LedgerClient, LedgerError } from '../../../client';
+import { definedFields } from '../../../platform/values';
 import { formatMinor } from '../../../ledger/commands/amounts';
 import { collectRepeated } from '../arguments';
 import {
@@ -78,12 +79,12 @@ class Sweep {
   ) {}
 
   async run(targets: ReadonlyMap<string, SweepTarget>): Promise<void> {
-    const { dryRun, force, prefix = '' } = this.flags;
+    const { dryRun, force, prefix } = this.flags;
     const sweeper = new GrantSweeper(this.client, { dryRun, force });
     for (const [ledger, { account, scale }] of targets) this.sumsOf(ledger, scale, account);
     let [pageToken, count] = ['', 0];
     do {
-      const page = await sweeper.list({ prefix, pageSize: PAGE_SIZE, pageToken });
+      const page = await sweeper.list({ ...definedFields({ prefix }), pageSize: PAGE_SIZE, pageToken });
       const sweeps = page.accounts.map(async (grant) => {
         const target = targets.get(grant.account.ledger);
         const hasWork = target !== undefined || freeAmountOf(grant.balance) < 0n;
