@@ -8,12 +8,15 @@ import { LedgerClient, packTransfers, resultName } from '../dist/client/index.js
 const ROWS = 8_190;
 const ACCOUNTS = 100;
 const [address = 'localhost:8300', batches = '5'] = process.argv.slice(2);
-const client = await LedgerClient.connect({ addresses: [address] });
+// A bulk load counts its refusals and goes on, so it asks for them as results instead of errors.
+const client = await LedgerClient.connect({ addresses: [address], refusals: 'return' });
 
 try {
   const accounts = await client.openAccounts(
     Array.from({ length: ACCOUNTS }, (_, n) => ({ name: `bulk:${n}`, ledger: 'USD', minBalance: null })),
   );
+  const unopened = accounts.find(({ result }) => result !== 'ok');
+  if (unopened) throw new Error(`An account could not be opened: ${unopened.message}`);
   const handles = accounts.map((account) => account.handle);
   const handle = (/** @type {number} */ n) => handles[n % ACCOUNTS] ?? 0n;
 
@@ -37,6 +40,7 @@ try {
   console.log(`${sent} transfers in ${answers.length} batches, ${refused.length} refused`);
   console.log(`${Math.round(sent / seconds)} transfers a second`);
   for (const { row, result } of refused.slice(0, 5)) console.log(`  row ${row}: ${resultName(result)}`);
+  if (refused.length > 0) process.exitCode = 1;
 
   const first = packed[0];
   if (first) {

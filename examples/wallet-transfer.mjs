@@ -9,8 +9,8 @@ const [address = 'localhost:8300', order = 'books-1'] = process.argv.slice(2);
 const client = await LedgerClient.connect({ addresses: [address] });
 
 /**
- * Retries one payment until the ledger responds. A refusal such as `insufficient_funds` is a response. An exception
- * means that there was none and the payment may have been applied, so it is safe to retry only with the same id.
+ * Retries one payment until the ledger decides, and throws a refusal such as `insufficient_funds`. Without a decision,
+ * the payment may have been applied, so it is safe to retry only with the same id.
  * @param {{ id: string, debitAccount: string, creditAccount: string, amount: string }} payment
  */
 async function pay(payment) {
@@ -24,6 +24,12 @@ async function pay(payment) {
       await pause(error.retryAfterMs ?? 500);
     }
   }
+}
+
+/** @param {unknown} error */
+function refusalOf(error) {
+  if (error instanceof LedgerError && error.result) return { result: error.result };
+  throw error;
 }
 
 try {
@@ -40,10 +46,10 @@ try {
     console.log(`${order}, sent a ${time} time: ${result}, offset ${offset}${replayed ? ', replayed' : ''}`);
   }
 
-  const other = await pay({ ...payment, amount: '8.00' });
+  const other = await pay({ ...payment, amount: '8.00' }).catch(refusalOf);
   console.log(`${order} with another amount: ${other.result}`);
 
-  const tooMuch = await pay({ ...payment, id: `${order}-too-much`, amount: '1000.00' });
+  const tooMuch = await pay({ ...payment, id: `${order}-too-much`, amount: '1000.00' }).catch(refusalOf);
   console.log(`more than there is: ${tooMuch.result}`);
 
   // `at-least` makes the read reflect this client's own writes, whichever node responds.

@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"context"
+	"errors"
 	"io"
 	"iter"
 
@@ -80,7 +81,8 @@ func (c *Client) Journal(ctx context.Context, request *ledgerv1.ExportJournalReq
 }
 
 // Reconcile matches a bank statement to the transfers of an account, and returns all parts of the response as one.
-// It needs a projection, and only the context limits its time.
+// It needs a projection, and only the context limits its time. If some lines cannot be stored, the others still are. The
+// response then comes with an error that joins the refusals, each with its line number as the index.
 func (c *Client) Reconcile(ctx context.Context, request *ledgerv1.ReconcileRequest) (*ledgerv1.ReconcileResponse, error) {
 	decides := len(request.Confirm)+len(request.Match)+len(request.Unmatch)+len(request.BookLines) > 0
 	kind, whole := read, new(ledgerv1.ReconcileResponse)
@@ -98,5 +100,9 @@ func (c *Client) Reconcile(ctx context.Context, request *ledgerv1.ReconcileReque
 		return nil, err
 	}
 	c.seen.observe(whole.Position.GetToken())
-	return whole, nil
+	refusals := make([]error, len(whole.Refused))
+	for i, line := range whole.Refused {
+		refusals[i] = &Refusal{Result: Result(line.Result), Message: line.Message, ID: request.Account, Index: int(line.Line)}
+	}
+	return whole, errors.Join(refusals...)
 }

@@ -61,6 +61,11 @@ func TestKeepingTheBooks(t *testing.T) {
 	_, err = client.Report(ctx, request)
 	require(t, errors.Is(err, ledger.ReasonInvalidArgument), err)
 
+	require(t, client.OpenAccounts(ctx, &ledgerv1.AccountSpec{Name: "unfunded", Ledger: "JPY"}) == nil)
+	statement := []byte("Date,Description,Amount\n2024-11-30,Sale,15894\n2024-11-30,Fee,-100\n")
+	reconciled, err := client.Reconcile(ctx, &ledgerv1.ReconcileRequest{Account: "bank:JPY", File: statement, Apply: true, Book: "unfunded"})
+	require(t, errors.Is(err, ledger.ResultInsufficientFunds) && len(reconciled.Matched) == 1, reconciled, err)
+
 	preview, err := client.PreviewClose(ctx, "EUR", end)
 	require(t, err == nil && preview.Accounts == 3 && preview.GetUnsweptGrants() == 1, preview, err)
 	periods, err := client.ClosedPeriods(ctx, "EUR")

@@ -8,10 +8,13 @@ class Shop {
   /** Returns whether the customer could pay. Repeating an order never charges the customer twice. */
   async sell(orderId, customer, price) {
     const transfer = { id: orderId, debitAccount: `wallets:${customer}`, creditAccount: 'shop:sales', amount: price };
-    const { result } = await this.ledger.transfer(transfer);
-    if (result === 'ok') return true;
-    if (result === 'insufficient_funds') return false;
-    throw new Error(`Order ${orderId} was refused: ${result}`);
+    try {
+      await this.ledger.transfer(transfer);
+      return true;
+    } catch (error) {
+      if (error.result === 'insufficient_funds') return false;
+      throw error;
+    }
   }
 }
 

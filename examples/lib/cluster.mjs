@@ -23,6 +23,14 @@ export async function startCluster({ partitions, chart, database }) {
   return { cluster, client };
 }
 
+/** Resolves to the outcome of a write even if the ledger refuses it, so that an example can show the refusal. */
+export function outcomeOf(write) {
+  return write.catch((error) => {
+    if (error.result === undefined) throw error;
+    return error.outcome ?? error.outcomes[0];
+  });
+}
+
 /** Sends a call twice. `describe` must give the same lines for both outcomes. */
 export async function twice(job, describe) {
   const [first, second] = [await job(), await job()];

@@ -136,7 +136,6 @@ async function demonstrate(client) {
     console.log(
       `  ${transfer.debitAccount} -> ${transfer.creditAccount}  ${transfer.amount.padStart(6)}  ${result}, offset ${offset}`,
     );
-    if (result !== 'ok') throw new Error(`the transfer was refused: ${result}`);
   }
 }
 

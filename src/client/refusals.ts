@@ -56,7 +56,13 @@ export function requireAllOk<Outcome extends ItemOutcome & { readonly id?: strin
       ? `${describe(cause)} (${ids[index]})`
       : `${describe(cause)} (${ids[index]}, at index ${index}) ${tally(outcomes.length, refusals, 'items')} ` +
         "The error's `outcomes` has the outcome of each.";
-  throw errorOf(cause, text, 'Send the list again with the same ids: nothing is done twice.', { ids, outcomes });
+  throw errorOf(
+    cause,
+    text,
+    'Send the list again with the same ids: nothing is done twice.',
+    { ids, outcomes },
+    refusals.length < outcomes.length,
+  );
 }
 
 /** Returns the outcome of packed rows, or throws an error that has it. */
@@ -70,7 +76,13 @@ export function requireAllRows(outcome: RowsOutcome): RowsOutcome {
   const text =
     `${describe(cause)} (row ${cause.row}) ${tally(outcome.count, refusals, 'rows')} ` +
     "The error's `outcome.refused` lists those that did not.";
-  throw errorOf(cause, text, 'Submit the same rows again: their ids prevent duplicates.', { outcome });
+  throw errorOf(
+    cause,
+    text,
+    'Submit the same rows again: their ids prevent duplicates.',
+    { outcome },
+    refusals.length < outcome.count,
+  );
 }
 
 /** Returns a reconciliation whose writes have all succeeded, or throws an error that has it. */
@@ -80,13 +92,14 @@ export function requireAllLines(outcome: Reconciliation): Reconciliation {
   const text =
     `${describe(cause)} (line ${cause.line}) ` +
     "The error's `outcome.refused` lists the lines that were not stored, and `outcome.applied` counts the others.";
-  throw errorOf(cause, text, 'It is safe to repeat the call: nothing is done twice.', { outcome });
+  throw errorOf(cause, text, 'It is safe to repeat the call: nothing is done twice.', { outcome }, true);
 }
 
-/** Chooses the item that names the error. A doubt comes first, because the caller must then repeat the call. */
+/** Chooses the item that names the error. A temporary result comes first, because the caller must then repeat the call. */
 function causeAmong<Item extends Result>(refusals: readonly Item[]): Item {
   return (
     refusals.find(({ result }) => endingOfResult(result) === 'unknown') ??
+    refusals.find(({ result }) => isUndecided(result)) ??
     refusals.find(({ result }) => result !== LINKED_RESULT) ??
     refusals[0]!
   );
@@ -100,10 +113,19 @@ function tally(count: number, refusals: readonly Result[], noun: string): string
   return `${count - refusals.length} of the ${count} ${noun} succeeded.`;
 }
 
-/** A temporary result is no decision, so its error has no `result`, and a program does not take it for a decline. */
-function errorOf({ result }: Result, text: string, advice: string, options: LedgerErrorOptions): LedgerError {
-  if (endingOfResult(result) === 'unknown') {
-    const message = `It is not known whether this will be done. ${text} ${advice}`;
+/**
+ * A temporary result is no decision, so its error has no `result`, and a program does not take it for a decline.
+ * @param isPartlyDone whether other items may have succeeded, so that such an error must not say that nothing was done
+ */
+function errorOf(
+  { result }: Result,
+  text: string,
+  advice: string,
+  options: LedgerErrorOptions,
+  isPartlyDone = false,
+): LedgerError {
+  if (endingOfResult(result) === 'unknown' || (isPartlyDone && isUndecided(result))) {
+    const message = `The write is not complete. ${text} ${advice}`;
     return new LedgerError('UNAVAILABLE', ClientReason.OUTCOME_UNKNOWN, message, options);
   }
   // A newer server can give a result that this client does not know.

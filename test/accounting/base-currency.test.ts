@@ -136,7 +136,9 @@ test('unknown ledgers, numbers and an empty list are refused', async () => {
   for (const query of ['base=CHF', 'base=EUR&rates=JYP:1', 'base=EUR&ledgers=EUR,JYP'])
     expect(await http(query)).toMatchObject({ status: 404, code: 'ledger_not_found' });
   for (const options of [{ rates: { JPY: 0.0061 } }, { rates: new Map() }, { ledgers: [] }])
-    await expect(client.accounting.trialBalance('EUR', options as object)).rejects.toThrow(/^options\.\w+ must be/);
+    await expect(client.accounting.trialBalance('EUR', options as object)).rejects.toThrow(
+      /^options\.(rates must be|ledgers is empty)/,
+    );
 });
 
 test('the command names the rates in every format', async () => {

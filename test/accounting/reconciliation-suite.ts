@@ -1,6 +1,6 @@
 /** Reconciliation on real nodes. By day, month-end.test.ts has four partitions, and this suite the embedded database. */
 import { gzipSync } from 'node:zlib';
-import { type LedgerClient } from '../../src/client';
+import { LedgerClient } from '../../src/client';
 import { fetchHistory } from '../support/fetch-history';
 import { testSize } from '../support/test-size';
 import { SITES } from './books-layouts';
@@ -87,6 +87,21 @@ describe.each(SITES.slice(0, testSize(1, 2)))('reconciliation with $partitions p
     expect(await apply()).toMatchObject({
       applied: { labelled: 0, booked: 0 },
       balances: { ledger: '34.50', unexplained: '0.00' },
+    });
+  });
+
+  test('a line that cannot be booked rejects the call, and the other lines are stored', async () => {
+    await client.openAccounts([
+      { name: 'kiosk', ledger: 'GBP', minBalance: null },
+      { name: 'petty', ledger: 'GBP' },
+    ]);
+    await client.transfer({ debitAccount: 'outlay', creditAccount: 'petty', amount: '5' });
+    const statement = 'Date,Description,Amount\n2024-05-02,Small,1.00\n2024-05-03,Large,90.00\n';
+    const plain = await LedgerClient.connect({ addresses: [site.node.addresses.rpc], timeoutMs: 120_000 });
+    const call = plain.accounting.reconcile('kiosk', statement, { apply: true, book: 'petty', moneyIn: 'credit' });
+    await expect(call.finally(() => plain.close())).rejects.toMatchObject({
+      result: 'insufficient_funds',
+      outcome: { applied: { booked: 1 }, refused: [{ line: 3 }] },
     });
   });
 

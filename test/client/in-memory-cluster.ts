@@ -157,7 +157,7 @@ export class InMemoryCluster {
   }
 
   /** Connects a client to all servers. The default timeouts are generous enough for a slow machine. */
-  async connect(options: Partial<ClientOptions> = {}): Promise<LedgerClient<'return'>> {
+  async connect(options: Partial<ClientOptions<'return'>> = {}): Promise<LedgerClient<'return'>> {
     const client = await LedgerClient.connect({
       addresses: this.addresses,
       timeoutMs: 60_000,

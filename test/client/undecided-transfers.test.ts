@@ -64,6 +64,21 @@ test('packed rows get their final results at their own positions', async () => {
   expect([await postedOf('b'), await postedOf('e')]).toEqual([5n, 5n]);
 });
 
+test('by default, a refusal after a temporary result rejects, and a temporary result at the timeout is no refusal', async () => {
+  const plain = await LedgerClient.connect({ addresses: [server.address], timeoutMs: 120_000 });
+  try {
+    const tooMuch = withSlowPayee(() => plain.transfer({ debitAccount: 'a', creditAccount: 'f', amount: '1' }));
+    await expect(tooMuch).rejects.toMatchObject({ result: 'exceeds_max_balance', outcomeUnknown: false });
+    const held = partitions.holdBack(3, 'reserve_crossing');
+    const payment = { id: 'slow', debitAccount: 'a', creditAccount: 'b', amount: '1' };
+    const error = await plain.transfer(payment, { timeoutMs: 1_000 }).catch((thrown) => thrown);
+    held.release();
+    expect(error).toMatchObject({ reason: 'OUTCOME_UNKNOWN', outcomeUnknown: true, id: 'slow', result: undefined });
+  } finally {
+    await plain.close();
+  }
+});
+
 test('a transfer is listed for operators until it is decided', async () => {
   const held = partitions.holdBack(3, 'reserve_crossing');
   const outcome = client.transfer({ id: 'rent', debitAccount: 'a', creditAccount: 'b', amount: '1' });

@@ -3,7 +3,7 @@
  * is left out if today's manual has the same examples, except at night.
  */
 import { execFileSync } from 'node:child_process';
-import { existsSync, rmSync, symlinkSync } from 'node:fs';
+import { existsSync, globSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
 import { MISSING_GO, MISSING_PYTHON } from '../languages/toolchains';
@@ -37,7 +37,9 @@ const COMMIT = '61de4370';
 const LEFT_OUT = /^examples\/.+\/|^docs\/testing\.md$/;
 
 /** The changelog's required actions, as what a reader replaces in the examples of a released manual. */
-const UPGRADE_STEPS: readonly (readonly [string, string])[] = [];
+const UPGRADE_STEPS: readonly (readonly [string, string])[] = [
+  ['LedgerClient.connect({ addresses', "LedgerClient.connect({ refusals: 'return', addresses"],
+];
 
 const upgraded = (text: string): string => UPGRADE_STEPS.reduce((page, [from, to]) => page.replaceAll(from, to), text);
 const git = (...args: string[]): Buffer => execFileSync('git', args, { cwd: ROOT, maxBuffer: 1 << 28 });
@@ -118,6 +120,8 @@ function describePages(manual: Manual, language: Language, pages: readonly strin
     const cwd = projectFolder();
     git('archive', '--output', join(cwd, 'examples.tar'), COMMIT, 'examples');
     execFileSync('tar', ['-xf', 'examples.tar'], { cwd });
+    for (const program of globSync(join(cwd, 'examples', '*.mjs')))
+      writeFileSync(program, upgraded(readFileSync(program, 'utf8')));
     symlinkSync(join(ROOT, 'dist'), join(cwd, 'dist'));
     await receiver.listen();
     await commands.listen();

@@ -35,7 +35,7 @@ describe.each([4, 1].slice(0, testSize(1, 2)))('a temporary node with %i partiti
     const spendingLimits = [{ per: 'day', amount: '50', timeZone: 'Europe/Berlin' } as const];
     await client.openAccounts([{ name: 'card', ledger: 'USD', spendingLimits }]);
     expect((await client.transfer(payment)).result).toBe('ok');
-    expect((await client.transfer(payment)).result).toBe('spending_limit_exceeded');
+    await expect(client.transfer(payment)).rejects.toMatchObject({ result: 'spending_limit_exceeded' });
     const midnight = new Date('2090-03-02T00:00:00+01:00');
     expect(await node.advanceClock(midnight)).toEqual(midnight);
     expect((await client.account('card')).account.spendingLimits).toMatchObject([{ amountLeft: '50.00' }]);
@@ -60,7 +60,7 @@ describe.each([4, 1].slice(0, testSize(1, 2)))('a temporary node with %i partiti
     await node.advanceClock(DAY_MS);
     for (const balance of (await client.balances(['guest', ...hotels])).balances)
       expect(balance).toMatchObject({ debitsPending: '0.00', creditsPending: '0.00' });
-    expect((await client.post('a')).result).toBe('pending_transfer_expired');
+    await expect(client.post('a')).rejects.toMatchObject({ result: 'pending_transfer_expired' });
   });
 
   test.each([new Date('2020-01-01'), 100 * 365 * DAY_MS])('refuses to move its clock by or to %p', (step) =>

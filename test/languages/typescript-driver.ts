@@ -4,28 +4,25 @@ import {
   LedgerClient,
   LedgerError,
   packTransfers,
-  resultName,
   type RecordView,
   type ResultingBalance,
   type SpendingLimit,
 } from '../../src/client';
+import { definedFields } from '../../src/platform/values';
 import { type LedgerEvent } from '../../src/proto/event-types';
 import { type Answer, type Driver, type Request } from './driver';
 
-type Call = (client: LedgerClient<'return'>, request: Request, emit: (item: string) => void) => Promise<object | void>;
+type Call = (client: LedgerClient, request: Request, emit: (item: string) => void) => Promise<object | void>;
 
 interface Outcome {
-  readonly result: string;
   readonly replayed: boolean;
-  readonly failed?: number | null;
   readonly amountMoved?: string;
   readonly balances?: readonly (ResultingBalance & { readonly spendable?: string })[];
   readonly transfers?: readonly { readonly amountMoved?: string }[];
 }
 
 function decided(outcome: Outcome): Answer {
-  const { result, replayed, failed, transfers = [outcome] } = outcome;
-  if (result !== 'ok') return { refused: result, index: failed ?? 0 };
+  const { replayed, transfers = [outcome] } = outcome;
   const balances = (outcome.balances ?? []).map((b) => [
     b.account,
     [b.posted, b.available ?? 'unlimited', b.spendable ?? []].flat().join(' '),
@@ -33,9 +30,12 @@ function decided(outcome: Outcome): Answer {
   return { replayed, moved: transfers.map((leg) => leg.amountMoved), balances: Object.fromEntries(balances) };
 }
 
-function allDecided(outcomes: readonly Outcome[]): Answer {
-  const index = outcomes.findIndex(({ result }) => result !== 'ok');
-  return index < 0 ? {} : { refused: outcomes[index]!.result, index };
+/** Describes a refusal as the other clients do. */
+function refusalOf({ result, outcome, outcomes }: LedgerError): Answer {
+  let index = outcomes?.findIndex((item) => item.result !== 'ok') ?? 0;
+  if (outcome && 'failed' in outcome) index = outcome.failed ?? 0;
+  if (outcome && 'transactions' in outcome) index = outcome.transactions.length - 1;
+  return { refused: result, index };
 }
 
 /** Returns a produced value, or the name of the account that a ledger record opens. */
@@ -58,9 +58,8 @@ function eventText({ data }: LedgerEvent): string {
 
 const followUpOf = ({ id, amount, ledger, share, divide, force, returnBalances }: Request) => ({
   id,
-  amount,
+  ...definedFields({ amount, share }),
   ledger,
-  share,
   divide,
   force,
   returnBalances,
@@ -68,31 +67,32 @@ const followUpOf = ({ id, amount, ledger, share, divide, force, returnBalances }
 
 const CALLS: Record<string, Call> = {
   close: (c) => c.close(),
-  createLedger: (c, r) => c.createLedgers([{ code: r.ledger, scale: 2 }]).then(allDecided),
+  createLedger: (c, r) => c.createLedgers([{ code: r.ledger, scale: 2 }]).then(() => ({})),
   open: (c, { accounts, ledger, unlimited, dailyLimit }) =>
     c
       .openAccounts(
         accounts.map((name) => ({ name, ledger, ...limitsOf(dailyLimit), ...(unlimited && { minBalance: null }) })),
       )
-      .then(allDecided),
+      .then(() => ({})),
   openGrant: (c, { account, ledger, of, expiresAt, priority }) =>
-    c.openAccounts([{ name: account, ledger, grant: { of, expiresAt, priority } }]).then(allDecided),
-  closeAccount: (c, { account }) => c.updateAccounts([{ account, closed: true }]).then(allDecided),
+    c.openAccounts([{ name: account, ledger, grant: { of, expiresAt, priority } }]).then(() => ({})),
+  closeAccount: (c, { account }) => c.updateAccounts([{ account, closed: true }]).then(() => ({})),
   update(c, { account, frozen, locked, dailyLimit }) {
     const limits = dailyLimit === 'default' ? { spendingLimits: dailyLimit } : limitsOf(dailyLimit);
-    return c.updateAccounts([{ account, frozen, locked, ...limits }]).then(allDecided);
+    return c.updateAccounts([{ account, ...definedFields({ frozen, locked }), ...limits }]).then(() => ({}));
   },
   transfer(c, { id, from, to, amount, pending, labels, floor, force, returnBalances }) {
-    const details = { id, labels, force, returnBalances, if: floor && [{ account: from, postedLessHoldsGte: floor }] };
+    const conditions = floor && { if: [{ account: from, postedLessHoldsGte: floor }] };
+    const details = { id, labels, force, returnBalances, ...conditions };
     return c[pending ? 'hold' : 'transfer']({ debitAccount: from, creditAccount: to, amount, ...details }).then(
       decided,
     );
   },
   post: (c, { of, id, amount, force, from, to }) =>
-    c.post(of, { id, amount, force, debitAccount: from, creditAccount: to }).then(decided),
+    c.post(of, { id, ...definedFields({ amount }), force, debitAccount: from, creditAccount: to }).then(decided),
   adjust: (c, { of, amount }) => c.adjust(of, { amount }).then(decided),
   void: (c, { of }) => c.void(of).then(decided),
-  reverse: (c, { of, amount }) => c.reverse(of, { amount }).then(decided),
+  reverse: (c, { of, amount }) => c.reverse(of, definedFields({ amount })).then(decided),
   transaction(c, { id, from, to, fee, amount, force, returnBalances }) {
     const transfers = [
       { debitAccount: from, creditAccount: to, amount },
@@ -102,7 +102,7 @@ const CALLS: Record<string, Call> = {
   },
   send(c, { id, from, to, fee, amount, pending, keep, grants, backup, max, upTo, force, returnBalances }) {
     const shares = [
-      { account: to, share: '90%', max, upTo },
+      { account: to, share: '90%', ...definedFields({ max, upTo }) },
       { account: fee, share: 'remaining' },
     ];
     return c
@@ -110,7 +110,7 @@ const CALLS: Record<string, Call> = {
         id,
         amount,
         pending,
-        from: [{ account: from, keep, grants }, ...(backup ? [{ account: backup }] : [])],
+        from: [{ account: from, ...definedFields({ keep }), grants }, ...(backup ? [{ account: backup }] : [])],
         to: shares,
         force,
         returnBalances,
@@ -127,7 +127,12 @@ const CALLS: Record<string, Call> = {
         amount,
       })),
     );
-    return { items: (await c.batch(transfers)).filter((_, i) => i % 2 === 0).map(decided) };
+    const outcomes = await c.batch(transfers).catch((error: LedgerError) => {
+      if (error.result === undefined) throw error;
+      return error.outcomes!;
+    });
+    const ofOrders = outcomes.filter((_, i) => i % 2 === 0);
+    return { items: ofOrders.map(({ result }) => (result === 'ok' ? {} : { refused: result })) };
   },
   async rows(c, { from, to, amount }) {
     const [payer, payee] = await c.accountHandles([from, to]);
@@ -136,20 +141,18 @@ const CALLS: Record<string, Call> = {
       creditHandle: BigInt(payee!.handle),
       amountMinor: 100n * BigInt(amount),
     };
-    const [refusal] = (await c.submitRows(packTransfers([row]))).refused;
-    return refusal && { refused: resultName(refusal.result) };
+    await c.submitRows(packTransfers([row]));
   },
   postTransaction: (c, r) => c.postTransaction(r.of, followUpOf(r)).then(decided),
   voidTransaction: (c, r) => c.voidTransaction(r.of, followUpOf(r)).then(decided),
   reverseTransaction: (c, r) => c.reverseTransaction(r.of, followUpOf(r)).then(decided),
   async settle(c, { of, amount, from, to, fee, max, upTo, grants, labels }) {
     const shares = [
-      { account: to, share: '90%', max, upTo },
+      { account: to, share: '90%', ...definedFields({ max, upTo }) },
       { account: fee, share: 'remaining' },
     ];
     const parties = from && { from: [{ account: from, grants }], to: fee ? shares : [{ account: to }] };
-    const { result, posted, sent, replayed, transactions } = await c.settle(of, { cost: amount, labels, ...parties });
-    if (result !== 'ok') return { refused: result, index: transactions.length - 1 };
+    const { posted, sent, replayed, transactions } = await c.settle(of, { cost: amount, labels, ...parties });
     return { posted, sent, replayed, ids: transactions.map(({ id }) => id) };
   },
   label: (c, r) => c.labelTransfer(r.id, r.labels),
@@ -178,7 +181,7 @@ const CALLS: Record<string, Call> = {
     c.getTransaction(r.id).then(({ posted, netTotals }) => ({ posted, netPosted: netTotals?.posted })),
   async accounts(c, r, emit) {
     for await (const { account } of c.iterateAccounts({
-      prefix: r.prefix,
+      ...definedFields({ prefix: r.prefix }),
       overdrawn: r.overdrawn,
       unswept: r.unswept,
       pageSize: 2,
@@ -186,7 +189,11 @@ const CALLS: Record<string, Call> = {
       emit(account.name);
   },
   async byBalance(c, { ledger, prefix, floor }, emit) {
-    const options = { ledger, prefix, minAvailable: floor, order: '-available', pageSize: 1 } as const;
+    const options = {
+      ...definedFields({ ledger, prefix, minAvailable: floor }),
+      order: '-available',
+      pageSize: 1,
+    } as const;
     for await (const { account, funds } of c.iterateAccounts(options))
       emit(`${account.name} ${funds!.posted} ${funds!.available}`);
   },
@@ -194,7 +201,8 @@ const CALLS: Record<string, Call> = {
     for await (const { id } of c.iterateHolds(r.account, { side: 'debit', pageSize: 1 })) emit(id);
   },
   async statement(c, { account, labels }, emit) {
-    for await (const { entry } of c.iterateTransfers({ account, labels, pageSize: 2 })) emit(entry!.change);
+    for await (const { entry } of c.iterateTransfers({ ...definedFields({ account, labels }), pageSize: 2 }))
+      emit(entry!.change);
   },
   async watch(c, r, emit) {
     for await (const { balances } of c.watchBalances([r.account])) emit(balances[0]!.posted);
@@ -226,21 +234,18 @@ const CALLS: Record<string, Call> = {
 };
 
 export function typescriptDriver(): Driver {
-  const clients = new Map<string, LedgerClient<'return'>>();
+  const clients = new Map<string, LedgerClient>();
   return {
     name: 'typescript',
     async call(request, onItem) {
       const { call, client, addresses, tokenFile, ...options } = request;
       try {
         if (call !== 'connect') return { ...(await CALLS[call]!(clients.get(client)!, request, onItem)) };
-        clients.set(
-          client,
-          await LedgerClient.connect({ ...options, addresses, accessTokenFile: tokenFile, refusals: 'return' }),
-        );
+        clients.set(client, await LedgerClient.connect({ ...options, addresses, accessTokenFile: tokenFile }));
         return {};
       } catch (error) {
-        if (error instanceof LedgerError) return { error: error.reason, message: error.message, id: error.id };
-        throw error;
+        if (!(error instanceof LedgerError)) throw error;
+        return error.result ? refusalOf(error) : { error: error.reason, message: error.message, id: error.id };
       }
     },
     async stop() {

@@ -7,6 +7,7 @@ from decimal import Decimal
 import pytest
 
 from ledger_node import UNLIMITED, CallFailed, Chart, ChartEntry, Client, Earnings, Grant, Refused, SpendingLimit, stale
+from ledger_node.proto.accounting_pb2 import ReconcileRequest
 from ledger_node.testing import TemporaryNode
 
 
@@ -56,6 +57,16 @@ def test_a_chart_can_be_read_and_set_again(client: Client) -> None:
         client.open_accounts("typo", ledger="CHF")
     with pytest.raises(ValueError, match=r"entries\[0\].type must be 'asset'"):
         client.set_chart("CHF", [ChartEntry("cash", "assets")])  # type: ignore[arg-type]
+
+
+def test_a_line_that_cannot_be_booked_is_raised(client: Client) -> None:
+    open_books(client, "NOK", 2)
+    sell(client, "NOK", "5", date(2024, 11, 3))
+    client.open_accounts("unfunded", ledger="NOK")
+    statement = b"Date,Description,Amount\n2024-11-03,Sale,5.00\n2024-11-20,Fee,-1.00\n"
+    with pytest.raises(Refused) as raised:
+        client.reconcile(ReconcileRequest(account="bank:NOK", file=statement, apply=True, book="unfunded"))
+    assert (raised.value.result, raised.value.index) == ("insufficient_funds", 3)
 
 
 def test_a_period_is_previewed_closed_and_listed(client: Client) -> None:

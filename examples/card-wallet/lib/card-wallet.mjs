@@ -1,4 +1,5 @@
 // All the money logic of a wallet with cards. Each job is one call, which can be repeated after a timeout or a crash.
+// A job that the ledger refuses rejects, and the error's `result` says why.
 // Customers and merchants appear only as opaque ids, because nothing can be erased from the ledger.
 
 const ledger = 'EUR';
@@ -48,9 +49,9 @@ export class CardWallet {
     return this.client.transfer({ id, amount, force: true, ...between(wallet(customer), SCHEME) });
   }
 
-  /** Takes back a top-up or a clearing, even if the money has been spent. */
-  chargeBack({ id, payment, amount }) {
-    return this.client.reverse(payment, { id, amount, force: true, returnBalances });
+  /** Takes back a top-up or a clearing, or an `amount` of it, even if the money has been spent. */
+  chargeBack({ id, payment, ...part }) {
+    return this.client.reverse(payment, { id, ...part, force: true, returnBalances });
   }
 
   /** Pays a merchant of the programme. The fee is 3 %, but at most 2.50. */
@@ -80,8 +81,8 @@ export class CardWallet {
   }
 
   /** Succeeds even after a payout, and beyond any credit line. The merchant's later sales repay the debt. */
-  refund({ id, order, amount }) {
-    return this.client.reverseTransaction(`order-${order}`, { id, amount, force: true, returnBalances });
+  refund({ id, order, ...part }) {
+    return this.client.reverseTransaction(`order-${order}`, { id, ...part, force: true, returnBalances });
   }
 
   /** The id allows one payment for each wallet and month. */

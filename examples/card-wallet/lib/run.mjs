@@ -1,6 +1,6 @@
 // Runs one day of a wallet with a card on three nodes, and prints what its customer would see.
 import { parseArgs } from 'node:util';
-import { startCluster, throughFailover, twice } from '../../lib/cluster.mjs';
+import { outcomeOf, startCluster, throughFailover, twice } from '../../lib/cluster.mjs';
 import { main } from '../../lib/program.mjs';
 import { CardWallet } from './card-wallet.mjs';
 
@@ -84,7 +84,7 @@ await main('run', async () => {
   const chart = new URL('../chart.yaml', import.meta.url);
   const { cluster, client } = await startCluster({ partitions: values.partitions, chart });
   const step = async (title, job, { describe = describeWrite, losesLeader = false } = {}) => {
-    const repeated = () => twice(job, describe);
+    const repeated = () => twice(() => outcomeOf(job()), describe);
     const outcome = await (losesLeader && values['kill-leaders'] ? throughFailover(cluster, repeated) : repeated());
     console.log([title, ...describe(outcome)].join('\n   '));
   };

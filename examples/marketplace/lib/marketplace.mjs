@@ -1,5 +1,5 @@
 // The money logic of a marketplace, apart from payouts.mjs. Each job is one write, and none of them computes an amount.
-// Every write has an id, so each can be repeated after a timeout or a crash.
+// Every write has an id, so each can be repeated after a timeout or a crash. A write that the ledger refuses rejects.
 
 export const LEDGER = 'EUR';
 const ledger = LEDGER;
@@ -50,19 +50,19 @@ export class Marketplace {
     });
   }
 
-  /** Captures a part of an order that is on hold, or without an amount all that is left. */
-  capture({ id, order, amount, effectiveTime }) {
-    return this.client.postTransaction(`order-${order}`, { id, amount, keepRest: amount !== undefined, effectiveTime });
+  /** Captures a part of an order that is on hold, or without an `amount` all that is left. */
+  capture({ order, ...capture }) {
+    return this.client.postTransaction(`order-${order}`, { ...capture, keepRest: 'amount' in capture });
   }
 
   /** The seller, the fees and the tax each give back their share, even if the seller has been paid out. */
-  async refund({ id, order, amount, effectiveTime }) {
+  async refund({ order, ...refund }) {
     // A dispute has used up the order's refunds. After a win, the win is the payment.
     const win = await this.client.getTransaction(`dispute-${order}-won`).catch((error) => {
       if (error.code !== 'NOT_FOUND') throw error;
     });
     const payment = win ? `dispute-${order}-won` : `order-${order}`;
-    return this.client.reverseTransaction(payment, { id, amount, force: true, effectiveTime });
+    return this.client.reverseTransaction(payment, { ...refund, force: true });
   }
 
   /** Gives the customer all that has not been refunded, until the dispute is decided. */

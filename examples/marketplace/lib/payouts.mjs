@@ -36,19 +36,27 @@ export class Payouts {
     if (!(end <= new Date()) || !start.toISOString().startsWith(`${day}T`))
       throw new Error(`Give a day that has ended, such as 2025-12-01, instead of ${day}.`);
     const refusals = new Map();
-    // An earlier run may have used the id for another amount, because the balance has changed since. Its amount stands.
-    const note = (account, { result }) =>
-      result === 'ok' || result.startsWith('exists') || refusals.set(account, result);
+    // One seller's refusal does not stop the others. Any other error ends the run.
+    const noteRefusal = (account) => (error) => {
+      if (error.result === undefined) throw error;
+      // An earlier run may have used the id for another amount, because the balance has changed since. Its amount stands.
+      if (!error.result.startsWith('exists')) refusals.set(account, error.result);
+    };
     const sellers = (filter) => this.client.iterateAccounts({ ledger, pattern: payable('*'), ...filter });
 
     for await (const { account } of sellers({ minPosted: '0.01' }))
-      note(account.name, await this.#reserve(account.name, day, end));
+      await this.#reserve(account.name, day, end).catch(noteRefusal(account.name));
     // The largest payouts come first. Paying a seller does not disturb the later pages.
     for await (const { account, funds } of sellers({ minAvailable: THRESHOLD, order: '-available' }))
-      if (!refusals.has(account.name)) note(account.name, await this.#hold(account.name, funds, day, end));
+      if (!refusals.has(account.name)) await this.#hold(account.name, funds, day, end).catch(noteRefusal(account.name));
     // The open holds include those of a run that was killed, whose sellers are no longer above the threshold.
-    for await (const hold of this.client.iterateHolds(BANK, { side: 'credit' }))
-      if (hold.labels?.kind === PAYOUT.kind) note(hold.debitAccount, await this.#send(hold));
+    for await (const hold of this.client.iterateHolds(BANK, { side: 'credit' })) {
+      if (hold.labels?.kind !== PAYOUT.kind) continue;
+      // A freeze does not stop a post, so the payout of a seller who was frozen after the hold waits here.
+      const { frozen } = (await this.client.account(hold.debitAccount)).account;
+      if (frozen === 'debits' || frozen === 'all') refusals.set(hold.debitAccount, 'debit_account_frozen');
+      else await this.#send(hold).catch(noteRefusal(hold.debitAccount));
+    }
     return refusals;
   }
 
@@ -70,34 +78,29 @@ export class Payouts {
     const { rows } = await client.accounting.sums(ledger, account, { sumBy: ['kind', 'day'], ...range });
     const income = rows.filter(({ values: [kind] }) => kind !== PAYOUT.kind);
     const amount = ((sumOf(income) - cents(counted.sales ?? '0')) * RESERVE_PERCENT) / 100n;
-    if (amount <= 0n) return { result: 'ok' };
+    if (amount <= 0n) return;
     const start = new Date(Math.max(from, new Date(range.from)));
     const sales = euros(sumOf(income.filter(({ values: [, date] }) => new Date(date) >= start)));
     const labels = { kind: 'reserve', from: start.toISOString(), until: until.toISOString(), sales };
     // A further reserve of a day is named after the one before it, so that two runs cannot both place it.
     const id = idOf('reserve', day, hasReserve ? latest.id : account);
     const accounts = { ledger, debitAccount: account, creditAccount: 'reserves' };
-    return client.hold({ id, ...accounts, amount: euros(amount), labels, timeoutMs: RESERVE_MS, force: true });
+    await client.hold({ id, ...accounts, amount: euros(amount), labels, timeoutMs: RESERVE_MS, force: true });
   }
 
   /** Later sales have no reserve yet, so they wait for the next day's payout. `keep` allows for a refund meanwhile. */
   async #hold(account, funds, day, end) {
     const due = cents(funds.available) - (await this.#receivedSince(account, end));
-    if (due < cents(THRESHOLD)) return { result: 'ok' };
+    if (due < cents(THRESHOLD)) return;
     const accounts = { from: [{ account, max: euros(due), keep: '0' }], to: [{ account: BANK }] };
     const id = idOf('payout', day, account);
-    return this.client.send({ id, ledger, labels: PAYOUT, amount: 'all', ...accounts, pending: true });
+    await this.client.send({ id, ledger, labels: PAYOUT, amount: 'all', ...accounts, pending: true });
   }
 
-  /**
-   * The money stays on hold until the bank has the order. The bank has then paid, so the post is forced. A freeze does not
-   * stop a post, so the payout of a seller who was frozen after the hold waits here.
-   */
+  /** The money stays on hold until the bank has the order. The bank has then paid, so the post is forced. */
   async #send({ transaction, debitAccount, hold }) {
-    const { frozen } = (await this.client.account(debitAccount)).account;
-    if (frozen === 'debits' || frozen === 'all') return { result: 'debit_account_frozen' };
     await this.bank.pay({ reference: transaction, account: debitAccount, amount: hold.amount });
-    return this.client.postTransaction(transaction, { id: `${transaction}-paid`, force: true });
+    await this.client.postTransaction(transaction, { id: `${transaction}-paid`, force: true });
   }
 
   async #receivedSince(account, fromTime) {

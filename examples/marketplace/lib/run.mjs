@@ -2,7 +2,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { startCluster, throughFailover, twice } from '../../lib/cluster.mjs';
+import { outcomeOf, startCluster, throughFailover, twice } from '../../lib/cluster.mjs';
 import { startPostgres } from '../../lib/postgres.mjs';
 import { main } from '../../lib/program.mjs';
 import { FolderBank } from './folder-bank.mjs';
@@ -58,7 +58,7 @@ async function runMonth(shop, attempt) {
   const { seal } = await shop.closeMonth(on('12-01'));
   show('November is closed', [`the seal covers ${seal.accounts} accounts`]);
   const late = { order: '1237', customer: 'c17', seller: 's42', amount: '5.00', effectiveTime: on('11-30') };
-  show('An order is dated back into November', describe(await shop.order(late)));
+  show('An order is dated back into November', describe(await outcomeOf(shop.order(late))));
   const { rows, total } = await shop.trialBalance(on('11-01'), on('12-01'));
   const table = [...rows, { ...total, name: 'total' }];
   show(
@@ -70,19 +70,14 @@ async function runMonth(shop, attempt) {
 async function runPayouts(shop, folder) {
   const payouts = new Payouts(shop.client, new FolderBank(folder));
   const customer = 'c18';
-  const must = async (write) => {
-    const { result } = await write;
-    if (result !== 'ok') throw new Error(`A write was refused with ${result}.`);
-  };
-  const sell = (order, seller, amount, day) =>
-    must(shop.order({ order, customer, seller, amount, effectiveTime: on(day) }));
+  const sell = (order, seller, amount, day) => shop.order({ order, customer, seller, amount, effectiveTime: on(day) });
   const night = async (day) => {
     const refusals = await payouts.run(`2025-${day}`);
     const files = (await readdir(folder)).filter((name) => name.includes(day)).sort();
     const orders = await Promise.all(files.map((name) => readFile(join(folder, name), 'utf8')));
     show(`The bank's orders for 2025-${day}`, [...orders.map((order) => order.trim()), ...refusals.values()]);
   };
-  await must(shop.topUp({ id: 'top-up-2', customer, amount: '1000.00', effectiveTime: on('12-01') }));
+  await shop.topUp({ id: 'top-up-2', customer, amount: '1000.00', effectiveTime: on('12-01') });
   await sell('2001', 's7', '200.00', '12-01');
   await sell('2002', 's8', '100.00', '12-01');
   await sell('2003', 's9', '40.00', '12-01');

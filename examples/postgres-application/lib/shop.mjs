@@ -3,9 +3,6 @@ import { setTimeout as pause } from 'node:timers/promises';
 import pg from 'pg';
 import { connectTo, main } from '../../lib/program.mjs';
 
-/** After these results, the payment is neither made nor refused, so the order stays as it is. */
-const UNDECIDED = ['partition_unavailable', 'transfer_under_way'];
-
 function decimalOf(cents) {
   return cents.padStart(3, '0').replace(/\d\d$/, '.$&');
 }
@@ -13,7 +10,7 @@ function decimalOf(cents) {
 /** The request depends only on the order's row, so every attempt sends the same one, and the ledger pays once. */
 async function payInLedger(ledger, database, order) {
   const fee = order.fee_cents === '0' ? [] : [{ account: 'fees', amount: decimalOf(order.fee_cents) }];
-  const { result, message, token } = await ledger.send({
+  const payment = ledger.send({
     id: `order-${order.id}`,
     ledger: 'EUR',
     amount: decimalOf(order.cents),
@@ -21,8 +18,12 @@ async function payInLedger(ledger, database, order) {
     to: [...fee, { account: `sellers:${order.seller}`, share: 'remaining' }],
     labels: { order: order.id },
   });
-  // A result such as exists_with_different_amount means that the row was changed after it may have been paid.
-  if (UNDECIDED.includes(result) || result.startsWith('exists')) throw new Error(`Order ${order.id}: ${message}`);
+  const { result, token } = await payment.catch((error) => {
+    // Without a result, the payment is neither made nor refused, so the order stays as it is. A result such as
+    // exists_with_different_amount means that the row was changed after it may have been paid.
+    if (error.result === undefined || error.result.startsWith('exists')) throw error;
+    return error.outcome;
+  });
   const values = [order.id, result === 'ok' ? 'paid' : 'declined', result, token];
   await database.query('UPDATE orders SET status = $2, result = $3, token = $4 WHERE id = $1', values);
 }

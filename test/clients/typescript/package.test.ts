@@ -101,8 +101,10 @@ test("calls appear in the trace of a program that has its own copy of OpenTeleme
 
 /** Each statement compiles with the name beside it, and must not compile if a letter of that name is missing. */
 const TYPED_USES = [
-  ['(await client.transfer({})).result === NAME', 'insufficient_funds'],
-  ['(await client.openAccounts([]))[0].result === NAME', 'account_name_invalid'],
+  ['(await client.transfer({})).result === NAME', 'ok'],
+  ['(await returning.transfer({})).result === NAME', 'insufficient_funds'],
+  ['error.result === NAME', 'insufficient_funds'],
+  ['(await returning.openAccounts([]))[0].result === NAME', 'account_name_invalid'],
   ["(await client.getTransaction('a')).result === NAME", 'period_closed'],
   ['for await (const { result } of client.iterateTransfers()) result === NAME', 'condition_failed'],
   ['client.listTransfers({ results: [NAME] })', 'refused'],
@@ -115,11 +117,28 @@ const TYPED_USES = [
   ['error.reason === NAME', 'BACKLOG_FULL'],
 ] as const;
 
+/** The types of a client follow its option, so a check that can no longer succeed does not compile. */
+const TYPES_OF_REFUSALS = `export async function connect(addresses: string[]) {
+  const client = await api.LedgerClient.connect({ addresses });
+  const returning = await api.LedgerClient.connect({ addresses, refusals: 'return' });
+  const either: api.LedgerClient<api.Refusals>[] = [client, returning, (await api.startTemporaryNode()).client];
+  const results: 'ok'[] = [(await client.transfers([]))[0].result, (await client.settle('a', { cost: '1' })).result];
+  // @ts-expect-error
+  (await client.post('a')).result === 'insufficient_funds';
+  // @ts-expect-error
+  (await client.submitRows(Buffer.of())).refused[0].row;
+  // @ts-expect-error
+  const result: 'ok' = (await returning.post('a')).result;
+  // @ts-expect-error
+  const unchecked: api.LedgerClient = returning;
+}`;
+
 function typedProgram(spell: (name: string) => string): string {
   return `import * as api from 'ledger-node-client';
-    export async function use(client: api.LedgerClient, error: api.LedgerError) {
+    export async function use(client: api.LedgerClient, returning: api.LedgerClient<'return'>, error: api.LedgerError) {
       ${TYPED_USES.map(([statement, name]) => statement.replace('NAME', `'${spell(name)}'`)).join(';\n')}
-    }`;
+    }
+    ${TYPES_OF_REFUSALS}`;
 }
 
 test('the types compile in both kinds of module, and refuse a misspelt result or reason', async () => {

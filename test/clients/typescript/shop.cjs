@@ -12,7 +12,9 @@ module.exports = async function runShop({ decodeLedgerRecord, LedgerClient, Ledg
   // protobuf.js rounds such an integer if a bundler has left out the package `long`.
   const userData = 2n ** 64n - 1n;
   const paid = await client.transfer({ debitAccount: bank, creditAccount: anna, amount: '0.5', userData });
-  const refused = await client.transfer({ debitAccount: anna, creditAccount: bank, amount: '1' });
+  const refused = await client
+    .transfer({ debitAccount: anna, creditAccount: bank, amount: '1' })
+    .catch((thrown) => thrown);
   const error = await client.balance('nobody').catch((thrown) => thrown);
   const report = {
     results: [paid.result, refused.result],

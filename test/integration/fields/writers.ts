@@ -86,7 +86,7 @@ export const WRITERS = {
     if (message === 'AccountSpec') return client.openAccounts([input]);
     if (message === 'AccountUpdate') return client.updateAccounts([input]);
     if (message === 'FollowUpRequest') return client.postTransaction(transaction, input);
-    if (group) return client.transaction({ id: group, if: groupConditions, transfers: [input] });
+    if (group) return client.transaction({ id: group, if: groupConditions ?? [], transfers: [input] });
     return message === 'Transfer' ? client.transfer(input) : client.send(input);
   },
   import: (node, [message, fields]) =>

@@ -6,12 +6,14 @@ from contextlib import aclosing
 from dataclasses import dataclass, field
 from datetime import date, datetime
 from decimal import Decimal
-from typing import Literal
+from typing import Literal, cast
 
 from ._arguments import names_wrong_arguments
 from ._books import account_type_of
 from ._caller import ACCOUNTING, Caller
+from ._errors import Refused
 from ._inputs import point_in_time, time_basis
+from ._names import Result
 from ._values import Amount, Time, amount_text, label_dict, label_list, microseconds, names, optional_decimal, time_of
 from .proto import accounting_pb2 as pb
 from .proto.ledger_pb2 import BY_EFFECT, BY_POSTING, Consistency
@@ -469,7 +471,10 @@ class AccountingCalls:
                 yield decoder.decode(chunk.data)
 
     async def reconcile(self, request: pb.ReconcileRequest, *, timeout: float | None = None) -> pb.ReconcileResponse:
-        """Matches a bank statement to the transfers of an account, and returns all parts of the response as one."""
+        """Matches a bank statement to the transfers of an account, and returns all parts of the response as one.
+
+        If some lines cannot be stored, the others still are, and the first refusal is raised. Its index is the line.
+        """
         whole = pb.ReconcileResponse()
         decides = bool(request.confirm or request.match or request.unmatch or request.book_lines)
         writes = decides or request.apply
@@ -478,4 +483,8 @@ class AccountingCalls:
                 ACCOUNTING + "Reconcile", request, pb.ReconcileResponse, "idempotent" if writes else "read", timeout
             ):
                 whole.MergeFrom(part)
+        if whole.refused:
+            first = whole.refused[0]
+            message = f"Line {first.line}: {first.message} Refused lines: {len(whole.refused)}."
+            raise Refused(cast(Result, first.result), message, request.account, first.line, replayed=False)
         return whole
