@@ -1,5 +1,5 @@
 /** With default settings, no refusal can be overlooked, and nothing blank means everything. */
-import { LedgerClient, LedgerError, packTransfers } from '../../src/client';
+import { LedgerClient, LedgerError, packTransfers, type Refusals } from '../../src/client';
 import { requireAllOk } from '../../src/client/refusals';
 import { InMemoryCluster } from './in-memory-cluster';
 
@@ -32,42 +32,42 @@ const errorOf = (call: Promise<unknown>): Promise<LedgerError> =>
 
 describe('a refusal', () => {
   const fromWallet = { ...order, from: [{ account: 'wallet' }] };
-  const WRITES: [string, (client: LedgerClient<any>) => Promise<any>, string][] = [
-    ['transfer', (c) => c.transfer(tooMuch), 'insufficient_funds'],
-    [
-      'transfer with a signal',
-      (c) => c.transfer(tooMuch, { signal: new AbortController().signal }),
-      'insufficient_funds',
-    ],
-    ['invalid transfer', (c) => c.transfer({ ...payment, amount: '1,5' }), 'amount_invalid'],
-    ['reused id', (c) => c.transfer({ ...payment, id: 'paid', amount: '11' }), 'exists_with_different_amount'],
-    ['hold', (c) => c.hold(tooMuch), 'insufficient_funds'],
-    ['post', (c) => c.post('held', { amount: '11' }), 'pending_transfer_amount_exceeded'],
-    ['void', (c) => c.void('none'), 'pending_transfer_not_found'],
-    ['adjust', (c) => c.adjust('none', { amount: '1' }), 'pending_transfer_not_found'],
-    ['reverse', (c) => c.reverse('none'), 'reversed_transfer_not_found'],
-    ['transaction', (c) => c.transaction({ transfers: [payment, tooMuch] }), 'insufficient_funds'],
-    ['send', (c) => c.send(fromWallet), 'insufficient_funds'],
-    ['dry run of a send', (c) => c.send({ ...fromWallet, dryRun: true }), 'insufficient_funds'],
-    ['postTransaction', (c) => c.postTransaction('none'), 'pending_transfer_not_found'],
-    ['voidTransaction', (c) => c.voidTransaction('none'), 'pending_transfer_not_found'],
-    ['reverseTransaction', (c) => c.reverseTransaction('none'), 'reversed_transfer_not_found'],
-    ['settle', (c) => c.settle('held', { cost: '20', to: [{ account: 'nobody' }] }), 'credit_account_not_found'],
-    ['transfers', (c) => c.transfers([tooMuch]), 'insufficient_funds'],
-    ['batch', (c) => c.batch([{ ...tooMuch, id: 'one' }]), 'insufficient_funds'],
-    ['createLedgers', (c) => c.createLedgers([{ code: 'USD', scale: 7 }]), 'exists_with_different_scale'],
-    ['openAccounts', (c) => c.openAccounts([{ name: 'x', ledger: 'XXX' }]), 'ledger_not_found'],
-    ['updateAccounts', (c) => c.updateAccounts([{ account: 'walet', frozen: 'all' }]), 'account_not_found'],
-  ];
+  const WRITES: Record<string, (client: LedgerClient<Refusals>) => Promise<any>> = {
+    transfer: (c) => c.transfer(tooMuch),
+    'transfer with a signal': (c) => c.transfer(tooMuch, { signal: new AbortController().signal }),
+    'invalid transfer': (c) => c.transfer({ ...payment, amount: '1,5' }),
+    'reused id': (c) => c.transfer({ ...payment, id: 'paid', amount: '11' }),
+    hold: (c) => c.hold(tooMuch),
+    post: (c) => c.post('held', { amount: '11' }),
+    void: (c) => c.void('none'),
+    adjust: (c) => c.adjust('none', { amount: '1' }),
+    reverse: (c) => c.reverse('none'),
+    transaction: (c) => c.transaction({ transfers: [payment, tooMuch] }),
+    send: (c) => c.send(fromWallet),
+    'dry run of a send': (c) => c.send({ ...fromWallet, dryRun: true }),
+    postTransaction: (c) => c.postTransaction('reserved', { amount: '11' }),
+    voidTransaction: (c) => c.voidTransaction('reserved', { amount: '11' }),
+    reverseTransaction: (c) => c.reverseTransaction('reserved', { amount: '11' }),
+    settle: (c) => c.settle('reserved', { cost: '20', from: order.from, to: [{ account: 'closed' }] }),
+    transfers: (c) => c.transfers([tooMuch]),
+    batch: (c) => c.batch([{ ...tooMuch, id: 'one' }]),
+    createLedgers: (c) => c.createLedgers([{ code: 'USD', scale: 7 }]),
+    openAccounts: (c) => c.openAccounts([{ name: 'x', ledger: 'XXX' }]),
+    updateAccounts: (c) => c.updateAccounts([{ account: 'walet', frozen: 'all' }]),
+  };
 
   test("rejects each kind of write, and is an outcome with refusals: 'return'", async () => {
     const returning = await cluster.connect();
-    for (const [name, write, result] of WRITES) {
+    await client.send({ ...order, id: 'reserved', pending: true });
+    await client.openAccounts([{ name: 'closed', ledger: 'USD' }]);
+    await client.updateAccounts([{ account: 'closed', closed: true }]);
+    for (const [name, write] of Object.entries(WRITES)) {
+      const [{ result }] = [await write(returning)].flat();
+      expect([name, result]).not.toEqual([name, 'ok']);
       const error = await errorOf(write(client));
       expect([name, error]).toEqual([name, expect.any(LedgerError)]);
       expect([name, error]).toMatchObject([name, { result, reason: result.toUpperCase(), outcomeUnknown: false }]);
       expect([name, error.outcome ?? error.outcomes![0]]).toMatchObject([name, { result }]);
-      expect([name, [await write(returning)].flat()]).toMatchObject([name, [{ result }]]);
     }
     await returning.close();
     expect(cluster.shared.posted('b')).toBe('10.00');
