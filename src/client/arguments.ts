@@ -400,7 +400,7 @@ export const accounts = listOf(
   ),
 );
 
-const LOCKABLE_FIELDS = ['frozen', 'minBalance', 'maxBalance', 'spendingLimits'];
+const LOCKABLE_FIELDS = ['frozen', 'unfreeze', 'minBalance', 'maxBalance', 'spendingLimits'];
 
 /** An undefined setting stays as it is. But `locked` applies to all settings if the change names none. */
 function checkLockedFields(change: Readonly<Record<string, unknown>>): ValidationError | undefined {
