@@ -14,10 +14,13 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { type TextRow } from '../database';
 import { formatAtScale, parseMinorUnits, parseSafeInteger } from './number-parsing';
 import { type HistoryDatabase, type HistoryStatement } from './history-database';
-import { cutSql, timestampSql, INFINITE_TIME, offsetAtSql, offsetBeforeSql } from './sql-fragments';
+import { cutSql, timestampOfSql, timestampSql, INFINITE_TIME, offsetAtSql, offsetBeforeSql } from './sql-fragments';
 
 /** An offset that is greater than the offset of any record. */
 export const MAX_OFFSET = Number.MAX_SAFE_INTEGER;
+
+const HOUR_MICROS = 3_600_000_000;
+const DAY_MICROS = 24 * HOUR_MICROS;
 
 const SEVERAL_ACCOUNTS_JOINS = `
  CROSS JOIN unnest($2::text::bigint[]) wanted
@@ -70,18 +73,18 @@ function correctionSql(side: 'debit' | 'credit'): string {
   return `
  CROSS JOIN LATERAL (
     SELECT coalesce((SELECT sum(t.amount_moved) FROM ledger.transfers t
-                      WHERE ${accountFilter} AND t.effective_time = p.moment
-                        AND t.log_offset <= least($4::text::bigint, p.reflected)), 0)
+                      WHERE p.last_offset >= 0 AND ${accountFilter} AND t.effective_time = p.moment
+                        AND t.log_offset <= least(p.last_offset, v.reflected)), 0)
          - coalesce((SELECT sum(t.amount_moved) FILTER (WHERE t.effective_time IS NOT NULL) FROM ledger.transfers t
-                      WHERE ${accountFilter} AND t.log_offset > p.whole AND t.log_offset <= p.undated), 0)
+                      WHERE p.undated > p.whole AND ${accountFilter} AND t.log_offset > p.whole AND t.log_offset <= p.undated), 0)
          - coalesce((SELECT sum(later.amount) FROM ledger.dated_totals d
                        JOIN ledger.batches r ON r.partition = c.partition AND r.time = d.at
                       CROSS JOIN LATERAL (
-                        SELECT sum(t.amount_moved) FILTER (WHERE t.effective_time < p.moment) AS amount
+                        SELECT sum(t.amount_moved * ((t.effective_time < p.moment)::integer - (r.time < p.moment)::integer)) AS amount
                           FROM ledger.transfers t
                          WHERE ${accountFilter} AND t.log_offset >= r.first_offset AND t.log_offset <= r.last_offset) later
-                      WHERE d.account = a.handle AND NOT d.by_effective AND d.level = 0 AND d.at > h.reflected_time
-                        AND p.reflected < c.log_offset), 0) AS ${side}s) ${side}`;
+                      WHERE d.account = a.handle AND NOT d.by_effective AND d.level = 0 AND d.at > v.reflected_time
+                        AND v.reflected < c.log_offset), 0) AS ${side}s) ${side}`;
 }
 
 /** Returns SQL for the time of the last batch that ends at or before an offset. */
@@ -90,37 +93,81 @@ function timeAtSql(offset: string): string {
                      ORDER BY r.last_offset DESC LIMIT 1), timestamptz '-infinity')`;
 }
 
+/** Returns SQL for the start of the day or the hour in UTC that contains a time in microseconds. */
+function startSql(micros: string, length: number): string {
+  return `(timestamptz 'epoch' + (${micros} - ${micros} % ${length}) * interval '1 microsecond')`;
+}
+
 /**
- * The balance by effective time. The query starts from the running total in the last row that was posted by the
- * requested time. That total counts every transfer at its posting time, even a transfer with an explicit effective
- * time. So the query subtracts the sum of such transfers by posting time, and adds their sum by effective time. Both
- * sums come from `dated_totals` (days, hours, moments), so the cost does not depend on the number of transfers. Only
- * three sets of transfers are read row by row: those at the same moment up to the offset, those in the same batch, and
- * those recorded after the last visible offset.
+ * Returns SQL for how much more the dated transfers of the account `a` have moved by effective time than by posting time.
+ * @param spans rows of a level of `dated_totals`, and of the first and the last time to read on that level
+ */
+function datedShiftSql(...spans: readonly (readonly [level: number, first: string, last: string])[]): string {
+  const sumSql = (column: string): string =>
+    `coalesce(sum(d.${column}) FILTER (WHERE k.by_effective), 0) - coalesce(sum(d.${column}) FILTER (WHERE NOT k.by_effective), 0) AS ${column}`;
+  return `(
+    SELECT ${sumSql('debits')}, ${sumSql('credits')}
+      FROM (VALUES ${spans.map((span) => `(${span.join(', ')})`).join(', ')}) s (level, first, last),
+           (VALUES (true), (false)) k (by_effective),
+           LATERAL (SELECT debits, credits FROM ledger.dated_totals
+                     WHERE account = a.handle AND by_effective = k.by_effective AND level = s.level
+                       AND at BETWEEN s.first AND s.last OFFSET 0) d
+     WHERE n.first_day IS NOT NULL)`;
+}
+
+const justBefore = (moment: string): string => `${moment} - interval '1 microsecond'`;
+
+/**
+ * The balances by effective time at several places. Each starts from the running total in the last row that was posted
+ * by its time. That total counts every transfer at its posting time, even a transfer with an explicit effective time.
+ * So the query subtracts the sum of such transfers by posting time, and adds their sum by effective time. Both sums come
+ * from `dated_totals` (days, hours, moments), so the cost does not depend on the number of transfers. Only three sets of
+ * transfers are read row by row: those at the same moment up to the offset, those in the same batch, and those recorded
+ * after the last visible offset.
  *
- * Parameters: $1 partition, $2 account, $3 time, $4 offset, $5 the last visible offset, or null for everything that has
- * been projected.
+ * The days before the first place are added up once. Over all days, the two sums are equal, so the later days give the
+ * same difference with the other sign. The query reads the shorter side, and a recent month costs no more in old books.
+ * The condition on `earlier` keeps the planner from reading those days again for each place.
+ *
+ * Parameters: $1 partition, $2 account, $3 the times, $4 their offsets, $5 the last visible offset, or null for everything
+ * that has been projected.
  */
 const byEffectiveTimeSql = (accountJoins: string): string => `
-SELECT c.raft_index::text, c.log_offset::text AS reflected, p.reflected::text AS at_offset,
-       (a.opened_offset <= p.reflected)::text AS is_open, l.scale::text,
-       (b.debits_posted + counted.debits - recorded.debits + debit.debits)::text AS debits_posted,
-       (b.credits_posted + counted.credits - recorded.credits + credit.credits)::text AS credits_posted
+SELECT c.raft_index::text, c.log_offset::text AS reflected, v.reflected::text AS at_offset,
+       (a.opened_offset <= v.reflected)::text AS is_open, l.scale::text, p.place::text,
+       (b.debits_posted + earlier.debits + since.debits + debit.debits)::text AS debits_posted,
+       (b.credits_posted + earlier.credits + since.credits + credit.credits)::text AS credits_posted
   FROM ledger.checkpoint c
  CROSS JOIN LATERAL (
-    SELECT m.*, least(m.reflected, greatest(m.whole, least(${offsetAtSql('m.moment', 'c.partition')}, $4::text::bigint))) AS undated
-      FROM (SELECT n.*, least(n.reflected, ${offsetBeforeSql('n.moment', 'c.partition')}) AS whole
-              FROM (SELECT ${timestampSql('$3')} AS moment, coalesce($5::text::bigint, c.log_offset) AS reflected) n) m
-    OFFSET 0) p
- CROSS JOIN LATERAL (SELECT ${timeAtSql('p.whole')} AS whole_time, ${timeAtSql('p.reflected')} AS reflected_time OFFSET 0) h
+    SELECT m.*, ${timeAtSql('m.reflected')} AS reflected_time, ${startSql('m.first_time', DAY_MICROS)} AS day
+      FROM (SELECT coalesce($5::text::bigint, c.log_offset) AS reflected, min(t) AS first_time FROM unnest($3::text::bigint[]) t) m
+    OFFSET 0) v
   ${accountJoins}
- CROSS JOIN LATERAL ledger.totals_at(a.handle, p.moment, $4::text::bigint, p.undated, p.reflected, true) b
- CROSS JOIN LATERAL ledger.dated_totals_until(a.handle, true, p.moment - interval '1 microsecond') counted
- CROSS JOIN LATERAL ledger.dated_totals_until(a.handle, false, h.whole_time) recorded
+ CROSS JOIN LATERAL (
+    SELECT f.first_day, 2 * date_part('epoch', v.day) > date_part('epoch', f.first_day) + date_part('epoch', v.reflected_time) AS is_recent
+      FROM (SELECT (SELECT d.at FROM ledger.dated_totals d WHERE d.account = a.handle AND d.by_effective AND d.level = 2
+                     ORDER BY d.at LIMIT 1) AS first_day OFFSET 0) f
+    OFFSET 0) n
+ CROSS JOIN LATERAL (
+    SELECT CASE WHEN n.is_recent THEN -x.debits ELSE x.debits END AS debits, CASE WHEN n.is_recent THEN -x.credits ELSE x.credits END AS credits
+      FROM ${datedShiftSql([2, "CASE WHEN n.is_recent THEN v.day ELSE '-infinity' END", `CASE WHEN n.is_recent THEN 'infinity' ELSE ${justBefore('v.day')} END`])} x
+    OFFSET 0) earlier
+ CROSS JOIN LATERAL (
+    SELECT m.*, CASE WHEN m.last_offset <= m.whole THEN m.whole
+                     ELSE least(v.reflected, greatest(m.whole, least(${offsetAtSql('m.moment', 'c.partition')}, m.last_offset))) END AS undated
+      FROM (SELECT u.*, least(v.reflected, ${offsetBeforeSql('u.moment', 'c.partition')}) AS whole
+              FROM (SELECT place, last_offset, ${timestampOfSql('micros')} AS moment,
+                           ${startSql('micros', DAY_MICROS)} AS day, ${startSql('micros', HOUR_MICROS)} AS hour
+                      FROM unnest($3::text::bigint[], $4::text::bigint[]) WITH ORDINALITY w (micros, last_offset, place)) u
+            OFFSET 0) m
+     WHERE earlier.debits IS NOT NULL
+    OFFSET 0) p
+ CROSS JOIN LATERAL ledger.totals_at(a.handle, p.moment, p.last_offset, p.undated, v.reflected, true) b
+ CROSS JOIN LATERAL ${datedShiftSql([2, 'v.day', justBefore('p.day')], [1, 'p.day', justBefore('p.hour')], [0, 'p.hour', justBefore('p.moment')])} since
   ${correctionSql('debit')}
   ${correctionSql('credit')}
  WHERE c.partition = $1::text::integer`;
-const BALANCE_BY_EFFECTIVE_TIME: HistoryStatement = {
+const BALANCES_BY_EFFECTIVE_TIME: HistoryStatement = {
   name: 'history balance by effect',
   sql: byEffectiveTimeSql(ACCOUNT_JOINS),
 };
@@ -168,22 +215,32 @@ export async function balanceByPosting(
   return row && balanceResult(row, true);
 }
 
-/** Returns the balance after all transfers up to `position`, in order of effective time. */
-export async function balanceByEffectiveOrder(
+/** Returns the balances after all transfers up to each place, in order of time. One is undefined if nothing is projected. */
+export async function balancesAtPlaces(
   database: HistoryDatabase,
-  group: number,
-  account: number,
-  position: ListCursor,
-  visibleOffset?: number,
-): Promise<HistoricalBalance | undefined> {
-  const [time, offset] = [String(position.time), String(position.offset)];
-  const visibleOffsetText = visibleOffset === undefined ? null : String(visibleOffset);
-  // If all transfers are included, posting order and effective order give the same balance, so use the cheaper query.
-  const includesEverything = position.time >= INFINITE_TIME && position.offset === MAX_OFFSET;
-  const [row] = includesEverything
-    ? await database.rows(BALANCE_BY_POSTING, [String(group), String(account), null, offset, visibleOffsetText])
-    : await database.rows(BALANCE_BY_EFFECTIVE_TIME, [String(group), String(account), time, offset, visibleOffsetText]);
-  return row && balanceResult(row, false);
+  { group, account, by, visible }: { group: number; account: number; by: TimeBasis; visible?: number },
+  places: readonly ListCursor[],
+): Promise<(HistoricalBalance | undefined)[]> {
+  if (by === 'posting')
+    return Promise.all(places.map((place) => balanceByPosting(database, group, account, place, visible)));
+  const [owner, lastOffset] = [[String(group), String(account)], visible === undefined ? null : String(visible)];
+  // Before and after all transfers, both orders give the same balance. The other places then have a nearer first day too.
+  const isEnd = ({ time, offset }: ListCursor): boolean =>
+    (time === 0 && offset < 0) || (time >= INFINITE_TIME && offset === MAX_OFFSET);
+  const inner = places.filter((place) => !isEnd(place));
+  const innerRows =
+    inner.length === 0
+      ? undefined
+      : database.rows(BALANCES_BY_EFFECTIVE_TIME, [...owner, ...arraysOf(inner), lastOffset]);
+  const rowAt = async (place: ListCursor): Promise<TextRow | undefined> =>
+    isEnd(place)
+      ? (await database.rows(BALANCE_BY_POSTING, [...owner, null, String(place.offset), lastOffset]))[0]
+      : (await innerRows)?.find((row) => Number(row['place']) === inner.indexOf(place) + 1);
+  return (await Promise.all(places.map(rowAt))).map((row) => row && balanceResult(row, false));
+}
+
+function arraysOf(places: readonly ListCursor[]): [times: string, offsets: string] {
+  return [`{${places.map(({ time }) => time).join()}}`, `{${places.map(({ offset }) => offset).join()}}`];
 }
 
 export type StoredTotals = Pick<PastBalance, `${'debits' | 'credits'}${'Posted' | 'Pending'}`>;
@@ -203,7 +260,8 @@ export async function balancesOfAccounts(
   accounts: readonly number[],
   { by, place, visible }: { readonly by: TimeBasis; readonly place: ListCursor; readonly visible: number },
 ): Promise<PastBalance[]> {
-  const parameters = [group, `{${accounts.join()}}`, place.time, place.offset, visible].map(String);
+  const at = by === 'posting' ? [place.time, place.offset] : arraysOf([place]);
+  const parameters = [group, `{${accounts.join()}}`, ...at, visible].map(String);
   const rows = await database.rows(BALANCES_OF_ACCOUNTS[by], parameters);
   return rows.map((row) => balanceResult(row, by === 'posting').balance);
 }
@@ -224,14 +282,14 @@ export function sumOfTotals(totals: readonly StoredTotals[], scale: number, by: 
 }
 
 /** Returns the balance after all transfers whose effective time is at or before `time`. */
-function balanceAtEffectiveTime(
+async function balanceAtEffectiveTime(
   database: HistoryDatabase,
   group: number,
   account: number,
   time: number,
 ): Promise<HistoricalBalance | undefined> {
-  const position = time >= INFINITE_TIME ? { time, offset: MAX_OFFSET } : { time: time + 1, offset: -1 };
-  return balanceByEffectiveOrder(database, group, account, position);
+  const place = time >= INFINITE_TIME ? { time, offset: MAX_OFFSET } : { time: Math.max(1, time + 1), offset: -1 };
+  return (await balancesAtPlaces(database, { group, account, by: 'effective' }, [place]))[0];
 }
 
 export async function queryBalance(
@@ -261,12 +319,11 @@ export async function queryBalances(
   const { account, by, ends, scale } = query;
   const asOf = query.asOf ?? (await balanceByPosting(database, group, account, { offset: -1 }))?.asOf;
   if (!asOf) return undefined;
-  const balanceAt = by === 'posting' ? balanceByPosting : balanceByEffectiveOrder;
   const balances: BalancesResult['balances'][number][] = [];
   do {
     const times = ends.slice(balances.length, balances.length + BALANCES_PER_READ);
-    const reads = times.map((time) => balanceAt(database, group, account, { time, offset: -1 }, asOf.offset));
-    for (const found of await Promise.all(reads)) {
+    const places = times.map((time) => ({ time, offset: -1 }));
+    for (const found of await balancesAtPlaces(database, { group, account, by, visible: asOf.offset }, places)) {
       if (!found) return undefined;
       const { posted, debitsPosted, creditsPosted } = found.balance;
       balances.push({

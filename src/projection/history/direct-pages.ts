@@ -28,9 +28,10 @@ const PAUSE_MS = 5_000;
 /** A page that has waited this long for a connection goes to the projection process, which has more of them. */
 const CONNECTION_WAIT_MS = 100;
 
-/** Whether a query is for a page that usually takes one short statement. */
+/** Whether a query is for a page that usually takes a few short statements. */
 export function isSmallPage(query: HistoryQuery): query is PastTransfersQuery {
-  if (query.kind !== 'transfers' || query.limit > MAX_ROWS || query.by !== 'posting') return false;
+  if (query.kind !== 'transfers' || query.limit > MAX_ROWS) return false;
+  if (query.by === 'effective' && (query.account === undefined || query.labels)) return false;
   const { tree, scope, ledger, kinds, codes, minAmount, maxAmount, reconciled } = query;
   return (
     !query.grouped && (tree ?? scope ?? ledger ?? kinds ?? codes ?? minAmount ?? maxAmount ?? reconciled) === undefined

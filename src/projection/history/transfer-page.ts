@@ -11,8 +11,8 @@ import { type TextRow } from '../database';
 import { AccountNames } from './account-names';
 import {
   MAX_OFFSET,
-  balanceByEffectiveOrder,
   balanceByPosting,
+  balancesAtPlaces,
   closingBalancesIn,
   type HistoricalBalance,
 } from './balance-query';
@@ -439,16 +439,17 @@ async function readRangeBalances(
     const opening = isWhole ? closing?.initial : atStart?.balance;
     return opening && closing && { opening, closing: closing.balance, runningBalance: undefined };
   }
-  const balanceAt = by === 'posting' ? balanceByPosting : balanceByEffectiveOrder;
-  const at = (place: ListCursor): Promise<HistoricalBalance | undefined> =>
-    balanceAt(database, group, account, place, upperBound);
   const last = query.toTime === undefined ? MAX_OFFSET : -1;
-  const [opening, closing, cursorBalance] = await Promise.all([
-    at({ time: query.opensAtZero ? 0 : fromTime, offset: -1 }),
-    at({ time: Math.max(fromTime, toTime), offset: last }),
-    // In a newest-first list, the starting balance must exclude the last transfer of the previous page.
-    after && at({ ...after.place, offset: after.place.offset - (newestFirst ? 1 : 0) }),
-  ]);
+  const [opening, closing, cursorBalance] = await balancesAtPlaces(
+    database,
+    { group, account, by, visible: upperBound },
+    [
+      { time: query.opensAtZero ? 0 : fromTime, offset: -1 },
+      { time: Math.max(fromTime, toTime), offset: last },
+      // In a newest-first list, the starting balance must exclude the last transfer of the previous page.
+      ...(after ? [{ ...after.place, offset: after.place.offset - (newestFirst ? 1 : 0) }] : []),
+    ],
+  );
   const first = newestFirst ? closing : opening;
   const runningBalance = (after ? cursorBalance : first)?.posted;
   return opening && closing && runningBalance !== undefined

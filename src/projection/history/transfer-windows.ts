@@ -89,7 +89,7 @@ const EARLIER_LABELS_SQL = `CASE WHEN ${asText(LABELS_AT)} IS NOT NULL THEN ${la
  */
 export function canReadInOnePass(scan: IndexScan, query: PastTransfersQuery, { members }: QueryRange): boolean {
   if (isLargeTree(members)) return false;
-  return query.by === 'posting' && !scan.sortsShifted && !query.scope && !hasRareFilters(scan, query);
+  return !scan.sortsShifted && !query.scope && !hasRareFilters(scan, query);
 }
 
 const IDS_SQL = `array_agg(t.id) FILTER (WHERE t.result = 'ok') AS ids`;
@@ -205,6 +205,8 @@ interface Variant {
   readonly restriction: Restriction;
   readonly filters: FilterSet;
   readonly isLarge: boolean;
+  /** Whether a window in one pass has to return the time of its end, as in a list by effective time. */
+  readonly isTimed: boolean;
 }
 
 /**
@@ -214,7 +216,7 @@ interface Variant {
 const MIN_ROWS_OF_COMMON_LABEL = 2_000;
 const LABEL_MATCHES_SQL = `m AS MATERIALIZED (SELECT * FROM ledger.transfers_with_labels(${KEYS.labels}, ${MIN_ROWS_OF_COMMON_LABEL}))`;
 
-function statementSql(scan: IndexScan, { restriction, filters, isLarge }: Variant): string {
+function statementSql(scan: IndexScan, { restriction, filters, isLarge, isTimed }: Variant): string {
   const { index, sparse, hasEffectiveTime, sortsShifted, newestFirst, countsLabels } = scan;
   const range = rangeSql(scan);
   const columns = hasEffectiveTime ? ['effective_time', 'log_offset'] : ['log_offset'];
@@ -262,14 +264,14 @@ function statementSql(scan: IndexScan, { restriction, filters, isLarge }: Varian
     debit: () => `${sideSql('debit')} t`,
     credit: () => `${sideSql('credit')} t`,
     bothSides: () => `(${sideSql('debit')} UNION ALL ${sideSql('credit')}) t ORDER BY ${order} LIMIT ${SCAN_LIMIT}`,
-    tree: () => treeWindowSql({ ...tree, hasFilters: filters !== 'ok' }),
+    tree: () => treeWindowSql({ ...tree, hasFilters: filters !== 'ok' && filters !== 'okUndated' }),
     blocks: () => blockWindowSql(scan),
   };
   const scannedSql = `SELECT t.* FROM ${sources[index]?.() ?? `${tableSql} t WHERE ${partitionSql} AND ${condition}`}`;
   const matchesSql = `SELECT t.* FROM ${rowsSql} t WHERE ${filtersSql} ORDER BY ${listOrderSql} LIMIT ${RESULT_LIMIT}`;
   const endSql = `SELECT w.log_offset, ${endTimeSql} AS time
     FROM (SELECT partition, log_offset, time, effective_time FROM w ORDER BY ${orderSql('w', !newestFirst)} LIMIT 1) w OFFSET 0`;
-  return summarySql(scan, { scannedSql, filtersSql, textSql, matchesSql, endSql });
+  return summarySql(scan, isTimed, { scannedSql, filtersSql, textSql, matchesSql, endSql });
 }
 
 /** Lists the columns of `t` in these expressions. With any other column, each branch of a union needs a further step. */
@@ -277,9 +279,31 @@ function columnsUsedIn(...expressions: string[]): string {
   return [...new Set(expressions.join().match(/\bt\.\w+/g))].join(', ');
 }
 
+/** Returns the aggregates that find the last row of a window in one pass, and the columns with its position. */
+function onePassEndSql(
+  { hasEffectiveTime, newestFirst }: IndexScan,
+  isTimed: boolean,
+): Record<'aggregates' | 'columns', string> {
+  const last = newestFirst ? 'min' : 'max';
+  const aggregates = `${last}(t.log_offset) AS seen_offset`;
+  if (!isTimed) return { aggregates, columns: 'e.seen_offset::text' };
+  // Without shifted records, the posting time rises with the offset.
+  if (!hasEffectiveTime)
+    return {
+      aggregates: `${aggregates}, ${last}(t.time) AS seen_time`,
+      columns: `e.seen_offset::text, ${microsSql('e.seen_time')} AS seen_time`,
+    };
+  // Postgres can compare arrays but not rows in an aggregate, so the offset is written as a time.
+  return {
+    aggregates: `${last}(ARRAY[t.effective_time, ${timestampOfSql('t.log_offset')}]) AS place`,
+    columns: `${microsSql('e.place[2]')} AS seen_offset, ${microsSql('e.place[1]')} AS seen_time`,
+  };
+}
+
 /** Returns the statement whose only row summarizes the window `scannedSql`. The last two parts read that window as `w`. */
 function summarySql(
-  { countsLabels, readsClosing, isOnePass, newestFirst }: IndexScan,
+  scan: IndexScan,
+  isTimed: boolean,
   {
     scannedSql,
     filtersSql,
@@ -288,6 +312,8 @@ function summarySql(
     endSql,
   }: Record<`${'scanned' | 'filters' | 'text' | 'matches' | 'end'}Sql`, string>,
 ): string {
+  const { countsLabels, readsClosing, isOnePass } = scan;
+  const end = onePassEndSql(scan, isTimed);
   const closing = readsClosing ? CLOSING_BALANCE_SQL : undefined;
   const tables = [
     ...(countsLabels ? [LABEL_MATCHES_SQL] : []),
@@ -296,7 +322,7 @@ function summarySql(
   const countSql = `count(*) AS seen${closing ? `, ${closing.aggregate}` : ''}`;
   const hasOwnReversals = isOnePass && readsClosing;
   const windowSql = isOnePass
-    ? `(SELECT ${countSql}, ${newestFirst ? 'min' : 'max'}(t.log_offset) AS seen_offset,
+    ? `(SELECT ${countSql}, ${end.aggregates},
                ${hasOwnReversals ? OWN_REVERSALS_SQL : IDS_SQL}, ${textSql} FILTER (WHERE ${filtersSql}) AS rows
           FROM (${scannedSql}) t) e`
     : `(SELECT ${countSql} FROM w t) e
@@ -306,7 +332,7 @@ function summarySql(
 ${tables.length === 0 ? '' : `WITH ${tables.join(', ')}`}
 SELECT ${STATE_COLUMNS_SQL}, e.seen::text, rows::text,
        array_to_json(${hasOwnReversals ? 'own_reversals' : REVERSALS_OF_IDS_SQL}) AS reversals,
-       ${isOnePass ? 'e.seen_offset::text' : `${microsSql('z.time')} AS seen_time, z.log_offset::text AS seen_offset`}
+       ${isOnePass ? end.columns : `${microsSql('z.time')} AS seen_time, z.log_offset::text AS seen_offset`}
        ${countsLabels ? ', (SELECT count(*) FROM m)::text AS label_matches' : ''} ${closing ? `, ${closing.columns}` : ''}
   FROM ${windowSql}
   LEFT JOIN ledger.checkpoint c ON c.partition = ${PARTITION}`;
@@ -320,22 +346,27 @@ const MAX_SHORT_WINDOW_ROWS = 128;
 
 function isShort({ scan, query, size }: WindowRequest): boolean {
   if (scan.isOnePass) return true;
-  const isPlain = query.by === 'posting' && !query.scope && !query.tree && !hasRareFilters(scan, query);
+  const isPlain =
+    (query.by === 'posting' || query.account !== undefined) &&
+    !query.scope &&
+    !query.tree &&
+    !hasRareFilters(scan, query);
   return isPlain && size.scanLimit <= MAX_SHORT_WINDOW_ROWS && (scan.index !== 'labels' || scan.countsLabels === true);
 }
 
 function cachedStatementOf({ scan, query, bounds }: WindowRequest): WindowStatement {
   const [restriction, filters] = [restrictionOf(scan, query), filterSetOf(scan, query)];
   const isLarge = scan.index === 'tree' && isLargeTree(bounds.members);
+  const isTimed = scan.isOnePass === true && query.by === 'effective';
   // Postgres keeps only 63 bytes of a name.
   const name =
     `history ${scan.sparse ?? scan.index}${scan.countsLabels ? ' counted' : ''}${restriction === 'none' ? '' : ` of ${restriction}`}` +
     `${scan.hasEffectiveTime ? ' dated' : ''}${scan.sortsShifted ? ' sorted' : ''}${scan.newestFirst ? ' desc' : ''}` +
-    `${isLarge ? ' large' : ''} ${filters}${scan.isOnePass ? ' once' : ''}${scan.readsClosing ? ' closing' : ''}`;
+    `${isLarge ? ' large' : ''} ${filters}${isTimed ? ' timed' : scan.isOnePass ? ' once' : ''}${scan.readsClosing ? ' closing' : ''}`;
   return STATEMENTS.getOrInsertComputed(name, () => ({
     name,
     readsCheckpoint: true,
-    ...WINDOW.build(statementSql(scan, { restriction, filters, isLarge })),
+    ...WINDOW.build(statementSql(scan, { restriction, filters, isLarge, isTimed })),
   }));
 }
 

@@ -187,10 +187,11 @@ function allOf(...filters: string[]): string {
 const RARE_FILTERS = allOf(LEDGER_FILTER, KIND_FILTER, CODE_FILTER, AMOUNT_FILTER, ID_FILTER, MATCH_FILTER);
 
 /** Postgres sets up every expression of a plan for each run, so a list without some filters has a statement without them. */
-export type FilterSet = 'ok' | 'okOfAll' | 'common' | 'rare';
+export type FilterSet = 'ok' | 'okUndated' | 'okOfAll' | 'common' | 'rare';
 
 export function filtersSqlOf(set: FilterSet, isTree: boolean): string {
   if (set === 'ok') return `t.kind <> 'crossing' AND t.result = 'ok'`;
+  if (set === 'okUndated') return `${filtersSqlOf('ok', isTree)} AND t.effective_time IS NULL`;
   if (set === 'okOfAll') return `${filtersSqlOf('ok', isTree)} AND NOT starts_with(t.kind, 'arrival_')`;
   const ownerFilter = `t.kind <> 'crossing' AND ${isTree ? TREE_FILTER : ACCOUNT_FILTER}`;
   const common = allOf(ownerFilter, RESULT_FILTER, DATE_FILTER, LABEL_FILTER);
@@ -201,10 +202,12 @@ export function filtersSqlOf(set: FilterSet, isTree: boolean): string {
 export function filterSetOf(scan: IndexScan, query: PastTransfersQuery): FilterSet {
   if (hasRareFilters(scan, query)) return 'rare';
   const { account, by, labels, results, tree } = query;
-  if (by !== 'posting' || results?.length !== 1 || results[0] !== 'ok') return 'common';
-  if (scan.index === 'labels' && !scan.sortsShifted && account === undefined && !tree) return 'okOfAll';
+  if (results?.length !== 1 || results[0] !== 'ok') return 'common';
+  const isLogOrder = by === 'posting' && !scan.sortsShifted;
+  if (scan.index === 'labels' && isLogOrder && account === undefined && !tree) return 'okOfAll';
   const isBothSides = scan.index === 'bothSides' || (scan.index === 'tree' && !query.side);
-  return isBothSides && !labels ? 'ok' : 'common';
+  if (!isBothSides || labels) return 'common';
+  return by === 'posting' || scan.hasEffectiveTime ? 'ok' : 'okUndated';
 }
 
 export function hasRareFilters({ index }: IndexScan, query: PastTransfersQuery): boolean {

@@ -1,7 +1,7 @@
 import { formatMinor } from '../../../src/ledger/commands/amounts';
 import { type Command } from '../../../src/ledger/codecs/command-codec';
 import { type AccountView } from '../../../src/ledger/reader';
-import { MAX_OFFSET, balanceByEffectiveOrder } from '../../../src/projection/history/balance-query';
+import { MAX_OFFSET, balancesAtPlaces } from '../../../src/projection/history/balance-query';
 import { type HistoryDatabase } from '../../../src/projection/history/history-database';
 import { EmbeddedHistory } from '../../../src/projection/history/embedded-history';
 import { ServerHistory } from '../../../src/projection/history/server-history';
@@ -123,7 +123,10 @@ describe.each(KINDS)(`a balance by effective time in %s (${REPEAT})`, (kind) => 
         const offset = history.oneOf([-1, -1, entry.offset, entry.offset - 1, history.oneOf(entries).offset]);
         const at = time === INFINITE_TIME && i % 2 === 0 ? { time, offset: MAX_OFFSET } : { time, offset };
         const reflected = history.oneOf([last, history.oneOf(ends())]);
-        const found = await balanceByEffectiveOrder(database, 0, account.handle, at, reflected);
+        // The sums of the earlier days are shared with another place, which may come before or after this one.
+        const other = { time: Math.min(history.oneOf(entries).effectiveTime, INFINITE_TIME), offset: -1 };
+        const subject = { group: 0, account: account.handle, by: 'effective', visible: reflected } as const;
+        const found = (await balancesAtPlaces(database, subject, i % 3 === 0 ? [at] : [other, at])).at(-1);
         const sums = past.balance(
           account,
           ({ effectiveTime: counts, offset: own }) =>
