@@ -33,8 +33,8 @@ x-node: &node
   environment:
     # All nodes share this volume. See docs/archive.md for an archive on another machine.
     LEDGER_NODE_ARCHIVE_URL: /var/lib/ledger-archive
-    # Set this in your shell if `ledger health` asks for it after all containers were replaced.
-    LEDGER_NODE_ARCHIVE_TAKEOVER: ${LEDGER_NODE_ARCHIVE_TAKEOVER:-}
+    # Set this in your shell if a node asks for it after you have copied its volume.
+    LEDGER_NODE_CONFIRM: ${LEDGER_NODE_CONFIRM:-}
   stop_grace_period: 15s
   restart: unless-stopped
 

@@ -1,51 +1,45 @@
-import { randomBytes } from 'node:crypto';
-import { describeNameFlag, isCopy } from '../platform/cluster-identity';
+import { isCopy } from '../platform/cluster-identity';
 import { type Archive } from './archive';
 import { ArchiveError } from './archive-error';
 import { ArchiveIdentity } from './archive-identity';
 import { type Head } from './archived-heads';
 import { ArchivedLog } from './archived-log';
 import { type KnownArchive, type KnownArchives } from './known-archives';
-import { WriterWatch } from './writer-watch';
 
 /** What the other members remember about the archive at an address. */
 export interface PeerAnswers {
   readonly ids: readonly string[];
   /** Whether a majority of the voters has answered, including this node. */
   readonly isMajority: boolean;
-  /** Whether this node is the cluster's only member. */
-  readonly isAlone: boolean;
-  /** Whether one of them may write to the archive with this id. */
-  readonly hasWriterOf: (id: string) => boolean;
 }
 
-/** Where a node runs. */
-export interface NodeLocation {
-  /** Differs on another machine, and in a new container. */
-  readonly machine: string;
-  /** Differs in a copy of the data directory's files, but not in an image of its disk. */
-  readonly directory: string;
+/** Where a node was when it was allowed to write. */
+export type ArchiveWriter = Pick<NonNullable<KnownArchive['writer']>, 'clusterName' | 'machine' | 'directory'>;
+
+/** The newest sign of this cluster in the archive, and the interval at which its writer renews it. */
+export interface ArchiveActivity {
+  readonly head: Head;
+  readonly intervalMs: number;
 }
 
 export interface ArchiveGuardOptions {
   readonly archive: Archive;
   readonly clusterId: string;
-  readonly clusterName: string;
-  /** The value of `--archive-renamed-to`. */
-  readonly renamedTo: string | undefined;
-  /** The value of `--archive-takeover`: `auto`, `off`, or the code with which an operator confirms a takeover. */
-  readonly takeover: string;
-  readonly location: () => Promise<NodeLocation>;
+  /** The node's check of whether it may be a copy. */
+  readonly copyCheck: {
+    step(): Promise<void>;
+    readonly isOriginal: boolean;
+    readonly request: { readonly message: string; readonly advice: string } | undefined;
+    readonly writer: ArchiveWriter;
+  };
   readonly knownArchives: KnownArchives;
   readonly askPeers: () => Promise<PeerAnswers>;
   readonly leadsFirstGroup: () => boolean;
   readonly intervalMs: number;
-  /** A monotonic clock, in milliseconds. */
-  readonly now: () => number;
 }
 
 /**
- * Keeps a node from using anything but its cluster's archive, and keeps a clone from writing to the original's.
+ * Keeps a node from using anything but its cluster's archive, and a possible copy from writing to it.
  * The archive's id is stored on every node rather than in the log, so it also protects a half-upgraded cluster, and a
  * restored cluster does not inherit it. All methods reject with ArchiveError.
  */
@@ -54,8 +48,6 @@ export class ArchiveGuard {
   isReadOnly = false;
   private readonly identity: ArchiveIdentity;
   private admittedId: string | undefined;
-  private ownedId: string | undefined;
-  private watch: WriterWatch | undefined;
 
   constructor(private readonly options: ArchiveGuardOptions) {
     this.identity = new ArchiveIdentity(options.archive, options.clusterId);
@@ -66,17 +58,17 @@ export class ArchiveGuard {
     return this.admittedId !== undefined;
   }
 
-  /**
-   * The id of the archive for which this node vouches to members that have moved. It does so even while the archive is
-   * unreachable, so that a rolling restart during an outage needs no confirmation.
-   */
-  get archiveId(): string | undefined {
-    return this.admittedId ?? this.ownedId;
+  /** Whether this node has yet to find out that it is no copy. */
+  get isWatching(): boolean {
+    return !this.options.copyCheck.isOriginal;
   }
 
-  /** Whether this node is on another machine than before, and waits to see whether the original still writes. */
-  get isWatching(): boolean {
-    return !this.isAdmitted && this.watch !== undefined;
+  /** Resolves to undefined if this cluster has stored nothing in the archive yet. */
+  async activity(): Promise<ArchiveActivity | undefined> {
+    const { archive, knownArchives, intervalMs } = this.options;
+    await this.assertPresent();
+    const head = await this.newestHead();
+    return head && { head, intervalMs: (await knownArchives.at(archive.address)).writer?.intervalMs ?? intervalMs };
   }
 
   /** Finds or begins the archive, and later checks that it is still there. Calls must not overlap. */
@@ -103,72 +95,33 @@ export class ArchiveGuard {
 
   /** Returns the archive's id, or undefined while this node only reads or watches, or waits for the leader. */
   private async admit(): Promise<string | undefined> {
-    const { archive, clusterId, clusterName, knownArchives, askPeers, leadsFirstGroup, intervalMs } = this.options;
+    const { archive, clusterId, copyCheck, knownArchives, askPeers, leadsFirstGroup, intervalMs } = this.options;
     let known = await knownArchives.at(archive.address);
     this.isReadOnly = isCopy(clusterId) && (await this.belongsToOriginal(known));
     if (this.isReadOnly) return this.assertPresent().then(() => undefined);
-    const location = await this.options.location();
-    const peers = isAt(known, location) ? undefined : await askPeers();
-    if (peers) known = await this.learnFromPeers(known, peers, location);
-    this.ownedId = isAt(known, location) ? known.id : undefined;
-    await this.assertPresent();
-    const head = await new ArchivedLog(archive, clusterId, 0).heads.newest();
-    let id = known.id ?? (await this.identity.ids())[0];
-    // A clone may have the original's archive under another path.
-    if (id !== undefined && !known.writer) known = { ...(await knownArchives.withId(id)), ...known };
-    this.assertNotClone(known, head?.clusterName, location.machine);
-    const isStranger = id !== undefined && (known.id !== undefined || head !== undefined) && !isAt(known, location);
-    if (isStranger && peers && !peers.hasWriterOf(id!)) {
-      const isSameNode = peers.isAlone && known.writer?.directory === location.directory;
-      if (!(await this.mayTakeOver(known, head, { isSameNode, isAlone: peers.isAlone }))) return undefined;
+    const peers = known.id === undefined ? await askPeers() : undefined;
+    if (peers?.ids[0] !== undefined) {
+      known = { ...known, id: peers.ids[0] };
+      await knownArchives.save(known);
     }
+    await this.assertPresent();
+    const head = await this.newestHead();
+    await copyCheck.step();
+    if (copyCheck.request) throw new ArchiveError(`${copyCheck.request.message} ${copyCheck.request.advice}`);
+    if (!copyCheck.isOriginal) return undefined;
+    let id = known.id ?? (await this.identity.ids())[0];
     // An archive with a head but no id was written by an older release. A new archive is begun by only one node, so
     // that the others notice if they don't share its folder.
     if (head || (leadsFirstGroup() && peers?.isMajority === true)) id ??= await this.identity.create();
     const { address, restoredFrom } = known;
-    const writer = { clusterName, ...location, intervalMs };
+    const writer = { ...copyCheck.writer, intervalMs };
     if (id !== undefined) await knownArchives.save({ address, restoredFrom, id, writer });
     return id;
   }
 
-  private async learnFromPeers(known: KnownArchive, peers: PeerAnswers, location: NodeLocation): Promise<KnownArchive> {
-    const id = known.id ?? peers.ids[0];
-    if (id === undefined) return known;
-    const isVouchedFor = peers.hasWriterOf(id);
-    const learned = { ...known, id, ...(isVouchedFor && { vouchedAt: location }) };
-    if (isVouchedFor || known.id === undefined) await this.options.knownArchives.save(learned);
-    return learned;
-  }
-
-  /**
-   * A cluster that has moved looks exactly like a clone whose original is down, so an operator must decide. The exception
-   * is a single node on its own data directory, because every new container would otherwise stop its archive. Returns
-   * false while this node waits, and rejects if it needs a confirmation.
-   */
-  private async mayTakeOver(
-    known: KnownArchive,
-    head: Head | undefined,
-    { isSameNode, isAlone }: { readonly isSameNode: boolean; readonly isAlone: boolean },
-  ): Promise<boolean> {
-    const { archive, knownArchives, intervalMs, takeover, now } = this.options;
-    const use = (this.watch ??= new WriterWatch()).observe(head, known.writer?.intervalMs ?? intervalMs, now());
-    const isConfirmed = takeover === known.takeoverCode;
-    const isAllowed = isConfirmed || (isSameNode && takeover !== 'off' && !known.isClone);
-    if (isAllowed && use !== 'in use') return use === 'unused';
-    // The members that can vouch for this node may still be starting.
-    if (use === 'unknown' && !isAlone && known.takeoverCode === undefined) return false;
-    const isClone = known.isClone === true || use === 'in use';
-    // A confirmation that was given while the original ran must not take effect at the original's next stop.
-    const takeoverCode = isConfirmed ? newTakeoverCode() : (known.takeoverCode ?? newTakeoverCode());
-    if (takeoverCode !== known.takeoverCode || isClone !== known.isClone)
-      await knownArchives.save({ ...known, isClone, takeoverCode });
-    const problem = isClone
-      ? `${archive.url} is used by nodes that this node cannot reach.`
-      : `This node runs on another machine or a copied data directory, and reaches no member that writes to ${archive.url}.`;
-    throw new ArchiveError(
-      `${problem} If this is a clone, give it another --archive-url. If it replaces the original for good, confirm ` +
-        `the takeover: restart this node with --archive-takeover ${takeoverCode}.`,
-    );
+  private newestHead(): Promise<Head | undefined> {
+    const { archive, clusterId } = this.options;
+    return new ArchivedLog(archive, clusterId, 0).heads.newest();
   }
 
   /** Rejects if this copy was archived here before, because its operator then relies on that. */
@@ -183,34 +136,10 @@ export class ArchiveGuard {
     );
   }
 
-  private assertNotClone({ writer }: KnownArchive, archivedName: string | undefined, machine: string): void {
-    const { archive, clusterName, renamedTo } = this.options;
-    const ownerName = archivedName ?? writer?.clusterName ?? clusterName;
-    if ([ownerName, writer?.clusterName, renamedTo].includes(clusterName)) return;
-    // A cluster is renamed by removing its name in one rolling restart, and adding the new name in another.
-    if (renamedTo !== undefined && clusterName === '') return;
-    if (writer?.machine === machine && (clusterName === '' || writer.clusterName === '')) return;
-    throw new ArchiveError(
-      `${archive.url} belongs to a cluster with ${describeNameFlag(ownerName)}, but this node has ` +
-        `${describeNameFlag(clusterName)}. If this is a clone, give it another --archive-url. If you are renaming ` +
-        `the original, add --archive-renamed-to ${clusterName || 'NAME'}.`,
-    );
-  }
-
   private wrongArchiveError(missing: string): ArchiveError {
     return new ArchiveError(
       `${this.options.archive.url} is not this cluster's archive: ${missing} is missing. Mount the archive on every ` +
         'node. If it is lost, begin a new one with another --archive-url.',
     );
   }
-}
-
-/** Whether this node was allowed to write, or was vouched for, where it is now. Older releases stored no directory. */
-function isAt({ writer, vouchedAt }: KnownArchive, { machine, directory }: NodeLocation): boolean {
-  return [writer, vouchedAt].some((at) => at?.machine === machine && (at.directory ?? directory) === directory);
-}
-
-/** The code has only letters, so that a YAML file cannot read it as a number. */
-function newTakeoverCode(): string {
-  return Array.from(randomBytes(10), (byte) => String.fromCharCode(97 + (byte % 26))).join('');
 }

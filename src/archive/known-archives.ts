@@ -19,11 +19,11 @@ const KNOWN_ARCHIVE_SCHEMA = z.object({
       intervalMs: z.number().optional(),
     })
     .optional(),
-  /** A later location, at which this node has reached a member that may write. */
+  /** Only release 0.8.0 writes the last three fields. This is a later location, at which a member has vouched. */
   vouchedAt: z.object({ machine: z.string(), directory: z.string() }).optional(),
-  /** Whether this node has seen another cluster write. It must not take over when that cluster pauses. */
+  /** Whether the node has seen another cluster write. */
   isClone: z.boolean().optional(),
-  /** The value of `--archive-takeover` that this node asks for. It is random, so no copied configuration has it. */
+  /** The confirmation that the node has asked for. */
   takeoverCode: z.string().optional(),
 });
 
@@ -49,9 +49,9 @@ export class KnownArchives {
     return (await this.all()).find((known) => known.address === address) ?? { address };
   }
 
-  /** Returns the newest record of an archive that this node has used at any address. */
-  async withId(id: string): Promise<KnownArchive | undefined> {
-    return (await this.all()).find((known) => known.id === id);
+  /** Returns the newest record of an archive to which this node was allowed to write. */
+  async lastWritten(): Promise<KnownArchive | undefined> {
+    return (await this.all()).find(({ writer }) => writer !== undefined);
   }
 
   /** Resolves when the record is durable. Calls must not overlap. */

@@ -1,6 +1,9 @@
 import { systemCommandsOf } from '../group/storage/system-commands';
 import type { Command } from '../ledger/commands/commands';
+import type { Archive } from './archive';
 import { type ArchiveError, returnObjectError } from './archive-error';
+import type { Head } from './archived-heads';
+import { ArchivedLog } from './archived-log';
 import type { GroupPlan } from './restore-source';
 
 /**
@@ -22,4 +25,18 @@ export async function* laterSystemCommands(
     next = name.lastIndex + 1;
   }
   if (next <= head.last.index) onUnreadable(log.missing(next, head.last.index));
+}
+
+/** Whether another cluster, such as that of an earlier restore, has gone on after `head`, with its own changes of access. */
+export async function hasLaterCluster(
+  archive: Archive,
+  clusterId: string,
+  head: Pick<Head, 'completeUntil'>,
+): Promise<boolean> {
+  for (const other of await archive.clusters()) {
+    if (other === clusterId) continue;
+    const newest = await new ArchivedLog(archive, other, 0).heads.newest().catch(returnObjectError);
+    if (newest instanceof Error || (newest && newest.completeUntil > head.completeUntil)) return true;
+  }
+  return false;
 }

@@ -55,6 +55,8 @@ export const NODE_HELP: HelpLayout = {
     'Back up and restore': [
       'backup',
       'restore',
+      'confirm',
+      '--confirm',
       'expire-snapshots',
       '--archive-url',
       '--archive-interval',

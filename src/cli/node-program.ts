@@ -19,6 +19,7 @@ const GOSSIP_KEY_BYTES = 32;
  */
 const COMMANDS: Readonly<Record<string, () => Promise<(program: Command) => void>>> = {
   init: async () => (await import('./offline/init-command.js')).addInitCommand,
+  confirm: async () => (await import('./offline/confirm-command.js')).addConfirmCommand,
   certs: async () => (await import('./offline/certs-command.js')).addCertsCommand,
   verify: async () => (await import('./offline/verify-command.js')).addVerifyCommand,
   dump: async () => (await import('./offline/dump-command.js')).addDumpCommand,

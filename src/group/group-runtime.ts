@@ -446,7 +446,7 @@ export class GroupRuntime {
   private servePeers(): void {
     const { quarantine, peerRecords } = this;
     const handle = (method: number, handler: CallHandler): void =>
-      this.options.transport.handleInGroup(this.id, method, handler);
+      void this.options.transport.handleInGroup(this.id, method, handler);
     const remainingMs = (deadline: number): number => Math.max(1, deadline - this.now());
     const serveSubmit = (call: IncomingCall) => this.writes.serve(call.body, remainingMs(call.deadline));
     const records = (call: IncomingCall) => peerRecords.serveRecords(this.records, call.body);

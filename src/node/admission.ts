@@ -36,6 +36,7 @@ export async function openNodeAdmission(
   config: NodeConfig,
   { server }: NodeCertificates,
   { state: node, ledger }: Pick<NodeBackend, 'state' | 'ledger'>,
+  allowsOnlyAdministration: () => boolean,
   events: EventLog,
 ): Promise<NodeAdmission> {
   const files = config.policyFiles && (await PolicyFiles.open(config.policyFiles, events));
@@ -73,6 +74,7 @@ export async function openNodeAdmission(
     policyFile: config.policyFiles?.policy,
     hasPeerSeenCertificate: async (name) => (await node.parts?.hasPeerSeenCertificate?.(name)) === true,
     untilServed: (call) => untilServed(ledger.servedRules, call),
+    allowsOnlyAdministration,
     clock: systemClock,
     log: events,
   });

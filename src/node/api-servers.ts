@@ -34,8 +34,14 @@ export class ApiServers {
    * cannot be used.
    * @returns a function that stops watching the policy files
    */
-  async startAdmission(certificates: NodeCertificates): Promise<() => void> {
-    const openedAdmission = await openNodeAdmission(this.config, certificates, this.node, this.events);
+  async startAdmission(certificates: NodeCertificates, allowsOnlyAdministration: () => boolean): Promise<() => void> {
+    const openedAdmission = await openNodeAdmission(
+      this.config,
+      certificates,
+      this.node,
+      allowsOnlyAdministration,
+      this.events,
+    );
     this.admission = openedAdmission.admission;
     return () => openedAdmission.stop();
   }

@@ -21,10 +21,12 @@ import { NodeCertificates } from './certificates';
 import { keepLogForConsumers } from './consumer-retention';
 import { openConsumerCoordinator } from './consumers';
 import { Moments } from '../group/moments';
+import type { CopyCheck } from './copies/copy-check';
+import { answerVouches, askForVouch, openCopyCheck } from './copies/vouching';
 import { createArchiver } from './archiving';
 import { NodeAudit } from './auditing';
 import { ApiServers } from './api-servers';
-import { gossipTags, loadKeyring } from './membership/gossip-setup';
+import { gossipTags, isolatingSocket, loadKeyring } from './membership/gossip-setup';
 import type { DryRunOptions } from '../group/dry-run/dry-run-manager';
 import { GroupRuntime, type GroupOptions } from '../group/group-runtime';
 import { reachedLimit } from '../group/partition-limits';
@@ -72,7 +74,7 @@ import type { IdMemory } from '../row-store/levels/id-memory';
 import { StartupError } from '../platform/startup-error';
 import { IntervalTimers } from '../platform/interval-timers';
 import { maintenanceTimers } from '../platform/maintenance-timers';
-import { sleep } from '../platform/waiting';
+import { sleep, waitAtMost } from '../platform/waiting';
 import { CallMonitor } from './tracing/call-monitor';
 import { NodeTracer } from './tracing/node-tracer';
 import { SpanExporter } from './tracing/span-exporter';
@@ -110,6 +112,7 @@ export interface ProgramParts extends Pick<GroupOptions, 'rules' | 'ids' | 'scru
 const MAX_CALLERS = 64;
 const ADDRESS_REFRESH_INTERVAL_MS = 200;
 const PEER_DETAILS_INTERVAL_MS = 500;
+const COPY_CHECK_INTERVAL_MS = 500;
 const ADDRESS_SAVE_INTERVAL_MS = 1_000;
 /** Each attempt costs the peer a TLS handshake, so giving up early would keep a slow peer busy with abandoned ones. */
 const PEER_DETAILS_TIMEOUT_MS = 5_000;
@@ -132,6 +135,10 @@ export class LedgerNode {
   private readonly timeLeft = new TimeLeft(() => this.rooms());
   private readonly memory: MemoryMonitor;
   private data: DataDirectory | undefined;
+  private copyCheck: CopyCheck | undefined;
+  /** Starts or stops the projection, once the node has got that far. */
+  private followCopyCheck = (): void => undefined;
+  private transport: RpcPort['transport'] | undefined;
   private key: NodeKey | undefined;
   private certificates: NodeCertificates | undefined;
   private gossip: Gossip | undefined;
@@ -233,8 +240,7 @@ export class LedgerNode {
       archiveStatus: () => this.archiver?.status(),
       moments: () => this.moments,
       idleHistory: (isTrimmed) => idleHistoryForBackup(config, isTrimmed),
-      projectionStatus: () =>
-        this.projection?.view() ?? { state: config.database.kind === 'off' ? 'off' : 'starting', lagRecords: 0 },
+      projectionStatus: () => this.projection?.view() ?? { state: this.idleProjectionState(), lagRecords: 0 },
     });
     this.spans = this.openExporter(parts.environment ?? {});
     this.tracer = this.spans && new NodeTracer((span) => this.spans?.add(span), wallMs);
@@ -276,16 +282,18 @@ export class LedgerNode {
     const { config, events, spans } = this;
     if (spans) this.lifecycle.started('traces', () => spans.stop());
     const certificates = await this.unlessStopping(this.openCertificates());
-    const stopAdmission = await this.unlessStopping(this.apiServers.startAdmission(certificates));
+    const isRestricted = (): boolean => this.copyCheck?.allowsOnlyAdministration === true;
+    const stopAdmission = await this.unlessStopping(this.apiServers.startAdmission(certificates, isRestricted));
     this.lifecycle.started('admission', stopAdmission);
     const archive = config.archive && (await Archive.open(config.archive, this.parts.environment ?? {}));
     const data = await this.unlessStopping(this.openData());
+    const copyCheck = await this.unlessStopping(this.checkForCopy(data));
     await this.unlessStopping(this.keepObservedAddresses(data));
     const grpc = this.openGrpc();
     const rpc = await this.unlessStopping(this.openRpc(data, grpc, certificates));
     const http = await this.unlessStopping(this.openHttp(certificates));
     const joinService = this.openJoinService(data, rpc);
-    const guard = new DuplicateGuard({ data, rpc, rpcAddr: this.rpcAddr });
+    const guard = new DuplicateGuard({ data, rpc, copyCheck, rpcAddr: this.rpcAddr });
     await this.unlessStopping(guard.checkOwnName());
     const gossip = await this.unlessStopping(this.startGossip(data));
     await this.unlessStopping(this.guardAgainstDuplicates(guard, gossip));
@@ -296,8 +304,8 @@ export class LedgerNode {
     const groups = (): GroupRuntime[] => (this.group ? [this.group, ...(this.groups?.all() ?? [])] : []);
     const { transport } = rpc;
     const moments = (this.moments = new Moments({ data, transport, groups, isStopping: () => this.stopping }));
-    this.archiver = archive && createArchiver({ archive, config, data, transport, groups, moments, events });
-    const addresses = new PeerAddresses(data.nodeId, rpc.transport);
+    this.archiver = archive && createArchiver({ archive, config, data, copyCheck, transport, groups, moments, events });
+    const addresses = new PeerAddresses(data.nodeId, transport);
     this.serveHealth(data, rpc);
     this.audit = new NodeAudit(this.backend, data.partitions, config, events);
     const group = await this.unlessStopping(this.openGroup(data, rpc, gossip, addresses));
@@ -311,7 +319,8 @@ export class LedgerNode {
     this.servers = { grpc, http };
     group.quarantine.onEnter(() => grpc.setServing(false));
     this.startMembership(data, group, gossip, rpc, addresses);
-    this.startProjection(data, group, rpc);
+    this.keepProjection(data, group, rpc);
+    this.watchForConfirmation(copyCheck);
     this.startArchiver();
     this.startWebhooks(group);
     // The servers are registered last so that they are closed first. At that point, pending calls can still be
@@ -398,6 +407,33 @@ export class LedgerNode {
     return data;
   }
 
+  private async checkForCopy(data: DataDirectory): Promise<CopyCheck> {
+    this.copyCheck = await openCopyCheck(this.config, data, {
+      archiveActivity: this.config.archive && (async () => this.archiver?.activity()),
+      isVouchedFor: async () =>
+        this.transport !== undefined && this.gossip !== undefined && askForVouch(this.transport, this.gossip, data),
+      onChange: () => this.followCopyCheck(),
+      events: this.events,
+    });
+    return this.copyCheck;
+  }
+
+  private watchForConfirmation(check: CopyCheck): void {
+    const step = (): void => {
+      if (check.isSettled) stopSteps();
+      else check.step().catch(this.fatal);
+    };
+    const stopSteps = maintenanceTimers.every(COPY_CHECK_INTERVAL_MS, step);
+    step();
+    this.lifecycle.started('check for copies', async () => {
+      stopSteps();
+      // An archive that hangs must not keep the node from stopping.
+      await waitAtMost(check.untilIdle(), HANDOVER_TIMEOUT_MS);
+    });
+  }
+
+  private readonly isIsolated = (): boolean => this.copyCheck?.mayContactPeers === false;
+
   private async keepObservedAddresses(data: DataDirectory): Promise<void> {
     if (this.parts.memoryBytes !== undefined) return;
     const { observed: addresses, events, config } = this;
@@ -452,9 +488,12 @@ export class LedgerNode {
         this.groups?.linkChanged(peer);
       },
       onClient: (socket) => grpc.injectConnection(socket),
+      isIsolated: this.isIsolated,
       certificates,
       observed: this.observed,
     });
+    this.transport = rpc.transport;
+    answerVouches(rpc.transport, () => this.copyCheck?.isOriginal === true);
     const boundAddress = await listenOrFail('--rpc-addr', this.config.rpcAddr, () =>
       rpc.listen(formatAddress(this.config.rpcAddr)),
     );
@@ -516,6 +555,7 @@ export class LedgerNode {
         // A cluster without a leader may be the remains of a recovered one, and must not make that one stop.
         answersOtherClusters: () => (this.group?.replica.leaderId ?? '') !== '',
         observed: this.observed,
+        openSocket: isolatingSocket(this.isIsolated),
         keyring,
         clock: systemClock,
         random: systemRandom,
@@ -775,6 +815,7 @@ export class LedgerNode {
       partitions: data.partitions,
       topology: () => this.topology?.observe(),
       otherServers: () => this.groups?.servers ?? [],
+      mayChangeMembers: () => this.copyCheck?.mayChangeMembers === true,
       keptPeers: () => this.strayGuard?.provenAddresses() ?? [],
     });
     loop.start();
@@ -831,6 +872,7 @@ export class LedgerNode {
       otherClusters: this.otherClusters,
       memory: () => this.memory.uses,
       webhookLags: () => this.webhooks?.lagTrends,
+      confirmationRequest: () => this.copyCheck?.request,
       conversionProblem: () => this.projection?.conversionProblem,
       projectionStalledMs: () => this.projection?.stalledMs ?? 0,
     };
@@ -873,6 +915,33 @@ export class LedgerNode {
     this.lifecycle.started('memory notices', exchangeMemoryNotices(options));
   }
 
+  /** The embedded Postgres is inside the data directory, so only a server has to wait for a confirmation. */
+  private get mayProject(): boolean {
+    return this.config.database.kind !== 'postgres' || this.copyCheck?.mayUseDatabase !== false;
+  }
+
+  private idleProjectionState(): string {
+    if (this.config.database.kind === 'off') return 'off';
+    return this.mayProject ? 'starting' : 'paused: this node waits for "ledger-node confirm"';
+  }
+
+  /** Runs the projection whenever the node may use its database. */
+  private keepProjection(data: DataDirectory, group: GroupRuntime, rpc: RpcPort): void {
+    let closing: Promise<void> | undefined;
+    this.followCopyCheck = () => {
+      if (this.stopping || closing) return;
+      if (this.mayProject && !this.projection) return this.startProjection(data, group, rpc);
+      if (this.mayProject || !this.projection) return;
+      closing = this.projection.stop().then(() => {
+        closing = undefined;
+        this.followCopyCheck();
+      }, this.fatal);
+      this.projection = undefined;
+    };
+    this.followCopyCheck();
+    this.lifecycle.started('projection', async () => closing ?? this.projection?.stop());
+  }
+
   private startProjection(data: DataDirectory, { replica }: GroupRuntime, { transport }: RpcPort): void {
     const idOf = (nodeName: string): string | undefined =>
       replica.configurationAt(replica.appliedIndex).servers.find(({ name }) => name === nodeName)?.id;
@@ -889,8 +958,6 @@ export class LedgerNode {
       ledger: this.backend.ledger,
       events: this.events,
     });
-    const { projection } = this;
-    if (projection) this.lifecycle.started('projection', () => projection.stop());
   }
 
   private startArchiver(): void {
@@ -902,7 +969,7 @@ export class LedgerNode {
   private startWebhooks(group: GroupRuntime): void {
     const dispatcher = new WebhookDispatcher({
       node: this.backend,
-      isLeader: () => group.replica.isLeader,
+      isLeader: () => group.replica.isLeader && this.copyCheck?.mayPostWebhooks === true,
       now: () => group.replica.logMicros(),
       targets: this.config.webhookTargets,
       events: this.events,

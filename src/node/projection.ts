@@ -130,6 +130,7 @@ export class NodeProjection {
   private readonly trimmedPartitions = new Set<number>();
   private stopRetention: (() => void) | undefined;
   private readonly lastLoggedRetirement = new Map<number, string>();
+  private stopServing: (() => void) | undefined;
   private stopSampling: (() => void) | undefined;
   private readonly lastLoggedStatus = new Map<number, string>();
   private readonly upgrade: EmbeddedUpgrade | undefined;
@@ -184,7 +185,9 @@ export class NodeProjection {
       }).start();
     }
     if (peers)
-      serveProjectionWaits(peers, (partition, index, timeoutMs) => this.projectForPeer(partition, index, timeoutMs));
+      this.stopServing = serveProjectionWaits(peers, (partition, index, timeoutMs) =>
+        this.projectForPeer(partition, index, timeoutMs),
+      );
     for (const partition of this.partitions) if (this.parts.group(partition)) this.retainLog(partition);
     for (const process of this.processes) process.start();
     const target = projectionTarget(this.parts.config);
@@ -298,6 +301,7 @@ export class NodeProjection {
   }
 
   async stop(): Promise<void> {
+    this.stopServing?.();
     this.stopSampling?.();
     this.stopRetention?.();
     this.noteRules();

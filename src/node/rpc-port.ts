@@ -33,6 +33,8 @@ export interface RpcPortOptions {
   readonly onOtherCluster?: (peer: Identity) => void;
   /** Called with each client connection, before anything has been read from it. */
   readonly onClient: (socket: Socket) => void;
+  /** While this is true, every peer is refused. */
+  readonly isIsolated?: () => boolean;
   readonly certificates?: NodeCertificates;
   readonly observed?: TransportEnvironment['observed'];
 }
@@ -68,6 +70,7 @@ export function openRpcPort(options: RpcPortOptions): RpcPort {
       admit: (hello, role, connection) => {
         const admission = peer ? admitPeer(hello.nodeName, connection) : ADMITTED;
         if (!admission.ok) return admission;
+        if (options.isIsolated?.() === true) return ISOLATED;
         if (role === 'acceptor') options.onPeer(hello);
         if (role === 'acceptor' && hello.nodeId === options.identity().nodeId) {
           callsWithOwnId += 1;
@@ -110,6 +113,7 @@ export function openRpcPort(options: RpcPortOptions): RpcPort {
 }
 
 const ADMITTED: Admission = { ok: true };
+const ISOLATED: Admission = { ok: false, reason: 'the node may be a copy, and waits for "ledger-node confirm"' };
 
 /** Wraps `handler` so that it gets TLS sockets, except when the other end does not use TLS. */
 function withTls(

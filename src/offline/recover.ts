@@ -1,5 +1,6 @@
 import { cp, realpath, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { PlaceFiles } from '../node/copies/place';
 import { interruptedCommand } from '../node/data/replacement-marks';
 import { isCopy } from '../platform/cluster-identity';
 import type { FileSystem } from '../platform/files';
@@ -60,8 +61,19 @@ export async function recover(options: RecoverOptions): Promise<RecoveryResult |
     if (!(await options.confirm(header, logs))) return undefined;
     const { nodeName, clusterId: oldClusterId } = header;
     const copy = isCopy(oldClusterId);
+    const mayReviveAccess = (): Promise<boolean> => new PlaceFiles(files, directory).hasRestoreMark();
     const restored = await createVerifiedDirectory(
-      { source, dataDir: directory, nodeName, files, onProgress, expectedBytes, copy, keepsWrongSeals: true },
+      {
+        source,
+        dataDir: directory,
+        nodeName,
+        files,
+        onProgress,
+        expectedBytes,
+        copy,
+        keepsWrongSeals: true,
+        mayReviveAccess,
+      },
       temporary,
     );
     await copyProjection(files, directory, temporary);

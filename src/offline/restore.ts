@@ -4,6 +4,7 @@ import type { SafePosition } from '../archive/restore-moment';
 import type { Command } from '../ledger/commands/commands';
 import type { NamedGroup } from '../ledger/metadata/partition-names';
 import type { LedgerReader } from '../ledger/reader';
+import { PlaceFiles } from '../node/copies/place';
 import type { FileSystem } from '../platform/files';
 import { StartupError } from '../platform/startup-error';
 import { PROJECTION_FOLDER } from '../projection/database';
@@ -32,6 +33,8 @@ export interface RestoreOptions {
   readonly safePosition?: SafePosition | undefined;
   /** The system commands of group 0 after the restore point, if the source has them. */
   readonly laterCommands?: AsyncIterable<Command>;
+  /** Whether access may have been withdrawn in a way that the restore cannot know. Called after `laterCommands` was read. */
+  readonly mayReviveAccess?: () => boolean | Promise<boolean>;
   readonly files: FileSystem;
   readonly onProgress: OnProgress;
   /** The approximate size of the source; 0 if unknown. */
@@ -54,6 +57,10 @@ export interface RestoreResult extends NewDirectory {
   readonly streamGroups: readonly NamedGroup[];
   readonly webhooks: readonly RestoredWebhook[];
   readonly accessKeys: readonly RestoredKey[];
+  /** Whether the source has a later policy than that of the restore point, which was kept. */
+  readonly hasNewerPolicy: boolean;
+  /** Whether the cluster allows only administration until `ledger-node confirm`. */
+  readonly needsConfirmation: boolean;
   /** Describes each seal that does not match the log. Omitted if there are none. */
   readonly wrongSeals?: readonly string[];
   /** Omitted if the backup has no section for the embedded Postgres. */
@@ -110,8 +117,10 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
         .flatMap(({ group, stream, partition }) => (stream === '' ? [] : [{ group, stream, partition }]));
     });
     options.check?.(verified, streamGroups);
-    await keys.findRevoked(options.laterCommands ?? []);
+    await keys.readLater(options.laterCommands ?? []);
     await appendSystemCommands({ dataDir: directory, files }, [...keys.commands(), ...deliveries.commands(verified)]);
+    const needsConfirmation = keys.hasCredentials && (await options.mayReviveAccess?.()) === true;
+    if (needsConfirmation) await new PlaceFiles(files, directory).markRestore();
     return {
       ...created,
       nodeName,
@@ -119,6 +128,8 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
       streamGroups,
       webhooks: deliveries.webhooks,
       accessKeys: keys.keys,
+      hasNewerPolicy: keys.hasNewerPolicy,
+      needsConfirmation,
       ...(history && { history }),
       ...(wrongSeals.length > 0 && { wrongSeals }),
     };

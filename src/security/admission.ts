@@ -11,7 +11,7 @@ import { hasAccessKey } from './issued-keys';
 import { LockOutGuard, type LockOutOptions } from './lock-out';
 import { RefusedError } from './refused';
 import { RESCUE_CALLER } from './rescue-key';
-import { type CallPermission, permissionOfMethod } from './permissions/call-permissions';
+import { type CallPermission, isAdministration, permissionOfMethod } from './permissions/call-permissions';
 import { type PolicySource } from './permissions/policy-source';
 import { ALL_GRANTS, NO_GRANTS } from './permissions/permissions';
 import { TokenSessions } from './token-sessions';
@@ -35,6 +35,8 @@ export interface AdmissionOptions extends Pick<LockOutOptions, 'hasPeerSeenCerti
   readonly policyFile?: string | undefined;
   /** Waits until the ledger's rules allow the call, or rejects. Returns undefined if there is nothing to wait for. */
   readonly untilServed?: (call: string) => Promise<void> | undefined;
+  /** Whether the keys and the policy come from a restore that no operator has confirmed yet. */
+  readonly allowsOnlyAdministration?: () => boolean;
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly log: Pick<EventLog, 'warn'>;
 }
@@ -166,6 +168,8 @@ export class Admission {
     const isRescue = caller === RESCUE_CALLER;
     const check = (): void => checkCall(permission, caller, this.rules);
     check();
+    if (this.options.allowsOnlyAdministration?.() === true && !isAdministration(call, permission))
+      throw unconfirmedError();
     return new Access(caller, {
       grants: () => grantsOf(caller, this.rules),
       policy: () => (isRescue ? undefined : policy.permissions()?.policy),
@@ -205,6 +209,14 @@ export class Admission {
 
 function reasonOf(error: unknown): unknown {
   return error instanceof Error && 'reason' in error ? error.reason : undefined;
+}
+
+function unconfirmedError(): RefusedError {
+  return new RefusedError(
+    'RESTORE_UNCONFIRMED',
+    'This cluster was restored, and allows only administration until an operator has confirmed its keys and its policy. ' +
+      '"ledger health" shows how.',
+  );
 }
 
 function noPermissionDefinedError(call: string): RefusedError {

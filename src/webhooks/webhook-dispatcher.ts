@@ -24,7 +24,7 @@ const CALL_BUDGET: StepBudget = { stepMs: 5_000, graceMs: 1_000 };
 
 export interface WebhookDispatcherOptions {
   readonly node: Backend;
-  /** Whether this node leads group 0. */
+  /** Whether this node leads group 0, and is no possible copy. */
   readonly isLeader: () => boolean;
   readonly targets: TargetRules;
   readonly events: EventLog;

@@ -9,6 +9,7 @@ import { verifyArchive } from '../../src/archive/verify-archive';
 import { type NodeProcess } from '../../src/bench/node-process';
 import { type LedgerClient } from '../../src/client';
 import { ledger } from '../cli/ledger/run-command';
+import { copyAsImage } from '../support/disk-image';
 import { runOffline } from '../offline/run-offline';
 import { archiveSnapshot, restoreInto, withNode } from './restored-node';
 import { eventually } from '../support/until';
@@ -163,13 +164,13 @@ function testExpiry(): void {
 }
 
 function testRenaming(): void {
-  test('a copy with the same cluster name does not take the archive from the running original', async () => {
+  test('an image in another container does not take the archive from the running original', async () => {
     const flags = ['--archive-url', url, '--archive-interval', '1s', '--database-url', 'off'];
-    cpSync(at('new'), at('twin/new'), { recursive: true });
+    await copyAsImage(at('new'), at('twin/new'), { host: 'the container of the original' });
     await withNode(folder, 'new', flags, async (original) => {
       await withNode(at('twin'), 'new', flags, async (clone) => {
         await clone.produce('only a test');
-        await untilFailing(clone, 'is used by nodes that this node cannot reach');
+        await untilFailing(clone, 'its archive is used by nodes that it cannot reach');
       });
       await archiveSnapshot(original, open(url));
     });
@@ -190,7 +191,7 @@ function testRenaming(): void {
     cpSync(at('new'), at('clone/new'), { recursive: true });
     await withNode(at('clone'), 'new', flags, async (client, node) => {
       await client.produce('only a test');
-      await untilFailing(client, 'If this is a clone');
+      await untilFailing(client, 'This node may be a copy');
       expect(await node.metrics()).toMatch(/^ledger_archive_failing 1$/m);
     });
     expect(namesIn(url)).toEqual(names);

@@ -28,12 +28,15 @@ const archiveAt = (name: string) => new Archive(new FolderStore(subfolder(name))
 const memoryOf = (node: string) => new KnownArchives(new NodeFiles(), subfolder(node));
 const unmount = () => renameSync(subfolder('mount'), subfolder('share'));
 const mount = () => renameSync(subfolder('share'), subfolder('mount'));
-const at =
-  (machine: string, directory = 'data') =>
-  async () => ({ machine, directory });
+const ORIGINAL = {
+  step: async () => undefined,
+  isOriginal: true,
+  request: undefined,
+  writer: { clusterName: '', machine: 'original', directory: 'data' },
+};
 const peers =
   (answers: Partial<PeerAnswers> = {}) =>
-  async () => ({ ids: [], isMajority: true, isAlone: false, hasWriterOf: () => false, ...answers });
+  async () => ({ ids: [], isMajority: true, ...answers });
 
 /** Starts or restarts a node's guard. */
 async function start(node: string, options: Partial<ArchiveGuardOptions> = {}): Promise<ArchiveGuard> {
@@ -46,15 +49,11 @@ function guardOf(node: string, options: Partial<ArchiveGuardOptions>): ArchiveGu
   return new ArchiveGuard({
     archive: archiveAt('mount'),
     clusterId: CLUSTER,
-    clusterName: '',
-    renamedTo: undefined,
-    takeover: 'auto',
-    location: at('original'),
+    copyCheck: ORIGINAL,
     knownArchives: memoryOf(node),
-    askPeers: peers({ hasWriterOf: () => true }),
+    askPeers: peers(),
     leadsFirstGroup: () => true,
     intervalMs: 30_000,
-    now: () => 0,
     ...options,
   });
 }
@@ -94,144 +93,31 @@ test('only a leader that has heard from a majority begins an archive', async () 
   expect(readdirSync(subfolder('mount'))).toEqual([]);
 });
 
-test("any node gives an older release's archive an id, but only under the archived name", async () => {
+test("any node gives an older release's archive an id, but no possible copy writes anything", async () => {
   cpSync(OLD_ARCHIVE, subfolder('mount'), { recursive: true });
-  const { clusterName } = (await new ArchivedLog(archiveAt('mount'), CLUSTER, 0).extent())!;
-  await expect(start('clone', { clusterName: 'staging' })).rejects.toThrow('If this is a clone');
-  expect((await start('a', { clusterName, leadsFirstGroup: () => false })).isAdmitted).toBe(true);
+  const files = () => readdirSync(subfolder('mount'), { recursive: true });
+  const before = files();
+  const watching = { ...ORIGINAL, isOriginal: false };
+  expect(await start('clone', { copyCheck: watching })).toMatchObject({ isAdmitted: false, isWatching: true });
+  const copyCheck = { ...watching, request: { message: 'It may be a copy.', advice: 'Confirm it.' } };
+  await expect(start('clone', { copyCheck })).rejects.toThrow('It may be a copy. Confirm it.');
+  expect(files()).toEqual(before);
+  expect((await start('a', { leadsFirstGroup: () => false })).isAdmitted).toBe(true);
 });
 
-test.each([
-  ['live', 'staging', 'original', undefined, false],
-  ['live', '', 'clone', undefined, false],
-  ['', 'staging', 'clone', undefined, false],
-  ['live', 'staging', 'clone', 'live', false],
-  ['live', 'live', 'replacement', undefined, true],
-  ['live', '', 'original', undefined, true],
-  ['', 'books', 'original', undefined, true],
-  ['live', '', 'replacement', 'books', true],
-  ['', 'books', 'replacement', 'books', true],
-])(
-  '"%s" may write as "%s" on the %s machine with --archive-renamed-to %s: %s',
-  async (oldName, clusterName, machine, renamedTo, isAllowed) => {
-    await start('a', { clusterName: oldName });
-    const restart = start('a', { clusterName, renamedTo, location: at(machine) });
-    if (isAllowed) expect((await restart).isAdmitted).toBe(true);
-    else await expect(restart).rejects.toThrow('If this is a clone');
-  },
-);
-
-let now: number;
-let moved: Partial<ArchiveGuardOptions>;
-const heads = () => new ArchivedLog(archiveAt('mount'), CLUSTER, 0).heads;
-
-async function writeHead(): Promise<void> {
-  const head = (await heads().newest())!;
-  await heads().write({ ...head, completeUntil: head.completeUntil + 1 });
-}
-
-async function startOriginal(): Promise<void> {
+test("the activity has the last writer's interval, and an unmounted archive does not pass for an unused one", async () => {
+  expect(await guardOf('a', {}).activity()).toBeUndefined();
   cpSync(OLD_ARCHIVE, subfolder('mount'), { recursive: true });
-  const { clusterName } = (await heads().newest())!;
-  await start('a', { clusterName });
-  [now, moved] = [0, { clusterName, askPeers: peers(), location: at('other'), intervalMs: 1_000, now: () => now }];
-}
-
-/** Resolves to whether the node may write, or to the code that it asks for. */
-function resultAfter(guard: ArchiveGuard, ms: number): Promise<boolean | string> {
-  now += ms;
-  return guard.check().then(
-    () => guard.isAdmitted,
-    ({ message }: Error) => /--archive-takeover (\w+)/.exec(message)?.[1] ?? message,
-  );
-}
-
-/** Starts the moved node, and lets two of the original's intervals pass without a write. */
-async function resultOfMove(options: Partial<ArchiveGuardOptions> = {}, node = 'a'): Promise<boolean | string> {
-  const guard = guardOf(node, { ...moved, ...options });
-  await resultAfter(guard, 0);
-  return resultAfter(guard, 60_000);
-}
-
-const A_CODE = expect.stringMatching(/^[a-z]{10}$/);
-const alone = { askPeers: peers({ isAlone: true }) };
-
-describe('a cluster with the same name on other machines', () => {
-  beforeEach(startOriginal);
-
-  test('writes only after a confirmation, which no later clone can use', async () => {
-    const files = readdirSync(subfolder('mount'), { recursive: true });
-    const takeover = String(await resultOfMove());
-    expect([takeover, await resultOfMove({ takeover: 'abcdefghij' })]).toEqual([A_CODE, takeover]);
-    expect(readdirSync(subfolder('mount'), { recursive: true })).toEqual(files);
-    expect(await resultOfMove({ takeover, location: at('container after the restart') })).toBe(true);
-    expect(await resultOfMove({ takeover, location: at('clone') })).toEqual(A_CODE);
-  });
-
-  test('gives its members time to start before it asks', async () => {
-    expect(await resultAfter(guardOf('a', moved), 0)).toBe(false);
-  });
-
-  test('needs a new confirmation if the original still writes', async () => {
-    const takeover = String(await resultOfMove());
-    const guard = guardOf('a', { ...moved, takeover });
-    for (let i = 0; i < 2; i++) await resultAfter(guard, 30_000).then(writeHead);
-    const next = await resultAfter(guard, 30_000);
-    expect([next, next === takeover, await resultOfMove({ takeover })]).toEqual([A_CODE, false, next]);
-    expect(await resultOfMove({ takeover: String(next) })).toBe(true);
-  });
-
-  test('is recognized under another URL, and without its record of the archive', async () => {
-    const archive = new Archive(new FolderStore(subfolder('mount')), 'other/', undefined);
-    expect([await resultOfMove({ archive }), await resultOfMove({}, 'empty')]).toEqual([A_CODE, A_CODE]);
-    expect(await resultOfMove({ archive, location: at('original') })).toBe(true);
-  });
-
-  test('needs nothing if its nodes move one at a time, even while the archive is away', async () => {
-    const { id } = await memoryOf('a').at('mount/');
-    unmount();
-    const guard = guardOf('a', { ...moved, askPeers: peers({ hasWriterOf: () => true }) });
-    expect([await resultAfter(guard, 0), guard.archiveId]).toEqual([expect.stringContaining(NOT_THE_ARCHIVE), id]);
-    mount();
-    expect((await start('a', moved)).isAdmitted).toBe(true);
-  });
-
-  test('does not vouch for itself', async () => {
-    const guard = guardOf('a', moved);
-    expect([await resultAfter(guard, 0), guard.archiveId]).toEqual([false, undefined]);
-  });
-});
-
-describe('a single node', () => {
-  beforeEach(startOriginal);
-
-  test("continues in a new container after two of the original's intervals, despite one late head", async () => {
-    const guard = await start('a', { ...moved, ...alone });
-    await writeHead();
-    for (const ms of [1_000, 59_000]) expect(await resultAfter(guard, ms)).toBe(false);
-    expect(await resultAfter(guard, 1_000)).toBe(true);
-    expect((await start('a', moved)).isAdmitted).toBe(true);
-  });
-
-  test.each([{ location: at('other', 'copy') }, { location: at('original', 'copy') }, { takeover: 'off' }])(
-    'asks at once in a copied directory, or if it is told to: %#',
-    async (options) => {
-      expect(await resultAfter(guardOf('a', { ...moved, ...alone, ...options }), 0)).toEqual(A_CODE);
-      expect(await resultOfMove({ ...alone, ...options })).toEqual(A_CODE);
-    },
-  );
-
-  test('asks once it has seen the original write', async () => {
-    const guard = guardOf('a', { ...moved, ...alone });
-    for (let i = 0; i < 2; i++) await resultAfter(guard, 30_000).then(writeHead);
-    await expect(guard.check()).rejects.toThrow('is used by nodes that this node cannot reach');
-    expect(await resultOfMove(alone)).toEqual(A_CODE);
-  });
+  await start('a');
+  const head = await new ArchivedLog(archiveAt('mount'), CLUSTER, 0).heads.newest();
+  expect(await guardOf('a', { intervalMs: 1_000 }).activity()).toEqual({ head, intervalMs: 30_000 });
+  unmount();
+  await expect(guardOf('a', {}).activity()).rejects.toThrow(NOT_THE_ARCHIVE);
 });
 
 test('entries in an unmounted archive are unavailable rather than dropped', async () => {
   cpSync(OLD_ARCHIVE, subfolder('mount'), { recursive: true });
-  const guard = await start('a', { renamedTo: 'books' });
+  const guard = await start('a');
   unmount();
   const log = new ArchivedLog(archiveAt('mount'), CLUSTER, 0);
   const history = new ArchivedHistory(

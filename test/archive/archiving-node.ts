@@ -107,12 +107,14 @@ export class ArchivingNode {
     const files = new MemoryFiles(1 << 20);
     const guard = new ArchiveGuard({
       ...shared,
-      clusterName: '',
-      renamedTo: undefined,
-      takeover: 'auto',
-      location: () => files.makeDirectory('/data').then(() => ({ machine: 'machine', directory: 'data' })),
+      copyCheck: {
+        step: () => files.makeDirectory('/data'),
+        isOriginal: true,
+        request: undefined,
+        writer: { clusterName: '', machine: 'machine', directory: 'data' },
+      },
       knownArchives: new KnownArchives(files, '/data'),
-      askPeers: async () => ({ ids: [], isMajority: true, isAlone: false, hasWriterOf: () => true }),
+      askPeers: async () => ({ ids: [], isMajority: true }),
       leadsFirstGroup: () => this.group.replica.isLeader,
     });
     const every = (_: number, tick: () => void): (() => void) => {

@@ -142,7 +142,7 @@ test(
     const flags = [...flagsFor(url), ...NO_ROWS];
     /** Resolves to the flags with which an operator confirms the takeover. */
     const confirmation = async (copy: string): Promise<string[]> => {
-      const asked = /--archive-takeover \w+/;
+      const asked = /--confirm \w+/;
       let text = '';
       await withNode(join(folder, copy), 'first', flags, async (client) => {
         await pay(client, `unconfirmed ${copy}`, '1');

@@ -1,11 +1,12 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { LedgerClient } from '../../src/client';
+import type { Command } from '../../src/ledger/commands/commands';
 import { RestoredKeys } from '../../src/offline/restored-keys';
 import { runOffline } from '../offline/run-offline';
-import { eventually } from '../support/until';
-import { TIMEOUT_MS, withNode } from './restored-node';
+import { eventually, until } from '../support/until';
+import { restoreInto, TIMEOUT_MS, withNode } from './restored-node';
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-revoked-'));
 const archive = join(folder, 'archive');
@@ -13,6 +14,10 @@ const NO_ROWS = ['--database-url', 'off'];
 let root: string;
 let leaked: string;
 let badOffset: number;
+
+const backup = join(folder, 'nightly');
+const POLICY = 'p, root, *, admin\np, root, *, produce\np, shop, *, read\np, shop, *, produce\n';
+const NEWEST_POLICY = 'p, root, *, admin\np, shop, *, read\np, intruder, *, read\n';
 
 const restore = (name: string) =>
   runOffline([
@@ -40,11 +45,16 @@ beforeAll(async () => {
     });
     try {
       leaked = await client.createAccessKey('shop');
+      await client.setAccessPolicy(POLICY);
+      expect(
+        await runOffline(['backup', '--addr', addresses.rpc, '--access-token', root, '--to', backup]),
+      ).toMatchObject({ code: 0 });
       badOffset = await client.produce('the first record that is left out');
       await eventually('the record in the archive', async () => (await restore('early')).code === 0, TIMEOUT_MS);
       await client.revokeAccessKey('shop');
       await client.createAccessKey('shop');
       await client.createAccessKey('intruder');
+      await client.setAccessPolicy(NEWEST_POLICY);
     } finally {
       await client.close();
     }
@@ -54,16 +64,70 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
 test(
-  'a key that was revoked after the restore point stays revoked, and later keys are left out',
+  'a key that was revoked after the restore point stays revoked, later keys are left out, and the newest policy is kept',
   async () => {
     const { stdout } = await restore('restored');
-    expect(stdout).toMatch(/stay revoked.*: "shop"\n.*keys work.*: "root"\n/);
+    expect(stdout).toMatch(/stay revoked.*: "shop"\n.*keys work.*: "root"\nthe newest policy/);
     const check: Parameters<typeof withNode>[3] = async (client, { addresses }) => {
       expect(await client.accessKeys()).toMatchObject([{ name: 'root' }]);
+      expect(await client.accessPolicy()).toBe(NEWEST_POLICY);
+      await expect(client.produce('withdrawn')).rejects.toMatchObject({ reason: 'NOT_PERMITTED' });
       const headers = { authorization: `Bearer ${leaked}` };
       expect((await fetch(`http://${addresses.http}/api/v1/ledgers`, { headers })).status).toBe(401);
     };
     await withNode(folder, 'restored', NO_ROWS, check, { accessToken: root });
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'after the restore of a backup, only administration works until an operator confirms, also across a restart',
+  async () => {
+    const dataDir = join(folder, 'backup');
+    const restoreBackup = ['restore', '--from', backup, '--node-name', 'backup', '--data-dir'];
+    expect((await runOffline([...restoreBackup, dataDir])).stdout).toContain(`confirm --data-dir ${dataDir}`);
+    const statusOfLeaked = async (http: string) =>
+      (await fetch(`http://${http}/api/v1/accounts`, { headers: { authorization: `Bearer ${leaked}` } })).status;
+    const unconfirmed = { reason: 'RESTORE_UNCONFIRMED' };
+    const review: Parameters<typeof withNode>[3] = async (client, { addresses }) => {
+      expect(await statusOfLeaked(addresses.http)).toBe(403);
+      await expect(client.produce('too early')).rejects.toMatchObject(unconfirmed);
+      await expect(client.sql('SELECT 1')).rejects.toMatchObject(unconfirmed);
+      expect((await client.health()).problems).toContainEqual(
+        expect.objectContaining({ cause: 'node_unconfirmed', advice: expect.stringContaining('ledger-node confirm') }),
+      );
+      await client.revokeAccessKey('shop');
+      await client.createAccessKey('till');
+      await client.setAccessPolicy(await client.accessPolicy());
+    };
+    await withNode(folder, 'backup', NO_ROWS, review, { accessToken: root });
+    const confirm: Parameters<typeof withNode>[3] = async (client, { addresses }) => {
+      await expect(client.produce('too early')).rejects.toMatchObject(unconfirmed);
+      expect(await runOffline(['confirm', '--data-dir', dataDir])).toMatchObject({ code: 0 });
+      await eventually('the confirmation', () => client.produce('at last').then(() => true));
+      expect(await statusOfLeaked(addresses.http)).toBe(401);
+    };
+    await withNode(folder, 'backup', NO_ROWS, confirm, { accessToken: root });
+    const confirmed = join(folder, 'confirmed');
+    expect((await runOffline([...restoreBackup, confirmed, '--confirm'])).stdout).not.toContain('only administration');
+    expect((await runOffline(['confirm', '--data-dir', confirmed])).stdout).toContain('needs no confirmation');
+    expect(await runOffline(['confirm', '--data-dir', join(folder, 'mistyped')])).toMatchObject({ code: 2 });
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'a second restore of a cluster needs a confirmation, because the first may have revoked more',
+  async () => {
+    const shared = join(folder, 'shared');
+    cpSync(archive, shared, { recursive: true });
+    const [oldId = ''] = readdirSync(shared).filter((name) => /^[0-9a-f]{32}$/.test(name));
+    const from = ['--from', shared, '--cluster', oldId];
+    const { clusterId } = await restoreInto(folder, 'first', from);
+    const flags = [...NO_ROWS, '--archive-url', shared, '--archive-interval', '1s'];
+    const untilArchived = () => until('a head', () => existsSync(join(shared, clusterId, '0', 'heads')));
+    await withNode(folder, 'first', flags, untilArchived, { accessToken: root });
+    expect(await restoreInto(folder, 'second', from)).toMatchObject({ needsConfirmation: true });
   },
   TIMEOUT_MS,
 );
@@ -80,7 +144,7 @@ test(
         .at(-1)!,
     );
     truncateSync(last, statSync(last).size - 1);
-    const note = /^note: .* An access key that was revoked in these entries works again/m;
+    const note = /^note: .* These entries may have revoked an access key.*allows only administration/ms;
     expect(await restore('damaged')).toMatchObject({ code: 0, stdout: expect.stringMatching(note) });
   },
   TIMEOUT_MS,
@@ -90,10 +154,10 @@ describe('if the only key was revoked', () => {
   const key = { name: 'root', hash: Buffer.alloc(32, 1), createdBy: '', createdAt: 0 };
   const revocation = { kind: 'revoke_access_key', name: 'root' } as const;
 
-  async function commandsAfter(policy: string, later: Parameters<RestoredKeys['findRevoked']>[0]): Promise<unknown> {
+  async function commandsAfter(policy: string, later: Parameters<RestoredKeys['readLater']>[0]): Promise<unknown> {
     const keys = new RestoredKeys();
     keys.read({ accessKeys: () => [key], accessPolicy: () => policy });
-    await keys.findRevoked(later);
+    await keys.readLater(later);
     return keys.commands();
   }
 
@@ -110,4 +174,19 @@ describe('if the only key was revoked', () => {
   test('it keeps working if the node has undone that', async () => {
     expect(await commandsAfter('', [revocation, { kind: 'create_access_key', ...key }])).toEqual([]);
   });
+});
+
+test('later keys keep the cluster closed, and keep their names from certificates', async () => {
+  const creation = { kind: 'create_access_key', name: 'app', hash: Buffer.alloc(32, 1), createdBy: '' } as const;
+  const useless = { ...creation, hash: { asymmetricMatch: (hash: Buffer) => !hash.equals(creation.hash) } };
+  const policy = { kind: 'set_access_policy', policy: 'p, app, *, admin' } as const;
+  const commandsAfter = async (...later: Command[]): Promise<Command[]> => {
+    const keys = new RestoredKeys();
+    keys.read({ accessKeys: () => [], accessPolicy: () => '' });
+    await keys.readLater(later);
+    return keys.commands();
+  };
+  expect(await commandsAfter()).toEqual([]);
+  expect(await commandsAfter(creation)).toEqual([useless]);
+  expect(await commandsAfter(creation, policy)).toEqual([policy, useless, { kind: 'revoke_access_key', name: 'app' }]);
 });

@@ -98,14 +98,14 @@ test(
       restorePoint = (await root.transfer({ ...payment('a'), id: 'left out' })).offset!;
       await root.revokeAccessKey('b');
       keys['later'] = await root.createAccessKey('later');
-      await root.setAccessPolicy([...TENANT_POLICY, 'p, a, *, consume'].join('\n'));
+      await root.setAccessPolicy([...TENANT_POLICY, 'p, a, stream/news, consume'].join('\n'));
     });
   },
   3 * TIMEOUT_MS,
 );
 
 test(
-  'a restored cluster has the keys and the policy of the restore point, less the keys that were revoked since',
+  'a restored cluster has the newest policy, and the keys of the restore point that were not revoked since',
   async () => {
     await restoreInto(folder, 'second', ['--from', archive, '--until', String(restorePoint)]);
     const check = async (a: LedgerClient<'return'>, node: NodeProcess): Promise<void> => {
@@ -116,6 +116,7 @@ test(
       for (const name of ['later', 'b'])
         await expect(connect(node, name)).rejects.toMatchObject({ reason: 'CREDENTIALS_INVALID' });
       await expectPermissionsOnOldRecords(node, oldRecords);
+      expect(await (await connect(node, 'root')).accessPolicy()).toContain('stream/news');
     };
     await withNode(folder, 'second', FLAGS, check, { accessToken: keys['a']! });
   },

@@ -46,7 +46,7 @@ export async function runCase(
   const template = templates[random.below(templates.length)]!;
   const { kind } = template;
   const cluster = template.cluster.movedTo(join(folder, `case-${seed}`));
-  template.cluster.copyTo(cluster.folder);
+  await template.cluster.copyTo(cluster.folder);
   // Skip the lagging node: it has acknowledged the fewest writes, so corrupting it tests the least.
   const victim = random.below(kind.lagging ? NODES - 1 : NODES);
   const damage = damageOneFile(cluster.dataDir(victim), random, only);

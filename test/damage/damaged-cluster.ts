@@ -8,6 +8,7 @@ import { mergeSources } from '../../src/node/config/sources';
 import { LedgerNode, type ProgramParts } from '../../src/node/ledger-node';
 import { clientDefinition } from '../../src/proto/load';
 import { recordedEvents, type RecordedEvents } from '../node/recorded-events';
+import { disguiseCopy } from '../support/disk-image';
 import { auditAndClose } from '../support/final-audit';
 import { eventually } from '../support/until';
 
@@ -110,8 +111,9 @@ export class DamagedCluster {
     return LedgerClient.connect({ addresses: nodes.map((n) => this.rpcAddress(n)), timeoutMs, refusals: 'return' });
   }
 
-  copyTo(folder: string): void {
+  async copyTo(folder: string): Promise<void> {
     cpSync(this.folder, folder, { recursive: true });
+    for (let n = 0; n < NODES; n++) await disguiseCopy(this.movedTo(folder).dataDir(n));
   }
 
   remove(): void {

@@ -46,9 +46,9 @@ export class RepairFixture {
   constructor(readonly partitions: number) {
     this.payments = Array.from({ length: partitions === 1 ? 1_000 : 400 * partitions }, (_, n) => payment(n));
     beforeAll(() => this.makeTemplate());
-    beforeEach(() => {
+    beforeEach(async () => {
       this.cluster = this.template.movedTo(join(this.folder, 'case'));
-      this.template.copyTo(this.cluster.folder);
+      await this.template.copyTo(this.cluster.folder);
       this.isScrubbing = false;
       const every = (ms: number, task: () => void) =>
         systemScheduler.every(ms / SCRUB_SPEED_UP, () => this.isScrubbing && task());

@@ -54,7 +54,7 @@ export async function makeTemplate(folder: string, kind: TemplateKind): Promise<
   try {
     const { records, transfers } = await life(running, kind);
     if (kind.stopped) await running.stopAll();
-    running.copyTo(kept.folder);
+    await running.copyTo(kept.folder);
     if (!kind.stopped) for (let n = 0; n < NODES; n++) writeStaleLock(kept.dataDir(n));
     return { kind, cluster: kept, records, transfers };
   } finally {

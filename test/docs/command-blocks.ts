@@ -42,9 +42,10 @@ const numbered = (name: string, count: number) =>
 export const READ_BY_TESTS: Record<string, string[]> = {
   'docs/procedures/operations': of('docs/members.md', 'Three nodes by hand', 'Remove a node'),
   'docs/procedures/backup': [
-    ...of('docs/backup.md', 'Take a backup', 'Test a backup'),
-    'docs/recovery.md#Restore a backup',
+    'docs/backup.md#Take a backup',
+    ...of('docs/recovery.md', 'Rehearse a recovery', 'Restore a backup'),
   ],
+  'docs/procedures/failures': ['docs/recovery.md#Confirm a node'],
   'docs/procedures/majority': ['docs/recovery.md#Recover from a lost majority'],
   'docs/data-procedures': numbered('docs/recovery.md#Restore from the archive', 3),
   'docs/procedures/partitions': [

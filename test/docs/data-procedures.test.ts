@@ -104,12 +104,12 @@ test('Readers after a restore: an old id is refused, and a time before the resto
   expect(await readUntil('pay-11')).toContain('pay-10');
 });
 
-test('Test a backup: the copy becomes a real cluster', async () => {
+test('Rehearse a recovery: the copy becomes a real cluster', async () => {
   await startOne();
   await offline('backup --addr 127.0.0.1:8300 --to ledger.backup');
   await operator.killAll();
   for (const name of ['test', 'restored']) operator.disk(name);
-  await operator.follow('backup.md', 'Test a backup');
+  await operator.follow('recovery.md', 'Rehearse a recovery');
   await offline(`backup --addr ${operator.address('test-1', 'rpc')} --to copy.backup`);
   await operator.killAll();
   await operator.follow('recovery.md', 'Restore a backup', { 'ledger.backup': 'copy.backup' });

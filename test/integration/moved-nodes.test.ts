@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../src/bench/free-ports';
 import { NodeProcess } from '../../src/bench/node-process';
+import { disguiseCopy } from '../support/disk-image';
 import { auditAndClose } from '../support/final-audit';
 import { eventually, until } from '../support/until';
 
@@ -82,6 +83,7 @@ test('a copy that advertises the name of a running node exits', async () => {
   cpSync(original.dataDir, join(copies, original.name), { recursive: true });
   original.resume();
   rmSync(join(copies, original.name, 'lock'));
+  await disguiseCopy(join(copies, original.name));
   const copy = startAt(original.name, '127.0.9.1', copies);
   try {
     await until('the copy to exit', () => !copy.isRunning);

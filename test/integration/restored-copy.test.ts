@@ -1,12 +1,14 @@
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client } from 'pg';
+import { freePorts } from '../../src/bench/free-ports';
 import { type LedgerClient } from '../../src/client';
-import { withNode } from '../archive/restored-node';
+import { TIMEOUT_MS, withNode } from '../archive/restored-node';
 import { ledger } from '../cli/ledger/run-command';
 import { runOffline } from '../offline/run-offline';
 import { HttpReceiver, type Received } from '../support/http-receiver';
+import { NodeInProcess } from '../support/node-in-process';
 import { start, type TestPostgres } from '../support/postgres';
 import { until } from '../support/until';
 
@@ -121,3 +123,37 @@ test("a copy with the original's flags leaves its receiver, its database and its
   });
   expect(await originalsData()).toEqual(before);
 });
+
+test(
+  'a copied directory posts, archives and projects nothing, and takes no member, until an operator confirms it',
+  async () => {
+    const [before, copies] = [await originalsData(), join(folder, 'copies')];
+    cpSync(join(folder, 'live'), join(copies, 'live'), { recursive: true });
+    await withNode(copies, 'live', flags, async (client, node) => {
+      const [rpc = '', gossip = '', http = ''] = (await freePorts(3)).map((port) => `127.0.0.1:${port}`);
+      const joining = ['--database-url', 'off', '--start-join-addrs', node.addresses.gossip, '--non-voter'];
+      const newcomer = new NodeInProcess('new', { rpc, gossip, http }, copies, joining, { first: [], again: [] });
+      newcomer.start();
+      try {
+        await pay(client, 'cloned');
+        const causes = async () => (await client.health()).problems.map(({ cause }) => cause);
+        const expected = ['node_unconfirmed', 'projection_paused', 'archive_failing'];
+        await until('the problems', async () => new Set(await causes()).isSupersetOf(new Set(expected)));
+        await until('the newcomer to find nobody', () =>
+          newcomer.log().includes('no member of a cluster has answered yet'),
+        );
+        expect([pathsOf('cloned'), await originalsData()]).toEqual([[], before]);
+        expect(await client.members()).toHaveLength(1);
+
+        expect(await runOffline(['confirm', '--data-dir', node.dataDir])).toMatchObject({ code: 0 });
+        await until('the delivery', () => pathsOf('cloned').length > 0);
+        expect((await client.listTransfers()).transfers.map(({ id }) => id)).toContain('cloned');
+        await newcomer.untilReady(TIMEOUT_MS);
+        expect(await causes()).not.toContain('node_unconfirmed');
+      } finally {
+        await newcomer.stop();
+      }
+    });
+  },
+  TIMEOUT_MS,
+);

@@ -38,8 +38,9 @@ export class SimTransport {
     this.handlers.set(method, handler);
   }
 
-  handleInGroup(group: number, method: number, handler: CallHandler): void {
+  handleInGroup(group: number, method: number, handler: CallHandler): () => void {
     this.groups.set(group, (this.groups.get(group) ?? new Map<number, CallHandler>()).set(method, handler));
+    return () => void this.groups.get(group)?.delete(method);
   }
 
   closeGroup(group: number): void {

@@ -1,5 +1,5 @@
 import { KnownArchives } from '../../archive/known-archives';
-import { laterSystemCommands } from '../../archive/later-commands';
+import { hasLaterCluster, laterSystemCommands } from '../../archive/later-commands';
 import { timeText, type RestoreLimit } from '../../archive/restore-point';
 import {
   assertNoStreamIsLost,
@@ -25,6 +25,7 @@ export interface ArchiveRestoreOptions extends ArchiveOptions {
   readonly until?: string;
   readonly acceptLoss?: string;
   readonly copy?: boolean;
+  readonly confirm?: boolean;
 }
 
 interface RestoredGroup {
@@ -64,6 +65,7 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
     if (plan.historyWarning !== undefined)
       printer.print({ type: 'note', what: plan.historyWarning }, `note: ${plan.historyWarning}`);
     const source = new RestoreSource(plan);
+    let hasUnreadCommands = false;
     const restored = await restore({
       source,
       dataDir: options.dataDir,
@@ -71,9 +73,12 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
       pausesWebhooks: true,
       safePosition: plan.earlierPositions?.of,
       laterCommands: laterSystemCommands(plan[0], ({ message }) => {
-        const what = `${message} An access key that was revoked in these entries works again.`;
+        hasUnreadCommands = true;
+        const what = `${message} These entries may have revoked an access key, or changed the policy.`;
         printer.print({ type: 'note', what }, `note: ${what}`);
       }),
+      mayReviveAccess: async () =>
+        options.confirm !== true && (hasUnreadCommands || (await hasLaterCluster(archive, oldClusterId, plan[0].head))),
       keepsWrongSeals: true,
       expectedBytes: 0,
       files: new NodeFiles(),

@@ -3,6 +3,7 @@ import { partitionNames } from '../../ledger/metadata/partition-names';
 import { NEWEST_RULES_VERSION, OLDEST_SERVED_VERSION } from '../../ledger/rules-versions';
 import { restore, type RestoreResult } from '../../offline/restore';
 import { OptionError } from '../../node/config/units';
+import { shellWord } from '../../node/data/confirmation-file';
 import { isCopy } from '../../platform/cluster-identity';
 import { addArchiveOptions, isArchive } from './archive-options';
 import { type ArchiveRestoreOptions, restoreFromArchive } from './archive-restore';
@@ -19,6 +20,7 @@ export function addRestoreCommand(program: Command): void {
     .requiredOption('--data-dir <DIR>', 'a new or empty directory')
     .option('--node-name <NAME>', 'name of the node (default: as in the backup)')
     .option('--copy', "make a test system: pause its webhooks, and never write to the original's archive or database")
+    .option('--confirm', 'confirm at once that no restored key or permission has been withdrawn since')
     .option(
       '--until <TIME|OFFSET>',
       'from an archive: restore what is before this time with a zone, @UNIX_SECONDS, offset or PARTITION:OFFSET, or each part to its "end" (default: the newest moment of all parts)',
@@ -66,6 +68,8 @@ async function restoreBackup(options: RestoreOptions): Promise<void> {
       restoreHistory,
       copy: options.copy,
       pausesWebhooks: true,
+      // Releases before 0.8.0 did not write this field, and their backups keep the procedure of their manuals.
+      mayReviveAccess: () => options.confirm !== true && backup.source.header.isAccessChecked !== undefined,
       keepsWrongSeals: true,
     });
     printer.print(
@@ -117,14 +121,22 @@ function contactLines({ clusterId, webhooks }: RestoreResult): string[] {
   ];
 }
 
-function keyLines({ accessKeys }: RestoreResult): string[] {
+function keyLines({ accessKeys, hasNewerPolicy, needsConfirmation }: RestoreResult): string[] {
   const line = (isRevoked: boolean, text: string): string[] => {
     const names = accessKeys.filter((key) => key.isRevoked === isRevoked).map(({ name }) => JSON.stringify(name));
     return names.length === 0 ? [] : [`${text}: ${names.join(', ')}`];
   };
   return [
     ...line(true, 'these access keys stay revoked (if no admin is left, start the node with --rescue-key-file)'),
-    ...line(false, 'these access keys work, so revoke those that you have revoked since'),
+    ...line(
+      false,
+      `these access keys ${needsConfirmation ? 'were restored' : 'work'}, so revoke those that you have revoked since`,
+    ),
+    ...(hasNewerPolicy
+      ? [
+          'the newest policy of the archive is kept: check it with "ledger policy get", with --rescue-key-file if need be',
+        ]
+      : []),
   ];
 }
 
@@ -136,6 +148,12 @@ export function newClusterLines(restored: RestoreResult, dataDir: string, flags 
     ...missingGroupLines(restored),
     ...wrongSeals.map((what) => `WRONG SEAL: ${what} It was kept; see "A wrong seal" in docs/offline.md.`),
     `start it with: ledger-node --node-name ${nodeName} --data-dir ${shellWord(dataDir)}${flags}`,
+    ...(restored.needsConfirmation
+      ? [
+          'it allows only administration until you have checked its keys and its policy, and run: ' +
+            `ledger-node confirm --data-dir ${shellWord(dataDir)}`,
+        ]
+      : []),
     ...olderRulesLines(verified.replayed.rulesVersion),
     'then add others with --start-join-addrs, each on an empty directory',
   ];
@@ -151,10 +169,6 @@ function olderRulesLines(version = NEWEST_RULES_VERSION): string[] {
   return [
     `that activates rules version ${NEWEST_RULES_VERSION}, after which you cannot go back to an earlier release${advice}`,
   ];
-}
-
-function shellWord(text: string): string {
-  return /^[\w./:-]+$/.test(text) ? text : `'${text.replaceAll("'", `'\\''`)}'`;
 }
 
 /** Lists the groups that are missing from the backup. In a larger cluster, each node holds only some of the groups. */

@@ -33,6 +33,11 @@ export const ACCESS_KEY_REASONS = {
     'The policy exceeds 256 KiB.',
     'Shorten it by granting permissions to roles or to name prefixes.',
   ],
+  RESTORE_UNCONFIRMED: [
+    'PERMISSION_DENIED',
+    'The cluster was restored with credentials that may have been revoked since, and allows only administration.',
+    'Have an operator check the keys and the policy and run `ledger-node confirm`, and then repeat the call.',
+  ],
   SUBJECT_INVALID: [
     'INVALID_ARGUMENT',
     "The caller's name exceeds 255 bytes or contains a NUL byte.",

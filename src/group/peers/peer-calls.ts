@@ -93,6 +93,8 @@ export const PEER_CALLS = {
   fence: 102,
   /** Notes where the logs of all groups end at one instant; see group/moments.ts. */
   moment: 110,
+  /** Asks whether a member is known to be no copy; see node/copies/vouching.ts. */
+  vouch: 117,
 } as const;
 
 /** Calls another member of the group with one of PEER_CALLS. Rejects with CallError. */

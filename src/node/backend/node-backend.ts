@@ -87,7 +87,8 @@ function projectionReads(
       state.running();
       const nodeProjection = projection();
       if (nodeProjection) return nodeProjection.queryHistory(query, needs, timeoutMs, partition);
-      const message = 'This node keeps no history (--database-url off), or has just started; ask another one.';
+      const message =
+        'This node keeps no history (--database-url off), has just started, or waits for "ledger-node confirm"; ask another one.';
       throw new NodeError('NO_PROJECTION', message);
     },
     retiredBefore: (partition) => projection()?.retiredBefore(partition) ?? 0,

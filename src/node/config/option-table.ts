@@ -86,10 +86,11 @@ export const OPTIONS: readonly OptionSpec[] = [
     'FILE',
     'encrypts the archive: base64 keys of 32 bytes, one per line; the first encrypts',
   ),
-  valueOption('archive-renamed-to', 'NAME', 'lets the cluster keep its archive while it gets this --cluster-name'),
-  valueOption('archive-takeover', 'CODE', 'lets a moved cluster continue its archive; "ledger health" shows the code', {
+  valueOption('archive-renamed-to', 'NAME', 'says that a cluster which gets this --cluster-name is no copy'),
+  valueOption('archive-takeover', 'auto|off', 'with off, a cluster needs a confirmation even in new containers', {
     default: 'auto',
   }),
+  valueOption('confirm', 'CODE', 'confirms a moved or restored node once; its log and "ledger health" show the code'),
   valueOption('catch-up-bytes', 'SIZE', 'bytes per second sent to a member that is catching up', { default: '32MiB' }),
   valueOption('dedup-age', 'DURATION', 'how long ids are remembered, fixed at bootstrap (default: for ever)'),
   valueOption('max-rules-version', 'N', 'keeps newer rules from taking effect, so that an upgrade can be undone'),

@@ -24,6 +24,9 @@ export async function deleteConfirmation(place: Place): Promise<boolean> {
 
 /** Returns the command that creates the file, as an operator would type it. */
 export function initCommand(dataDir: string): string {
-  const word = /^[\w@%+=:,./-]+$/.test(dataDir) ? dataDir : `'${dataDir.replaceAll("'", String.raw`'\''`)}'`;
-  return `ledger-node init --data-dir ${word}`;
+  return `ledger-node init --data-dir ${shellWord(dataDir)}`;
+}
+
+export function shellWord(text: string): string {
+  return /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 }

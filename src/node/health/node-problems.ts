@@ -6,6 +6,7 @@ import type { Cluster, HealthProblem } from '../../service/backend';
 import { HEALTH_CHECKS, type HealthCheck } from '../../service/cluster/health';
 import type { NodeConfig } from '../config/node-config';
 import type { ConsumerWatch } from '../consumer-watch';
+import type { ConfirmationRequest } from '../copies/copy-check';
 import { STUCK_AFTER_MS } from '../groups/stuck-partitions';
 import type { RatedUse } from '../memory/memory-monitor';
 import type { LagTrend } from '../../webhooks/lag-trend';
@@ -41,6 +42,7 @@ export interface CheckedNode {
   readonly otherClusters: OtherClusters;
   readonly memory: () => readonly RatedUse[];
   readonly webhookLags?: () => ReadonlyMap<string, LagTrend> | undefined;
+  readonly confirmationRequest: () => ConfirmationRequest | undefined;
   readonly conversionProblem: () => string | undefined;
   readonly projectionStalledMs: () => number;
   readonly certificateExpiries: () => readonly CertificateExpiry[];
@@ -55,12 +57,14 @@ export function nodeProblems(node: CheckedNode): HealthProblem[] {
   const status = cluster.status();
   const forecasts = node.forecasts();
   const members = cluster.members();
+  const request = node.confirmationRequest();
   const isSpread =
     ledgerPartitions > 1 && members.length > REPLICAS && groups[0]!.machine.reader.replication()?.replicas === REPLICAS;
   const findings: Record<HealthCheck, Iterable<Finding>> = {
     // Only the reports of all members together show whether a group has a majority.
     quorum: checkProgress(node.stuckPartitions(), ledgerPartitions),
     replicas: [
+      ...(request ? [{ cause: 'node_unconfirmed', ...request }] : []),
       ...checkReadiness(cluster),
       ...checkReplicas(groups, ledgerPartitions),
       ...node.brokenInvariants.findings(),

@@ -6,6 +6,7 @@ import { maintenanceTimers } from '../../platform/maintenance-timers';
 import { StartupError } from '../../platform/startup-error';
 import { sleep } from '../../platform/waiting';
 import type { Server } from '../../raft/core';
+import type { CopyCheck } from '../copies/copy-check';
 import type { DataDirectory } from '../data/data-directory';
 import type { RpcPort } from '../rpc-port';
 
@@ -14,6 +15,7 @@ interface DuplicateGuardOptions {
   /** The address that this process advertises. */
   readonly rpcAddr: string;
   readonly rpc: Pick<RpcPort, 'processAt'>;
+  readonly copyCheck: Pick<CopyCheck, 'mayContactPeers' | 'noteDuplicate'>;
 }
 
 /** The first node of a stopped cluster hears from no peer, so it cannot wait long. */
@@ -23,8 +25,8 @@ const CHECK_INTERVAL_MS = 1_000;
 const NAME_CHECK_INTERVAL_MS = 5_000;
 
 /**
- * Ends a process that was started on a copy of a running node's data directory. Two processes with one id could vote
- * twice in a term, and each would lack the entries that the other has acknowledged.
+ * Finds the running original of a disk image that looks like it in every other way, tells the CopyCheck, and ends the
+ * process. Two processes with one id could vote twice in a term, and each would lack entries that the other has acknowledged.
  */
 export class DuplicateGuard {
   /** Whether this node's own host name is yet to lead to this process. */
@@ -40,10 +42,10 @@ export class DuplicateGuard {
    * such a copy, which advertises the same addresses as the original. Call this before gossip starts.
    */
   async checkOwnName(): Promise<void> {
-    if (!this.isNameInDoubt) return;
+    if (!this.isNameInDoubt || !this.options.copyCheck.mayContactPeers) return;
     const { rpc, rpcAddr } = this.options;
     const found = await rpc.processAt(rpcAddr);
-    if (found === 'duplicate') throw this.duplicateError(rpcAddr);
+    if (found === 'duplicate') throw await this.duplicateError(rpcAddr);
     if (found === 'this') this.isNameInDoubt = false;
   }
 
@@ -80,12 +82,13 @@ export class DuplicateGuard {
     for (const { state, tags } of gossip.members()) {
       if (tags.nodeId !== data.nodeId || tags.rpcAddr === rpcAddr || !isLive(state)) continue;
       // Gossip is not enough evidence, because it briefly lists the old address of a node that has moved.
-      if ((await rpc.processAt(tags.rpcAddr)) === 'duplicate') throw this.duplicateError(tags.rpcAddr);
+      if ((await rpc.processAt(tags.rpcAddr)) === 'duplicate') throw await this.duplicateError(tags.rpcAddr);
     }
   }
 
-  private duplicateError(address: string): StartupError {
-    const { data } = this.options;
+  private async duplicateError(address: string): Promise<StartupError> {
+    const { data, copyCheck } = this.options;
+    await copyCheck.noteDuplicate();
     return new StartupError(
       `node "${data.nodeName}" is already running at ${address}, and ${data.path} is a copy of its data directory: ` +
         'to add a node, use another --node-name and an empty directory',

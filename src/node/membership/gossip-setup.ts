@@ -1,5 +1,6 @@
 import { Keyring, KeyringError } from '../../discovery/keyring';
 import type { Tags } from '../../discovery/member';
+import { type OpenSocket, openUdpSocket } from '../../discovery/udp-socket';
 import type { NodeConfig } from '../config/node-config';
 import { OptionError } from '../config/units';
 
@@ -24,6 +25,21 @@ export function gossipTags(config: NodeConfig, source: TagSource, rpcAddr: strin
     nonVoter: config.nonVoter,
     formatVersion: rulesVersion,
     partitions: source.partitions,
+  };
+}
+
+/** Opens a socket that neither sends nor receives while the node is isolated. */
+export function isolatingSocket(isIsolated: () => boolean): OpenSocket {
+  return async (...parameters) => {
+    const socket = await openUdpSocket(...parameters);
+    return {
+      bound: socket.bound,
+      send: (datagram, to) => (isIsolated() ? undefined : socket.send(datagram, to)),
+      resolve: (to) => socket.resolve(to),
+      onDatagram: (handler) =>
+        socket.onDatagram((datagram, from) => (isIsolated() ? undefined : handler(datagram, from))),
+      close: () => socket.close(),
+    };
   };
 }
 

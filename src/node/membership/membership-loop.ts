@@ -20,6 +20,8 @@ export interface MembershipLoopOptions extends Pick<MembershipManagerOptions, 't
   readonly otherServers?: () => readonly Server[];
   /** Addresses that stay among the known peers even while no member is alive there. */
   readonly keptPeers?: () => readonly string[];
+  /** While this is false, the leader changes no membership. */
+  readonly mayChangeMembers?: () => boolean;
   /** The system clock by default. */
   readonly clock?: Clock;
   readonly scheduler?: Pick<Scheduler, 'every'>;
@@ -73,7 +75,7 @@ export class MembershipLoop {
     const { servers } = group.replica.status().configuration;
     addresses.refresh(servers, gossip.members(), data.clusterId, otherServers?.());
     this.rememberPeers();
-    void this.manager.step();
+    if (this.options.mayChangeMembers?.() !== false) void this.manager.step();
     if (this.steps++ % STEPS_PER_RULES_CHECK === 0) void group.rulesUpgrade.step();
   }
 

@@ -26,8 +26,8 @@ export interface ProjectionPeers {
 export function serveProjectionWaits(
   { transport }: ProjectionPeers,
   project: (partition: number, index: number, timeoutMs: number) => Promise<AsOf>,
-): void {
-  transport.handleInGroup(FIRST_GROUP, PEER_CALLS.awaitProjection, async ({ body }) => {
+): () => void {
+  return transport.handleInGroup(FIRST_GROUP, PEER_CALLS.awaitProjection, async ({ body }) => {
     const { partition, index } = decodeBody(REQUEST_SCHEMA, body);
     return encodeJson(await project(partition, index, WAIT_MS));
   });

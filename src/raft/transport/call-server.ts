@@ -45,12 +45,13 @@ export class CallServer {
 
   /**
    * Registers the handler of a method for calls to this group. Throws if the method already has a handler in this
-   * group.
+   * group. Returns a function that removes the handler.
    */
-  handleInGroup(group: number, method: number, handler: CallHandler): void {
+  handleInGroup(group: number, method: number, handler: CallHandler): () => void {
     const handlers = this.handlersByGroup.get(group) ?? new Map<number, CallHandler>();
     register(handlers, method, handler);
     this.handlersByGroup.set(group, handlers);
+    return () => void handlers.delete(method);
   }
 
   /** Removes the handlers of this group, so that further calls to the group are refused. */

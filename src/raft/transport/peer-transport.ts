@@ -169,9 +169,9 @@ export class PeerTransport {
     this.server.handle(method, handler);
   }
 
-  /** Registers the handler of a method for one group. */
-  handleInGroup(group: number, method: number, handler: CallHandler): void {
-    this.server.handleInGroup(group, method, handler);
+  /** Registers the handler of a method for one group. Returns a function that removes it. */
+  handleInGroup(group: number, method: number, handler: CallHandler): () => void {
+    return this.server.handleInGroup(group, method, handler);
   }
 
   /** Refuses calls for this group from now on. */

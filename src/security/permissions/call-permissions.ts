@@ -165,6 +165,15 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo': DIAGNOSTIC,
 };
 
+/** These calls of an admin hand out all data. */
+const EXPORTING_CALLS: ReadonlySet<string> = new Set(['cluster.v1.Cluster/Sql', 'cluster.v1.Cluster/Backup']);
+
+/** Whether a call only monitors or administers the cluster, so that it neither reads nor changes money or records. */
+export function isAdministration(call: string, permission: CallPermission): boolean {
+  if (permission.needs === 'nothing' || permission.needs === 'credentials') return true;
+  return permission.needs === 'everything' && permission.actions.includes('admin') && !EXPORTING_CALLS.has(call);
+}
+
 export function permissionOfMethod(method: string): CallPermission | undefined {
   return Object.hasOwn(CALL_PERMISSIONS, method) ? CALL_PERMISSIONS[method] : undefined;
 }

@@ -73,9 +73,9 @@ describe('a backup of a running cluster', () => {
     expect(existsSync(join(operator.folder, 'never'))).toBe(false);
   });
 
-  test('Test a backup', async () => {
+  test('Rehearse a recovery', async () => {
     operator.disk('test');
-    await operator.follow('backup.md', 'Test a backup');
+    await operator.follow('recovery.md', 'Rehearse a recovery');
     await operator.expectWholeBooks([operator.address('test-1', 'rpc')]).finally(() => operator.stop('test-1'));
   });
 

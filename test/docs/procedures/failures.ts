@@ -66,14 +66,22 @@ describe('failures of disks and nodes', () => {
     await operator.addWithEmptyDisks('node-2');
   });
 
-  test('When something fails: a copy of a node starts', async () => {
+  test('Copies and moved nodes: a copy never replaces its original by itself, even while that is down', async () => {
+    const refusalOfCopy = async (): Promise<string> => {
+      operator.launchOutsider('copy', 'node-2');
+      await operator.untilExit('copy');
+      return operator.lastLogOf('copy');
+    };
     await operator.stop('node-2');
     cpSync(operator.disk('node-2'), operator.disk('copy'), { recursive: true });
+    expect(await refusalOfCopy()).toMatch(/may be a copy, because its files .* "ledger-node confirm --data-dir /);
     await operator.start('node-2');
     await operator.untilHealth('lacks', 'node-2');
-    operator.launchOutsider('copy', 'node-2');
-    await operator.untilExit('copy');
-    expect(operator.logOf('copy')).toContain('is already running at');
+    await operator.follow('recovery.md', 'Confirm a node', { 'data/node-1': 'data/copy' });
+    expect(await refusalOfCopy()).toContain('is already running at');
+    await operator.stop('node-2');
+    expect(await refusalOfCopy()).toContain('it has met another process with its id');
+    await operator.start('node-2');
   });
 
   test.each(['moved', 'replaced by a copy'])(

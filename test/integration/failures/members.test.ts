@@ -5,6 +5,7 @@ import { httpGet } from '../../../src/bench/http-get';
 import { type NodeProcess } from '../../../src/bench/node-process';
 import { LedgerClient } from '../../../src/client';
 import { ClusterInProcess } from '../../support/cluster-process';
+import { disguiseCopy } from '../../support/disk-image';
 import { NodeInProcess } from '../../support/node-in-process';
 import { command, eventually, type FailureRow, failureTable } from './failure-table';
 import { SLOW_HEARTBEATS } from '../../support/slow-heartbeats';
@@ -63,6 +64,7 @@ async function startCopyOf(original: NodeProcess): Promise<NodeProcess> {
   cpSync(original.dataDir, node.dataDir, { recursive: true });
   original.resume();
   rmSync(join(node.dataDir, 'lock'));
+  await disguiseCopy(node.dataDir);
   node.start();
   return node;
 }
