@@ -28,7 +28,7 @@ func (c *Client) StatementPage(ctx context.Context, request *ledgerv1.GetStateme
 
 // Statement yields the rows of all pages. With the group "transaction", each is a whole transaction. An error is the last item.
 func (c *Client) Statement(ctx context.Context, request *ledgerv1.GetStatementRequest) iter.Seq2[*ledgerv1.StatementRow, error] {
-	return pages(request.PageToken, func(token string) ([]*ledgerv1.StatementRow, string, error) {
+	return pages(request, func(token string) ([]*ledgerv1.StatementRow, string, error) {
 		next := proto.CloneOf(request)
 		next.PageToken = token
 		page, err := c.StatementPage(ctx, next)
@@ -38,7 +38,7 @@ func (c *Client) Statement(ctx context.Context, request *ledgerv1.GetStatementRe
 
 // DailyBalances yields the closing balance of each day, for an account or a pattern. An error is the last item.
 func (c *Client) DailyBalances(ctx context.Context, request *ledgerv1.GetDailyBalancesRequest) iter.Seq2[*ledgerv1.DailyBalance, error] {
-	return pages(request.PageToken, func(token string) ([]*ledgerv1.DailyBalance, string, error) {
+	return pages(request, func(token string) ([]*ledgerv1.DailyBalance, string, error) {
 		next := proto.CloneOf(request)
 		next.PageToken = token
 		p := plan{method: ledgerv1.Accounting_GetDailyBalances_FullMethodName}
@@ -59,6 +59,9 @@ func (c *Client) Report(ctx context.Context, request *ledgerv1.GetReportRequest)
 // TrialBalanceCSV writes a trial balance of any size as CSV. The file is complete only if the error is nil, and its last
 // row is then called "(end of N rows)". It needs a projection, and only the context limits its time.
 func (c *Client) TrialBalanceCSV(ctx context.Context, request *ledgerv1.ExportTrialBalanceRequest, out io.Writer) error {
+	if err := refuseEmptyLists(request); err != nil {
+		return err
+	}
 	open := func(ctx context.Context, l *link) (ledgerv1.Accounting_ExportTrialBalanceClient, error) {
 		return ledgerv1.NewAccountingClient(l).ExportTrialBalance(ctx, request)
 	}

@@ -77,7 +77,7 @@ func (c *Client) Balances(ctx context.Context, accounts []string, consistency ..
 
 // Accounts yields the matching accounts of all pages. An error is the last item.
 func (c *Client) Accounts(ctx context.Context, request *ledgerv1.ListAccountsRequest) iter.Seq2[*ledgerv1.GetAccountResponse, error] {
-	return pages(request.PageToken, func(token string) ([]*ledgerv1.GetAccountResponse, string, error) {
+	return pages(request, func(token string) ([]*ledgerv1.GetAccountResponse, string, error) {
 		next := proto.CloneOf(request)
 		next.PageToken = token
 		page, err := call[ledgerv1.ListAccountsResponse](ctx, c, plan{method: ledgerv1.Ledger_ListAccounts_FullMethodName}, next)

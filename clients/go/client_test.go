@@ -10,6 +10,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"ledger-node/clients/go/ledgerv1"
+	"ledger-node/clients/go/logv1"
 )
 
 func TestTokenKeepsTheNewestPositionOfEachPartition(t *testing.T) {
@@ -76,6 +77,28 @@ func TestChangesThatWaitForAPartitionAreRepeated(t *testing.T) {
 			if got != want {
 				t.Errorf("%T with %v: got %q, want %q", response, results, got, want)
 			}
+		}
+	}
+}
+
+func TestAnEmptyListOfAFilterIsRefused(t *testing.T) {
+	client, ctx, none := new(Client), t.Context(), []string{}
+	var failures []error
+	for _, err := range client.Transfers(ctx, &ledgerv1.ListTransfersRequest{Ids: none}) {
+		failures = append(failures, err)
+	}
+	for _, err := range client.WatchEvents(ctx, &ledgerv1.EventsRequest{Accounts: none}) {
+		failures = append(failures, err)
+	}
+	filter := &logv1.RecordFilter{Ledgers: []string{"EUR"}, Accounts: none}
+	for _, err := range client.Consume(ctx, &logv1.ConsumeRequest{Filter: filter}) {
+		failures = append(failures, err)
+	}
+	_, err := client.Report(ctx, &ledgerv1.GetReportRequest{Conversion: &ledgerv1.Conversion{Ledgers: none}})
+	failures = append(failures, err, client.JoinEvents(ctx, &logv1.JoinConsumerRequest{Filter: filter}, nil))
+	for i := range 5 {
+		if !errors.Is(failures[i], ReasonInvalidArgument) {
+			t.Errorf("call %d: %v", i, failures[i])
 		}
 	}
 }

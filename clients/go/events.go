@@ -24,6 +24,10 @@ func (c *Client) ListEvents(ctx context.Context, request *ledgerv1.EventsRequest
 // duplicates. An error, including the end of the context, is the last item.
 func (c *Client) WatchEvents(ctx context.Context, request *ledgerv1.EventsRequest) iter.Seq2[*Event, error] {
 	return func(yield func(*Event, error) bool) {
+		if err := refuseEmptyLists(request); err != nil {
+			yield(nil, err)
+			return
+		}
 		next := new(ledgerv1.EventsRequest)
 		proto.Merge(next, request)
 		open := func(ctx context.Context, l *link) (ledgerv1.Events_WatchEventsClient, error) {
@@ -47,6 +51,9 @@ func (c *Client) WatchEvents(ctx context.Context, request *ledgerv1.EventsReques
 // JoinEvents is like [Client.Join], for the ledger's events. The request's Filter may have EventTypes, Accounts and
 // Ledgers, and must be the same for all members of the consumer.
 func (c *Client) JoinEvents(ctx context.Context, request *logv1.JoinConsumerRequest, handle func(*Event) error) error {
+	if err := refuseEmptyLists(request.GetFilter()); err != nil {
+		return err
+	}
 	first := &logv1.JoinConsumerRequest{Filter: &logv1.RecordFilter{Types: []uint32{eventRecordType}}}
 	proto.Merge(first, request)
 	return c.Join(ctx, first, func(record Record) error {

@@ -39,7 +39,7 @@ func (c *Client) LabelTransaction(ctx context.Context, request *ledgerv1.LabelTr
 
 // Holds yields the open holds of an account, oldest first. An error is the last item.
 func (c *Client) Holds(ctx context.Context, request *ledgerv1.ListHoldsRequest) iter.Seq2[*ledgerv1.TransferView, error] {
-	return pages(request.PageToken, func(token string) ([]*ledgerv1.TransferView, string, error) {
+	return pages(request, func(token string) ([]*ledgerv1.TransferView, string, error) {
 		next := proto.CloneOf(request)
 		next.PageToken = token
 		page, err := call[ledgerv1.ListHoldsResponse](ctx, c, plan{method: ledgerv1.Ledger_ListHolds_FullMethodName}, next)
@@ -78,7 +78,7 @@ func (c *Client) TransfersWithSubaccounts(ctx context.Context, request *ledgerv1
 }
 
 func (c *Client) listTransfers(ctx context.Context, method string, request *ledgerv1.ListTransfersRequest) iter.Seq2[*ledgerv1.ListedTransfer, error] {
-	return pages(request.PageToken, func(token string) ([]*ledgerv1.ListedTransfer, string, error) {
+	return pages(request, func(token string) ([]*ledgerv1.ListedTransfer, string, error) {
 		next := proto.CloneOf(request)
 		next.PageToken = token
 		page, err := call[ledgerv1.ListTransfersResponse](ctx, c, plan{method: method}, next)
@@ -86,10 +86,20 @@ func (c *Client) listTransfers(ctx context.Context, method string, request *ledg
 	})
 }
 
+// A pagedRequest asks for one page of a list.
+type pagedRequest interface {
+	proto.Message
+	GetPageToken() string
+}
+
 // pages continues until there is no token, because a page may be empty although more follow.
-func pages[T any](first string, fetch func(token string) ([]*T, string, error)) iter.Seq2[*T, error] {
+func pages[T any](request pagedRequest, fetch func(token string) ([]*T, string, error)) iter.Seq2[*T, error] {
 	return func(yield func(*T, error) bool) {
-		for token := first; ; {
+		if err := refuseEmptyLists(request); err != nil {
+			yield(nil, err)
+			return
+		}
+		for token := request.GetPageToken(); ; {
 			items, next, err := fetch(token)
 			if err != nil {
 				yield(nil, err)

@@ -57,6 +57,10 @@ func (c *Client) invoke(ctx context.Context, p plan, request, response proto.Mes
 			return state.finalError(closedError(), p.id)
 		}
 		defer c.writes.end()
+	} else if !p.batched { // The batched reads look up what they name, and have no filters.
+		if err := refuseEmptyLists(request); err != nil {
+			return err
+		}
 	}
 	last := c.retry(ctx, p, &state, request, response)
 	if last == nil {

@@ -36,7 +36,8 @@ func (c *Client) CreateStream(ctx context.Context, request *logv1.CreateStreamRe
 	return response.GetStream(), err
 }
 
-// SetRetention replaces both limits of a stream. Without a limit, the stream follows the retention flags of the nodes.
+// SetRetention changes the limits of a stream that are not 0. NoRetentionBytes and NoRetentionMs remove a limit. Without
+// either limit, the stream follows the retention flags of the nodes.
 func (c *Client) SetRetention(ctx context.Context, request *logv1.SetStreamRetentionRequest) (*logv1.Stream, error) {
 	p := plan{method: logv1.Log_SetStreamRetention_FullMethodName, kind: idempotent}
 	response, err := call[logv1.SetStreamRetentionResponse](ctx, c, p, request)
@@ -68,6 +69,10 @@ func (c *Client) Produce(ctx context.Context, request *logv1.ProduceRequest) (*l
 // created again. Set Partition if a named stream has several. An error, including the end of the context, is the last item.
 func (c *Client) Consume(ctx context.Context, request *logv1.ConsumeRequest) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
+		if err := refuseEmptyLists(request); err != nil {
+			yield(Record{}, err)
+			return
+		}
 		offset, createdAt := request.Offset, request.GetStreamCreatedAt()
 		open := func(ctx context.Context, l *link) (logv1.Log_ConsumeStreamClient, error) {
 			next := proto.CloneOf(request)

@@ -8,6 +8,7 @@ import { OPTIONS, environmentName } from '../node/config/option-table';
 import { mergeSources } from '../node/config/sources';
 import type * as Run from '../node/run';
 import { programVersion } from '../platform/program-version';
+import { refuseEmptyValues } from './empty-values';
 import { ExitCode, failureOf, redactUsage } from './failure';
 import { useGroupedHelp } from './grouped-help';
 import { NODE_HELP } from './node-help';
@@ -114,6 +115,7 @@ export async function runNodeProgram(words: readonly string[], beforeNodeRuns: (
   const program = buildProgram();
   await addCommands(program, words);
   useGroupedHelp(program, NODE_HELP);
+  refuseEmptyValues(program);
   program.hook('preAction', async (_, command) => {
     if (command === program || process.geteuid?.() !== 0) return;
     (await import('./offline/root-handover.js')).handOverAtExit(command.opts());

@@ -626,6 +626,7 @@ export const webhookUpdate = optionsOf<ReadOptions & WebhookUpdate>({
   ...COMMON_OPTION_FIELDS,
   url: name,
   filter: defined(webhookFilter),
+  clearFilter: filled(listOf(oneOf('types', 'commands', 'ledgers', 'accounts', 'handles', 'results', 'eventTypes'))),
   batchSize: uint32,
   concurrency: uint32,
 });

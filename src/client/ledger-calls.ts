@@ -332,7 +332,7 @@ export class LedgerCalls {
   }
 
   async listAccounts(options: Timed<ListOptions>): Promise<AccountPage> {
-    const { ledger = '', pageSize = 0, pageToken = '', prefix = '', pattern: namePattern } = options;
+    const { ledger, pageSize = 0, pageToken = '', prefix, pattern: namePattern } = options;
     const consistency = this.consistency(options);
     const filter = definedFields({
       min_posted: options.minPosted,
@@ -344,11 +344,9 @@ export class LedgerCalls {
     });
     const byBalance = Object.keys(filter).length > 0 ? filter : undefined;
     const request = {
-      ledger,
       page_size: pageSize,
       page_token: pageToken,
-      name_prefix: prefix,
-      ...definedFields({ name_pattern: namePattern, by_balance: byBalance }),
+      ...definedFields({ ledger, name_prefix: prefix, name_pattern: namePattern, by_balance: byBalance }),
       overdrawn: options.overdrawn ?? false,
       ...(options.unswept && { unswept: true }),
       ...(options.withLateChanges && { with_late_changes: true }),
@@ -376,7 +374,11 @@ export class LedgerCalls {
   }
 
   async sagas(options: Timed<SagaOptions>): Promise<readonly Saga[]> {
-    const request = { partition: options.partition ?? 0, id: options.id ?? '', consistency: this.consistency(options) };
+    const request = {
+      partition: options.partition ?? 0,
+      ...definedFields({ id: options.id }),
+      consistency: this.consistency(options),
+    };
     const { sagas, position } = await this.read(options, LEDGER_SERVICE.ListSagas, request);
     this.recordPosition(position);
     return sagas.map(({ start, started_at, out_of_order, debit_account, credit_account, ...rest }) => ({

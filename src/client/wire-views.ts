@@ -1,4 +1,5 @@
 /** Converts between the messages of proto/ledger/v1 and the client's own types. */
+import { definedFields } from '../platform/values';
 import * as wire from '../proto/generated/ledger-v1';
 import { ConsistencyLevel } from '../proto/generated/ledger-v1';
 import { type Int64 } from '../proto/generated/log-v1';
@@ -300,21 +301,18 @@ export function pointToWire({
 export function listRequest(
   options: ListTransfersOptions,
 ): Omit<Partial<wire.ListTransfersRequest<Int64>>, 'consistency'> {
-  const { account = '', side, ids = [], ledger = '', kinds = [], results = [], codes = [] } = options;
-  const { minAmount = '', maxAmount = '', pageSize = 0, pageToken = '' } = options;
+  const { account, side, ids = [], ledger, kinds = [], results = [], codes = [] } = options;
+  const { minAmount, maxAmount, pageSize = 0, pageToken = '' } = options;
   const by = options.by ?? ((options.fromTime ?? options.toTime) === undefined ? 'posting' : 'effective');
   const optionalNumberField = (name: string, value: number | undefined): object =>
     value === undefined ? {} : { [name]: String(value) };
   return {
-    account,
+    ...definedFields({ account, ledger, min_amount: minAmount, max_amount: maxAmount }),
     ids: [...ids],
-    ledger,
     kinds: [...kinds],
     results: [...results],
     side: sideToWire(side),
     codes: codes.map((code) => code),
-    min_amount: minAmount,
-    max_amount: maxAmount,
     labels: labelsToWire(options.labels),
     by: basisToWire(by),
     page_size: pageSize,

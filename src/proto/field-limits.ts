@@ -1,6 +1,6 @@
 /**
- * Size limits for request fields. A field that is not listed here gets the default limit, so new fields are limited
- * too.
+ * Size limits for request fields, and which of them may be blank. A field that is not listed here gets the default, so
+ * new fields are covered too.
  */
 import { MAX_BATCH_ITEMS } from '../platform/batch-limit';
 
@@ -53,4 +53,18 @@ const LIMIT_OVERRIDES: Readonly<Record<string, number>> = {
 /** The maximum size of a field of type string or bytes. */
 export function maxBytesOf(message: string, field: string): number {
   return BATCH_ITEM_MESSAGES.has(message) ? Infinity : (LIMIT_OVERRIDES[`${message}.${field}`] ?? MAX_TEXT_BYTES);
+}
+
+/** The validators of these requests refuse a blank field themselves, with the result that HTTP gives too. */
+const SELF_CHECKED_MESSAGES = new Set([...BATCH_ITEM_MESSAGES, 'SendRequest', 'FollowUpRequest', 'SettleRequest']);
+
+/** Whether a blank `optional` string in this message, or in one within it, is left to the handler. */
+export function checksOwnBlanks(message: string): boolean {
+  return SELF_CHECKED_MESSAGES.has(message);
+}
+
+/** Whether an empty text has a meaning of its own in an `optional` string. */
+export function mayBeBlank(message: string, field: string): boolean {
+  // A reader that does not know the id yet asks for it in this way.
+  return message === 'ConsumeRequest' && field === 'cluster_id';
 }

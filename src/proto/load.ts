@@ -82,6 +82,7 @@ function strictDecoder(method: LoadedMethod, definitions: PackageDefinition): (b
   const decode = (bytes: Buffer): object => {
     const violation = checkWire(bytes, shape);
     if (typeof violation === 'string') return new MalformedRequest(violation);
+    if (violation instanceof MalformedRequest) return violation;
     if (violation !== undefined) return new OversizedRequest(violation, () => decodeRest(bytes, violation.field));
     try {
       return method.requestDeserialize(bytes);

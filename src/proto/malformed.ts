@@ -5,3 +5,10 @@ export class MalformedRequest {
     readonly reason: string,
   ) {}
 }
+
+/** A request in which an `optional` string is set but blank. */
+export class BlankFieldRequest extends MalformedRequest {
+  constructor(readonly field: string) {
+    super(`${field} is empty`);
+  }
+}

@@ -4,13 +4,14 @@
  * must never decode to the same value, because ids and names are later compared byte for byte.
  *
  * The check also limits list lengths and string sizes, because two bytes on the wire can decode into an object of
- * hundreds of bytes.
+ * hundreds of bytes. It refuses an `optional` string that is set but blank, which handlers would take for an absent filter.
  *
  * Source: protocol buffers' encoding guide (wire types, field numbers) and the proto3 language guide (UTF-8 in
  * strings).
  */
 import { isUtf8 } from 'node:buffer';
-import { MAX_LIST_ITEMS, MAX_WIRE_FIELDS, maxBytesOf } from './field-limits';
+import { checksOwnBlanks, MAX_LIST_ITEMS, MAX_WIRE_FIELDS, maxBytesOf, mayBeBlank } from './field-limits';
+import { BlankFieldRequest } from './malformed';
 
 /** The parts of google.protobuf.DescriptorProto that this module uses. */
 export interface MessageType {
@@ -22,6 +23,8 @@ export interface MessageType {
     readonly typeName: string;
     readonly label?: string;
   }[];
+  /** An `optional` field appears as a oneof, whose name is that of the field with a leading underscore. */
+  readonly oneofDecl?: readonly { readonly name: string }[];
 }
 
 const VARINT = 0;
@@ -50,6 +53,7 @@ interface FieldShape {
   readonly text: boolean;
   /** True if U+0000 is left to the validator of the item that contains the field. */
   readonly allowsNul: boolean;
+  readonly refusesBlank: boolean;
   /** True for a repeated numeric field, whose values may be encoded individually or packed. */
   readonly packable: boolean;
   readonly message: WireShape | undefined;
@@ -84,9 +88,11 @@ export function compileShape(
   depth = 0,
   path = '',
   allowsNul = false,
+  isInSelfChecked = false,
 ): WireShape {
   if (depth > MAX_DEPTH) throw new Error(`The message type ${type.name} nests deeper than ${MAX_DEPTH} levels.`);
   const fields: FieldShape[] = [];
+  const isSelfChecked = isInSelfChecked || checksOwnBlanks(type.name);
   for (const field of type.field) {
     const wire = WIRE_TYPES[field.type] ?? VARINT;
     const name = path + field.name;
@@ -96,13 +102,26 @@ export function compileShape(
       if (foundType === undefined)
         throw new Error(`The message type ${field.typeName} of ${field.name} is not defined.`);
       const isCombined = allowsNul || type.name === COMBINED_CALLS_MESSAGE;
-      message = compileShape(foundType as MessageType, scope, lookUp, depth + 1, `${name}.`, isCombined);
+      message = compileShape(foundType as MessageType, scope, lookUp, depth + 1, `${name}.`, isCombined, isSelfChecked);
     }
     const repeated = field.label === 'LABEL_REPEATED';
     const packable = repeated && wire !== LENGTH_DELIMITED;
     const text = field.type === 'TYPE_STRING';
     const maxBytes = message ? Infinity : maxBytesOf(type.name, field.name);
-    fields[field.number] = { name, path: `${name}.`, wire, text, allowsNul, packable, message, repeated, maxBytes };
+    const isOptional = type.oneofDecl?.some((oneof) => oneof.name === `_${field.name}`) ?? false;
+    const refusesBlank = isOptional && !isSelfChecked && !mayBeBlank(type.name, field.name);
+    fields[field.number] = {
+      name,
+      path: `${name}.`,
+      wire,
+      text,
+      allowsNul,
+      refusesBlank,
+      packable,
+      message,
+      repeated,
+      maxBytes,
+    };
   }
   return fields;
 }
@@ -119,14 +138,16 @@ export interface ExceededLimit {
 }
 
 /**
- * Validates `bytes` against a message shape. Returns the error message or the exceeded limit, or undefined if valid.
+ * Validates `bytes` against a message shape. Returns the error message, the exceeded limit or the blank field, or
+ * undefined if valid.
  */
-export function checkWire(bytes: Buffer, shape: WireShape): string | ExceededLimit | undefined {
+export function checkWire(bytes: Buffer, shape: WireShape): string | ExceededLimit | BlankFieldRequest | undefined {
   try {
     new WireWalker(bytes).message(shape, bytes.length, '');
     return undefined;
   } catch (error) {
     if (error instanceof WireFormatError) return error.message;
+    if (error instanceof BlankFieldError) return new BlankFieldRequest(error.field.name);
     if (error instanceof BatchTooLargeError)
       return {
         field: error.list.name,
@@ -174,6 +195,12 @@ function countOf(bytes: Buffer, shape: WireShape, list: FieldShape): number | un
 }
 
 class WireFormatError extends Error {}
+
+class BlankFieldError extends Error {
+  constructor(readonly field: FieldShape) {
+    super(`${field.name} is blank`);
+  }
+}
 
 class FieldTooLargeError extends Error {
   /**
@@ -299,7 +326,9 @@ class WireWalker {
     }
   }
 
-  private text(start: number, end: number, { name, allowsNul }: FieldShape): void {
+  private text(start: number, end: number, field: FieldShape): void {
+    const { name, allowsNul, refusesBlank } = field;
+    if (refusesBlank && this.bytes.toString('utf8', start, end).trim() === '') throw new BlankFieldError(field);
     if (end - start <= SHORT_TEXT_BYTES && isPlainAscii(this.bytes, start, end)) return;
     const text = this.bytes.subarray(start, end);
     if (!isUtf8(text)) throw new WireFormatError(`${name} is not valid UTF-8`);

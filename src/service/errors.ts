@@ -151,3 +151,8 @@ function sanitizeMessage(message: string): string {
   const truncated = message.length > MAX_MESSAGE_LENGTH ? `${message.slice(0, MAX_MESSAGE_LENGTH)}…` : message;
   return truncated.replace(/\p{Surrogate}/gu, '\ufffd');
 }
+
+/** Returns the error for a value that is given but empty, and which must not count as absent. */
+export function emptyValue(field: string, kind: 'empty' | 'null' = 'empty'): ApiError {
+  return invalid(field, 'VALUE_EMPTY', `${field} is ${kind}, so nothing was done. Give a value, or leave it out.`);
+}

@@ -121,7 +121,7 @@ test.each([
   ['base=EUR&rates=JPY:1,JPY:1', 'more than one rate'],
   ['base=EUR&rates=EUR:1.1', 'can only be 1'],
   ['base=EUR&rates=JPY:1&ledgers=EUR', 'not in the list'],
-  ['base=EUR&ledgers=', 'not the code of a ledger'],
+  ['base=EUR&ledgers=,', 'not the code of a ledger'],
   [`base=EUR&ledgers=${Array.from({ length: 201 }, (_, i) => i).join(',')}`, 'at most 200'],
   ['base=EUR&ledger=EUR', 'not both'],
   ['ledger=EUR&rates=JPY:1', 'not both'],

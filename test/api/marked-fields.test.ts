@@ -46,9 +46,11 @@ const EXAMPLES: Readonly<Record<string, () => Promise<unknown>>> = {
   'SendDestination.max': () => client.send({ ...SEND, to: [...SEND.to, { account: 'c', max: '1' }] }),
   'SendSource.grants': () => client.send({ ...SEND, from: [{ account: 'a', grants: true }] }),
   'Transfer.force': () => client.transfer({ ...PAYMENT, force: true }),
+  'UpdateWebhookRequest.clear_filter': () => client.updateWebhook('shop', { clearFilter: ['accounts'] }),
+  'UpdateWebhookRequest.filter': () => client.updateWebhook('shop', { filter: { accounts: ['a'] } }),
 };
 /** field-versions.ts does not decide about these. */
-const CLIENT_ONLY = /^(Get|List|CreateWebhook)/;
+const CLIENT_ONLY = /^(Get|List|CreateWebhook|UpdateWebhook)/;
 
 const nameOf = ({ message, field }: FieldRule): string => `${message}.${field}`;
 

@@ -29,12 +29,27 @@ export function webhooks(): void {
     await row(/^shop /)
       .getByRole('button', { name: 'Edit' })
       .click();
-    await page.getByLabel('Accounts').fill('income:fees, "Smith, Bob"');
+    await page.getByLabel('Accounts', { exact: true }).fill('income:fees, "Smith, Bob"');
     await page.getByLabel('Batch size').fill('50');
     await page.getByRole('button', { name: 'Save' }).click();
     await page.getByRole('dialog').waitFor({ state: 'detached' });
     expect(await client.webhooks()).toMatchObject([
       { url: before!.url, state: 'paused', batchSize: 50, filter: { accounts: ['income:fees', 'Smith, Bob'] } },
     ]);
+  });
+
+  test('an emptied list of a filter is refused until its removal is ticked', async () => {
+    await row(/^shop /)
+      .getByRole('button', { name: 'Edit' })
+      .click();
+    const removal = page.getByLabel('Deliver for all accounts');
+    await removal.waitFor();
+    await page.getByLabel('Accounts', { exact: true }).fill('');
+    await page.getByRole('button', { name: 'Save' }).click();
+    await page.getByText('Accounts is empty').waitFor();
+    await removal.check();
+    await page.getByRole('button', { name: 'Save' }).click();
+    await page.getByRole('dialog').waitFor({ state: 'detached' });
+    expect(await client.webhooks()).toMatchObject([{ batchSize: 50, filter: undefined }]);
   });
 }

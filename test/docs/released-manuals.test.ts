@@ -39,6 +39,9 @@ const LEFT_OUT = /^examples\/.+\/|^docs\/testing\.md$/;
 /** The changelog's required actions, as what a reader replaces in the examples of a released manual. */
 const UPGRADE_STEPS: readonly (readonly [string, string])[] = [
   ['LedgerClient.connect({ addresses', "LedgerClient.connect({ refusals: 'return', addresses"],
+  ['ListTransfersRequest{Account: "fees"}', 'ListTransfersRequest{Account: new("fees")}'],
+  ['ListTransfersRequest{Account: "seller"}', 'ListTransfersRequest{Account: new("seller")}'],
+  ['Request{Account: "wallets", Ledger: "EUR"}', 'Request{Account: new("wallets"), Ledger: new("EUR")}'],
 ];
 
 const upgraded = (text: string): string => UPGRADE_STEPS.reduce((page, [from, to]) => page.replaceAll(from, to), text);

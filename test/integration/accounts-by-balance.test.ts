@@ -144,7 +144,7 @@ describe.each([
     ['ledger=EUR&order=name', 'one of posted, -posted, available, -available'],
     ['ledger=EUR&min_balance=1', 'min_available'],
     ['ledger=EUR&min_available=0.001', 'the 2 decimal places of EUR'],
-    ['ledger=EUR&min_available=', 'must be a decimal'],
+    ['ledger=EUR&min_available=much', 'must be a decimal'],
     ['ledger=EUR&min_posted=2&max_posted=1', 'no account can match'],
     ['pattern=sell*', 'a whole segment'],
   ])('%s is refused with advice', async (query, advice) => {

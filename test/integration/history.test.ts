@@ -258,7 +258,7 @@ describeUnless(MISSING, 'history in a cluster of three nodes with an external, a
         ((await get(0, `${statement}?${query}`)).body['entries'] as unknown[]).length;
       const all = await count('');
       expect(all).toBeGreaterThan(9);
-      for (const open of ['from=&to=', 'from=0001-01-01&to=9999-12-31', 'from=-infinity&to=infinity', 'to=999999999']) {
+      for (const open of ['from=0001-01-01&to=9999-12-31', 'from=-infinity&to=infinity', 'to=999999999']) {
         expect(await count(open)).toBe(all);
       }
       const whole = await ledger([...args, '--from', '1969-12-31', '--to', '9999-12-31', '--output', 'json']);

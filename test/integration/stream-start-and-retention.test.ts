@@ -106,7 +106,7 @@ describe("a stream's own retention", () => {
     await expect(client.createStream('kept', 1, { retentionBytes: MIB })).rejects.toMatchObject({
       reason: 'STREAM_EXISTS',
     });
-    expect(await post('streams/missing/retention', {})).toMatchObject([404, {}]);
+    expect(await post('streams/missing/retention', { retention_ms: YEAR_MS })).toMatchObject([404, {}]);
   });
 
   test("replaces the node's flags, survives a restart, and can be changed", async () => {
@@ -128,6 +128,6 @@ describe("a stream's own retention", () => {
     expect(await firstOffset('kept')).toBeLessThanOrEqual(24);
     await eventually(async () => expect(await firstOffset('brief')).toBe(1));
     expect(await firstOffset('')).toBe(0);
-    expect(await client.stream('kept').setRetention({})).not.toHaveProperty('retentionBytes');
+    expect(await client.stream('kept').setRetention({ retentionBytes: 0 })).not.toHaveProperty('retentionBytes');
   });
 });

@@ -115,7 +115,8 @@ class Story {
         concurrency: 1 + random.below(8),
         ...(moves && { url: receiver.url }),
         ...(random.chance(0.5) && { batchSize: [1, 7, 200][random.below(3)]! }),
-        ...(random.chance(0.5) && { filter: random.chance(0.5) ? { accounts: ['shop'] } : {} }),
+        ...(random.chance(0.5) &&
+          (random.chance(0.5) ? { filter: { accounts: ['shop'] } } : { clearFilter: ['accounts'] })),
       });
     }
   }

@@ -134,6 +134,7 @@ describe('commands in the log', () => {
       filter: Buffer.of(8, 1),
       batchSize: 100,
       concurrency: 8,
+      keptLists: 16,
     },
     { kind: 'report_webhook', name: 'shop', state: 2, reason: 'down' },
     {

@@ -124,8 +124,8 @@ function publishedByName(
     return { update_consumer: { consumer, stream, filter, is_adoption, replaces_max_age, max_age_ms: maxAgeMs + 1 } };
   }
   if (command.kind === 'update_webhook') {
-    const { kind, replacesFilter: replaces_filter, batchSize: batch_size, ...fields } = command;
-    return { [kind]: { ...fields, replaces_filter, batch_size } };
+    const { kind, replacesFilter: replaces_filter, batchSize: batch_size, keptLists: kept_lists, ...fields } = command;
+    return { [kind]: { ...fields, replaces_filter, batch_size, kept_lists } };
   }
   if (command.kind === 'rotate_webhook_secret') {
     const { kind, overlapMs: overlap_ms, ...fields } = command;

@@ -301,7 +301,7 @@ test('an update sends the backlog with the new settings', async () => {
 test('a record that is written right after an update is selected by the new filter', async () => {
   await createWebhook(port.backend, { name: 'shop', url, filter: { ...NO_FILTER, types: [1] }, from: 0 }, CONTEXT);
   await until('the delivery to start', () => port.waiters > 0);
-  await updateWebhook(port.backend, { name: 'shop', filter: NO_FILTER }, CONTEXT);
+  await updateWebhook(port.backend, { name: 'shop', clearFilter: ['types'] }, CONTEXT);
   await produce('a');
   await until('the record', () => arrived.length === 1);
   expect(valuesOf(arrived)).toEqual(['a']);

@@ -441,7 +441,7 @@ type GetChartRequest struct {
 	Consistency *Consistency           `protobuf:"bytes,2,opt,name=consistency,proto3" json:"consistency,omitempty"`
 	// If set, only the entry for this account is returned, with the name as its pattern. Permission to read the account
 	// is then enough.
-	Account       string `protobuf:"bytes,3,opt,name=account,proto3" json:"account,omitempty"`
+	Account       *string `protobuf:"bytes,3,opt,name=account,proto3,oneof" json:"account,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -491,8 +491,8 @@ func (x *GetChartRequest) GetConsistency() *Consistency {
 }
 
 func (x *GetChartRequest) GetAccount() string {
-	if x != nil {
-		return x.Account
+	if x != nil && x.Account != nil {
+		return *x.Account
 	}
 	return ""
 }
@@ -1748,8 +1748,8 @@ type GetReportRequest struct {
 	By *TimeBasis `protobuf:"varint,5,opt,name=by,proto3,enum=ledger.v1.TimeBasis,oneof" json:"by,omitempty"`
 	// Accounts whose names share this many segments form one row. 0 gives a row to each account.
 	Depth uint32 `protobuf:"varint,6,opt,name=depth,proto3" json:"depth,omitempty"`
-	// Only accounts whose names begin with this text. Empty for all accounts.
-	Prefix      string       `protobuf:"bytes,7,opt,name=prefix,proto3" json:"prefix,omitempty"`
+	// If set, only accounts whose names begin with this text.
+	Prefix      *string      `protobuf:"bytes,7,opt,name=prefix,proto3,oneof" json:"prefix,omitempty"`
 	Consistency *Consistency `protobuf:"bytes,8,opt,name=consistency,proto3" json:"consistency,omitempty"`
 	// The month and day on which the fiscal year begins. A balance sheet defaults to "01-01". If it is set, a trial
 	// balance shows the income and expenses of earlier years as retained earnings.
@@ -1835,8 +1835,8 @@ func (x *GetReportRequest) GetDepth() uint32 {
 }
 
 func (x *GetReportRequest) GetPrefix() string {
-	if x != nil {
-		return x.Prefix
+	if x != nil && x.Prefix != nil {
+		return *x.Prefix
 	}
 	return ""
 }
@@ -4422,11 +4422,13 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06strict\x18\x02 \x01(\bR\x06strict\x125\n" +
 	"\baccounts\x18\x03 \x03(\v2\x19.ledger.v1.ChartEntrySpecR\baccounts\x12%\n" +
-	"\x0ereplace_limits\x18\x04 \x01(\bR\rreplaceLimits\"}\n" +
+	"\x0ereplace_limits\x18\x04 \x01(\bR\rreplaceLimits\"\x8e\x01\n" +
 	"\x0fGetChartRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x128\n" +
-	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12\x18\n" +
-	"\aaccount\x18\x03 \x01(\tR\aaccount\"\x93\x01\n" +
+	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12\x1d\n" +
+	"\aaccount\x18\x03 \x01(\tH\x00R\aaccount\x88\x01\x01B\n" +
+	"\n" +
+	"\b_account\"\x93\x01\n" +
 	"\rChartResponse\x12\x16\n" +
 	"\x06strict\x18\x01 \x01(\bR\x06strict\x125\n" +
 	"\baccounts\x18\x02 \x03(\v2\x19.ledger.v1.ChartEntrySpecR\baccounts\x123\n" +
@@ -4565,25 +4567,26 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12+\n" +
 	"\x04days\x18\x02 \x03(\v2\x17.ledger.v1.DailyBalanceR\x04days\x12&\n" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x123\n" +
-	"\bposition\x18\x04 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xc1\x03\n" +
+	"\bposition\x18\x04 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xd1\x03\n" +
 	"\x10GetReportRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12)\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x15.ledger.v1.ReportKindR\x04kind\x12\x17\n" +
 	"\x04from\x18\x03 \x01(\x03H\x00R\x04from\x88\x01\x01\x12\x13\n" +
 	"\x02to\x18\x04 \x01(\x03H\x01R\x02to\x88\x01\x01\x12)\n" +
 	"\x02by\x18\x05 \x01(\x0e2\x14.ledger.v1.TimeBasisH\x02R\x02by\x88\x01\x01\x12\x14\n" +
-	"\x05depth\x18\x06 \x01(\rR\x05depth\x12\x16\n" +
-	"\x06prefix\x18\a \x01(\tR\x06prefix\x128\n" +
+	"\x05depth\x18\x06 \x01(\rR\x05depth\x12\x1b\n" +
+	"\x06prefix\x18\a \x01(\tH\x03R\x06prefix\x88\x01\x01\x128\n" +
 	"\vconsistency\x18\b \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12*\n" +
 	"\x11fiscal_year_start\x18\t \x01(\tR\x0ffiscalYearStart\x12\x1b\n" +
 	"\ttime_zone\x18\n" +
 	" \x01(\tR\btimeZone\x12:\n" +
 	"\n" +
-	"conversion\x18\v \x01(\v2\x15.ledger.v1.ConversionH\x03R\n" +
+	"conversion\x18\v \x01(\v2\x15.ledger.v1.ConversionH\x04R\n" +
 	"conversion\x88\x01\x01B\a\n" +
 	"\x05_fromB\x05\n" +
 	"\x03_toB\x05\n" +
-	"\x03_byB\r\n" +
+	"\x03_byB\t\n" +
+	"\a_prefixB\r\n" +
 	"\v_conversion\"i\n" +
 	"\n" +
 	"Conversion\x12\x12\n" +
@@ -5034,6 +5037,7 @@ func file_ledger_v1_accounting_proto_init() {
 	file_ledger_v1_record_proto_init()
 	file_ledger_v1_accounting_proto_msgTypes[1].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[3].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[5].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[7].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[8].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[9].OneofWrappers = []any{}

@@ -9,6 +9,8 @@
 //
 // A field that is marked `rules: N` needs that rules version. Older nodes ignore it, so check `rules_version` in
 // GetServers before you set it.
+//
+// An `optional` string that is set but blank is refused, so that an unset variable does not remove a filter.
 
 package ledgerv1
 
@@ -3838,7 +3840,7 @@ type ListSagasRequest struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
 	Partition uint32                 `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
 	// Set this instead of `partition` to get both sides of the transfer with this id, even after it has finished.
-	Id            string       `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	Id            *string      `protobuf:"bytes,2,opt,name=id,proto3,oneof" json:"id,omitempty"`
 	Consistency   *Consistency `protobuf:"bytes,3,opt,name=consistency,proto3" json:"consistency,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3882,8 +3884,8 @@ func (x *ListSagasRequest) GetPartition() uint32 {
 }
 
 func (x *ListSagasRequest) GetId() string {
-	if x != nil {
-		return x.Id
+	if x != nil && x.Id != nil {
+		return *x.Id
 	}
 	return ""
 }
@@ -4116,11 +4118,11 @@ type ListAccountsRequest struct {
 	// The next_page_token of the previous response, or empty for the first page.
 	PageToken string `protobuf:"bytes,2,opt,name=page_token,json=pageToken,proto3" json:"page_token,omitempty"`
 	// If set, only accounts of the ledger with this code are listed.
-	Ledger      string       `protobuf:"bytes,3,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	Ledger      *string      `protobuf:"bytes,3,opt,name=ledger,proto3,oneof" json:"ledger,omitempty"`
 	Consistency *Consistency `protobuf:"bytes,4,opt,name=consistency,proto3" json:"consistency,omitempty"`
 	// If set, only accounts whose names start with this prefix are listed. A page may then be short or even empty
 	// although more pages follow.
-	NamePrefix string `protobuf:"bytes,5,opt,name=name_prefix,json=namePrefix,proto3" json:"name_prefix,omitempty"`
+	NamePrefix *string `protobuf:"bytes,5,opt,name=name_prefix,json=namePrefix,proto3,oneof" json:"name_prefix,omitempty"`
 	// Lists only what has all of these labels now.
 	Labels []*Label `protobuf:"bytes,40,rep,name=labels,proto3" json:"labels,omitempty"`
 	// Lists only the accounts whose available amount is negative.
@@ -4183,8 +4185,8 @@ func (x *ListAccountsRequest) GetPageToken() string {
 }
 
 func (x *ListAccountsRequest) GetLedger() string {
-	if x != nil {
-		return x.Ledger
+	if x != nil && x.Ledger != nil {
+		return *x.Ledger
 	}
 	return ""
 }
@@ -4197,8 +4199,8 @@ func (x *ListAccountsRequest) GetConsistency() *Consistency {
 }
 
 func (x *ListAccountsRequest) GetNamePrefix() string {
-	if x != nil {
-		return x.NamePrefix
+	if x != nil && x.NamePrefix != nil {
+		return *x.NamePrefix
 	}
 	return ""
 }
@@ -4452,11 +4454,11 @@ func (x *ListAccountsResponse) GetPosition() *ReadPosition {
 type ListTransfersRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// If set, the list is this account's statement: only its transfers, each with the resulting balance.
-	Account string `protobuf:"bytes,1,opt,name=account,proto3" json:"account,omitempty"`
-	Side    Side   `protobuf:"varint,2,opt,name=side,proto3,enum=ledger.v1.Side" json:"side,omitempty"`
+	Account *string `protobuf:"bytes,1,opt,name=account,proto3,oneof" json:"account,omitempty"`
+	Side    Side    `protobuf:"varint,2,opt,name=side,proto3,enum=ledger.v1.Side" json:"side,omitempty"`
 	// If set, only transfers with these ids are listed. At most 1,000 ids are allowed.
 	Ids    []string `protobuf:"bytes,3,rep,name=ids,proto3" json:"ids,omitempty"`
-	Ledger string   `protobuf:"bytes,4,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	Ledger *string  `protobuf:"bytes,4,opt,name=ledger,proto3,oneof" json:"ledger,omitempty"`
 	// Kinds to list: `plain`, `pending`, `post`, `void`, `reversal` or `expiry`. If empty, all kinds are listed.
 	Kinds []string `protobuf:"bytes,5,rep,name=kinds,proto3" json:"kinds,omitempty"`
 	// Names of the results to list, or `any` for all results. If empty, only successful (`ok`) transfers are listed.
@@ -4464,8 +4466,8 @@ type ListTransfersRequest struct {
 	Codes   []uint32 `protobuf:"varint,7,rep,packed,name=codes,proto3" json:"codes,omitempty"`
 	// Inclusive bounds on the amount, as decimals. They apply to the requested amount, or to the actual amount of a
 	// balancing transfer.
-	MinAmount string `protobuf:"bytes,8,opt,name=min_amount,json=minAmount,proto3" json:"min_amount,omitempty"`
-	MaxAmount string `protobuf:"bytes,9,opt,name=max_amount,json=maxAmount,proto3" json:"max_amount,omitempty"`
+	MinAmount *string `protobuf:"bytes,8,opt,name=min_amount,json=minAmount,proto3,oneof" json:"min_amount,omitempty"`
+	MaxAmount *string `protobuf:"bytes,9,opt,name=max_amount,json=maxAmount,proto3,oneof" json:"max_amount,omitempty"`
 	// The range to list. The `from_` bounds are inclusive and the `to_` bounds are exclusive. Offsets can be used only
 	// with BY_POSTING.
 	FromOffset *int64  `protobuf:"varint,11,opt,name=from_offset,json=fromOffset,proto3,oneof" json:"from_offset,omitempty"`
@@ -4524,8 +4526,8 @@ func (*ListTransfersRequest) Descriptor() ([]byte, []int) {
 }
 
 func (x *ListTransfersRequest) GetAccount() string {
-	if x != nil {
-		return x.Account
+	if x != nil && x.Account != nil {
+		return *x.Account
 	}
 	return ""
 }
@@ -4545,8 +4547,8 @@ func (x *ListTransfersRequest) GetIds() []string {
 }
 
 func (x *ListTransfersRequest) GetLedger() string {
-	if x != nil {
-		return x.Ledger
+	if x != nil && x.Ledger != nil {
+		return *x.Ledger
 	}
 	return ""
 }
@@ -4573,15 +4575,15 @@ func (x *ListTransfersRequest) GetCodes() []uint32 {
 }
 
 func (x *ListTransfersRequest) GetMinAmount() string {
-	if x != nil {
-		return x.MinAmount
+	if x != nil && x.MinAmount != nil {
+		return *x.MinAmount
 	}
 	return ""
 }
 
 func (x *ListTransfersRequest) GetMaxAmount() string {
-	if x != nil {
-		return x.MaxAmount
+	if x != nil && x.MaxAmount != nil {
+		return *x.MaxAmount
 	}
 	return ""
 }
@@ -7863,11 +7865,12 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"|\n" +
 	"\x15WatchBalancesResponse\x12.\n" +
 	"\bbalances\x18\x01 \x03(\v2\x12.ledger.v1.BalanceR\bbalances\x123\n" +
-	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"z\n" +
+	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\x86\x01\n" +
 	"\x10ListSagasRequest\x12\x1c\n" +
-	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x0e\n" +
-	"\x02id\x18\x02 \x01(\tR\x02id\x128\n" +
-	"\vconsistency\x18\x03 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"o\n" +
+	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x13\n" +
+	"\x02id\x18\x02 \x01(\tH\x00R\x02id\x88\x01\x01\x128\n" +
+	"\vconsistency\x18\x03 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistencyB\x05\n" +
+	"\x03_id\"o\n" +
 	"\x11ListSagasResponse\x12%\n" +
 	"\x05sagas\x18\x01 \x03(\v2\x0f.ledger.v1.SagaR\x05sagas\x123\n" +
 	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xeb\x02\n" +
@@ -7888,22 +7891,24 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x02to\x18\f \x01(\rR\x02to\x12\x1d\n" +
 	"\n" +
 	"started_at\x18\r \x01(\x04R\tstartedAt\x12\x18\n" +
-	"\asubject\x18\x0e \x01(\tR\asubject\"\xf0\x03\n" +
+	"\asubject\x18\x0e \x01(\tR\asubject\"\x95\x04\n" +
 	"\x13ListAccountsRequest\x12\x1b\n" +
 	"\tpage_size\x18\x01 \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
-	"page_token\x18\x02 \x01(\tR\tpageToken\x12\x16\n" +
-	"\x06ledger\x18\x03 \x01(\tR\x06ledger\x128\n" +
-	"\vconsistency\x18\x04 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12\x1f\n" +
-	"\vname_prefix\x18\x05 \x01(\tR\n" +
-	"namePrefix\x12(\n" +
+	"page_token\x18\x02 \x01(\tR\tpageToken\x12\x1b\n" +
+	"\x06ledger\x18\x03 \x01(\tH\x00R\x06ledger\x88\x01\x01\x128\n" +
+	"\vconsistency\x18\x04 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12$\n" +
+	"\vname_prefix\x18\x05 \x01(\tH\x01R\n" +
+	"namePrefix\x88\x01\x01\x12(\n" +
 	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12\x1c\n" +
 	"\toverdrawn\x18) \x01(\bR\toverdrawn\x12\x1d\n" +
-	"\aunswept\x18* \x01(\bH\x00R\aunswept\x88\x01\x01\x12&\n" +
-	"\fname_pattern\x18+ \x01(\tH\x01R\vnamePattern\x88\x01\x01\x127\n" +
+	"\aunswept\x18* \x01(\bH\x02R\aunswept\x88\x01\x01\x12&\n" +
+	"\fname_pattern\x18+ \x01(\tH\x03R\vnamePattern\x88\x01\x01\x127\n" +
 	"\n" +
 	"by_balance\x18, \x01(\v2\x18.ledger.v1.BalanceFilterR\tbyBalance\x12/\n" +
-	"\x11with_late_changes\x18- \x01(\bH\x02R\x0fwithLateChanges\x88\x01\x01B\n" +
+	"\x11with_late_changes\x18- \x01(\bH\x04R\x0fwithLateChanges\x88\x01\x01B\t\n" +
+	"\a_ledgerB\x0e\n" +
+	"\f_name_prefixB\n" +
 	"\n" +
 	"\b_unsweptB\x0f\n" +
 	"\r_name_patternB\x14\n" +
@@ -7928,33 +7933,38 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x14ListAccountsResponse\x129\n" +
 	"\baccounts\x18\x01 \x03(\v2\x1d.ledger.v1.GetAccountResponseR\baccounts\x12&\n" +
 	"\x0fnext_page_token\x18\x02 \x01(\tR\rnextPageToken\x123\n" +
-	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xff\x05\n" +
-	"\x14ListTransfersRequest\x12\x18\n" +
-	"\aaccount\x18\x01 \x01(\tR\aaccount\x12#\n" +
+	"\bposition\x18\x03 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xc8\x06\n" +
+	"\x14ListTransfersRequest\x12\x1d\n" +
+	"\aaccount\x18\x01 \x01(\tH\x00R\aaccount\x88\x01\x01\x12#\n" +
 	"\x04side\x18\x02 \x01(\x0e2\x0f.ledger.v1.SideR\x04side\x12\x10\n" +
-	"\x03ids\x18\x03 \x03(\tR\x03ids\x12\x16\n" +
-	"\x06ledger\x18\x04 \x01(\tR\x06ledger\x12\x14\n" +
+	"\x03ids\x18\x03 \x03(\tR\x03ids\x12\x1b\n" +
+	"\x06ledger\x18\x04 \x01(\tH\x01R\x06ledger\x88\x01\x01\x12\x14\n" +
 	"\x05kinds\x18\x05 \x03(\tR\x05kinds\x12\x18\n" +
 	"\aresults\x18\x06 \x03(\tR\aresults\x12\x14\n" +
-	"\x05codes\x18\a \x03(\rR\x05codes\x12\x1d\n" +
+	"\x05codes\x18\a \x03(\rR\x05codes\x12\"\n" +
 	"\n" +
-	"min_amount\x18\b \x01(\tR\tminAmount\x12\x1d\n" +
+	"min_amount\x18\b \x01(\tH\x02R\tminAmount\x88\x01\x01\x12\"\n" +
 	"\n" +
-	"max_amount\x18\t \x01(\tR\tmaxAmount\x12$\n" +
-	"\vfrom_offset\x18\v \x01(\x03H\x00R\n" +
+	"max_amount\x18\t \x01(\tH\x03R\tmaxAmount\x88\x01\x01\x12$\n" +
+	"\vfrom_offset\x18\v \x01(\x03H\x04R\n" +
 	"fromOffset\x88\x01\x01\x12 \n" +
-	"\tto_offset\x18\f \x01(\x03H\x01R\btoOffset\x88\x01\x01\x12 \n" +
-	"\tfrom_time\x18\r \x01(\x04H\x02R\bfromTime\x88\x01\x01\x12\x1c\n" +
-	"\ato_time\x18\x0e \x01(\x04H\x03R\x06toTime\x88\x01\x01\x12)\n" +
+	"\tto_offset\x18\f \x01(\x03H\x05R\btoOffset\x88\x01\x01\x12 \n" +
+	"\tfrom_time\x18\r \x01(\x04H\x06R\bfromTime\x88\x01\x01\x12\x1c\n" +
+	"\ato_time\x18\x0e \x01(\x04H\aR\x06toTime\x88\x01\x01\x12)\n" +
 	"\x02by\x18\n" +
-	" \x01(\x0e2\x14.ledger.v1.TimeBasisH\x04R\x02by\x88\x01\x01\x12\x1b\n" +
+	" \x01(\x0e2\x14.ledger.v1.TimeBasisH\bR\x02by\x88\x01\x01\x12\x1b\n" +
 	"\tpage_size\x18\x0f \x01(\rR\bpageSize\x12\x1d\n" +
 	"\n" +
 	"page_token\x18\x10 \x01(\tR\tpageToken\x128\n" +
 	"\vconsistency\x18\x11 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12!\n" +
 	"\fnewest_first\x18\x12 \x01(\bR\vnewestFirst\x12(\n" +
 	"\x06labels\x18( \x03(\v2\x10.ledger.v1.LabelR\x06labels\x12/\n" +
-	"\x11with_hold_endings\x18) \x01(\bH\x05R\x0fwithHoldEndings\x88\x01\x01B\x0e\n" +
+	"\x11with_hold_endings\x18) \x01(\bH\tR\x0fwithHoldEndings\x88\x01\x01B\n" +
+	"\n" +
+	"\b_accountB\t\n" +
+	"\a_ledgerB\r\n" +
+	"\v_min_amountB\r\n" +
+	"\v_max_amountB\x0e\n" +
 	"\f_from_offsetB\f\n" +
 	"\n" +
 	"_to_offsetB\f\n" +
@@ -8650,6 +8660,7 @@ func file_ledger_v1_ledger_proto_init() {
 	file_ledger_v1_ledger_proto_msgTypes[26].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[29].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[30].OneofWrappers = []any{}
+	file_ledger_v1_ledger_proto_msgTypes[45].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[48].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[49].OneofWrappers = []any{}
 	file_ledger_v1_ledger_proto_msgTypes[52].OneofWrappers = []any{}

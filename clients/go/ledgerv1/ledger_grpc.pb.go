@@ -9,6 +9,8 @@
 //
 // A field that is marked `rules: N` needs that rules version. Older nodes ignore it, so check `rules_version` in
 // GetServers before you set it.
+//
+// An `optional` string that is set but blank is refused, so that an unset variable does not remove a filter.
 
 package ledgerv1
 

@@ -2887,9 +2887,11 @@ type UpdateWebhook struct {
 	// If true, `filter` replaces the webhook's filter, even if it is empty.
 	ReplacesFilter bool `protobuf:"varint,3,opt,name=replaces_filter,json=replacesFilter,proto3" json:"replaces_filter,omitempty"`
 	// An encoded log.v1.RecordFilter.
-	Filter        []byte       `protobuf:"bytes,4,opt,name=filter,proto3" json:"filter,omitempty"`
-	BatchSize     uint32       `protobuf:"varint,5,opt,name=batch_size,json=batchSize,proto3" json:"batch_size,omitempty"`
-	Concurrency   uint32       `protobuf:"varint,6,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
+	Filter      []byte `protobuf:"bytes,4,opt,name=filter,proto3" json:"filter,omitempty"`
+	BatchSize   uint32 `protobuf:"varint,5,opt,name=batch_size,json=batchSize,proto3" json:"batch_size,omitempty"`
+	Concurrency uint32 `protobuf:"varint,6,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
+	// With `replaces_filter`: bit N is set if the list with the field number N stays as it is. It needs rules version 10.
+	KeptLists     uint32       `protobuf:"varint,7,opt,name=kept_lists,json=keptLists,proto3" json:"kept_lists,omitempty"`
 	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2963,6 +2965,13 @@ func (x *UpdateWebhook) GetBatchSize() uint32 {
 func (x *UpdateWebhook) GetConcurrency() uint32 {
 	if x != nil {
 		return x.Concurrency
+	}
+	return 0
+}
+
+func (x *UpdateWebhook) GetKeptLists() uint32 {
+	if x != nil {
+		return x.KeptLists
 	}
 	return 0
 }
@@ -6975,7 +6984,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\n" +
 	"created_by\x18\x06 \x01(\tR\tcreatedBy\x12\x16\n" +
 	"\x06others\x18\a \x03(\x06R\x06others\x12,\n" +
-	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\xe5\x01\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\x84\x02\n" +
 	"\rUpdateWebhook\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x10\n" +
 	"\x03url\x18\x02 \x01(\tR\x03url\x12'\n" +
@@ -6983,7 +6992,9 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x06filter\x18\x04 \x01(\fR\x06filter\x12\x1d\n" +
 	"\n" +
 	"batch_size\x18\x05 \x01(\rR\tbatchSize\x12 \n" +
-	"\vconcurrency\x18\x06 \x01(\rR\vconcurrency\x12,\n" +
+	"\vconcurrency\x18\x06 \x01(\rR\vconcurrency\x12\x1d\n" +
+	"\n" +
+	"kept_lists\x18\a \x01(\rR\tkeptLists\x12,\n" +
 	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"Q\n" +
 	"\rDeleteWebhook\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12,\n" +

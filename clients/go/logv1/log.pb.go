@@ -289,7 +289,7 @@ func (x *ProduceResponse) GetReplayed() bool {
 type ConsumeRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Offset uint64                 `protobuf:"varint,1,opt,name=offset,proto3" json:"offset,omitempty"`
-	// Used only by ConsumeStream. If not set, all records are sent.
+	// Used only by ConsumeStream. If not set, all records are sent. A filter without any item is refused.
 	Filter *RecordFilter `protobuf:"bytes,2,opt,name=filter,proto3" json:"filter,omitempty"`
 	// Name of the stream, or empty for the default stream.
 	Stream string `protobuf:"bytes,3,opt,name=stream,proto3" json:"stream,omitempty"`
@@ -979,11 +979,14 @@ func (x *CreateStreamResponse) GetStream() *Stream {
 type SetStreamRetentionRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// See CreateStreamRequest. If both are 0, the stream follows the retention flags of the nodes again.
+	// See CreateStreamRequest. A limit that is 0 here stays as it is. A request that changes nothing is refused.
 	RetentionBytes uint64 `protobuf:"varint,2,opt,name=retention_bytes,json=retentionBytes,proto3" json:"retention_bytes,omitempty"`
 	RetentionMs    uint64 `protobuf:"varint,3,opt,name=retention_ms,json=retentionMs,proto3" json:"retention_ms,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// Each of these removes a limit. A stream without either limit follows the retention flags of the nodes.
+	NoRetentionBytes bool `protobuf:"varint,4,opt,name=no_retention_bytes,json=noRetentionBytes,proto3" json:"no_retention_bytes,omitempty"` // rules: any
+	NoRetentionMs    bool `protobuf:"varint,5,opt,name=no_retention_ms,json=noRetentionMs,proto3" json:"no_retention_ms,omitempty"`          // rules: any
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
 }
 
 func (x *SetStreamRetentionRequest) Reset() {
@@ -1035,6 +1038,20 @@ func (x *SetStreamRetentionRequest) GetRetentionMs() uint64 {
 		return x.RetentionMs
 	}
 	return 0
+}
+
+func (x *SetStreamRetentionRequest) GetNoRetentionBytes() bool {
+	if x != nil {
+		return x.NoRetentionBytes
+	}
+	return false
+}
+
+func (x *SetStreamRetentionRequest) GetNoRetentionMs() bool {
+	if x != nil {
+		return x.NoRetentionMs
+	}
+	return false
 }
 
 type SetStreamRetentionResponse struct {
@@ -2270,7 +2287,7 @@ type CreateWebhookRequest struct {
 	// Name of the webhook: 1 to 100 letters, digits, `.`, `_` or `-`.
 	Name string `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Url  string `protobuf:"bytes,2,opt,name=url,proto3" json:"url,omitempty"`
-	// Selects the records to deliver. If not set, all records are delivered.
+	// Selects the records to deliver. If not set, all records are delivered. A filter without any item is refused.
 	Filter *RecordFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
 	// Offset of the first record to deliver, in each ledger partition. If not set, delivery starts with the next record
 	// that is written.
@@ -2645,8 +2662,11 @@ type UpdateWebhookRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Url   *string                `protobuf:"bytes,2,opt,name=url,proto3,oneof" json:"url,omitempty"`
-	// Replaces the whole filter, also for the records that are still waiting. An empty filter selects everything.
-	Filter *RecordFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
+	// Each list that has items replaces that list of the filter, also for the records that are still waiting. The other
+	// lists stay as they are. A filter without any item is refused. A server before version 0.9 drops the other lists.
+	Filter *RecordFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"` // rules: 10
+	// The names of the filter's lists to remove, such as `accounts`. The webhook then delivers more.
+	ClearFilter []string `protobuf:"bytes,4,rep,name=clear_filter,json=clearFilter,proto3" json:"clear_filter,omitempty"` // rules: 10
 	// See CreateWebhookRequest.
 	BatchSize     *uint32 `protobuf:"varint,20,opt,name=batch_size,json=batchSize,proto3,oneof" json:"batch_size,omitempty"`
 	Concurrency   *uint32 `protobuf:"varint,21,opt,name=concurrency,proto3,oneof" json:"concurrency,omitempty"`
@@ -2701,6 +2721,13 @@ func (x *UpdateWebhookRequest) GetUrl() string {
 func (x *UpdateWebhookRequest) GetFilter() *RecordFilter {
 	if x != nil {
 		return x.Filter
+	}
+	return nil
+}
+
+func (x *UpdateWebhookRequest) GetClearFilter() []string {
+	if x != nil {
+		return x.ClearFilter
 	}
 	return nil
 }
@@ -3203,11 +3230,13 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\x0fretention_bytes\x18\x03 \x01(\x04R\x0eretentionBytes\x12!\n" +
 	"\fretention_ms\x18\x04 \x01(\x04R\vretentionMs\">\n" +
 	"\x14CreateStreamResponse\x12&\n" +
-	"\x06stream\x18\x01 \x01(\v2\x0e.log.v1.StreamR\x06stream\"{\n" +
+	"\x06stream\x18\x01 \x01(\v2\x0e.log.v1.StreamR\x06stream\"\xd1\x01\n" +
 	"\x19SetStreamRetentionRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12'\n" +
 	"\x0fretention_bytes\x18\x02 \x01(\x04R\x0eretentionBytes\x12!\n" +
-	"\fretention_ms\x18\x03 \x01(\x04R\vretentionMs\"D\n" +
+	"\fretention_ms\x18\x03 \x01(\x04R\vretentionMs\x12,\n" +
+	"\x12no_retention_bytes\x18\x04 \x01(\bR\x10noRetentionBytes\x12&\n" +
+	"\x0fno_retention_ms\x18\x05 \x01(\bR\rnoRetentionMs\"D\n" +
 	"\x1aSetStreamRetentionResponse\x12&\n" +
 	"\x06stream\x18\x01 \x01(\v2\x0e.log.v1.StreamR\x06stream\"\x14\n" +
 	"\x12ListStreamsRequest\"?\n" +
@@ -3338,11 +3367,12 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"batch_size\x18\x14 \x01(\rH\x00R\tbatchSize\x88\x01\x01\x12%\n" +
 	"\vconcurrency\x18\x15 \x01(\rH\x01R\vconcurrency\x88\x01\x01B\r\n" +
 	"\v_batch_sizeB\x0e\n" +
-	"\f_concurrencyJ\x04\b\x16\x10\x17\"\xe1\x01\n" +
+	"\f_concurrencyJ\x04\b\x16\x10\x17\"\x84\x02\n" +
 	"\x14UpdateWebhookRequest\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x15\n" +
 	"\x03url\x18\x02 \x01(\tH\x00R\x03url\x88\x01\x01\x12,\n" +
-	"\x06filter\x18\x03 \x01(\v2\x14.log.v1.RecordFilterR\x06filter\x12\"\n" +
+	"\x06filter\x18\x03 \x01(\v2\x14.log.v1.RecordFilterR\x06filter\x12!\n" +
+	"\fclear_filter\x18\x04 \x03(\tR\vclearFilter\x12\"\n" +
 	"\n" +
 	"batch_size\x18\x14 \x01(\rH\x01R\tbatchSize\x88\x01\x01\x12%\n" +
 	"\vconcurrency\x18\x15 \x01(\rH\x02R\vconcurrency\x88\x01\x01B\x06\n" +

@@ -63,7 +63,7 @@ type LogClient interface {
 	// Creates a stream. Each of its partitions is a separate log. Repeating the request returns the existing stream, or
 	// fails with ALREADY_EXISTS if that stream has a different number of partitions, or other limits than those given.
 	CreateStream(ctx context.Context, in *CreateStreamRequest, opts ...grpc.CallOption) (*CreateStreamResponse, error)
-	// Replaces both retention limits of a stream.
+	// Changes the retention limits of a stream.
 	SetStreamRetention(ctx context.Context, in *SetStreamRetentionRequest, opts ...grpc.CallOption) (*SetStreamRetentionResponse, error)
 	// Lists the streams, sorted by name. The default stream is not included.
 	ListStreams(ctx context.Context, in *ListStreamsRequest, opts ...grpc.CallOption) (*ListStreamsResponse, error)
@@ -350,7 +350,7 @@ type LogServer interface {
 	// Creates a stream. Each of its partitions is a separate log. Repeating the request returns the existing stream, or
 	// fails with ALREADY_EXISTS if that stream has a different number of partitions, or other limits than those given.
 	CreateStream(context.Context, *CreateStreamRequest) (*CreateStreamResponse, error)
-	// Replaces both retention limits of a stream.
+	// Changes the retention limits of a stream.
 	SetStreamRetention(context.Context, *SetStreamRetentionRequest) (*SetStreamRetentionResponse, error)
 	// Lists the streams, sorted by name. The default stream is not included.
 	ListStreams(context.Context, *ListStreamsRequest) (*ListStreamsResponse, error)

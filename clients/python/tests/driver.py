@@ -104,6 +104,12 @@ def grant_of(r: Request) -> ledger.Grant:
     return ledger.Grant(r.of, expires_at=expires_at, priority=r.priority)
 
 
+def produce(c: EitherClient, r: Request) -> object:
+    if r.id:
+        return c.produce(r.value, stream=r.stream, key=r.value, idempotency_key=r.id)
+    return c.produce(r.value, stream=r.stream, key=r.value)
+
+
 def microseconds(time: datetime | None) -> int:
     return (time - EPOCH) // MICROSECOND if time else 0
 
@@ -180,7 +186,7 @@ def start(r: Request) -> object:
         "holds": lambda: c.holds(r.account, side="debit", page_size=1),
         "createStream": lambda: c.create_stream(r.stream, partitions=r.partitions, retention_age=retention),
         "setRetention": lambda: c.set_retention(r.stream, retention_age=retention),
-        "produce": lambda: c.produce(r.value, stream=r.stream, key=r.value, idempotency_key=r.id or ""),
+        "produce": lambda: produce(c, r),
     }
     return (calls | reads(c, r))[r.call]()
 
@@ -195,14 +201,18 @@ def reads(c: EitherClient, r: Request) -> dict[str, Callable[[], object]]:
         "account": lambda: c.account(r.account),
         "getTransfer": lambda: c.get_transfer(r.id or ""),
         "getTransaction": lambda: c.get_transaction(r.id or ""),
-        "accounts": lambda: c.accounts(prefix=r.prefix, overdrawn=r.overdrawn, unswept=r.unswept, page_size=2),
-        "byBalance": lambda: c.accounts(
-            ledger=r.ledger, prefix=r.prefix, min_available=r.floor, order="-available", page_size=1
+        "accounts": lambda: c.accounts(
+            prefix=r.prefix or OMITTED, overdrawn=r.overdrawn, unswept=r.unswept, page_size=2
         ),
-        "statement": lambda: c.transfers(r.account, labels=r.labels, page_size=2),
+        "byBalance": lambda: c.accounts(
+            ledger=r.ledger, prefix=r.prefix or OMITTED, min_available=r.floor, order="-available", page_size=1
+        ),
+        "statement": lambda: c.transfers(r.account, labels=r.labels or OMITTED, page_size=2),
         "watch": lambda: c.watch_balances(r.account),
-        "consume": lambda: c.consume(r.stream),
-        "join": lambda: c.join(r.consumer, stream=r.stream, start=r.start),
+        "consume": lambda: c.consume(r.stream) if r.stream else c.consume(),
+        "join": lambda: (
+            c.join(r.consumer, stream=r.stream, start=r.start) if r.stream else c.join(r.consumer, start=r.start)
+        ),
         "listEvents": lambda: c.list_events(
             r.after, newest_first=r.newestFirst, accounts=r.account, types="transaction.*"
         ),

@@ -87,6 +87,26 @@ class ClientTest(unittest.TestCase):
         for call in calls:
             self.assertRaisesRegex(TypeError, "is None. Give a value, or leave the argument out", call)
 
+    def test_an_empty_filter_is_refused(self) -> None:
+        c = self.client
+        calls: dict[Callable[..., object], tuple[list[object], list[str]]] = {
+            c.transfers: ([], ["account", "ledger", "labels", "kinds", "results", "codes", "time_zone"]),
+            c.accounts: ([], ["ledger", "prefix", "pattern", "labels"]),
+            c.statement: (["a"], ["ledger", "labels"]),
+            c.report: (["EUR"], ["prefix", "ledgers"]),
+            c.chart: (["EUR"], ["account"]),
+            c.list_events: ([], ["types", "accounts", "ledgers"]),
+            c.join_events: (["billing"], ["types", "accounts", "ledgers"]),
+            c.consume: ([], ["stream", "filter"]),
+        }
+        for call, (args, filters) in calls.items():
+            for name in filters:
+                values: list[object] = ["", " ", [], {}, iter([]), None]
+                for value in values:
+                    with self.assertRaisesRegex((ValueError, TypeError), f"The argument {name} is (empty|None)"):
+                        list(cast(list[object], call(*args, **{name: value})))
+        self.assertRaisesRegex(ValueError, "account is empty", list, c.transfers(""))
+
     def test_a_wrong_type_names_its_argument(self) -> None:
         c = self.client
         cases: list[tuple[str, Callable[..., object], list[object], dict[str, object]]] = [

@@ -43,7 +43,7 @@ function accountingCalls(api: GrpcApi): UnaryHandlers<'partial'> {
       chartToWire(
         await setChart(node, ledger, { strict, replace_limits, accounts: accounts.map(parseChartEntry) }, context),
       ),
-    GetChart: async ({ ledger, account, consistency }, context) =>
+    GetChart: async ({ ledger, account = '', consistency }, context) =>
       chartToWire(await getChart(node, { code: ledger, account }, decodeConsistency(consistency), context)),
     async GetTotals(request, context) {
       const { name: pattern, subaccounts } = accountOrParent('pattern', request.pattern, request.parent_account);

@@ -110,12 +110,9 @@ export async function listTransfers(
 const NO_FILTERS = {
   side: Side.ANY,
   ids: [],
-  ledger: '',
   kinds: [],
   results: [],
   codes: [],
-  min_amount: '',
-  max_amount: '',
 };
 
 export async function getStatement(
@@ -244,15 +241,15 @@ function parseListRequest(request: ListTransfersRequest): TransferListRequest {
   const { account, ids, ledger, kinds, results, codes } = request;
   const side = parseSide(request.side) ?? '';
   return {
-    account,
+    account: account ?? '',
     side,
     ids,
-    ledger,
+    ledger: ledger ?? '',
     kinds,
     results,
     codes,
-    minAmount: request.min_amount,
-    maxAmount: request.max_amount,
+    minAmount: request.min_amount ?? '',
+    maxAmount: request.max_amount ?? '',
     labels: request.labels,
     by: parseTimeBasis(request.by),
     newestFirst: request.newest_first,

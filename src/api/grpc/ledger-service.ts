@@ -180,8 +180,8 @@ function accountListHandlers({ node, limits }: GrpcApi): UnaryHandlers {
       const page = {
         size: request.page_size,
         token: request.page_token,
-        ledger: request.ledger,
-        prefix: request.name_prefix,
+        ledger: request.ledger ?? '',
+        prefix: request.name_prefix ?? '',
         labels: labelFilterOf(request.labels),
         pattern: request.name_pattern,
         byBalance: request.by_balance ?? undefined,
@@ -247,8 +247,13 @@ function transferReadHandlers(api: GrpcApi): UnaryHandlers {
       );
       return { transfers: value.transfers.map(transferToWire), next_page_token: value.nextToken, position };
     },
-    async ListSagas(request, { budget }) {
-      const { value: sagas, position } = await sagasOf(ledger, request, decodeConsistency(request.consistency), budget);
+    async ListSagas({ partition, id = '', consistency }, { budget }) {
+      const { value: sagas, position } = await sagasOf(
+        ledger,
+        { partition, id },
+        decodeConsistency(consistency),
+        budget,
+      );
       return { sagas, position };
     },
   };

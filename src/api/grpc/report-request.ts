@@ -20,5 +20,11 @@ export function parseRange(
 export function parseReportRequest(request: wire.GetReportRequest): ReportRequest {
   const kind = REPORT_KINDS[request.kind];
   if (kind === undefined) throw invalid('kind', 'FILTER_INVALID', `There is no report of kind ${request.kind}.`);
-  return { ...request, ...parseRange(request), fiscalYearStart: request.fiscal_year_start, kind };
+  return {
+    ...request,
+    ...parseRange(request),
+    prefix: request.prefix ?? '',
+    fiscalYearStart: request.fiscal_year_start,
+    kind,
+  };
 }

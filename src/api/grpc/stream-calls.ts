@@ -6,6 +6,7 @@ import { type StreamRetention } from '../../ledger/metadata/stream-retention';
 import { EVENT_RECORD_TYPE } from '../../proto/event-types';
 import {
   type Consumer,
+  type CreateStreamRequest,
   type RecordFilter,
   type ConsumerPosition as PositionMessage,
   type DescribeStreamResponse,
@@ -13,6 +14,7 @@ import {
   type SetStreamRetentionRequest,
   type Stream,
 } from '../../proto/generated/log-v1';
+import { invalid } from '../../service/errors';
 import {
   type ConsumerView,
   deleteConsumer,
@@ -41,7 +43,7 @@ export function streamCalls(api: GrpcApi): UntypedServiceImplementation {
       return { stream: streamToWire(await createStream(node, stream, context)) };
     },
     SetStreamRetention: async (request, context) => ({
-      stream: streamToWire(await setStreamRetention(node, request.name, retentionOf(request), context)),
+      stream: streamToWire(await setStreamRetention(node, request.name, retentionChangeOf(request), context)),
     }),
     ListStreams: async (_request, context) => ({ streams: (await listStreams(node, context)).map(streamToWire) }),
     async DescribeStream({ name }, context) {
@@ -73,8 +75,19 @@ export function streamCalls(api: GrpcApi): UntypedServiceImplementation {
   } satisfies UnaryHandlers);
 }
 
-function retentionOf(request: SetStreamRetentionRequest): StreamRetention {
+function retentionOf(request: CreateStreamRequest): StreamRetention {
   return { retentionBytes: Number(request.retention_bytes), retentionMs: Number(request.retention_ms) };
+}
+
+/** On the wire, 0 cannot be told from an absent limit, so a flag removes one. */
+function retentionChangeOf(request: SetStreamRetentionRequest): StreamRetention {
+  const limitOf = (field: 'retention_bytes' | 'retention_ms'): number | undefined => {
+    const limit = Number(request[field]);
+    if (!request[`no_${field}`]) return limit || undefined;
+    if (limit === 0) return 0;
+    throw invalid(field, 'RETENTION_INVALID', `Give either ${field} or no_${field}, not both.`);
+  };
+  return { retentionBytes: limitOf('retention_bytes'), retentionMs: limitOf('retention_ms') };
 }
 
 function streamToWire({

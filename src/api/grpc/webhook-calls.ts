@@ -34,8 +34,12 @@ export function webhookCalls(api: GrpcApi): UntypedServiceImplementation {
         }),
       ),
     }),
-    async UpdateWebhook({ name, url, filter, batch_size: batchSize, concurrency }, context) {
-      await updateWebhook(node, { name, url, filter: filter ?? undefined, batchSize, concurrency }, context);
+    async UpdateWebhook({ name, url, filter, clear_filter: clearFilter, batch_size: batchSize, concurrency }, context) {
+      await updateWebhook(
+        node,
+        { name, url, filter: filter ?? undefined, clearFilter, batchSize, concurrency },
+        context,
+      );
       return {};
     },
     async DeleteWebhook({ name }, context) {

@@ -143,10 +143,8 @@ function parseCode(text: string): number {
   throw invalid('code', 'QUERY_INVALID', `A code must be an unsigned 32-bit integer, not ${JSON.stringify(text)}.`);
 }
 
-/** Parses `from` and `to`. An empty parameter, as sent by a web form, leaves that end of the range open. */
 function parseRange(query: URLSearchParams): { readonly from: Point | undefined; readonly to: Point | undefined } {
-  const end = (name: 'from' | 'to'): Point | undefined =>
-    (query.get(name) ?? '') === '' ? undefined : parsePoint(query, name, name);
+  const end = (name: 'from' | 'to'): Point | undefined => (query.has(name) ? parsePoint(query, name, name) : undefined);
   return { from: end('from'), to: end('to') };
 }
 
@@ -171,7 +169,7 @@ function parsePoint(query: URLSearchParams, name: string, end: 'from' | 'to'): P
   return point;
 }
 
-/** Parses a parameter that may be a date or a time, but not an offset. An empty value counts as absent. */
+/** Parses a parameter that may be a date or a time, but not an offset. */
 export function parseTime(text: string | null, name: string, timeZone: string | null = null): number | undefined {
   if (!text) return undefined;
   const time = timeZone ? checkedZone(timeZone).readTime(text) : readTime(text);

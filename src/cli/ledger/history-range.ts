@@ -44,9 +44,9 @@ export function addRangeOptions(command: Command): Command {
     .option('--newest-first', 'reverse the order', false);
 }
 
-/** Reads `--from` and `--to`. An empty value leaves that end of the range open. */
+/** Reads `--from` and `--to`. */
 export function withPoints<Flags extends RangeFlags>({ from, to, by, ...flags }: Flags): WithPoints<Flags> {
-  const points = zonedPoints({ from: from || undefined, to: to || undefined }, flags.timeZone);
+  const points = zonedPoints({ from, to }, flags.timeZone);
   const hasTime = Object.values(points).some((point) => 'time' in point);
   return { ...flags, ...points, by: by ?? (hasTime ? 'effective' : 'posting') };
 }

@@ -1,5 +1,6 @@
 import { Command, CommanderError } from 'commander';
 import { programVersion } from '../../platform/program-version';
+import { refuseEmptyValues } from '../empty-values';
 import { ExitCode, failureOf, redactUsage } from '../failure';
 import { useGroupedHelp } from '../grouped-help';
 import { COMMAND_MODULES, loaderOfCommand } from './command-modules';
@@ -17,6 +18,7 @@ export async function runLedger(args: readonly string[], terminal: Terminal): Pr
   const program = buildProgram(terminal);
   await addCommands(program, args, terminal);
   useGroupedHelp(program, LEDGER_HELP);
+  refuseEmptyValues(program);
   try {
     await program.parseAsync([...args], { from: 'user' });
     return ExitCode.DONE;

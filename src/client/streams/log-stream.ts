@@ -185,15 +185,22 @@ export class LogStream {
   }
 
   /**
-   * Replaces both retention limits of the stream. With `{}`, the retention flags of the nodes apply again.
+   * Changes the given retention limits of the stream, and 0 removes one. Without either limit, the retention flags of the
+   * nodes apply again.
    *
    * @example
    * await client.stream('orders').setRetention({ retentionMs: 7 * 86_400_000 });
    */
   async setRetention(retention: StreamRetention, options: CallOptions = {}): Promise<StreamView> {
-    const { retentionBytes = 0, retentionMs = 0 } = checked(args.streamRetention, retention, 'retention');
+    const { retentionBytes, retentionMs } = checked(args.streamRetention, retention, 'retention');
     const plan = { ...this.client.timed(args.callOptions, options), target: 'leader', kind: 'idempotent' } as const;
-    const request = { name: this.name, retention_bytes: retentionBytes, retention_ms: retentionMs };
+    const request = {
+      name: this.name,
+      retention_bytes: retentionBytes ?? 0,
+      retention_ms: retentionMs ?? 0,
+      no_retention_bytes: retentionBytes === 0,
+      no_retention_ms: retentionMs === 0,
+    };
     return streamView((await this.client.caller.unary(plan, LOG_SERVICE.SetStreamRetention, request)).stream!);
   }
 

@@ -56,8 +56,10 @@ export interface WebhookOptions extends WebhookDeliveryOptions {
 /** A setting that is omitted stays as it is. */
 export interface WebhookUpdate extends WebhookDeliveryOptions {
   readonly url?: string;
-  /** Replaces the whole filter, also for the records that are still waiting. `{}` selects everything. */
+  /** Each list replaces that list of the filter, also for the records that are still waiting. The others stay. */
   readonly filter?: WebhookFilter;
+  /** The lists to remove from the filter. The webhook then delivers more. */
+  readonly clearFilter?: readonly (keyof WebhookFilter)[];
 }
 
 /** What a deleted webhook had not delivered. */

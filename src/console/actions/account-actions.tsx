@@ -48,6 +48,29 @@ export function OpenAccount({ ledger }: { ledger: string }) {
   );
 }
 
+const REMOVALS = { min: 'Remove the minimum', max: 'Remove the maximum' } as const;
+
+function LimitRemoval({ side }: { side: keyof typeof REMOVALS }) {
+  return (
+    <label class="check">
+      <input type="checkbox" name={`no-${side}`} /> {REMOVALS[side]}
+    </label>
+  );
+}
+
+/** Has only what the user has changed, so that it does not undo another person's change of the other limit. */
+function limitChangeOf(account: Account, values: FormValues): object {
+  const change: Record<string, string | boolean> = {};
+  for (const side of ['min', 'max'] as const) {
+    const [field, text = ''] = [`${side}_balance` as const, values[side]];
+    if (values[`no-${side}`] !== undefined) change[`no_${field}`] = true;
+    else if (text === (account[field] ?? '')) continue;
+    else if (text === '') throw new Error(`A limit is empty. Enter an amount, or tick “${REMOVALS[side]}”.`);
+    else change[field] = text;
+  }
+  return change;
+}
+
 export function AccountActions({ account }: { account: Account }) {
   const { name, closed, frozen, min_balance: min, max_balance: max } = account;
   const update = async (change: object, close: () => void): Promise<void> => {
@@ -65,24 +88,29 @@ export function AccountActions({ account }: { account: Account }) {
             title="Change limits"
             action="Save"
             close={close}
-            submit={(values) =>
-              update({ min_balance: values['min'] || null, max_balance: values['max'] || null }, close)
-            }
+            submit={(values) => {
+              const change = limitChangeOf(account, values);
+              return Object.keys(change).length === 0 ? close() : update(change, close);
+            }}
           >
             <Field
               label="Minimum balance"
               name="min"
               initial={min ?? ''}
-              hint="Credits minus debits, zero or less. Leave it empty for no limit."
+              hint="Credits minus debits, zero or less."
+              placeholder={min === null ? 'No limit' : ''}
               isAmount
             />
+            {min !== null && <LimitRemoval side="min" />}
             <Field
               label="Maximum balance"
               name="max"
               initial={max ?? ''}
-              hint="Credits minus debits, zero or more. Leave it empty for no limit."
+              hint="Credits minus debits, zero or more."
+              placeholder={max === null ? 'No limit' : ''}
               isAmount
             />
+            {max !== null && <LimitRemoval side="max" />}
           </FormDialog>
         )}
       </WithDialog>

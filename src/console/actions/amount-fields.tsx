@@ -47,8 +47,9 @@ function ShareOrAmount({ payment, of }: AmountFieldsProps) {
         <Field
           label="Share"
           name="share"
-          placeholder="100%"
+          initial="100%"
           hint="A part of what is left in each currency, such as 50% or 1/3."
+          required
         />
       )}
     </>

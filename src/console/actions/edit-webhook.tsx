@@ -23,6 +23,8 @@ function parseList(text: string): string[] {
   return items.filter((item) => item !== '').map((item) => (/^".*"$/.test(item) ? (JSON.parse(item) as string) : item));
 }
 
+const allText = (label: string): string => `Deliver for all ${label.toLowerCase()}`;
+
 function keysOf<T extends object>(labels: T): (keyof T & string)[] {
   return Object.keys(labels) as (keyof T & string)[];
 }
@@ -40,11 +42,13 @@ export function EditWebhook({ webhook }: { webhook: Webhook }) {
     const valueOf = (name: string): string => values[name]?.trim() ?? '';
     const isChanged = (name: string): boolean => valueOf(name) !== initial[name];
     const change: Record<string, unknown> = isChanged('url') ? { url: valueOf('url') } : {};
-    const lists = keysOf(labels).filter(isChanged);
-    if (lists.length > 0) {
-      const changedLists = Object.fromEntries(lists.map((list) => [list, parseList(valueOf(list))]));
-      change['filter'] = { ...filter, ...changedLists };
-    }
+    const cleared = keysOf(labels).filter((list) => values[`all-${list}`] !== undefined);
+    const lists = keysOf(labels).filter((list) => isChanged(list) && !cleared.includes(list));
+    const emptied = lists.find((list) => parseList(valueOf(list)).length === 0);
+    if (emptied)
+      throw new Error(`${labels[emptied]} is empty. To remove this filter, tick “${allText(labels[emptied]!)}”.`);
+    if (lists.length > 0) change['filter'] = Object.fromEntries(lists.map((list) => [list, parseList(valueOf(list))]));
+    if (cleared.length > 0) change['clear_filter'] = cleared;
     for (const name of keysOf(NUMBERS).filter(isChanged)) {
       if (!/^\d+$/.test(valueOf(name))) throw new Error(`${NUMBERS[name]} must be a whole number.`);
       change[name] = Number(valueOf(name));
@@ -61,7 +65,18 @@ export function EditWebhook({ webhook }: { webhook: Webhook }) {
       {(close) => (
         <FormDialog title={`Edit ${webhook.name}`} action="Save" close={close} submit={(form) => submit(form, close)}>
           {field('url', 'URL', 'Waiting deliveries go to the new URL, with the same secret.', true)}
-          {keysOf(labels).map((list) => field(list, labels[list]!, 'Separated by commas. Empty means all.'))}
+          {keysOf(labels).map((list) => [
+            field(
+              list,
+              labels[list]!,
+              filter[list] ? 'Separated by commas.' : 'Separated by commas. There is no such filter yet.',
+            ),
+            filter[list] && (
+              <label key={`all-${list}`} class="check">
+                <input type="checkbox" name={`all-${list}`} /> {allText(labels[list]!)}
+              </label>
+            ),
+          ])}
           {field('batch_size', NUMBERS.batch_size, 'From 1 to 1,000. Above 1, each body is a JSON array.', true)}
           {field('concurrency', NUMBERS.concurrency, 'From 1 to 64 requests at once for each partition.', true)}
         </FormDialog>

@@ -2,6 +2,11 @@ import { FIX_REQUEST_ADVICE, type Reasons } from '../reason-table';
 
 export const HTTP_REASONS = {
   QUERY_INVALID: ['INVALID_ARGUMENT', 'A query parameter is invalid or unknown.', FIX_REQUEST_ADVICE],
+  HEADER_NOT_SUPPORTED: [
+    'INVALID_ARGUMENT',
+    'A header such as If-Match asks for something that the node would not do.',
+    'Send the request without it. A payment takes its conditions in the field "if".',
+  ],
   PATH_INVALID: ['INVALID_ARGUMENT', 'The path is not valid text.', FIX_REQUEST_ADVICE],
   JSON_INVALID: ['INVALID_ARGUMENT', 'The body is not the expected JSON.', FIX_REQUEST_ADVICE],
   FIELD_UNKNOWN: ['INVALID_ARGUMENT', 'The body has a field that this endpoint does not accept.', FIX_REQUEST_ADVICE],

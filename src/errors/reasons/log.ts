@@ -69,6 +69,11 @@ export const LOG_REASONS = {
     'The caller or the node has reached its limit of open streaming calls.',
     'Close some, or use another node. Operators can change --max-streams and --max-streams-per-caller.',
   ],
+  VALUE_EMPTY: [
+    'INVALID_ARGUMENT',
+    'A parameter, a filter or a field of an update is given but empty.',
+    'Give it a value, or leave it out.',
+  ],
   FILTER_INVALID: ['INVALID_ARGUMENT', 'The filter contains a value that no record can have.', FIX_REQUEST_ADVICE],
   FILTER_TOO_LARGE: [
     'INVALID_ARGUMENT',

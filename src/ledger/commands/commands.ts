@@ -346,6 +346,8 @@ export interface UpdateWebhookCommand {
   readonly filter: Buffer;
   readonly batchSize?: number | undefined;
   readonly concurrency?: number | undefined;
+  /** With `replacesFilter`: bit N is set if the filter's list with the field number N stays as it is. */
+  readonly keptLists?: number | undefined;
 }
 
 export interface DeleteWebhookCommand {

@@ -45,6 +45,7 @@ import {
   versionOfSplit,
   versionOfTransfer,
   versionOfUpdate,
+  versionOfWebhookUpdate,
 } from './field-versions';
 import { CHANGE_KEYS_VERSION } from './versions';
 
@@ -208,7 +209,7 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
   place_group: define(generic(METADATA_CODECS.place_group), 3, 'system'),
   commit_positions: define(guarded(generic(METADATA_CODECS.commit_positions)), 3, 'system'),
   create_webhook: define(guarded(generic(METADATA_CODECS.create_webhook)), 3, 'system'),
-  update_webhook: define(guarded(generic(METADATA_CODECS.update_webhook)), 7, 'system'),
+  update_webhook: define(guarded(generic(METADATA_CODECS.update_webhook)), [7, versionOfWebhookUpdate], 'system'),
   delete_webhook: define(guarded(generic(METADATA_CODECS.delete_webhook)), 3, 'system'),
   report_webhook: define(guarded(generic(METADATA_CODECS.report_webhook)), 3, 'system'),
   rotate_webhook_secret: define(guarded(generic(METADATA_CODECS.rotate_webhook_secret)), 4, 'system'),

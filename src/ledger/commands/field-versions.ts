@@ -14,6 +14,7 @@ import {
   type SettleCrossTransferCommand,
   type TransferCommand,
   type UpdateAccountCommand,
+  type UpdateWebhookCommand,
 } from './commands';
 import { usesControls } from './controls';
 import { type Send, type SplitCommand } from './split-command';
@@ -24,6 +25,7 @@ import {
   GRANTS_VERSION,
   KEPT_CONTROLS_VERSION,
   KEPT_GRANTS_VERSION,
+  KEPT_LISTS_VERSION,
   LOCKED_SETTINGS_VERSION,
   MONEY_FLOWS_VERSION,
   NET_AMOUNTS_VERSION,
@@ -92,6 +94,10 @@ export function versionOfUpdate(command: UpdateAccountCommand): number {
 export function versionOfChart({ entries }: SetChartCommand): number {
   if (entries.some(({ locked }) => locked)) return LOCKED_SETTINGS_VERSION;
   return entries.some(({ spendingLimits = [] }) => spendingLimits.length > 0) ? CONTROLS_VERSION : 0;
+}
+
+export function versionOfWebhookUpdate({ keptLists }: UpdateWebhookCommand): number {
+  return keptLists === undefined ? 0 : KEPT_LISTS_VERSION;
 }
 
 /** No release has checked the controls of the step's transfer, and old logs must replay identically. */

@@ -112,6 +112,8 @@ export const SETTLEMENTS_VERSION = 9;
 /** The condition `available_gte` counts from zero on an account without a minimum balance, instead of always passing. */
 export const BOUNDED_CONDITIONS_VERSION = 9;
 
+/** The update of a webhook can keep some lists of its filter. */
+export const KEPT_LISTS_VERSION = 10;
 /** A named consumer stores its filter, and its threshold for the age of unprocessed records. */
 export const CONSUMER_SETTINGS_VERSION = 10;
 /** An update can freeze or unfreeze one side and keep the other, and can be refused if it drops a spending limit. */

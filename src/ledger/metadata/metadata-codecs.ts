@@ -73,6 +73,7 @@ export const METADATA_CODECS = {
     filter: blob,
     batchSize: optional(uint, 0),
     concurrency: optional(uint, 0),
+    keptLists: optional(uint, 0),
   }),
   delete_webhook: commandCodec('delete_webhook', { name: text }),
   report_webhook: commandCodec('report_webhook', { name: text, state: uint, reason: text }),

@@ -93,14 +93,15 @@ export function updateWebhook(command: UpdateWebhookCommand, { webhooks }: Table
 /** The settings are merged here, so that concurrent updates of different ones do not undo each other. */
 function updatedSettings(stored: Buffer, command: UpdateWebhookCommand): Buffer {
   let { batchSize, concurrency } = command;
+  const { replacesFilter, keptLists = 0 } = command;
   const out = new WireWriter();
-  if (command.replacesFilter) out.raw(command.filter);
+  if (replacesFilter) out.raw(command.filter);
   const reader = new WireReader();
   reader.reset(stored, 0, stored.length);
   for (let start = 0; reader.next(); start = reader.at) {
     if (reader.field === DeliveryField.BATCH_SIZE) batchSize ??= reader.low;
     else if (reader.field === DeliveryField.CONCURRENCY) concurrency ??= reader.low;
-    else if (!command.replacesFilter) out.raw(stored.subarray(start, reader.at));
+    else if (!replacesFilter || (keptLists >>> reader.field) & 1) out.raw(stored.subarray(start, reader.at));
   }
   out.uint(DeliveryField.BATCH_SIZE, batchSize ?? 0);
   out.uint(DeliveryField.CONCURRENCY, concurrency ?? 0);

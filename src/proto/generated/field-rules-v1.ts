@@ -15,4 +15,6 @@ export interface FieldRule {
 
 export const FIELD_RULES: readonly FieldRule[] = [
   {"message":"AccountUpdate","field":"unfreeze","version":10,"hasPresence":true},
+  {"message":"UpdateWebhookRequest","field":"clear_filter","version":10,"hasPresence":false},
+  {"message":"UpdateWebhookRequest","field":"filter","version":10,"hasPresence":false},
 ];

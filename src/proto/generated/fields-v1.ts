@@ -258,6 +258,7 @@ export const UpdateWebhookField = {
   FILTER: 4,
   BATCH_SIZE: 5,
   CONCURRENCY: 6,
+  KEPT_LISTS: 7,
 } as const;
 
 export const DeleteWebhookField = {
@@ -716,7 +717,7 @@ export const WIRE_TYPES = {
   UpdateConsumer: 'bbbnnn',
   ConsumerFilter: 'nbbb',
   CreateWebhook: 'bbbbnbb',
-  UpdateWebhook: 'bbnbnn',
+  UpdateWebhook: 'bbnbnnn',
   DeleteWebhook: 'b',
   ReportWebhook: 'bnb',
   RotateWebhookSecret: 'bbn',

@@ -1325,7 +1325,7 @@ export interface GetBalancesResponseOut {
 export interface GetChartRequest<N = string> {
   ledger: string;
   consistency: Consistency<N> | null;
-  account: string;
+  account?: string;
 }
 
 export interface GetChartRequestOut {
@@ -1463,7 +1463,7 @@ export interface GetReportRequest<N = string> {
   to?: N;
   by?: number;
   depth: number;
-  prefix: string;
+  prefix?: string;
   consistency: Consistency<N> | null;
   fiscal_year_start: string;
   time_zone: string;
@@ -1953,9 +1953,9 @@ export interface LedgerSpecOut {
 export interface ListAccountsRequest<N = string> {
   page_size: number;
   page_token: string;
-  ledger: string;
+  ledger?: string;
   consistency: Consistency<N> | null;
-  name_prefix: string;
+  name_prefix?: string;
   labels: Label[];
   overdrawn: boolean;
   unswept?: boolean;
@@ -2062,7 +2062,7 @@ export interface ListLedgersResponseOut {
 
 export interface ListSagasRequest<N = string> {
   partition: number;
-  id: string;
+  id?: string;
   consistency: Consistency<N> | null;
 }
 
@@ -2083,15 +2083,15 @@ export interface ListSagasResponseOut {
 }
 
 export interface ListTransfersRequest<N = string> {
-  account: string;
+  account?: string;
   side: number;
   ids: string[];
-  ledger: string;
+  ledger?: string;
   kinds: string[];
   results: string[];
   codes: number[];
-  min_amount: string;
-  max_amount: string;
+  min_amount?: string;
+  max_amount?: string;
   by?: number;
   from_offset?: N;
   to_offset?: N;
@@ -3901,6 +3901,7 @@ export interface UpdateWebhook {
   filter: Buffer;
   batch_size: number;
   concurrency: number;
+  kept_lists: number;
   guard: ChangeGuard | null;
 }
 
@@ -3911,6 +3912,7 @@ export interface UpdateWebhookOut {
   filter?: Buffer;
   batch_size?: number;
   concurrency?: number;
+  kept_lists?: number;
   guard?: ChangeGuardOut | null;
 }
 

@@ -463,12 +463,16 @@ export interface SetStreamRetentionRequest<N = string> {
   name: string;
   retention_bytes: N;
   retention_ms: N;
+  no_retention_bytes: boolean;
+  no_retention_ms: boolean;
 }
 
 export interface SetStreamRetentionRequestOut {
   name?: string;
   retention_bytes?: Int64;
   retention_ms?: Int64;
+  no_retention_bytes?: boolean;
+  no_retention_ms?: boolean;
 }
 
 export interface SetStreamRetentionResponse<N = string> {
@@ -537,6 +541,7 @@ export interface UpdateWebhookRequest<N = string> {
   name: string;
   url?: string;
   filter: RecordFilter<N> | null;
+  clear_filter: string[];
   batch_size?: number;
   concurrency?: number;
 }
@@ -545,6 +550,7 @@ export interface UpdateWebhookRequestOut {
   name?: string;
   url?: string;
   filter?: RecordFilterOut | null;
+  clear_filter?: string[];
   batch_size?: number;
   concurrency?: number;
 }

@@ -160,6 +160,8 @@ export const SCHEMA: object = {
                 name: {"type":"string","id":1},
                 retention_bytes: {"type":"uint64","id":2},
                 retention_ms: {"type":"uint64","id":3},
+                no_retention_bytes: {"type":"bool","id":4},
+                no_retention_ms: {"type":"bool","id":5},
               },
             },
             SetStreamRetentionResponse: {
@@ -403,6 +405,7 @@ export const SCHEMA: object = {
                 name: {"type":"string","id":1},
                 url: {"type":"string","id":2,"options":{"proto3_optional":true}},
                 filter: {"type":"RecordFilter","id":3},
+                clear_filter: {"rule":"repeated","type":"string","id":4},
                 batch_size: {"type":"uint32","id":20,"options":{"proto3_optional":true}},
                 concurrency: {"type":"uint32","id":21,"options":{"proto3_optional":true}},
               },
@@ -1043,9 +1046,14 @@ export const SCHEMA: object = {
               },
             },
             ListSagasRequest: {
+              oneofs: {
+                _id: {
+                  oneof: ["id"],
+                },
+              },
               fields: {
                 partition: {"type":"uint32","id":1},
-                id: {"type":"string","id":2},
+                id: {"type":"string","id":2,"options":{"proto3_optional":true}},
                 consistency: {"type":"Consistency","id":3},
               },
             },
@@ -1075,6 +1083,12 @@ export const SCHEMA: object = {
             },
             ListAccountsRequest: {
               oneofs: {
+                _ledger: {
+                  oneof: ["ledger"],
+                },
+                _name_prefix: {
+                  oneof: ["name_prefix"],
+                },
                 _unswept: {
                   oneof: ["unswept"],
                 },
@@ -1088,9 +1102,9 @@ export const SCHEMA: object = {
               fields: {
                 page_size: {"type":"uint32","id":1},
                 page_token: {"type":"string","id":2},
-                ledger: {"type":"string","id":3},
+                ledger: {"type":"string","id":3,"options":{"proto3_optional":true}},
                 consistency: {"type":"Consistency","id":4},
-                name_prefix: {"type":"string","id":5},
+                name_prefix: {"type":"string","id":5,"options":{"proto3_optional":true}},
                 labels: {"rule":"repeated","type":"Label","id":40},
                 overdrawn: {"type":"bool","id":41},
                 unswept: {"type":"bool","id":42,"options":{"proto3_optional":true}},
@@ -1148,6 +1162,18 @@ export const SCHEMA: object = {
             },
             ListTransfersRequest: {
               oneofs: {
+                _account: {
+                  oneof: ["account"],
+                },
+                _ledger: {
+                  oneof: ["ledger"],
+                },
+                _min_amount: {
+                  oneof: ["min_amount"],
+                },
+                _max_amount: {
+                  oneof: ["max_amount"],
+                },
                 _from_offset: {
                   oneof: ["from_offset"],
                 },
@@ -1168,15 +1194,15 @@ export const SCHEMA: object = {
                 },
               },
               fields: {
-                account: {"type":"string","id":1},
+                account: {"type":"string","id":1,"options":{"proto3_optional":true}},
                 side: {"type":"Side","id":2},
                 ids: {"rule":"repeated","type":"string","id":3},
-                ledger: {"type":"string","id":4},
+                ledger: {"type":"string","id":4,"options":{"proto3_optional":true}},
                 kinds: {"rule":"repeated","type":"string","id":5},
                 results: {"rule":"repeated","type":"string","id":6},
                 codes: {"rule":"repeated","type":"uint32","id":7},
-                min_amount: {"type":"string","id":8},
-                max_amount: {"type":"string","id":9},
+                min_amount: {"type":"string","id":8,"options":{"proto3_optional":true}},
+                max_amount: {"type":"string","id":9,"options":{"proto3_optional":true}},
                 from_offset: {"type":"int64","id":11,"options":{"proto3_optional":true}},
                 to_offset: {"type":"int64","id":12,"options":{"proto3_optional":true}},
                 from_time: {"type":"uint64","id":13,"options":{"proto3_optional":true}},
@@ -1964,6 +1990,7 @@ export const SCHEMA: object = {
                 filter: {"type":"bytes","id":4},
                 batch_size: {"type":"uint32","id":5},
                 concurrency: {"type":"uint32","id":6},
+                kept_lists: {"type":"uint32","id":7},
                 guard: {"type":"ChangeGuard","id":99},
               },
             },
@@ -2542,10 +2569,15 @@ export const SCHEMA: object = {
               },
             },
             GetChartRequest: {
+              oneofs: {
+                _account: {
+                  oneof: ["account"],
+                },
+              },
               fields: {
                 ledger: {"type":"string","id":1},
                 consistency: {"type":"Consistency","id":2},
-                account: {"type":"string","id":3},
+                account: {"type":"string","id":3,"options":{"proto3_optional":true}},
               },
             },
             ChartResponse: {
@@ -2785,6 +2817,9 @@ export const SCHEMA: object = {
                 _by: {
                   oneof: ["by"],
                 },
+                _prefix: {
+                  oneof: ["prefix"],
+                },
                 _conversion: {
                   oneof: ["conversion"],
                 },
@@ -2796,7 +2831,7 @@ export const SCHEMA: object = {
                 to: {"type":"int64","id":4,"options":{"proto3_optional":true}},
                 by: {"type":"TimeBasis","id":5,"options":{"proto3_optional":true}},
                 depth: {"type":"uint32","id":6},
-                prefix: {"type":"string","id":7},
+                prefix: {"type":"string","id":7,"options":{"proto3_optional":true}},
                 consistency: {"type":"Consistency","id":8},
                 fiscal_year_start: {"type":"string","id":9},
                 time_zone: {"type":"string","id":10},

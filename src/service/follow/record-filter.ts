@@ -7,7 +7,7 @@ import { type LedgerReader } from '../../ledger/reader';
 import { type LogRecord, type Outcome } from '../../ledger/records/record-value';
 import { ResultCode, resultCodeByName, resultName } from '../../ledger/commands/result-codes';
 import { RecordType } from '../../log/chunk';
-import { invalid } from '../errors';
+import { emptyValue, invalid } from '../errors';
 import { type Limits } from '../../group/limits';
 import { type LogRecordView } from '../../group/node-port';
 import { AccountSelection } from './account-selection';
@@ -26,6 +26,18 @@ export interface FilterRequest {
   readonly results: readonly string[];
   /** Only for events; see `deliveryFilterOf`. */
   readonly event_types?: readonly string[];
+}
+
+/** The lists of a filter, in the order of their field numbers in log.v1.RecordFilter, which begin with 1. */
+export const FILTER_LISTS = ['types', 'commands', 'ledgers', 'accounts', 'handles', 'results', 'event_types'] as const;
+
+export function hasNoItems(filter: FilterRequest): boolean {
+  return FILTER_LISTS.every((list) => !filter[list]?.length);
+}
+
+/** In gRPC, a filter whose only list is empty arrives without any list, and would select everything. */
+export function refuseEmptyFilter(filter: FilterRequest | null | undefined): void {
+  if (filter && hasNoItems(filter)) throw emptyValue('filter');
 }
 
 const COMMAND_NAMES = new Set([

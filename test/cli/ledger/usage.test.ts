@@ -11,6 +11,22 @@ async function usage(args: string): Promise<string> {
 
 describe('wrong usage', () => {
   test.each([
+    [['transfers', '--account', ''], '--account is empty; give a value, or leave it out'],
+    [['transfers', '--account='], '--account is empty'],
+    [['transfers', '--ledger', ' '], '--ledger is empty'],
+    [['statement', 'A', '--from', ''], '--from is empty'],
+    [['sweep', '--prefix', ''], '--prefix is empty'],
+    [['consume', '--stream', ''], '--stream is empty'],
+    [['webhook', 'update', 'shop', '--account', 'A', '--account', ''], '--account is empty'],
+    [['--context', '', 'members'], '--context is empty'],
+    [['reverse', 'order', ''], 'the argument <amount> is empty; give a value, or leave it out'],
+    [['account', 'freeze', 'A', ''], 'the argument <name> is empty'],
+    [['stream', 'describe', ''], 'the argument <name> is empty'],
+  ])('an unset variable in %j', async (args, message) => {
+    expect(await ledger(args)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining(message) });
+  });
+
+  test.each([
     ['', 'name a command'],
     ['nonsense', "unknown command 'nonsense'"],
     ['transfer A B', "missing required argument 'amount'"],

@@ -158,11 +158,11 @@ func (r request) read(ctx context.Context, c *ledger.Client) (object, error) {
 		transaction, err := c.GetTransaction(ctx, r.ID)
 		return object{"posted": transaction.GetTotals().GetPosted(), "netPosted": transaction.GetNetTotals().GetPosted()}, err
 	case "accounts":
-		accounts := c.Accounts(ctx, &ledgerv1.ListAccountsRequest{NamePrefix: r.Prefix, Overdrawn: r.Overdrawn, Unswept: r.Unswept, PageSize: 2})
+		accounts := c.Accounts(ctx, &ledgerv1.ListAccountsRequest{NamePrefix: optional(r.Prefix), Overdrawn: r.Overdrawn, Unswept: r.Unswept, PageSize: 2})
 		return emit(r, accounts, func(a *ledgerv1.GetAccountResponse) string { return a.Account.Name })
 	case "byBalance":
 		filter := &ledgerv1.BalanceFilter{MinAvailable: r.Floor, Order: new("-available")}
-		accounts := c.Accounts(ctx, &ledgerv1.ListAccountsRequest{Ledger: r.Ledger, NamePrefix: r.Prefix, ByBalance: filter, PageSize: 1})
+		accounts := c.Accounts(ctx, &ledgerv1.ListAccountsRequest{Ledger: &r.Ledger, NamePrefix: optional(r.Prefix), ByBalance: filter, PageSize: 1})
 		return emit(r, accounts, func(a *ledgerv1.GetAccountResponse) string {
 			return a.Account.Name + " " + a.Funds.Posted + " " + a.Funds.Available
 		})
@@ -170,7 +170,7 @@ func (r request) read(ctx context.Context, c *ledger.Client) (object, error) {
 		holds := c.Holds(ctx, &ledgerv1.ListHoldsRequest{Account: r.Account, Side: ledgerv1.Side_SIDE_DEBIT, PageSize: 1})
 		return emit(r, holds, (*ledgerv1.TransferView).GetId)
 	case "statement":
-		transfers := c.Transfers(ctx, &ledgerv1.ListTransfersRequest{Account: r.Account, Labels: r.labels(), PageSize: 2})
+		transfers := c.Transfers(ctx, &ledgerv1.ListTransfersRequest{Account: &r.Account, Labels: r.labels(), PageSize: 2})
 		return emit(r, transfers, func(t *ledgerv1.ListedTransfer) string { return t.Entry.Change })
 	case "watch":
 		return emit(r, c.WatchBalances(ctx, r.Account), func(changed []*ledgerv1.Balance) string { return changed[0].Posted })
@@ -242,6 +242,14 @@ func eventText(e *ledger.Event) string {
 	}
 	slices.Sort(words[2:])
 	return strings.Join(words, " ")
+}
+
+// optional returns nil for a field that the scenario has left out.
+func optional(text string) *string {
+	if text == "" {
+		return nil
+	}
+	return &text
 }
 
 func (r request) labels() (labels []*ledgerv1.Label) {

@@ -12,9 +12,23 @@ from ._arguments import names_wrong_arguments
 from ._books import account_type_of
 from ._caller import ACCOUNTING, Caller
 from ._errors import Refused
+from ._filters import refuses_empty_arguments
 from ._inputs import point_in_time, time_basis
 from ._names import Result
-from ._values import Amount, Time, amount_text, label_dict, label_list, microseconds, names, optional_decimal, time_of
+from ._values import (
+    OMITTED,
+    Amount,
+    Omitted,
+    Time,
+    amount_text,
+    given,
+    label_dict,
+    label_list,
+    microseconds,
+    names,
+    optional_decimal,
+    time_of,
+)
 from .proto import accounting_pb2 as pb
 from .proto.ledger_pb2 import BY_EFFECT, BY_POSTING, Consistency
 
@@ -159,13 +173,12 @@ class Report:
         return {each.ledger: Decimal(each.rate) for each in self.message.conversion.rates}
 
 
-def _conversion(base: str, rates: Mapping[str, Amount] | None, ledgers: Iterable[str] | None) -> pb.Conversion | None:
-    if rates is None and ledgers is None:
+def _conversion(
+    base: str, rates: Mapping[str, Amount] | None, ledgers: Iterable[str] | Omitted
+) -> pb.Conversion | None:
+    codes = None if isinstance(ledgers, Omitted) else names(ledgers)
+    if rates is None and codes is None:
         return None
-    codes = None if ledgers is None else names(ledgers)
-    # The server would read this as "all ledgers".
-    if codes == []:
-        raise ValueError("The argument ledgers must name at least one ledger.")
     messages = [pb.ExchangeRate(ledger=code, rate=amount_text(rate)) for code, rate in (rates or {}).items()]
     return pb.Conversion(base=base, rates=messages, ledgers=codes)
 
@@ -177,9 +190,9 @@ def _report_request(
     before: Time | None,
     by_effective_time: bool,
     depth: int,
-    prefix: str,
+    prefix: str | Omitted,
     rates: Mapping[str, Amount] | None,
-    ledgers: Iterable[str] | None,
+    ledgers: Iterable[str] | Omitted,
     fiscal_year_start: str,
     time_zone: str,
     consistency: Consistency | None,
@@ -192,7 +205,7 @@ def _report_request(
         to=microseconds(before, time_zone),
         by=BY_EFFECT if by_effective_time else BY_POSTING,
         depth=depth,
-        prefix=prefix,
+        prefix=given(prefix, "prefix"),
         fiscal_year_start=fiscal_year_start,
         time_zone=time_zone,
         consistency=consistency,
@@ -207,6 +220,7 @@ def _row_of(m: pb.ReportRow) -> ReportRow:
     return ReportRow(m.name, type, m.accounts, *map(Decimal, (m.opening, m.debits, m.credits, m.closing, m.amount)))
 
 
+@refuses_empty_arguments
 @names_wrong_arguments
 class AccountingCalls:
     _caller: Caller
@@ -247,13 +261,13 @@ class AccountingCalls:
         *,
         sum_by: Iterable[str],
         subaccounts: bool = False,
-        labels: Mapping[str, str] | None = None,
+        labels: Mapping[str, str] | Omitted = OMITTED,
         since: Time | None = None,
         before: Time | None = None,
         time_zone: str = "",
         by_effective_time: bool = True,
         rates: Mapping[str, Amount] | None = None,
-        ledgers: Iterable[str] | None = None,
+        ledgers: Iterable[str] | Omitted = OMITTED,
         consistency: Consistency | None = None,
         timeout: float | None = None,
     ) -> Sums:
@@ -284,7 +298,7 @@ class AccountingCalls:
         subaccounts: bool = False,
         ledger: str = "",
         group: Literal["transfer", "transaction"] = "transfer",
-        labels: Mapping[str, str] | None = None,
+        labels: Mapping[str, str] | Omitted = OMITTED,
         since: Time | None = None,
         before: Time | None = None,
         time_zone: str = "",
@@ -368,9 +382,9 @@ class AccountingCalls:
         before: Time | None = None,
         by_effective_time: bool = True,
         depth: int = 0,
-        prefix: str = "",
+        prefix: str | Omitted = OMITTED,
         rates: Mapping[str, Amount] | None = None,
-        ledgers: Iterable[str] | None = None,
+        ledgers: Iterable[str] | Omitted = OMITTED,
         fiscal_year_start: str = "",
         time_zone: str = "",
         consistency: Consistency | None = None,
@@ -407,9 +421,9 @@ class AccountingCalls:
         before: Time | None = None,
         by_effective_time: bool = True,
         depth: int = 0,
-        prefix: str = "",
+        prefix: str | Omitted = OMITTED,
         rates: Mapping[str, Amount] | None = None,
-        ledgers: Iterable[str] | None = None,
+        ledgers: Iterable[str] | Omitted = OMITTED,
         fiscal_year_start: str = "",
         time_zone: str = "",
         details: bool = False,

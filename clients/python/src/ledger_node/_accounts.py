@@ -8,6 +8,7 @@ from ._arguments import names_wrong_arguments
 from ._caller import LEDGER, Caller
 from ._consistency import at_least
 from ._errors import require_ok
+from ._filters import refuses_empty_arguments
 from ._inputs import (
     UNLIMITED,
     Freeze,
@@ -20,11 +21,12 @@ from ._inputs import (
     point_in_time,
     spending_message,
 )
-from ._values import Amount, Time, label_list, names, optional_amount
+from ._values import OMITTED, Amount, Omitted, Time, given, label_list, names, optional_amount
 from ._views import Account, Balance, account_of, balance_of, grant_balance_of
 from .proto import ledger_pb2 as pb
 
 
+@refuses_empty_arguments
 @names_wrong_arguments
 class AccountCalls:
     _caller: Caller
@@ -150,9 +152,9 @@ class AccountCalls:
     async def accounts(
         self,
         *,
-        ledger: str = "",
-        prefix: str = "",
-        pattern: str | None = None,
+        ledger: str | Omitted = OMITTED,
+        prefix: str | Omitted = OMITTED,
+        pattern: str | Omitted = OMITTED,
         min_posted: Amount | None = None,
         max_posted: Amount | None = None,
         min_available: Amount | None = None,
@@ -161,7 +163,7 @@ class AccountCalls:
         grants: bool = False,
         overdrawn: bool = False,
         unswept: bool = False,
-        labels: Mapping[str, str] | None = None,
+        labels: Mapping[str, str] | Omitted = OMITTED,
         page_size: int = 1000,
         consistency: pb.Consistency | None = None,
         timeout: float | None = None,
@@ -180,10 +182,10 @@ class AccountCalls:
             grants=grants,
         )
         request = pb.ListAccountsRequest(
-            name_pattern=pattern,
+            name_pattern=given(pattern, "pattern"),
             by_balance=by_balance if by_balance.ListFields() else None,
-            ledger=ledger,
-            name_prefix=prefix,
+            ledger=given(ledger, "ledger"),
+            name_prefix=given(prefix, "prefix"),
             overdrawn=overdrawn,
             labels=label_list(labels),
             page_size=page_size,

@@ -8,8 +8,9 @@ from typing import Literal, cast
 
 from ._arguments import names_wrong_arguments
 from ._caller import ACCOUNTING, Caller
+from ._filters import refuses_empty_arguments
 from ._inputs import UNLIMITED, Limit, Period, SpendingLimit, spending_message
-from ._values import Time, microseconds, names, optional_amount, optional_decimal, time_of
+from ._values import OMITTED, Omitted, Time, given, microseconds, names, optional_amount, optional_decimal, time_of
 from .proto import accounting_pb2 as pb
 from .proto import record_pb2
 from .proto.ledger_pb2 import Consistency
@@ -129,6 +130,7 @@ def _period_of(m: pb.ClosedPeriodInfo) -> ClosedPeriod:
     return ClosedPeriod(time_of(m.before), time_of(m.closed_at), m.HasField("seal"), _totals_of(m.totals), m)
 
 
+@refuses_empty_arguments
 @names_wrong_arguments
 class BookCalls:
     _caller: Caller
@@ -153,13 +155,18 @@ class BookCalls:
         return _chart_of(m)
 
     async def chart(
-        self, ledger: str, *, account: str = "", consistency: Consistency | None = None, timeout: float | None = None
+        self,
+        ledger: str,
+        *,
+        account: str | Omitted = OMITTED,
+        consistency: Consistency | None = None,
+        timeout: float | None = None,
     ) -> Chart:
         """Returns the chart of a ledger, which has no entries until one is set.
 
         With `account`, it has only the entry for that account, and permission to read that account is enough.
         """
-        request = pb.GetChartRequest(ledger=ledger, account=account, consistency=consistency)
+        request = pb.GetChartRequest(ledger=ledger, account=given(account, "account"), consistency=consistency)
         return _chart_of(await self._caller.call(ACCOUNTING + "GetChart", request, pb.ChartResponse, "read", timeout))
 
     async def close_period(

@@ -8,6 +8,7 @@ from decimal import Decimal
 from typing import Literal, cast
 
 from ._arguments import names_wrong_arguments
+from ._filters import refuses_empty_arguments
 from ._names import Result
 from ._streams import StreamCalls
 from ._values import Time, label_dict, microseconds, names, optional_decimal, time_of
@@ -114,6 +115,7 @@ def _request(
     )
 
 
+@refuses_empty_arguments
 @names_wrong_arguments
 class EventCalls(StreamCalls):
     async def list_events(

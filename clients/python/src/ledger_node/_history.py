@@ -5,13 +5,15 @@ from typing import Literal
 
 from ._arguments import names_wrong_arguments
 from ._caller import LEDGER, Caller
+from ._filters import refuses_empty_arguments
 from ._ids import Id, id_text
 from ._inputs import time_basis
-from ._values import Amount, Time, label_list, microseconds, names, optional_amount
+from ._values import OMITTED, Amount, Omitted, Time, given, label_list, microseconds, names, optional_amount
 from ._views import PastTransaction, PastTransfer, transaction_of, transfer_of
 from .proto import ledger_pb2 as pb
 
 
+@refuses_empty_arguments
 @names_wrong_arguments
 class HistoryCalls:
     _caller: Caller
@@ -92,11 +94,11 @@ class HistoryCalls:
 
     async def transfers(
         self,
-        account: str = "",
+        account: str | Omitted = OMITTED,
         *,
         subaccounts: bool = False,
-        ledger: str = "",
-        labels: Mapping[str, str] | None = None,
+        ledger: str | Omitted = OMITTED,
+        labels: Mapping[str, str] | Omitted = OMITTED,
         kinds: Iterable[str] = (),
         results: Iterable[str] = (),
         codes: Iterable[int] = (),
@@ -116,8 +118,8 @@ class HistoryCalls:
         With `subaccounts`, the list also covers the accounts below `account`, in `ledger` or else in its own ledger.
         """
         request = pb.ListTransfersRequest(
-            account=account,
-            ledger=ledger,
+            account=given(account, "account"),
+            ledger=given(ledger, "ledger"),
             labels=label_list(labels),
             kinds=names(kinds),
             results=names(results),

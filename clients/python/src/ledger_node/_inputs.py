@@ -29,7 +29,7 @@ class Unlimited(enum.Enum):
 
 
 UNLIMITED: Final = Unlimited.UNLIMITED
-"""Removes a balance limit. `None` never does: it means that the limit is not specified."""
+"""Removes a limit. `None` never does: it means that the limit is not specified."""
 
 Limit = Amount | Unlimited | None
 Freeze = Literal["none", "debits", "credits", "all"]

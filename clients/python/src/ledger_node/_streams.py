@@ -1,4 +1,4 @@
-"""The calls for streams. The empty name means the ledger's own log."""
+"""The calls for streams. Without the name of a stream, they use the ledger's own log."""
 
 import logging
 from collections.abc import AsyncGenerator
@@ -12,9 +12,11 @@ from ._arguments import names_wrong_arguments
 from ._attempts import Attempts
 from ._caller import LOG, Caller, Kind
 from ._errors import CallFailed
+from ._filters import refuses_empty_arguments
+from ._inputs import UNLIMITED, Unlimited
 from ._link import Link
 from ._member import Member
-from ._values import Time, microseconds, milliseconds, to_bytes
+from ._values import OMITTED, Omitted, Time, given, microseconds, milliseconds, to_bytes
 from ._views import Record, record_of
 from .proto import log_pb2 as pb
 
@@ -22,6 +24,7 @@ _DEFAULT_PROCESSING_TIMEOUT_MS = 30_000
 _MAX_PROCESSING_TIMEOUT_MS = 86_400_000
 
 
+@refuses_empty_arguments
 @names_wrong_arguments
 class StreamCalls:
     _caller: Caller
@@ -49,13 +52,17 @@ class StreamCalls:
         self,
         name: str,
         *,
-        retention_bytes: int = 0,
-        retention_age: timedelta | None = None,
+        retention_bytes: int | Unlimited | None = None,
+        retention_age: timedelta | Unlimited | None = None,
         timeout: float | None = None,
     ) -> pb.Stream:
-        """Replaces both limits of a stream. Without a limit, the stream follows the retention flags of the nodes."""
+        """Changes the given limits, and UNLIMITED removes one. Without either, the flags of the nodes apply again."""
         request = pb.SetStreamRetentionRequest(
-            name=name, retention_bytes=retention_bytes, retention_ms=milliseconds(retention_age)
+            name=name,
+            retention_bytes=None if retention_bytes is UNLIMITED else retention_bytes,
+            retention_ms=None if retention_age is UNLIMITED else milliseconds(retention_age),
+            no_retention_bytes=retention_bytes in (UNLIMITED, 0),
+            no_retention_ms=retention_age is UNLIMITED,
         )
         method = LOG + "SetStreamRetention"
         return (await self._caller.call(method, request, pb.SetStreamRetentionResponse, "idempotent", timeout)).stream
@@ -88,7 +95,7 @@ class StreamCalls:
         *,
         partition: int | None = None,
         offset: int = 0,
-        filter: pb.RecordFilter | None = None,
+        filter: pb.RecordFilter | Omitted = OMITTED,
         stream_created_at: int = 0,
     ) -> AsyncGenerator[Record]:
         """Yields the records of one partition without gaps or duplicates, and waits for more at its end.
@@ -97,13 +104,14 @@ class StreamCalls:
         has been created again. With an offset that you have stored, also give the `created_at` that `describe_stream`
         returned for its stream.
         """
-        request = pb.ConsumeRequest(stream=stream, partition=partition, offset=offset, filter=filter, max_records=1000)
+        wanted = given(filter, "filter")
+        request = pb.ConsumeRequest(stream=stream, partition=partition, offset=offset, filter=wanted, max_records=1000)
         request.stream_created_at = stream_created_at
         async with aclosing(self._caller.follow(LOG + "ConsumeStream", request, pb.ConsumeResponse)) as responses:
             async for response in responses:
                 request.stream_created_at = request.stream_created_at or response.stream_created_at
                 for record in response.records:
-                    if record.offset < offset or (filter is None and record.offset != offset):
+                    if record.offset < offset or (wanted is None and record.offset != offset):
                         message = f"The stream has offset {record.offset} where {offset} was expected."
                         raise CallFailed(StatusCode.INTERNAL, "MALFORMED_ANSWER", message)
                     yield record_of(record, request.partition)

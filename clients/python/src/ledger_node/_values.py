@@ -26,7 +26,7 @@ class Omitted(enum.Enum):
 
 
 OMITTED: Final = Omitted.OMITTED
-"""The default of an amount, share or bound. Passing it is like leaving the argument out, whereas `None` is refused."""
+"""The default of an amount, share, bound or filter. It is like leaving the argument out, whereas `None` is refused."""
 
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _MICROSECOND = timedelta(microseconds=1)
@@ -159,8 +159,10 @@ def milliseconds(duration: timedelta | None) -> int | None:
     return -(-duration // timedelta(milliseconds=1))
 
 
-def label_list(labels: Mapping[str, str] | None) -> list[Label] | None:
-    return [Label(key=key, value=value) for key, value in labels.items()] if labels else None
+def label_list(labels: Mapping[str, str] | Omitted | None) -> list[Label] | None:
+    if not labels or isinstance(labels, Omitted):
+        return None
+    return [Label(key=key, value=value) for key, value in labels.items()]
 
 
 def label_dict(labels: Iterable[Label]) -> dict[str, str]:

@@ -1,10 +1,11 @@
 /** The errors of requests that were refused before they were decoded. */
 import { DEFAULT_LIMITS } from '../../../group/limits';
-import { type MalformedRequest } from '../../../proto/malformed';
+import { BlankFieldRequest, type MalformedRequest } from '../../../proto/malformed';
 import { OversizedRequest } from '../../../proto/oversized';
-import { ApiError, invalid } from '../../../service/errors';
+import { ApiError, emptyValue, invalid } from '../../../service/errors';
 
 export function undecodedRequestError(request: MalformedRequest): ApiError {
+  if (request instanceof BlankFieldRequest) return emptyValue(request.field);
   if (!(request instanceof OversizedRequest)) {
     return new ApiError('MALFORMED_REQUEST', `The request is not a valid message: ${request.reason}.`);
   }

@@ -6,7 +6,7 @@ import { streamObject } from '../../../security/permissions/objects';
 import { type Budget } from '../../../service/deadline';
 import { ApiError } from '../../../service/errors';
 import { type FeedPage, recordPages } from '../../../service/follow/record-feed';
-import { RecordFilter } from '../../../service/follow/record-filter';
+import { RecordFilter, refuseEmptyFilter } from '../../../service/follow/record-filter';
 import { requireStartInLog } from '../../../service/streams/log-range';
 import { type ReadPartition } from '../../../service/streams/partitions';
 import { type GrpcApi } from '../grpc-api';
@@ -24,6 +24,7 @@ export function consumeStream(api: GrpcApi): (call: SubscriptionCall<ConsumeRequ
     const { stream } = request;
     const access = api.accessOf(call);
     access.authorize('consume', streamObject(stream));
+    refuseEmptyFilter(request.filter);
     const filter = request.filter === null ? undefined : new RecordFilter(request.filter, api.limits);
     const budget = () => api.stepBudget(call);
     const from = offsetOf(request.offset);

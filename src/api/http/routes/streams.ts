@@ -172,7 +172,7 @@ export const STREAM_ROUTES = [
   route('POST /api/v1/streams/{name}/retention', {
     id: 'setStreamRetention',
     isChange: true,
-    summary: 'Replace both retention limits of a stream; without a limit, the flags of the nodes apply',
+    summary: 'Change the retention limits of a stream; an omitted limit stays as it is, and 0 removes one',
     permission: CHANGE_STREAM,
     body: requestBody('RetentionRequest', RETENTION_FIELDS, { example: { retention_ms: 604_800_000 } }),
     responses: { 200: ['The stream.', StreamSchema], 404: 'There is no such stream.' },

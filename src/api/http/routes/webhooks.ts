@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { DELIVERY_FORMATS, type DeliveryFormat, EVENT_RECORD_TYPE } from '../../../proto/event-types';
 import { needsOnAllObjects } from '../../../security/permissions/call-permissions';
 import { invalid } from '../../../service/errors';
-import { type FilterRequest } from '../../../service/follow/record-filter';
+import { FILTER_LISTS, type FilterRequest } from '../../../service/follow/record-filter';
 import {
   createWebhook,
   deleteWebhook,
@@ -53,7 +53,7 @@ const Filter = requestBody(
     event_types: stringListField,
   },
   {
-    description: 'A record must match one item of each list. If omitted, all records match.',
+    description: 'A record must match one item of each list that is given. An empty list or filter is refused.',
   },
 );
 
@@ -92,11 +92,15 @@ const UpdateRequest = requestBody(
   {
     url: field.text().optional().describe('The new URL, which also gets the deliveries that are waiting.'),
     filter: field.objectOf(Filter, 'in filter').optional(),
+    clear_filter: z
+      .array(field.oneOf(FILTER_LISTS), 'must be a list')
+      .optional()
+      .describe('The lists to remove from the filter. The webhook then delivers more.'),
     batch_size: field.wholeNumber.optional().describe('From 1 to 1,000. Above 1, each body is an array.'),
     concurrency: field.wholeNumber.optional().describe('From 1 to 64.'),
   },
   {
-    description: 'An omitted setting stays as it is. `filter` replaces the whole filter, and `{}` selects everything.',
+    description: 'An omitted setting stays as it is, and so does each list that `filter` omits.',
     example: { batch_size: 100 },
   },
 );
@@ -202,9 +206,9 @@ export const WEBHOOK_ROUTES = [
     },
     async handle(request, { node }) {
       const { name } = request.params;
-      const { url, batch_size: batchSize, concurrency } = request.body;
+      const { url, clear_filter: clearFilter, batch_size: batchSize, concurrency } = request.body;
       const filter = filterOf(request.body.filter, undefined);
-      await updateWebhook(node, { name, url, filter, batchSize, concurrency }, request);
+      await updateWebhook(node, { name, url, filter, clearFilter, batchSize, concurrency }, request);
       return ok({ updated: name });
     },
   }),

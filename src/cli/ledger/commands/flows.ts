@@ -21,7 +21,7 @@ import { labelRows, labelChangeOf } from '../label-options';
 import { amountCell, timeText, type Cell } from '../output';
 import { type Session, type WriteRequest, oneOf } from '../session';
 import { balanceJson, printResultingBalances } from '../balance-output';
-import { optionalAmount, timeoutOf } from './kinds-of-transfers';
+import { timeoutOf } from './kinds-of-transfers';
 import { addCommonOptions, commonInput, type CommonOptions, refusalOf } from './transfers';
 
 export interface PartyOptions {
@@ -142,7 +142,7 @@ function addTransactionCommands(program: Command, session: () => Session): void 
     if (action === 'post') command.option('--keep-rest', 'leave the rest on hold, for further posts');
     addFlowOptions(command).action((transaction: string, amount: string | undefined, options: FollowUpOptions) => {
       const { ledger, share, divide } = options;
-      const input = { ...flowInput(options), ...optionalAmount(amount), ...definedFields({ ledger, share, divide }) };
+      const input = { ...flowInput(options), ...definedFields({ amount, ledger, share, divide }) };
       return runFlow(session(), { ...input, reference: transaction }, (client, id) =>
         client[`${action}Transaction`](transaction, { ...input, id }),
       );

@@ -4,7 +4,6 @@ import { type ReadPosition, type TransferInput, type TransferView } from '../../
 import { durationMs } from '../arguments';
 import { type Cell, timeText } from '../output';
 import { type Session } from '../session';
-import { UsageError } from '../terminal';
 import { addHoldsCommand } from './holds';
 import {
   addBalanceCommand,
@@ -83,8 +82,8 @@ export function addTransferKinds(program: Command, submit: TransferSubmitter): v
         {
           ...commonInput(options),
           kind: 'post',
-          pendingId: requireEarlierId(pendingId),
-          ...optionalAmount(amount),
+          pendingId,
+          ...definedFields({ amount }),
           ...definedFields({ debitAccount: options.from, creditAccount: options.to }),
         },
         options,
@@ -98,11 +97,8 @@ export function addTransferKinds(program: Command, submit: TransferSubmitter): v
   addCommonOptions(voidCommand)
     .option('--keep-rest', 'leave the rest on hold, which an amount implies')
     .action((pendingId: string, amount: string | undefined, options: CommonOptions) => {
-      const part = amount !== undefined && { ...optionalAmount(amount), keepRest: true };
-      return submit(
-        { ...commonInput(options), kind: 'void', pendingId: requireEarlierId(pendingId), ...part },
-        options,
-      );
+      const part = amount !== undefined && { amount, keepRest: true };
+      return submit({ ...commonInput(options), kind: 'void', pendingId, ...part }, options);
     });
   addAdjustCommand(program, submit);
   const reverseCommand = program
@@ -111,7 +107,7 @@ export function addTransferKinds(program: Command, submit: TransferSubmitter): v
     .argument('<transfer>', 'id of the transfer; for a posted hold, the id of the post')
     .argument('[amount]', 'partial amount (default: the whole amount)');
   addCommonOptions(reverseCommand).action((reverses: string, amount: string | undefined, options: CommonOptions) =>
-    submit({ ...commonInput(options), reverses: requireEarlierId(reverses), ...optionalAmount(amount) }, options),
+    submit({ ...commonInput(options), reverses, ...definedFields({ amount }) }, options),
   );
 }
 
@@ -124,30 +120,13 @@ function addAdjustCommand(program: Command, submit: TransferSubmitter): void {
   addCommonOptions(adjustCommand)
     .option('--expires-in <duration>', 'release the hold after this time from now, such as 30m or 7d')
     .action((pendingId: string, amount: string | undefined, options: HoldOptions) => {
-      const change = { ...optionalAmount(amount), ...timeoutOf(options) };
-      return submit(
-        { ...commonInput(options), kind: 'adjust', pendingId: requireEarlierId(pendingId), ...change },
-        options,
-      );
+      const change = { ...definedFields({ amount }), ...timeoutOf(options) };
+      return submit({ ...commonInput(options), kind: 'adjust', pendingId, ...change }, options);
     });
 }
 
 export function timeoutOf({ expiresIn }: { readonly expiresIn?: string }): { readonly timeoutMs?: number } {
   return expiresIn === undefined ? {} : { timeoutMs: durationMs('--expires-in', expiresIn, MIN_MS_WITHOUT_UNIT) };
-}
-
-function requireEarlierId(id: string): string {
-  if (id === '') throw new UsageError('the id of the earlier transfer is empty');
-  return id;
-}
-
-/**
- * Rejects an empty amount. It usually comes from an unset shell variable, and must not be taken to mean the whole
- * amount.
- */
-export function optionalAmount(amount: string | undefined): { readonly amount?: string } {
-  if (amount === '') throw new UsageError('the amount is empty; leave it out to mean the whole amount');
-  return amount === undefined ? {} : { amount };
 }
 
 export function printTransfer(

@@ -59,7 +59,7 @@ export function addStreamCommands(program: Command, session: () => Session): voi
     )
     .action((name: string, flags: CreateFlags) => create(session(), name, flags));
   addRetentionOptions(stream.command('set-retention'))
-    .description('replace both retention limits of a stream')
+    .description('change the given retention limits of a stream, and keep the other')
     .argument('<name>', 'stream name')
     .option('--default', 'follow the retention flags of the nodes again', false)
     .action((name: string, flags: RetentionFlags & { default: boolean }) =>
@@ -122,14 +122,20 @@ function addConsumerCommands(stream: Command, session: () => Session): void {
 
 function addRetentionOptions(command: Command): Command {
   return command
-    .option('--retention-bytes <size>', 'trim each partition to this size, such as 10GiB', parseSize)
-    .option('--retention-age <duration>', 'delete records that are older, such as 7d', (value) =>
-      durationMs('--retention-age', value, Infinity),
+    .option('--retention-bytes <size>', 'trim each partition to this size, such as 10GiB, or none', retentionBytesOf)
+    .option('--retention-age <duration>', 'delete records that are older, such as 7d, or none', (value) =>
+      value === 'none' ? 0 : durationMs('--retention-age', value, Infinity),
     );
 }
 
+function retentionBytesOf(value: string): number {
+  if (value === 'none') return 0;
+  const bytes = parseSize(value);
+  if (bytes === 0) throw new UsageError('--retention-bytes: give at least 1MiB, or none');
+  return bytes;
+}
+
 function retentionOf({ retentionBytes, retentionAge }: RetentionFlags): StreamRetention {
-  if (retentionBytes === 0) throw new UsageError('--retention-bytes: give at least 1MiB, or leave the flag out');
   return definedFields({ retentionBytes, retentionMs: retentionAge });
 }
 
@@ -195,7 +201,8 @@ async function setRetention(
   const hasLimit = Object.keys(limits).length > 0;
   if (hasLimit === isDefault)
     throw new UsageError('give --retention-bytes, --retention-age or both, or else --default');
-  printStream(session, await session.withClient((client) => client.stream(name).setRetention(limits)));
+  const change = isDefault ? { retentionBytes: 0, retentionMs: 0 } : limits;
+  printStream(session, await session.withClient((client) => client.stream(name).setRetention(change)));
 }
 
 function printStream({ output }: Session, stream: StreamView): void {

@@ -5,7 +5,6 @@ import { definedFields } from '../../../platform/values';
 import { runDryRun } from '../dry-run';
 import { type Session } from '../session';
 import { readDocument } from '../read-document';
-import { UsageError } from '../terminal';
 import { readTransaction } from '../transaction-text';
 import { balanceJson, printResultingBalances } from '../balance-output';
 import { refusalOf, addControlOptions, writeRequestOf } from './transfers';
@@ -36,7 +35,6 @@ export function addTransactionCommand(program: Command, session: () => Session):
 }
 
 async function runTransaction(session: Session, file: string | undefined, options: TransactionOptions): Promise<void> {
-  if (options.id === '') throw new UsageError('transaction: --id is empty; an id has 1 to 64 bytes');
   const {
     dryRun,
     id: givenId,

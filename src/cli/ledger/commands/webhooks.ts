@@ -25,6 +25,7 @@ interface ShowFlags {
   readonly fullUrls: boolean;
 }
 
+const FILTER_LISTS = ['types', 'commands', 'ledgers', 'accounts', 'handles', 'results', 'eventTypes'] as const;
 const FULL_URLS_HELP = 'also show the parts of URLs that may be credentials';
 
 export function addWebhookCommands(program: Command, session: () => Session): void {
@@ -106,8 +107,11 @@ async function update(session: Session, name: string, flags: UpdateFlags): Promi
     throw new UsageError('webhook update: give --url, --batch-size, --concurrency or a filter');
   const { state } = await session.withClient(async (client) => {
     const webhook = findWebhook(await client.webhooks(), name);
-    const filter = clearFilter ? { ...lists } : lists && { ...webhook.filter, ...lists };
-    await client.updateWebhook(name, definedFields({ url, filter, batchSize, concurrency }));
+    const cleared = clearFilter ? FILTER_LISTS.filter((list) => !lists || !(list in lists)) : undefined;
+    await client.updateWebhook(
+      name,
+      definedFields({ url, filter: lists, clearFilter: cleared, batchSize, concurrency }),
+    );
     return webhook;
   });
   session.output.record({ updated: name }, [['updated', name]]);

@@ -169,14 +169,18 @@ class CreateStreamResponse(_message.Message):
     def __init__(self, stream: _Optional[_Union[Stream, _Mapping]] = ...) -> None: ...
 
 class SetStreamRetentionRequest(_message.Message):
-    __slots__ = ("name", "retention_bytes", "retention_ms")
+    __slots__ = ("name", "retention_bytes", "retention_ms", "no_retention_bytes", "no_retention_ms")
     NAME_FIELD_NUMBER: _ClassVar[int]
     RETENTION_BYTES_FIELD_NUMBER: _ClassVar[int]
     RETENTION_MS_FIELD_NUMBER: _ClassVar[int]
+    NO_RETENTION_BYTES_FIELD_NUMBER: _ClassVar[int]
+    NO_RETENTION_MS_FIELD_NUMBER: _ClassVar[int]
     name: str
     retention_bytes: int
     retention_ms: int
-    def __init__(self, name: _Optional[str] = ..., retention_bytes: _Optional[int] = ..., retention_ms: _Optional[int] = ...) -> None: ...
+    no_retention_bytes: bool
+    no_retention_ms: bool
+    def __init__(self, name: _Optional[str] = ..., retention_bytes: _Optional[int] = ..., retention_ms: _Optional[int] = ..., no_retention_bytes: _Optional[bool] = ..., no_retention_ms: _Optional[bool] = ...) -> None: ...
 
 class SetStreamRetentionResponse(_message.Message):
     __slots__ = ("stream",)
@@ -434,18 +438,20 @@ class Webhook(_message.Message):
     def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., state: _Optional[str] = ..., reason: _Optional[str] = ..., since: _Optional[int] = ..., next_offset: _Optional[int] = ..., lag: _Optional[int] = ..., created_at: _Optional[int] = ..., created_by: _Optional[str] = ..., next_offsets: _Optional[_Iterable[int]] = ..., batch_size: _Optional[int] = ..., concurrency: _Optional[int] = ...) -> None: ...
 
 class UpdateWebhookRequest(_message.Message):
-    __slots__ = ("name", "url", "filter", "batch_size", "concurrency")
+    __slots__ = ("name", "url", "filter", "clear_filter", "batch_size", "concurrency")
     NAME_FIELD_NUMBER: _ClassVar[int]
     URL_FIELD_NUMBER: _ClassVar[int]
     FILTER_FIELD_NUMBER: _ClassVar[int]
+    CLEAR_FILTER_FIELD_NUMBER: _ClassVar[int]
     BATCH_SIZE_FIELD_NUMBER: _ClassVar[int]
     CONCURRENCY_FIELD_NUMBER: _ClassVar[int]
     name: str
     url: str
     filter: RecordFilter
+    clear_filter: _containers.RepeatedScalarFieldContainer[str]
     batch_size: int
     concurrency: int
-    def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., batch_size: _Optional[int] = ..., concurrency: _Optional[int] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., clear_filter: _Optional[_Iterable[str]] = ..., batch_size: _Optional[int] = ..., concurrency: _Optional[int] = ...) -> None: ...
 
 class UpdateWebhookResponse(_message.Message):
     __slots__ = ()

@@ -571,13 +571,14 @@ class CreateWebhook(_message.Message):
     def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., secret: _Optional[bytes] = ..., filter: _Optional[bytes] = ..., created_by: _Optional[str] = ..., others: _Optional[_Iterable[int]] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ..., **kwargs) -> None: ...
 
 class UpdateWebhook(_message.Message):
-    __slots__ = ("name", "url", "replaces_filter", "filter", "batch_size", "concurrency", "guard")
+    __slots__ = ("name", "url", "replaces_filter", "filter", "batch_size", "concurrency", "kept_lists", "guard")
     NAME_FIELD_NUMBER: _ClassVar[int]
     URL_FIELD_NUMBER: _ClassVar[int]
     REPLACES_FILTER_FIELD_NUMBER: _ClassVar[int]
     FILTER_FIELD_NUMBER: _ClassVar[int]
     BATCH_SIZE_FIELD_NUMBER: _ClassVar[int]
     CONCURRENCY_FIELD_NUMBER: _ClassVar[int]
+    KEPT_LISTS_FIELD_NUMBER: _ClassVar[int]
     GUARD_FIELD_NUMBER: _ClassVar[int]
     name: str
     url: str
@@ -585,8 +586,9 @@ class UpdateWebhook(_message.Message):
     filter: bytes
     batch_size: int
     concurrency: int
+    kept_lists: int
     guard: ChangeGuard
-    def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., replaces_filter: _Optional[bool] = ..., filter: _Optional[bytes] = ..., batch_size: _Optional[int] = ..., concurrency: _Optional[int] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., url: _Optional[str] = ..., replaces_filter: _Optional[bool] = ..., filter: _Optional[bytes] = ..., batch_size: _Optional[int] = ..., concurrency: _Optional[int] = ..., kept_lists: _Optional[int] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class DeleteWebhook(_message.Message):
     __slots__ = ("name", "guard")
