@@ -44,6 +44,7 @@ const (
 	ResultExistsWithDifferentFlags             Result = "exists_with_different_flags"
 	ResultExistsWithDifferentGrant             Result = "exists_with_different_grant"
 	ResultExistsWithDifferentImportedTime      Result = "exists_with_different_imported_time"
+	ResultExistsWithDifferentKind              Result = "exists_with_different_kind"
 	ResultExistsWithDifferentLabels            Result = "exists_with_different_labels"
 	ResultExistsWithDifferentLedger            Result = "exists_with_different_ledger"
 	ResultExistsWithDifferentLimits            Result = "exists_with_different_limits"

@@ -157,7 +157,10 @@ export interface TransferInput extends Controls {
   readonly if?: readonly Condition[];
   /** If true, a post or void of a partial amount leaves the rest on hold. */
   readonly keepRest?: boolean;
-  /** For a post or void that is copied from another ledger: it was a part of a request for the whole transaction. */
+  /**
+   * For a copy of another ledger. A post or void was a part of a request for the whole transaction. A reversal releases no
+   * holds, and an expired grant pays any other transfer.
+   */
   readonly wholeTransaction?: boolean;
 }
 

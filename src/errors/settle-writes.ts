@@ -6,7 +6,7 @@ import { isOverloaded, type NodeError } from './node-error';
  * Waits until all concurrent writes of a call have ended. A doubt takes precedence over refusals, and OVERLOADED is last.
  * The caller must still turn a refusal into a doubt if another write was committed.
  */
-export async function settleWrites(writes: readonly Promise<void>[]): Promise<void> {
+export async function settleWrites(writes: readonly Promise<unknown>[]): Promise<void> {
   const errors = (await Promise.allSettled(writes)).flatMap((write) =>
     write.status === 'rejected' ? [asError(write.reason)] : [],
   );

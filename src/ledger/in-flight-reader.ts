@@ -3,10 +3,10 @@ import { ResultCode } from './commands/result-codes';
 import { wordsOfDigest } from './commands/transaction-digest';
 import { type IncomingCrossTransfer, type MultiPayerInfo, type OpenCrossTransfer } from './tables/cross-transfer-table';
 import { type Tables } from './tables/tables';
-import { type IdFields, idFieldsOf, type IdSource } from './codecs/transfer-fields';
+import { idFieldsOf, type IdSource } from './codecs/transfer-fields';
 import { type CrossTransferState, crossTransferState } from './cross-transfer-views';
 import { hasOnlyClaimedIds } from './metadata/replication';
-import { NoteKind } from './tables/note-table';
+import { isCrossTransactionId } from './tables/id-kinds';
 import { PARTITION_GUARANTEES_VERSION } from './commands/versions';
 
 /** The accounts and the remaining amount of a hold, with partition-local handles. */
@@ -14,16 +14,6 @@ export interface HeldAmount {
   readonly debit: number;
   readonly credit: number;
   readonly amount: bigint;
-}
-
-/** Whether a cross-partition transaction has used up the id in this partition. */
-export function isCrossTransactionId({ notes }: Tables, { words }: IdFields): boolean {
-  return (
-    !notes.isEmpty &&
-    (notes.find(NoteKind.DECIDED_TRANSACTION, words) ??
-      notes.find(NoteKind.TRANSACTION_MEMBER, words) ??
-      notes.find(NoteKind.TRANSACTION_REFUSAL, words)) !== undefined
-  );
 }
 
 /**

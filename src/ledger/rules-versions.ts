@@ -67,7 +67,8 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
   },
   {
     version: 10,
-    description: 'stored filters and age thresholds of named consumers',
+    description:
+      'one kind of request for each id, refunds of single transfers that release holds, expired grants that pay nothing, stored filters and age thresholds of named consumers',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
 ];

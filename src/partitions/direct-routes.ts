@@ -1,10 +1,12 @@
 /**
  * Routes the most common transfers without decoding them into commands, which is much cheaper. Such a transfer is not
  * part of a transaction, gives its accounts by name, and has a UUID whose home is the payer's partition. A call that
- * contains only such transfers can be written in one round, without claiming ids.
+ * contains only such transfers can be written in one round, without claiming ids, unless a cross-partition transfer
+ * shares an account with another transfer. Those have to keep their order; see `directRequests`.
  */
 import { CommandRange, writeEncodedStart } from '../ledger/codecs/command-codec';
 import { type TransferCommand } from '../ledger/commands/commands';
+import { textOf } from '../ledger/codecs/message-fields';
 import { decodeTransfer } from '../ledger/codecs/transfer-codec';
 import { type AccountFields, IdKind, TransferFields } from '../ledger/codecs/transfer-fields';
 import { WireReader, WireWriter } from '../ledger/codecs/wire';
@@ -50,6 +52,10 @@ export class DirectRoutes {
    * fingerprint may be reusing the id, and would then have to wait until the earlier transfer has ended.
    */
   private readonly fingerprints = new Set<number>();
+  /** The accounts of the cross-partition transfers. */
+  private readonly crossingNames = new Set<string>();
+  /** The start and the length of each account name in the local transfers. */
+  private readonly localNames: number[] = [];
   /** Consecutive local transfers of one partition that are not copied yet, because one copy for all is much cheaper. */
   private readonly uncopied = { partition: -1, start: 0, end: 0 };
 
@@ -70,7 +76,7 @@ export class DirectRoutes {
       at = end;
     }
     routes.copyLocalTransfers();
-    return routes;
+    return routes.sharesLocalAccount() ? undefined : routes;
   }
 
   get parts(): readonly DirectPart[] {
@@ -105,9 +111,28 @@ export class DirectRoutes {
       writeEncodedStart(part.records, records.subarray(range.start, range.end), from, to);
       part.crossTransfers.push(crossTransferOf(fields, part.callIndexes.length));
     }
+    if (!this.addAccount(fields.debit, from === to) || !this.addAccount(fields.credit, from === to)) return false;
     if (fields.ledgerLength > 0) part.ledgers.add(fields.text(fields.ledgerStart, fields.ledgerLength));
     part.callIndexes.push(this.idPositions.push(range.start + ID_AT) - 1);
     return true;
+  }
+
+  /** Returns false if two cross-partition transfers have the account. */
+  private addAccount({ nameStart, nameLength }: AccountFields, isLocal: boolean): boolean {
+    if (isLocal) return this.localNames.push(nameStart, nameLength) > 0;
+    const { size } = this.crossingNames;
+    return this.crossingNames.add(this.nameAt(nameStart, nameLength)).size > size;
+  }
+
+  private sharesLocalAccount(): boolean {
+    const { crossingNames, localNames } = this;
+    for (let i = 0; crossingNames.size > 0 && i < localNames.length; i += 2)
+      if (crossingNames.has(this.nameAt(localNames[i] as number, localNames[i + 1] as number))) return true;
+    return false;
+  }
+
+  private nameAt(start: number, length: number): string {
+    return textOf(this.records, start, start + length);
   }
 
   private copyLocalTransfers(): void {

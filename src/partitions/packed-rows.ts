@@ -6,6 +6,7 @@ import { resultCodeByName, type ResultInfo } from '../ledger/commands/result-cod
 import { u128ToBytes } from '../ledger/commands/amounts';
 import { type TransferCommand } from '../ledger/commands/commands';
 import { PACKED_ROW_BYTES, packedCommand } from '../ledger/codecs/packed-rows';
+import { joinWords } from '../ledger/codecs/words';
 import { HOME_PARTITION_BYTE_AT } from '../ledger/commands/id-placement';
 import { invariant } from '../ledger/invariant';
 import { type TransferId } from '../ledger/commands/identifiers';
@@ -20,7 +21,7 @@ const ID_BYTES = 16;
 /** Byte offsets of the debit and credit handles in an outcome row. */
 const OUTCOME_HANDLE_OFFSETS = [8, 16] as const;
 
-interface RowsPart {
+export interface RowsPart {
   readonly partition: number;
   /** The index of each row in the original batch. */
   readonly rowIndexes: readonly number[];
@@ -47,6 +48,35 @@ export function splitRows(rows: Buffer, count: number): SplitRows {
     else rowIndexes[debit < count ? debit : 0]?.push(rowIndex);
   }
   return { localRows: rowIndexes, crossPartitionRows };
+}
+
+/**
+ * Returns the rows that are held back, and those that share an account with an earlier row of the result, in order.
+ * @param rowIndexes the candidates, in order
+ */
+export function withFollowers(rows: Buffer, rowIndexes: Iterable<number>, heldBack: ReadonlySet<number>): Set<number> {
+  const [found, accounts] = [new Set<number>(), new Set<number>()];
+  for (const rowIndex of rowIndexes) {
+    const [debit, credit] = accountsOfRow(rows, rowIndex);
+    if (!heldBack.has(rowIndex) && !accounts.has(debit) && !accounts.has(credit)) continue;
+    found.add(rowIndex);
+    accounts.add(debit).add(credit);
+  }
+  return found;
+}
+
+/** Whether a row of the first list has an account in common with a row of the second. */
+export function shareAccount(rows: Buffer, first: readonly number[], second: readonly number[]): boolean {
+  const accounts = new Set(first.flatMap((rowIndex) => accountsOfRow(rows, rowIndex)));
+  return second.some((rowIndex) => accountsOfRow(rows, rowIndex).some((handle) => accounts.has(handle)));
+}
+
+function accountsOfRow(rows: Buffer, rowIndex: number): [number, number] {
+  const handleAt = (partitionAt: number): number => {
+    const at = rowIndex * PACKED_ROW_BYTES + partitionAt;
+    return joinWords(rows.readUInt32LE(at - 4), rows.readUInt32LE(at));
+  };
+  return [handleAt(DEBIT_PARTITION_AT), handleAt(CREDIT_PARTITION_AT)];
 }
 
 /** Copies some rows, and makes their handles local to the partition. */

@@ -78,6 +78,7 @@ const OF_TRANSFERS: readonly Case[] = [
   differs('imported_time', { imported_time: 1 }),
   differs('labels', { labels: [{ key: 'order', value: '1' }] }),
   ['exists_with_different_transfers', linked(pay), linked({ ...pay, id: 'y' })],
+  ['exists_with_different_kind', [{ ...pay, id: 'g' }], linked(pay)],
   ['exists', [pay], linked(pay)],
   ['debit_account_not_found', [], [{ ...pay, debit_account: 'nobody' }]],
   ['credit_account_not_found', [], [{ ...pay, credit_account: 'nobody' }]],

@@ -80,6 +80,14 @@ const EXAMPLES: readonly [command: string, fields: object][] = [
   ['split', { ...bytes('id'), size: 1, request: { ...refund, in_order: undefined, per_payee: true } }],
   [
     'split',
+    {
+      ...bytes('id'),
+      size: 2,
+      request: { ...refund, share: undefined, in_order: undefined, recharge: undefined, single: true },
+    },
+  ],
+  [
+    'split',
     { ...bytes('id'), size: 2, request: { ...refund, listed_holds: [texts('id debit_account credit_account')] } },
   ],
   ['split', { ...bytes('id'), ...numbers('index size') }],

@@ -83,6 +83,7 @@ test('the contract: which refusals burn the id, and their status in each API', (
     ['grants_changed', 'UNAVAILABLE', 503, false],
     ['source_may_overdraw', 'FAILED_PRECONDITION', 422, false],
     ['grant_overdrawn', 'FAILED_PRECONDITION', 422, false],
+    different('kind'),
     ['too_many_transfers', 'FAILED_PRECONDITION', 422, false],
     ['spending_limit_dropped', 'FAILED_PRECONDITION', 422, false],
   ]);

@@ -153,10 +153,11 @@ describe('a transaction', () => {
     ledger.state.assertInvariants();
   });
 
-  test('its id is not a transfer id', () => {
+  test('its id cannot be that of another transfer', () => {
     const ledger = funded();
-    expect(ledger.results(...linked('fund', pay('g', 'alice', 'bob', '1')))).toEqual(['ok']);
+    expect(ledger.results(...linked('fund', pay('g', 'alice', 'bob', '1')))).toEqual(['exists_with_different_kind']);
     expect(ledger.results(...linked('g', pay('x', 'alice', 'bob', '1')))).toEqual(['ok']);
+    expect(ledger.results(pay('g', 'alice', 'bob', '1'))).toEqual(['exists_with_different_kind']);
   });
 });
 

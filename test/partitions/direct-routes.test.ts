@@ -30,29 +30,44 @@ async function submitEncoded(...commands: Command[]): Promise<readonly OutcomeRo
   return (await partitions.ledger.submitRecords([encodeCommands(commands)], commands.length, options)).outcomes;
 }
 
-test('local and cross-partition transfers get the outcomes of the general route, in the order of the call', async () => {
+test.each([
+  [
+    'ae1 db2 ea3 cg4 hf1 cg999',
+    [
+      [0, 2],
+      [1, 4],
+      [3, 5],
+    ],
+    ['exceeds_max_balance', 'insufficient_funds'],
+  ],
+  [
+    'ae1 hd2 ea3 dh4 cf1 gb999',
+    [
+      [0, 2],
+      [1, 3],
+      [4, 5],
+    ],
+    ['exceeds_max_balance', 'insufficient_funds'],
+  ],
+  // These cross-partition transfers share accounts, so they need the general route to keep their order.
+  [
+    'ae1 dc2 ab3 cg4 ba5 af1 dh999 da999',
+    undefined,
+    ['ok', 'exceeds_max_balance', 'insufficient_funds', 'insufficient_funds'],
+  ],
+])('the transfers %s get the outcomes of the general route, in the order of the call', async (texts, parts, last) => {
   await partitions.submit(update('f', { max: '100' }));
-  const payments = ['ae1', 'dc2', 'ab3', 'cg4', 'ba5', 'af1', 'dh999', 'da999'].map(
-    (text) => [text[0]!, text[1]!, text.slice(2)] as const,
-  );
+  const payments = texts.split(' ').map((text) => [text[0]!, text[1]!, text.slice(2)] as const);
   const direct = payments.map(([from, to, amount]) => pay(from, to, amount));
-  expect(DirectRoutes.of(encodeCommands(direct), PLACEMENT)?.parts.map(({ callIndexes }) => callIndexes)).toEqual([
-    [0, 2, 5],
-    [1, 6, 7],
-    [3],
-    [4],
-  ]);
+  expect(DirectRoutes.of(encodeCommands(direct), PLACEMENT)?.parts.map(({ callIndexes }) => callIndexes)).toEqual(
+    parts,
+  );
   const general = await partitions.submit(
     ...payments.map(([from, to, amount], i) => pay(from, to, amount, `text ${i}`)),
   );
   const withoutPosition = (row: object) => ({ ...row, offset: 0, timestamp: 0 });
   expect((await submitEncoded(...direct)).map(withoutPosition)).toEqual(general.map(withoutPosition));
-  expect(general.map(nameOf).slice(4)).toEqual([
-    'ok',
-    'exceeds_max_balance',
-    'insufficient_funds',
-    'insufficient_funds',
-  ]);
+  expect(general.map(nameOf).slice(4)).toEqual(last);
 });
 
 test('an id that a call uses twice is paid once', async () => {

@@ -189,7 +189,8 @@ test('a cluster from an older release keeps the homes and the derivation of its 
   await start({ placesIds: false });
   const id = textIn(3, SHOP);
   expect(await commitsOf(() => call('CreateTransfers', { transfers: [payment(id)] }))).toEqual({ 1: [1], 3: [1] });
-  expect((await call('Send', order(id))).transfers.map((leg) => leg.id)).toEqual(transferIdsOf(id, [{}, {}]));
+  const sent = `${id} send`;
+  expect((await call('Send', order(sent))).transfers.map((leg) => leg.id)).toEqual(transferIdsOf(sent, [{}, {}]));
 });
 
 describe.each([
@@ -257,10 +258,13 @@ test('each request is counted under its path', async () => {
   await call('Send', order(`${OTHER}claimed`));
   await call('Send', order(`${SHOP}coordinated`, SHOP, OTHER));
   for (const newId of [() => uuidForPartition(1), () => SHOP + uuidForPartition(0)])
-    await call('CreateTransfers', {
-      transfers: [payment(newId()), payment(newId(), { credit_account: `${OTHER}fees` })],
-    });
+    for (const fields of [{}, { credit_account: `${OTHER}fees` }])
+      await call('CreateTransfers', { transfers: [payment(newId(), fields)] });
   expect(partitions.ledger.pathCounts).toEqual({ local: local + 3, claimed: 1, plain: 2, coordinated: 1 });
+  // The second transfer has to stay behind the first, which has the same payer.
+  const transfers = [payment(uuidForPartition(1)), payment(uuidForPartition(1), { credit_account: `${OTHER}fees` })];
+  await call('CreateTransfers', { transfers });
+  expect(partitions.ledger.pathCounts).toEqual({ local: local + 4, claimed: 1, plain: 2, coordinated: 2 });
 });
 
 test('concurrent orders share one commit in each partition', async () => {

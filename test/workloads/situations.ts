@@ -96,12 +96,16 @@ const withGrant =
   ({ before, fixture: { grants }, item }) =>
     item.from?.[0].grants === true &&
     before.push({ method: 'UpdateAccounts', request: { accounts: [{ account: grants[0], ...change }] } });
-const fromEmptyGrant: Situation = ({ before, fixture, item }) => {
-  if ((item.from?.[0].account ?? item.debit_account) !== fixture.payer || item.from?.[0].grants) return false;
-  const grant = fixture.grant();
-  before.push({ method: 'OpenAccounts', request: { accounts: [grant] } });
-  return Object.assign(item, item.from ? { from: [{ account: grant.name }] } : { debit_account: grant.name });
-};
+const fromGrant =
+  (terms: object, amount?: string): Situation =>
+  ({ before, fixture, item }) => {
+    if ((item.from?.[0].account ?? item.debit_account) !== fixture.payer || item.from?.[0].grants) return false;
+    const grant = fixture.grant();
+    Object.assign(grant.grant, terms);
+    before.push({ method: 'OpenAccounts', request: { accounts: [grant] } });
+    if (amount) before.push(transfers({ ...fixture.payment('bank'), credit_account: grant.name, amount }));
+    return Object.assign(item, item.from ? { from: [{ account: grant.name }] } : { debit_account: grant.name });
+  };
 
 const ACCOUNT_STATES: Record<string, object> = {
   closed: { closed: true },
@@ -156,7 +160,8 @@ const SITUATIONS: Record<string, Situation> = {
     given({ amount: 'all' }),
     updated('payer', { min_change: LimitChange.SET, min_balance: '-500' }),
   ),
-  'forced from an empty grant': all(given({ force: true }), fromEmptyGrant),
+  'forced from an empty grant': all(given({ force: true }), fromGrant({})),
+  'from an expired grant': fromGrant({ expires_at: LONG_AGO }, String(AMOUNT)),
   'with too small a share': given({ share: '1/1000' }),
   'with amounts that do not add up': (one) => given({ to: [{ account: one.fixture.payee, amount: '1' }] })(one),
   'in an unknown ledger': given({ ledger: 'MISSING' }),
@@ -171,6 +176,10 @@ const SITUATIONS: Record<string, Situation> = {
   "with a bystander's id": all(movesMoney, ({ before, item, call }) => {
     const group = shapeOf(call.method).list ? '' : item.id;
     before.push(transfers({ ...BYSTANDERS[2], id: item.id, group, amount: '1' }));
+  }),
+  "with the id of a bystander's request of the other kind": all(movesMoney, ({ before, item, call }) => {
+    const ids = shapeOf(call.method).list ? { id: `in ${item.id}`, group: item.id } : { id: item.id };
+    before.push(transfers({ ...BYSTANDERS[2], ...ids, amount: '1' }));
   }),
   repeated,
   'repeated in a transaction': all(repeated, inTransaction),

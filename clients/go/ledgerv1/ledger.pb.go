@@ -1616,8 +1616,10 @@ type Transfer struct {
 	Force bool `protobuf:"varint,44,opt,name=force,proto3" json:"force,omitempty"` // rules: any
 	// Asks for TransferResult.balances. In a `group`, it applies to the whole transaction.
 	ReturnBalances bool `protobuf:"varint,45,opt,name=return_balances,json=returnBalances,proto3" json:"return_balances,omitempty"` // rules: any
-	// For a post or void that is copied from another ledger: it was a part of a request for the hold's whole transaction. A
-	// later forced post of that transaction depends on this. It has no effect before rules version 7.
+	// For a transfer that is copied from another ledger: it was, or may have been, a part of a request for a whole
+	// transaction, which has already decided the following. A post or void counts as such a part for a later forced post of
+	// the hold's transaction, from rules version 7 on. From version 10 on, a reversal releases no holds, and an expired
+	// grant pays any other transfer. Nodes of 0.8.0 accept it only on a post or void.
 	WholeTransaction *bool `protobuf:"varint,46,opt,name=whole_transaction,json=wholeTransaction,proto3,oneof" json:"whole_transaction,omitempty"` // rules: any
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache

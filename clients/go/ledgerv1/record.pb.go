@@ -134,8 +134,9 @@ const (
 	// A send of everything has a source with a negative minimum balance, and with neither `keep` nor `max`.
 	ResultCode_SOURCE_MAY_OVERDRAW ResultCode = 90
 	// A forced transfer would take a grant below zero.
-	ResultCode_GRANT_OVERDRAWN    ResultCode = 91
-	ResultCode_TOO_MANY_TRANSFERS ResultCode = 95
+	ResultCode_GRANT_OVERDRAWN            ResultCode = 91
+	ResultCode_EXISTS_WITH_DIFFERENT_KIND ResultCode = 92
+	ResultCode_TOO_MANY_TRANSFERS         ResultCode = 95
 	// The new spending limits leave out one that the account has.
 	ResultCode_SPENDING_LIMIT_DROPPED ResultCode = 100
 )
@@ -217,6 +218,7 @@ var (
 		89:  "GRANTS_CHANGED",
 		90:  "SOURCE_MAY_OVERDRAW",
 		91:  "GRANT_OVERDRAWN",
+		92:  "EXISTS_WITH_DIFFERENT_KIND",
 		95:  "TOO_MANY_TRANSFERS",
 		100: "SPENDING_LIMIT_DROPPED",
 	}
@@ -295,6 +297,7 @@ var (
 		"GRANTS_CHANGED":                           89,
 		"SOURCE_MAY_OVERDRAW":                      90,
 		"GRANT_OVERDRAWN":                          91,
+		"EXISTS_WITH_DIFFERENT_KIND":               92,
 		"TOO_MANY_TRANSFERS":                       95,
 		"SPENDING_LIMIT_DROPPED":                   100,
 	}
@@ -4971,6 +4974,9 @@ type SplitRequest struct {
 	// For the reversal of a refund to grants: the payers keep their proportions, and the payees of each pay back from first
 	// to last. It belongs to rules version 9, and a retry need not repeat it.
 	Recharge *bool `protobuf:"varint,35,opt,name=recharge,proto3,oneof" json:"recharge,omitempty"`
+	// For a reversal, from rules version 10 on: only the first target is reversed, by a transfer that has the id of this
+	// request. The other targets show where its payer's money came from, and what that payer keeps.
+	Single *bool `protobuf:"varint,36,opt,name=single,proto3,oneof" json:"single,omitempty"`
 	// Makes a send the settlement of the reservation `transaction`, whose holds are the `targets`. `amount` is then the
 	// cost, which may be zero, and `force` applies only to what the holds do not pay. It belongs to rules version 9.
 	Settlement *SplitSettlement `protobuf:"bytes,40,opt,name=settlement,proto3" json:"settlement,omitempty"`
@@ -5221,6 +5227,13 @@ func (x *SplitRequest) GetCovers() []*SplitCover {
 func (x *SplitRequest) GetRecharge() bool {
 	if x != nil && x.Recharge != nil {
 		return *x.Recharge
+	}
+	return false
+}
+
+func (x *SplitRequest) GetSingle() bool {
+	if x != nil && x.Single != nil {
+		return *x.Single
 	}
 	return false
 }
@@ -7173,7 +7186,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\rR\x05index\x12\x12\n" +
 	"\x04size\x18\x03 \x01(\rR\x04size\x121\n" +
-	"\arequest\x18\x04 \x01(\v2\x17.ledger.v1.SplitRequestR\arequest\"\xae\n" +
+	"\arequest\x18\x04 \x01(\v2\x17.ledger.v1.SplitRequestR\arequest\"\xd6\n" +
 	"\n" +
 	"\fSplitRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
@@ -7212,7 +7225,8 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\rlisted_grants\x18\x1b \x03(\tR\flistedGrants\x12 \n" +
 	"\tper_payee\x18\x1c \x01(\bH\x01R\bperPayee\x88\x01\x01\x12-\n" +
 	"\x06covers\x18\x1d \x03(\v2\x15.ledger.v1.SplitCoverR\x06covers\x12\x1f\n" +
-	"\brecharge\x18# \x01(\bH\x02R\brecharge\x88\x01\x01\x12:\n" +
+	"\brecharge\x18# \x01(\bH\x02R\brecharge\x88\x01\x01\x12\x1b\n" +
+	"\x06single\x18$ \x01(\bH\x03R\x06single\x88\x01\x01\x12:\n" +
 	"\n" +
 	"settlement\x18( \x01(\v2\x1a.ledger.v1.SplitSettlementR\n" +
 	"settlement\x12\x19\n" +
@@ -7222,7 +7236,8 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x0e_amount_ledgerB\f\n" +
 	"\n" +
 	"_per_payeeB\v\n" +
-	"\t_rechargeJ\x04\bj\x10k\"8\n" +
+	"\t_rechargeB\t\n" +
+	"\a_singleJ\x04\bj\x10k\"8\n" +
 	"\n" +
 	"SplitCover\x12\x14\n" +
 	"\x05grant\x18\x01 \x01(\tR\x05grant\x12\x14\n" +
@@ -7363,7 +7378,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\fR\x03key\x12\x1f\n" +
 	"\vobeys_locks\x18\x02 \x01(\bR\n" +
 	"obeysLocks\x12!\n" +
-	"\fkeeps_limits\x18\x03 \x01(\bR\vkeepsLimits*\xa3\x11\n" +
+	"\fkeeps_limits\x18\x03 \x01(\bR\vkeepsLimits*\xc3\x11\n" +
 	"\n" +
 	"ResultCode\x12\x06\n" +
 	"\x02OK\x10\x00\x12\x1b\n" +
@@ -7442,7 +7457,8 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x1bEXISTS_WITH_DIFFERENT_GRANT\x10X\x12\x12\n" +
 	"\x0eGRANTS_CHANGED\x10Y\x12\x17\n" +
 	"\x13SOURCE_MAY_OVERDRAW\x10Z\x12\x13\n" +
-	"\x0fGRANT_OVERDRAWN\x10[\x12\x16\n" +
+	"\x0fGRANT_OVERDRAWN\x10[\x12\x1e\n" +
+	"\x1aEXISTS_WITH_DIFFERENT_KIND\x10\\\x12\x16\n" +
 	"\x12TOO_MANY_TRANSFERS\x10_\x12\x1a\n" +
 	"\x16SPENDING_LIMIT_DROPPED\x10d*j\n" +
 	"\vAccountType\x12\x1c\n" +

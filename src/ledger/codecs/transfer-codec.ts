@@ -9,10 +9,12 @@ import { joinWords, SAFE_INTEGER_HIGH_WORD_LIMIT } from './words';
 export { Field };
 
 /**
- * Encodes `isLeg` and `countsForOwner`. It is a flag and not a field, because released clients refuse unknown fields when
+ * Encodes `isLeg` of a change of a hold, and `countsForOwner`. It is a flag and not a field, because released clients refuse unknown fields when
  * they check a proof.
  */
 export const LEG_FLAG = 0x4000_0000;
+/** Encodes `isLeg` of a payment or a new hold. */
+export const PAYMENT_LEG_FLAG = 0x2000_0000;
 
 /** The highest field number that the bit masks below cover. */
 const LAST_FIELD = Field.GROUP_SIZE;
@@ -85,6 +87,10 @@ export function decodeTransfer(
     fields.flags -= LEG_FLAG;
     if (fields.pending.isGiven) fields.isLeg = true;
     else fields.ownerUse = OwnerUse.COUNTED;
+  }
+  if ((fields.flags & PAYMENT_LEG_FLAG) !== 0 && !fields.hasReference) {
+    fields.flags -= PAYMENT_LEG_FLAG;
+    fields.isLeg = fields.hasPaymentLegFlag = true;
   }
   return (
     !reader.malformed &&

@@ -13,7 +13,7 @@ import { decodeConditions, encodeConditions } from '../commands/conditions';
 import { type TransferId } from '../commands/identifiers';
 import { copyOf } from './message-fields';
 import { TRANSFER_ATTRIBUTES, withAttributes } from '../commands/transfer-attributes';
-import { Field, decodeTransfer, LEG_FLAG } from './transfer-codec';
+import { Field, decodeTransfer, LEG_FLAG, PAYMENT_LEG_FLAG } from './transfer-codec';
 import {
   type AccountFields,
   AmountForm,
@@ -74,8 +74,9 @@ export function writeTransfer(out: WireWriter, command: TransferCommand | Referr
   if (command.force) out.uint(Field.UNFORCED_SIDES, command.unforcedSides ?? 0);
 }
 
-function flagsOfPayment({ flags, countsForOwner }: TransferCommand): number {
-  return countsForOwner ? flags | LEG_FLAG : flags;
+function flagsOfPayment({ flags, countsForOwner, isLeg }: TransferCommand): number {
+  const marked = countsForOwner ? flags | LEG_FLAG : flags;
+  return isLeg ? marked | PAYMENT_LEG_FLAG : marked;
 }
 
 function flagsOfReference({ action, keepRest, isLeg }: ReferringCommand): number {
@@ -161,6 +162,7 @@ export function commandOfFields(fields: TransferFields): TransferCommand | Refer
   };
   if (timeout !== 0) command.timeoutMs = timeout;
   if (fields.ownerUse !== OwnerUse.NONE) command.countsForOwner = true;
+  if (fields.isLeg) command.isLeg = true;
   return withOptionalFields(command, fields);
 }
 

@@ -159,6 +159,8 @@ export class TransferFields {
   returnsBalances = false;
   /** Whether a split has computed this transfer. */
   isLeg = false;
+  /** Whether the record itself says so of a payment, which older rules refuse as an unknown flag. */
+  hasPaymentLegFlag = false;
   ownerUse: OwnerUse = OwnerUse.NONE;
   unforcedSides = 0;
 
@@ -179,7 +181,7 @@ export class TransferFields {
     this.transactionIndex = this.transactionSize = this.timeoutLow = this.timeoutHigh = 0;
     this.attributes.clear();
     this.labels = this.conditions = EMPTY;
-    this.isForced = this.returnsBalances = this.isLeg = false;
+    this.isForced = this.returnsBalances = this.isLeg = this.hasPaymentLegFlag = false;
     this.unforcedSides = this.ownerUse = 0;
   }
 

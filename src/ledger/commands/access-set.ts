@@ -102,6 +102,7 @@ export class AccessSet {
     this.noteAmount(amount);
     if (order.action === 'send') this.addSend(order, request, amount);
     else {
+      if (order.isSingle) this.ids.push(request.id);
       for (const { id: target, debit, credit } of order.targets)
         this.addChange({ action: order.action, debit: { name: debit }, credit: { name: credit } }, request, target);
       for (const hold of [...(order.openHolds ?? []), ...(order.listedHolds ?? [])]) this.addReference('post', hold.id);

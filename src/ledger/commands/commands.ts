@@ -138,6 +138,11 @@ interface CommonFields extends TransferAttributes, TransferControls {
   readonly userData: bigint;
   readonly metadata: Buffer;
   readonly group?: TransactionPosition | undefined;
+  /**
+   * Set by `repartition` and the import on the copy of what a split has decided. A post or void then counts for the whole
+   * transaction, and an expired grant pays. On a reversal, it only keeps the node from adding releases, and is not logged.
+   */
+  readonly isLeg?: boolean | undefined;
   readonly labels?: Labels | undefined;
   /**
    * The labels that a cross-partition transfer inherits from the transfer that it refers to. The payer's partition sets
@@ -178,8 +183,6 @@ export interface ReferringCommand extends CommonFields {
   readonly amount: AmountSpec | undefined;
   /** For a post or a void with an amount: whether the rest stays on hold. */
   readonly keepRest?: boolean | undefined;
-  /** Set by `repartition` on a post or void that it has copied from a request for a whole transaction. */
-  readonly isLeg?: boolean | undefined;
   /** For an adjustment: milliseconds from its timestamp until the hold expires. */
   readonly timeoutMs?: number | undefined;
 }

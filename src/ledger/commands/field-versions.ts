@@ -28,18 +28,21 @@ import {
   KEPT_LISTS_VERSION,
   LOCKED_SETTINGS_VERSION,
   MONEY_FLOWS_VERSION,
+  NAMED_EXPIRY_VERSION,
   NET_AMOUNTS_VERSION,
   ORDERED_PAYEES_VERSION,
   PER_PAYEE_VERSION,
   POST_COUNTS_VERSION,
   RELEASING_REFUNDS_VERSION,
   SETTLEMENTS_VERSION,
+  SINGLE_REFUNDS_VERSION,
   UNBORROWED_ALL_VERSION,
   UP_TO_VERSION,
   WIDE_SENDS_VERSION,
 } from './versions';
 
 export function versionOfTransfer(command: TransferCommand | ReferringCommand): number {
+  if (command.kind === 'transfer' && command.isLeg) return NAMED_EXPIRY_VERSION;
   return usesControls(command) ? CONTROLS_VERSION : versionOfFlowFields(command);
 }
 
@@ -51,6 +54,7 @@ function versionOfFlowFields(command: TransferCommand | ReferringCommand): numbe
 
 export function versionOfSplit(command: SplitCommand): number {
   const order = command.request?.order;
+  if (order?.action === 'reverse' && order.isSingle) return SINGLE_REFUNDS_VERSION;
   if (order?.covers !== undefined) return GRANT_FLOOR_VERSION;
   if (order?.action === 'send') {
     if (order.settles) return SETTLEMENTS_VERSION;

@@ -188,6 +188,7 @@ export enum ResultCode {
   GRANTS_CHANGED = 89,
   SOURCE_MAY_OVERDRAW = 90,
   GRANT_OVERDRAWN = 91,
+  EXISTS_WITH_DIFFERENT_KIND = 92,
   TOO_MANY_TRANSFERS = 95,
   SPENDING_LIMIT_DROPPED = 100,
 }
@@ -321,6 +322,11 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
     'The owner already has 100 open and unexpired grants. Add the credits to one of those, or close one.',
   ),
   [ResultCode.EXISTS_WITH_DIFFERENT_GRANT]: conflictDetails('other terms of a grant'),
+  [ResultCode.EXISTS_WITH_DIFFERENT_KIND]: {
+    ...conflictDetails(''),
+    message:
+      'Another kind of request has used this id, and may have paid: a send or transaction if this is a transfer, and otherwise a transfer. Nothing was changed. Look that request up before you pay under a new id.',
+  },
   [ResultCode.SOURCE_MAY_OVERDRAW]: refusalDetails(
     'A source has a negative minimum balance, so sending everything would include its overdraft. Give that source a keep of 0 to send only what it has, a negative keep to use the overdraft, or a max.',
   ),

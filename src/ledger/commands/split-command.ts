@@ -119,6 +119,11 @@ export interface FollowUp {
    * from first to last. A retry need not repeat this, nor the steps of the targets.
    */
   readonly isRecharge?: true;
+  /**
+   * For a reversal: only the first target is reversed, by a transfer that has the request's id. Without an amount, that
+   * asks for all that the target has moved. The other targets decide only which holds are released.
+   */
+  readonly isSingle?: true;
   /** The code of the amount's ledger. The amount then stands for its share of what is left in that ledger. */
   readonly amountLedger?: string;
   readonly covers?: readonly Cover[] | undefined;

@@ -118,3 +118,10 @@ export const KEPT_LISTS_VERSION = 10;
 export const CONSUMER_SETTINGS_VERSION = 10;
 /** An update can freeze or unfreeze one side and keep the other, and can be refused if it drops a spending limit. */
 export const KEPT_CONTROLS_VERSION = 10;
+
+/** A new transfer cannot take the id of a transaction, nor a new transaction that of a transfer. */
+export const EXCLUSIVE_IDS_VERSION = 10;
+/** An expired grant pays nothing, even if a request names it. */
+export const NAMED_EXPIRY_VERSION = 10;
+/** The reversal of one transfer of a transaction releases the holds on the money that it returns. */
+export const SINGLE_REFUNDS_VERSION = 10;

@@ -18,6 +18,15 @@ export function grantTimeOf({ effectiveTime, order }: SplitRequest): number | un
 }
 
 /**
+ * Whether a send empties one account as its caller has just read it, as `ledger sweep` does. Such a send is meant for what
+ * is left in a grant, so it takes from an expired one.
+ */
+export function isSweep({ amount, conditions, order }: SplitRequest): boolean {
+  if (order.action !== 'send' || amount !== undefined || order.isPending || order.sources.length > 1) return false;
+  return conditions.some(({ account, test }) => test === 'version' && account === order.sources[0]?.account);
+}
+
+/**
  * Lists the grants that may pay for the send's owner. Returns the same object if the send has no owner.
  * @param time see `LedgerReader.grantsOf`
  * @param usedAt see `grantTimeOf`

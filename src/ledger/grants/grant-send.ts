@@ -42,10 +42,10 @@ export class GrantSend {
   }
 
   /** Returns the legs in order, or the reason why the whole send is refused. */
-  legs(request: SplitRequest): readonly Leg[] | ResultCode {
+  legs(request: SplitRequest, time: number): readonly Leg[] | ResultCode {
     const { payers, send } = this;
     const sources = payers.map((index) => send.sources[index] as PartyFields);
-    const legs = sendLegs(this.tables, request, { ...send, sources });
+    const legs = sendLegs(this.tables, request, { ...send, sources }, time);
     if (typeof legs === 'number') return legs;
     if (this.tables.rulesVersion >= OWNERS_LIMITS_VERSION) this.countForOwner(request, sources);
     return withSources(legs, (position) => payers[position] as number);

@@ -6,7 +6,7 @@
  * Both notes consist of entries: f64 expiry in µs (infinite for none), u8 priority, u8 length of a name, and the name.
  */
 import { textOf } from '../codecs/message-fields';
-import { KEPT_GRANTS_VERSION } from '../commands/versions';
+import { KEPT_GRANTS_VERSION, NAMED_EXPIRY_VERSION } from '../commands/versions';
 import { NoteKind, noteKey } from '../tables/note-table';
 import { type Tables } from '../tables/tables';
 import { type GrantTerms, type ListedGrant, MAX_GRANTS, MAX_INACTIVE_GRANTS } from './grant-terms';
@@ -22,6 +22,16 @@ export function termsOfGrant(tables: Tables, handle: number): GrantTerms | undef
   if (bytes === undefined) return undefined;
   const { name: owner, expiresAt, priority } = entryAt(bytes, 0);
   return { owner, expiresAt, priority };
+}
+
+/**
+ * Whether the account is a grant whose expiry stops a request that names it as a payer.
+ * @param usedAt the request's time, or its effective time if that is earlier
+ */
+export function isExpiredGrant(tables: Tables, handle: number, usedAt: number): boolean {
+  if (tables.rulesVersion < NAMED_EXPIRY_VERSION) return false;
+  const bytes = findNote(tables, NoteKind.GRANT_TERMS, handle);
+  return bytes !== undefined && bytes.readDoubleLE(At.EXPIRY) <= usedAt;
 }
 
 /** Returns the handle of a grant's owner, or 0 for any other account. */

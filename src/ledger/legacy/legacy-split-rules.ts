@@ -110,7 +110,7 @@ export class LegacySplitRules extends SplitRules<LegacyTransferRules> {
     if (order.action !== 'send')
       return order.targets.some(({ id }) => waiting.isHoldChanging(tables.transfers.findId(id)));
     if (legs === ResultCode.INSUFFICIENT_FUNDS)
-      return sendLegs(tables, request, order, (handle) => waiting.heldInFlight(handle)) !== legs;
+      return sendLegs(tables, request, order, tables.lastTime, (handle) => waiting.heldInFlight(handle)) !== legs;
     return order.sources.some(({ account }) => waiting.isPassingMoneyOn(tables.accounts.findText(account)));
   }
 

@@ -1,5 +1,5 @@
 import { ResultCode } from '../commands/result-codes';
-import { isCrossTransactionId } from '../in-flight-reader';
+import { isCrossTransactionId } from '../tables/id-kinds';
 import { type ApplyContext } from '../rules/apply-context';
 import { TransactionRules } from '../rules/transaction-rules';
 import { type LegacyTransferRules } from './legacy-transfer-rules';

@@ -25,7 +25,7 @@ import { type Tables } from '../tables/tables';
 import { TransferExtras } from '../tables/transfer-extras';
 import { SUBJECT_SHIFT } from '../tables/transfer-row';
 import { type ApplyContext } from '../rules/apply-context';
-import { isCrossTransactionId } from '../in-flight-reader';
+import { isCrossTransactionId } from '../tables/id-kinds';
 import { MONEY_FLOWS_VERSION } from '../commands/versions';
 
 /**

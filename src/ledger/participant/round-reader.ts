@@ -2,11 +2,12 @@ import { isReservedName } from '../../placement/account-placement';
 import { type AccountRef } from '../commands/commands';
 import { type TransferId, formatId } from '../commands/identifiers';
 import { type Delivery, type LockRowsCommand } from '../commands/round-commands';
-import { idFieldsOf } from '../codecs/transfer-fields';
-import { type InFlightReader, isCrossTransactionId } from '../in-flight-reader';
+import { idFieldsOf, type IdSource } from '../codecs/transfer-fields';
+import { type InFlightReader } from '../in-flight-reader';
 import { hasLegacyInFlight } from '../locks/conflicts';
 import { accountLockKey } from '../locks/lock-keys';
 import { type Claim, findClaim } from '../tables/claim-rows';
+import { claimOfOtherKind, isCrossTransactionId, isUsedByOtherKind } from '../tables/id-kinds';
 import { findIncomingTransfer } from '../tables/incoming-transfer';
 import {
   accountsToCompare,
@@ -25,7 +26,7 @@ import { type AccountCopy, type TransferCopy, copyAccount, copyTransfer } from '
 import { TRANSACTION_NOTE_CODEC, type TransactionNote, noteOfTransaction } from './transaction-note';
 import { incomingHoldsOf } from '../locks/held-credits';
 import { findChange } from '../rules/change-keys';
-import { VERSIONED_ROUNDS_VERSION } from '../commands/versions';
+import { EXCLUSIVE_IDS_VERSION, VERSIONED_ROUNDS_VERSION } from '../commands/versions';
 
 export interface RoundStatus
   extends
@@ -47,6 +48,8 @@ export interface IdState<Stored> {
   readonly stored?: Stored | undefined;
   readonly claim?: Claim | undefined;
   readonly isInFlight?: boolean;
+  /** Without `stored`: whether the other kind of request has used or claimed the id here, or is in flight with it. */
+  readonly hasOtherKind?: boolean;
   /** Accompanies `legacy`. */
   readonly old?: OldTransaction;
 }
@@ -160,7 +163,11 @@ export class RoundReader {
     const { source, id } = idFieldsOf(transferId);
     const row = transfers.find(transfers.hashOf(id.words, 0), source, id);
     if (row >= 0) return { stored: copyTransfer(this.tables, row) };
-    return { claim: findClaim(transfers, id, false), isInFlight: this.inFlight.isInFlight(transferId, false) };
+    return {
+      claim: findClaim(transfers, id, false),
+      isInFlight: this.inFlight.isInFlight(transferId, false),
+      hasOtherKind: this.hasOtherKind(transferId, { source, id }, false),
+    };
   }
 
   /** Returns the payee's side of a transfer. */
@@ -175,7 +182,11 @@ export class RoundReader {
     const [decided, row] = [notes.find(NoteKind.DECIDED_TRANSACTION, id.words), transactions.find(source, id)];
     const claim = findClaim(transfers, id, true);
     // The coordinator also stores members in partitions that have given the id away.
-    if (!decided && claim?.isElsewhere === true) return { claim };
+    const unused = (): IdState<TransactionCopy> => ({
+      claim,
+      hasOtherKind: this.hasOtherKind(transactionId, { source, id }, true),
+    });
+    if (!decided && claim?.isElsewhere === true) return unused();
     if (!decided && (isCrossTransactionId(this.tables, id) || this.isMultiPayer(row))) {
       const old = {
         refusal: notes.find(NoteKind.TRANSACTION_REFUSAL, id.words),
@@ -190,7 +201,7 @@ export class RoundReader {
       : row < 0
         ? undefined
         : noteOfTransaction(this.tables, row);
-    return note ? { stored: { note, split: notes.find(NoteKind.SPLIT, id.words) } } : { claim };
+    return note ? { stored: { note, split: notes.find(NoteKind.SPLIT, id.words) } } : unused();
   }
 
   /** Returns the transfers of a transaction that this partition stores. */
@@ -199,6 +210,16 @@ export class RoundReader {
       index,
       copy: copyTransfer(this.tables, transfer),
     }));
+  }
+
+  private hasOtherKind(value: TransferId, { source, id }: IdSource, isTransaction: boolean): boolean {
+    const { inFlight, tables } = this;
+    return (
+      tables.rulesVersion >= EXCLUSIVE_IDS_VERSION &&
+      (isUsedByOtherKind(tables, source, id, isTransaction) ||
+        claimOfOtherKind(tables, id, isTransaction) !== undefined ||
+        (isTransaction && inFlight.isInFlight(value, false)))
+    );
   }
 
   private isMultiPayer(transaction: number): boolean {

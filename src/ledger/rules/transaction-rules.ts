@@ -4,10 +4,11 @@ import { transferUsesControls } from '../commands/controls';
 import { OutcomeFlag } from '../records/outcome-row';
 import { burnsId, ResultCode } from '../commands/result-codes';
 import { decodeTransfer } from '../codecs/transfer-codec';
-import { IdKind, TransferFields, TransferFlag } from '../codecs/transfer-fields';
+import { type IdFields, IdKind, TransferFields, TransferFlag } from '../codecs/transfer-fields';
 import { WireReader } from '../codecs/wire';
 import { compare128 } from '../codecs/words';
 import { sameBytes } from '../containers/byte-arena';
+import { isUsedByOtherKind } from '../tables/id-kinds';
 import { type Tables } from '../tables/tables';
 import { type ApplyContext } from './apply-context';
 import { type TransferRules } from './transfer-rules';
@@ -101,11 +102,24 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
     const ageResult = rules.checkAge(fields.source, fields.group, context.time);
     const existing = tables.transactions.find(fields.source, fields.group);
     if (ageResult !== ResultCode.OK) this.refuseAll(size, ageResult, context);
+    else if (existing < 0 && this.hasIdOfOtherTransfer(size))
+      this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_KIND, context);
     else if (existing < 0) this.execute(size, digest, context);
     else if (!tables.transactions.hasDigest(existing, digest) && !this.isSameTransaction(existing, size, context)) {
       this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_TRANSFERS, context);
     } else if (this.hasSameLabels(existing)) this.replayOutcomes(existing, context);
     else this.refuseAll(size, ResultCode.EXISTS_WITH_DIFFERENT_LABELS, context);
+  }
+
+  /** If one of the transaction's own transfers has its id too, that transfer gets the result for a known id instead. */
+  private hasIdOfOtherTransfer(size: number): boolean {
+    const first = this.member(0);
+    if (!isUsedByOtherKind(this.tables, first.source, first.group, true)) return false;
+    for (let i = 0; i < size; i++) {
+      const { id, group, source } = this.member(i);
+      if (isSameId(source, id, group)) return false;
+    }
+    return true;
   }
 
   /** Checks that the transaction is complete and computes its digest. Returns its size, or 0 if it is not valid. */
@@ -126,7 +140,7 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
       if (i === 0) {
         size = fields.transactionSize;
         if (size > remaining || !fields.isIdValid(fields.group)) return 0;
-      } else if (fields.transactionSize !== size || !haveSameTransactionId(first, fields)) return 0;
+      } else if (fields.transactionSize !== size || !isSameId(first.source, first.group, fields.group)) return 0;
       content.add(fields);
     }
     return size;
@@ -286,7 +300,7 @@ export class TransactionRules<Transfers extends TransferRules = TransferRules> {
   }
 }
 
-function haveSameTransactionId({ group: a, source }: TransferFields, { group: b }: TransferFields): boolean {
+function isSameId(source: Uint8Array, a: IdFields, b: IdFields): boolean {
   if (a.kind !== b.kind) return false;
   if (a.kind === IdKind.UUID) return compare128(a.words, 0, b.words, 0) === 0;
   return a.textLength === b.textLength && sameBytes(source, a.textStart, source, b.textStart, a.textLength);

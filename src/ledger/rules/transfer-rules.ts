@@ -18,8 +18,9 @@ import {
 import { compare128, copy128, fromBigInt128, isZero128, toBigInt128 } from '../codecs/words';
 import { GRANT_FLOOR_VERSION } from '../commands/versions';
 import { freeBalanceOf } from '../grants/grant-floor';
-import { termsOfGrant } from '../grants/stored-grants';
+import { isExpiredGrant, termsOfGrant } from '../grants/stored-grants';
 import { ACCOUNT_CREDITS_FROZEN, ACCOUNT_DEBITS_FROZEN, ACCOUNT_OLD_GRANT } from '../tables/account-table';
+import { isUsedByOtherKind } from '../tables/id-kinds';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Tables } from '../tables/tables';
 import { HOLD_DECREASE_DETAIL, storeExtras, TransferExtras, isLatePost, isUnheldPost } from '../tables/transfer-extras';
@@ -110,7 +111,10 @@ export class TransferRules {
     this.hash = tables.transfers.hashOf(fields.id.words, 0);
     this.originalRow = tables.transfers.find(this.hash, fields.source, fields.id);
 
-    if (this.originalRow < 0) return undefined;
+    if (this.originalRow < 0)
+      return isUsedByOtherKind(tables, fields.source, fields.id, false)
+        ? ResultCode.EXISTS_WITH_DIFFERENT_KIND
+        : undefined;
     return this.repeatRules.compare(this.originalRow, fields, validator.debit, validator.credit, validator.ledger);
   }
 
@@ -258,6 +262,7 @@ export class TransferRules {
           : this.isWithinLimit('debit', added);
       if (!mayDebit || (debitFlags === ACCOUNT_OLD_GRANT && this.fallsBelowZero(fields)))
         return ResultCode.INSUFFICIENT_FUNDS;
+      if (this.spendsExpiredGrant(fields, time)) return ResultCode.INSUFFICIENT_FUNDS;
       if (!this.holds.spending.allows(fields, this.plan, time)) return ResultCode.SPENDING_LIMIT_EXCEEDED;
     } else if (this.overdrawsGrant(fields)) return ResultCode.GRANT_OVERDRAWN;
     const checksOwner = fields.ownerUse === OwnerUse.CHECKED || (checksDebit && this.plan.hold !== 0);
@@ -269,6 +274,13 @@ export class TransferRules {
         ? limits.allowsFirstCredit(this.openingPolicy(fields, fields.credit, ledger).limits, added, 0)
         : this.isWithinLimit('credit', added);
     return mayCredit ? ResultCode.OK : ResultCode.EXCEEDS_MAX_BALANCE;
+  }
+
+  /** A refund may take from an expired grant, and the rules of a send have already decided which of its sources pay. */
+  private spendsExpiredGrant({ attributes, isLeg, reverses }: TransferFields, time: number): boolean {
+    if (isLeg || reverses.isGiven) return false;
+    const effectiveTime = attributes.isEmpty ? 0 : attributes.at(ATTRIBUTE_INDEX.effectiveTime);
+    return isExpiredGrant(this.tables, this.plan.debit, Math.min(time, effectiveTime || time));
   }
 
   private overdrawsGrant(fields: TransferFields): boolean {

@@ -24,12 +24,12 @@ interface Target extends NetRemainder {
  */
 export function mayLackTargets(
   tables: Tables,
-  { targets, openHolds = [], listedHolds = [] }: FollowUp,
+  { targets, isSingle, openHolds = [], listedHolds = [] }: FollowUp,
   earlierLegs: readonly Leg[] | undefined,
 ): boolean {
   const isListed = ({ selector }: Leg): boolean =>
     selector < targetLegSelector(targets.length) || isReleaseLeg(selector);
-  if (earlierLegs?.every(isListed)) return false;
+  if (isSingle || earlierLegs?.every(isListed)) return false;
   const { holds, transfers } = tables;
   return [...openHolds, ...listedHolds].some((listed) => {
     const row = transfers.findId(listed.id);

@@ -22,7 +22,7 @@ import {
   TransferFlag,
 } from '../codecs/transfer-fields';
 import { fromBigInt128, highWord, lowWord } from '../codecs/words';
-import { coverOfLeg, FIRST_HOLD_SELECTOR, type Leg, targetChangeOf, targetOfLeg } from './split';
+import { coverOfLeg, FIRST_HOLD_SELECTOR, hasIdOfRequest, type Leg, targetChangeOf, targetOfLeg } from './split';
 
 const NO_NAME = new ByteRange();
 
@@ -32,7 +32,8 @@ export function loadLeg(request: SplitFields, legs: readonly Leg[], record: Spli
   const leg = legs[record.index] as Leg;
   fields.clear(request.source);
   fields.isLeg = true;
-  fields.id.setUuid(record.source, record.idStart);
+  if (order.action !== 'send' && hasIdOfRequest(order, leg.selector)) fields.id.set(request.id, ranges.id);
+  else fields.id.setUuid(record.source, record.idStart);
   fields.group.set(request.id, ranges.id);
   fields.transactionIndex = record.index;
   fields.transactionSize = legs.length;

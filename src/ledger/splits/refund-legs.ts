@@ -1,12 +1,12 @@
-/** Frees the money that the reversal of a transaction needs (docs/rules-of-money.md, "Refunds of money on hold"). */
-import { type ResultCode } from '../commands/result-codes';
+/** Frees the money that the reversal of a transaction, or of one of its transfers, needs (docs/rules-of-money.md, "Refunds of money on hold"). */
+import { ResultCode } from '../commands/result-codes';
 import { type Tables } from '../tables/tables';
 import { flowsBack, followUpLegs } from './follow-up-legs';
-import { type FollowUpRequest, type NetRemainder } from './follow-up-parts';
+import { type FollowUpRequest, minorUnitsOf, type NetRemainder } from './follow-up-parts';
 import { holdCreatedBy } from './follow-up-targets';
 import { type Parties } from './running-division';
 import { smaller } from './shares';
-import { type FollowUp, type Leg, releaseLegSelector, type Target } from './split';
+import { type FollowUp, type Leg, releaseLegSelector, type Target, targetLegSelector } from './split';
 
 /** An open hold on money that its payer has received in the same transaction. */
 interface HeldFunds {
@@ -43,10 +43,9 @@ export function refundLegs(
   time: number,
   isForced: boolean,
 ): readonly Leg[] | ResultCode {
-  const legs = followUpLegs(
-    request.perPayee ? { holds: partiesOfHolds(tables, request), ...request } : request,
-    remainders,
-  );
+  const legs = request.isSingle
+    ? legOfSingleRefund(request, remainders[0] as NetRemainder)
+    : followUpLegs(request.perPayee ? { holds: partiesOfHolds(tables, request), ...request } : request, remainders);
   if (typeof legs === 'number') return legs;
   const funds = heldFundsOf(tables, request, time);
   const releases = funds.length === 0 ? [] : releasesOf(request, remainders, legs, funds);
@@ -54,6 +53,16 @@ export function refundLegs(
   const released = new Sums();
   for (const { payer, amount } of releases) released.add(payer, amount);
   return [...releases, ...inAffordableOrder(tables, request, legs, released)];
+}
+
+/** Gives the results of an ordinary reversal; see ReversalRules. */
+function legOfSingleRefund({ amount: text }: FollowUpRequest, target: NetRemainder): readonly Leg[] | ResultCode {
+  if (target.whole === 0n) return ResultCode.REVERSED_TRANSFER_NOT_POSTED;
+  const amount = text === undefined ? target.whole : minorUnitsOf(text, [target]);
+  if (typeof amount === 'number') return amount;
+  return amount > target.left
+    ? ResultCode.REVERSED_TRANSFER_AMOUNT_EXCEEDED
+    : [{ selector: targetLegSelector(0), amount }];
 }
 
 function partiesOfHolds({ accounts, transfers }: Tables, { listedHolds = [] }: FollowUp): Parties[] {

@@ -113,7 +113,7 @@ export function maxLegsOf(order: Send | FollowUp, isWide = true): number {
 }
 
 function maxOwnLegsOf(order: Send | FollowUp, maxPairs: number): number {
-  if (order.action !== 'send') return order.targets.length + releasableHoldsOf(order).length;
+  if (order.action !== 'send') return (order.isSingle ? 1 : order.targets.length) + releasableHoldsOf(order).length;
   const { sources, destinations } = order;
   const inOrder = sources.length + destinations.length - 1;
   if (!spendsGrants(order)) return inOrder;
@@ -239,7 +239,7 @@ function legWithoutControls(
   return {
     kind: 'refer',
     action,
-    id,
+    id: hasIdOfRequest(order, selector) ? transaction : id,
     to: target?.id ?? id,
     debit: { name: target?.debit ?? '' },
     credit: { name: target?.credit ?? '' },
@@ -254,6 +254,11 @@ function legWithoutControls(
     conditions,
     group,
   };
+}
+
+/** The caller has asked for the reversal of one transfer, and finds it under the id that it has given. */
+export function hasIdOfRequest({ isSingle }: FollowUp, selector: number): boolean {
+  return isSingle === true && !isReleaseLeg(selector);
 }
 
 /** What a leg does to its target. */

@@ -89,6 +89,11 @@ export class NoteRows {
     return this.changes.length;
   }
 
+  /** Whether the current batch may have added notes to the transaction whose id has this hash. */
+  mayHaveUnwritten(hash: number): boolean {
+    return this.changes.length > 0 && this.changed.has(hash);
+  }
+
   /** Returns the newest value of this kind. The caller must not change it. */
   find(owner: NoteOwner, key: Uint32Array, kind: number): Uint8Array | undefined {
     if (this.count + this.changes.length === 0) return undefined;

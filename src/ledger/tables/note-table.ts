@@ -47,6 +47,9 @@ export const NoteKind = {
   TRANSACTION_OF_TRANSFER: 31,
   /** A transaction that the coordinator has decided; see participant/transaction-note.ts. The key is its id. */
   DECIDED_TRANSACTION: 32,
+  /** Only in the coordinator's copies; see `storeUseOfId`. The key is the id. */
+  USED_BY_TRANSFER: 33,
+  USED_BY_TRANSACTION: 34,
   /** An entry of TransactionTable whose id is a UUID or a text. The key is that id. */
   UUID_TRANSACTION: 40,
   TEXT_TRANSACTION: 41,
@@ -85,6 +88,8 @@ const OWNERS: Readonly<Record<NoteKind, NoteOwner | undefined>> = {
   [NoteKind.TRANSACTION_MEMBER]: NoteOwner.TRANSACTION,
   [NoteKind.TRANSACTION_REFUSAL]: NoteOwner.TRANSACTION,
   [NoteKind.DECIDED_TRANSACTION]: NoteOwner.TRANSACTION,
+  [NoteKind.USED_BY_TRANSFER]: NoteOwner.TRANSACTION,
+  [NoteKind.USED_BY_TRANSACTION]: NoteOwner.TRANSACTION,
   [NoteKind.UUID_TRANSACTION]: NoteOwner.TRANSACTION,
   [NoteKind.TEXT_TRANSACTION]: NoteOwner.TRANSACTION,
 };

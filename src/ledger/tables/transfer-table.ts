@@ -31,8 +31,8 @@ import { highWord, joinSigned, joinWords, lowWord, toBigInt128, word } from '../
 /** Number of rows whose index slots are prefetched at a time while the index is built. */
 const INDEX_BLOCK_ROWS = 64;
 /**
- * A special lookup result: no transfer has the id, but a row with the same hash may be a claim on the id; see
- * claim-rows.ts.
+ * A special lookup result: no transfer has the id, but a row with the same hash may be a claim on the id (see
+ * claim-rows.ts), or the note of a transaction.
  */
 export const MAY_BE_CLAIMED = -2;
 /**

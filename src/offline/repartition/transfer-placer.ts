@@ -24,7 +24,11 @@ import { placeInOwnPeriod } from './late-debits';
 import { type NewLedger } from './new-ledger';
 import { type NewPartition } from './new-partition';
 import { type SplitCommand, type SplitRequest } from '../../ledger/commands/split-command';
-import { OWNERS_LIMITS_VERSION, UNCAPTURED_AMOUNTS_VERSION } from '../../ledger/commands/versions';
+import {
+  NAMED_EXPIRY_VERSION,
+  OWNERS_LIMITS_VERSION,
+  UNCAPTURED_AMOUNTS_VERSION,
+} from '../../ledger/commands/versions';
 import { legTransfer, payersOf } from '../../ledger/splits/split';
 import { decodeSplitNote } from '../../ledger/splits/split-note';
 import { derivedId } from '../../ledger/commands/derived-id';
@@ -100,7 +104,7 @@ export class TransferPlacer {
   private placeDecided(transfers: Transfers): void {
     const [first] = transfers;
     if (this.placeSend(transfers)) return;
-    if (this.placeWhole(this.withOwnersLegs(this.withScope(transfers)), this.isReordered)) {
+    if (this.placeWhole(this.withOwnersLegs(this.withExpiredGrants(this.withScope(transfers))), this.isReordered)) {
       if (first.splitNote && first.command.group) this.ledger.keepSplitNote(first.command.group.id, first.splitNote);
       return;
     }
@@ -241,7 +245,7 @@ export class TransferPlacer {
   private placeSend(legs: Transfers): boolean {
     const { ledger } = this;
     const [{ send: [head, ...others] = [], subject }, { time }] = [legs[0], ledger];
-    if (!head?.request || dependsOnTime(head.request)) return false;
+    if (!head?.request || dependsOnTime(head.request) || this.namesExpiringGrant(head.request)) return false;
     const isRefused = legs.some(({ outcome }) => outcome.result !== ResultCode.OK);
     // Conditions that held at the time are dropped, and a retry is not compared with them.
     const hasFailedCondition = legs.some(({ outcome }) => outcome.result === ResultCode.CONDITION_FAILED);
@@ -272,12 +276,36 @@ export class TransferPlacer {
     return true;
   }
 
+  /** What such a source offers depends on the time, and in a sweep on the conditions, which are not copied. */
+  private namesExpiringGrant({ order }: SplitRequest): boolean {
+    return (
+      this.ledger.reader.rulesVersion() >= NAMED_EXPIRY_VERSION &&
+      payersOf(order).some((name) => this.isExpiringGrant(name))
+    );
+  }
+
+  private isExpiringGrant(name = ''): boolean {
+    return this.oldReader.account(name)?.grant?.expiresAt !== undefined;
+  }
+
   /** Marks the posts and voids of a request for a whole transaction. A later forced post depends on that scope. */
   private withScope(transfers: Transfers): Transfers {
     const [{ outcome, splitNote }] = transfers;
     if (!(outcome.leg ?? splitNote) || this.ledger.reader.rulesVersion() < UNCAPTURED_AMOUNTS_VERSION) return transfers;
     const mark = (one: DecidedTransfer): DecidedTransfer =>
       one.command.kind === 'refer' ? { ...one, command: { ...one.command, isLeg: true } } : one;
+    return [mark(transfers[0]), ...transfers.slice(1).map(mark)];
+  }
+
+  /** Keeps the expiry of a grant from refusing what the grant has paid, in a split or a moment before that expiry. */
+  private withExpiredGrants(transfers: Transfers): Transfers {
+    if (this.ledger.reader.rulesVersion() < NAMED_EXPIRY_VERSION) return transfers;
+    const hasPaid = ({ outcome: { result } }: DecidedTransfer): boolean =>
+      result === ResultCode.OK || result === ResultCode.LINKED_TRANSFER_FAILED;
+    const mark = (one: DecidedTransfer): DecidedTransfer =>
+      one.command.kind === 'transfer' && hasPaid(one) && this.isExpiringGrant(this.namesOf(one)[0])
+        ? { ...one, command: { ...one.command, isLeg: true } }
+        : one;
     return [mark(transfers[0]), ...transfers.slice(1).map(mark)];
   }
 

@@ -278,6 +278,9 @@ export class RoundEffects {
     const owner = owners.get(idKey(moved.id, moved.isTransaction));
     invariant(owner !== undefined, 'A request can only use up an id that no partition has used.');
     if (owner !== moved.to) this.deliveries.moveId(owner, moved);
+    // A partition that has claimed the id for the other kind of request could otherwise still use it.
+    const rival = owners.get(idKey(moved.id, !moved.isTransaction)) ?? owner;
+    if (rival !== owner && rival !== moved.to) this.deliveries.moveId(rival, moved);
   }
 
   private startOf(id: TransferId): number | undefined {

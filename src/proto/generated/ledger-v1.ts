@@ -119,6 +119,7 @@ export const ResultCode = {
   GRANTS_CHANGED: 89,
   SOURCE_MAY_OVERDRAW: 90,
   GRANT_OVERDRAWN: 91,
+  EXISTS_WITH_DIFFERENT_KIND: 92,
   TOO_MANY_TRANSFERS: 95,
   SPENDING_LIMIT_DROPPED: 100,
 } as const;
@@ -3275,6 +3276,7 @@ export interface SplitRequest<N = string> {
   per_payee?: boolean;
   covers: SplitCover[];
   recharge?: boolean;
+  single?: boolean;
   settlement: SplitSettlement<N> | null;
   may_wait: boolean;
   lists_refusal: boolean;
@@ -3312,6 +3314,7 @@ export interface SplitRequestOut {
   per_payee?: boolean;
   covers?: SplitCoverOut[];
   recharge?: boolean;
+  single?: boolean;
   settlement?: SplitSettlementOut | null;
   may_wait?: boolean;
   lists_refusal?: boolean;

@@ -1719,6 +1719,7 @@ export const SCHEMA: object = {
                 GRANTS_CHANGED: 89,
                 SOURCE_MAY_OVERDRAW: 90,
                 GRANT_OVERDRAWN: 91,
+                EXISTS_WITH_DIFFERENT_KIND: 92,
                 TOO_MANY_TRANSFERS: 95,
                 SPENDING_LIMIT_DROPPED: 100,
               },
@@ -2229,6 +2230,9 @@ export const SCHEMA: object = {
                 _recharge: {
                   oneof: ["recharge"],
                 },
+                _single: {
+                  oneof: ["single"],
+                },
               },
               fields: {
                 id: {"type":"string","id":1},
@@ -2261,6 +2265,7 @@ export const SCHEMA: object = {
                 per_payee: {"type":"bool","id":28,"options":{"proto3_optional":true}},
                 covers: {"rule":"repeated","type":"SplitCover","id":29},
                 recharge: {"type":"bool","id":35,"options":{"proto3_optional":true}},
+                single: {"type":"bool","id":36,"options":{"proto3_optional":true}},
                 settlement: {"type":"SplitSettlement","id":40},
                 may_wait: {"type":"bool","id":100},
                 lists_refusal: {"type":"bool","id":105},

@@ -15,6 +15,8 @@ import { type Limits } from '../../group/limits';
 import { type Command } from '../../ledger/commands/commands';
 import { localHandle, partitionOfHandle } from '../../placement/account-placement';
 import { PartitionedReader } from '../../partitions/ledger-reader';
+import { chunkOf } from '../../partitions/requests';
+import { withReleases } from './delayed-refunds';
 import { ItemError } from './item-error';
 import { type ReadPosition } from './reads';
 import { checkCount, mergeOutcomes } from './submit-items';
@@ -46,10 +48,13 @@ export class DryRunCopy {
     checkCount(items.accounts.length + items.transfers.length, this.limits, 'transfers');
     const { partitions, reader } = this;
     const batch = dryRunBatch(items, reader, this.limits);
-    if (batch.chunk) for (const partition of partitions) partition.prepare(batch.chunk);
     const candidates: readonly (Command | ItemError)[] = [...batch.openings, ...batch.commands];
     const commands = candidates.filter((item): item is Command => !(item instanceof ItemError));
-    const outcomes = mergeOutcomes(candidates, dryRunCommands(commands, partitions, reader), 'transfers');
+    const plan = withReleases(commands, reader);
+    const chunk = plan?.commands.length ? chunkOf(plan.commands) : batch.chunk;
+    if (chunk) for (const partition of partitions) partition.prepare(chunk);
+    const results = dryRunCommands(plan?.commands ?? commands, partitions, reader);
+    const outcomes = mergeOutcomes(candidates, plan?.outcomesOf(results) ?? results, 'transfers');
     for (const handle of handlesIn(outcomes)) this.touched.add(handle);
     return { ...splitOutcomes(batch, outcomes, this.before), balances: [], position: this.position };
   }

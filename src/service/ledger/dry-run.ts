@@ -15,6 +15,7 @@ import {
   splitOutcomes,
   stateBefore,
 } from './dry-run-batch';
+import { withReleases } from './delayed-refunds';
 import { concealDryRunOutcomes } from './foreign-results';
 import { type ItemError } from './item-error';
 import { type Limits } from '../../group/limits';
@@ -78,11 +79,13 @@ function evaluate(
   const candidates: readonly (Command | ItemError)[] = [...batch.openings, ...batch.commands];
   const writes = writesOfItems(candidates);
   ledger.prefetch(() => touchWrites(writes, reader, false));
-  const commands = authorizeDryRun(access, writes, reader);
+  const authorized = authorizeDryRun(access, writes, reader);
+  const plan = withReleases(authorized, reader, access.grants);
+  const commands = plan?.commands ?? authorized;
   checkRulesOf(ledger, commands);
   const before = stateBefore(Array.from({ length: ledger.partitionCount }, (_, number) => ledger.readerOf(number)));
   const { outcomes, balances } = ledger.dryRun(commands, (results) => {
-    const mergedOutcomes = mergeOutcomes(candidates, results, 'transfers');
+    const mergedOutcomes = mergeOutcomes(candidates, plan?.outcomesOf(results) ?? results, 'transfers');
     return { outcomes: mergedOutcomes, balances: balancesOf(new Set(handlesIn(mergedOutcomes)), reader, before) };
   });
   // Fetch missing data from other nodes first. The permission check below logs its refusals, so it must not run on

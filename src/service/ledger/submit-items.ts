@@ -20,6 +20,7 @@ import {
 } from '../../security/permissions/write-authorization';
 import { type CommandResults, type Outcome, type Ledger } from '../../partitions/ledger';
 import { withFailedCondition } from './condition-items';
+import { type PlannedCall, planRefunds } from './delayed-refunds';
 
 /** The items of one call, after validation. */
 export type Items = readonly (Command | ItemError)[];
@@ -71,6 +72,7 @@ export class ItemsPath implements WritePath<Results, Results> {
   readonly commandCount: number;
   private readonly writes: readonly Writes[];
   private authorized: readonly (readonly Command[] | Error)[] = [];
+  private plans: readonly (PlannedCall | undefined)[] | undefined;
 
   constructor(
     protected readonly target: WriteTarget,
@@ -96,6 +98,10 @@ export class ItemsPath implements WritePath<Results, Results> {
       writes.length === 1
         ? [await authorizeWrites(access, writes[0] as Writes, state)]
         : await authorizeCalls(access, writes, state);
+    const permitted = this.authorized.map((commands) => (commands instanceof Error ? [] : commands));
+    const planning = planRefunds(target.ledger, permitted, this.context);
+    this.plans = planning && (await planning);
+    if (this.plans) this.authorized = this.authorized.map((commands, i) => this.plans?.[i]?.commands ?? commands);
   }
 
   commands(): readonly Command[] {
@@ -113,7 +119,7 @@ export class ItemsPath implements WritePath<Results, Results> {
       const refusals = growth?.byCommand.slice(end, (end += commands.length));
       const admitted = refusals ? commands.filter((_, at) => !refusals[at]) : commands;
       const itemsOf = (results?: CommandResults): SubmittedItems =>
-        this.itemsOf(this.calls[i] as Items, refusals, results);
+        this.itemsOf(this.calls[i] as Items, this.plans?.[i], refusals, results);
       return admitted.length === 0 ? Promise.resolve(itemsOf()) : writer.submit(admitted, options).then(itemsOf);
     });
     return ledger.partitionCount === 1 || submitted.length === 1
@@ -128,18 +134,21 @@ export class ItemsPath implements WritePath<Results, Results> {
   /** @param results undefined if nothing was written */
   private itemsOf(
     items: Items,
+    plan: PlannedCall | undefined,
     refusals: GrowthRefusals['byCommand'] | undefined,
     results?: CommandResults,
   ): SubmittedItems {
     const written = results?.outcomes ?? [];
     let next = 0;
-    const all = refusals?.map((refusal) => refusal ?? (written[next++] as Outcome)) ?? written;
+    const planned = refusals?.map((refusal) => refusal ?? (written[next++] as Outcome)) ?? written;
+    const all = plan?.outcomesOf(planned) ?? planned;
     const outcomes = mergeOutcomes(items, all, this.field);
     this.context.budget.timeline?.noteOutcomes(all.length > 0 ? all : outcomes.map(infoOf));
     if (results === undefined) return { outcomes, committed: undefined, position: this.target.ledger.position() };
     if (written.some((one) => 'result' in one && one.result === ResultCode.OK)) noteCommit(this.context.budget);
     const { token, offset, baseOffset, time } = results;
-    return { outcomes, committed: { baseOffset, time }, position: { token, offset } };
+    // The items of a plan do not have one record each.
+    return { outcomes, committed: { baseOffset: plan ? -1 : baseOffset, time }, position: { token, offset } };
   }
 }
 

@@ -7,6 +7,7 @@ import { formatId, normaliseId, type TransferId } from '../../ledger/commands/id
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { type LedgerReader } from '../../ledger/reader';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
+import { maxLegsOf, payersOf, type SplitCommand, type SplitRequest } from '../../ledger/splits/split';
 import { type Transfer } from '../../proto/generated/ledger-v1';
 import { truncateEcho } from '../text/echoed-text';
 import { ItemError, itemError } from './item-error';
@@ -157,4 +158,21 @@ export function decidingMember(group: TransactionSpan, outcomes: readonly (Outco
     if (hasOwnError) return i;
   }
   return first + count - 1;
+}
+
+/** Returns the log records of a split: one record for each transfer that the split could make. */
+export function splitRecords(request: SplitRequest, reader: LedgerReader): readonly SplitCommand[] {
+  const size = maxLegsOf(request.order);
+  const records: SplitCommand[] = [];
+  const deriveLegId = idDeriver(request.id, homeOfDerivedIds({ payer: payersOf(request.order)[0] }, reader));
+  for (let index = 0; index < size; index++) {
+    records.push({
+      kind: 'split',
+      id: deriveLegId(index),
+      index,
+      size,
+      request: index === 0 ? request : undefined,
+    });
+  }
+  return records;
 }

@@ -30,7 +30,7 @@ async function requestAll(client: LedgerClient<'return'>): Promise<string[]> {
       to: [{ account: 'loan', upTo: '0' }],
     }),
     await client.send({ id: 'declined', amount: '5', ...FROM_WALLET }),
-    await client.transfer({ id: 'declined', ...PAYMENT }),
+    await client.transfer({ id: 'declined alone', ...PAYMENT }),
     await client.transaction({ id: 'order', transfers: [{ id: 'first', ...PAYMENT }, PAYMENT] }),
     await client.transfer({ id: 'first', ...PAYMENT }),
   ];
@@ -168,6 +168,22 @@ describe('used ids', () => {
       await writeList();
       expect(await run(1, 'import', transfers)).toMatchObject({ exitCode: 0 });
       expect((await copy.transfer(large)).result).toMatch(/^exists_with_different_/);
+    });
+
+    test('of old books in which a transfer and a transaction share an id, only two payments stop the import', async () => {
+      const copy = sides[1]!.client;
+      writeFileSync(file, 'used_id,kind,result,time\nboth,transaction,ok,\nboth,transfer,insufficient_funds,\n');
+      const stdout = '{"rows":2,"repeats":1,"done":true}\n';
+      expect(await run(1, 'import', file, '--json')).toMatchObject({ exitCode: 0, stdout });
+      const paid = { kind: 'plain', from: 'bank', to: 'wallet', amount: '5', ledger: 'USD', result: 'ok' };
+      const rows = [{ id: 'twice' }, { id: 'leg', transaction: 'twice' }].map((ids) =>
+        TRANSFER_EXPORT_COLUMNS.map((name) => ({ ...paid, ...ids })[name]),
+      );
+      const transfers = join(mkdtempSync(join(folder, 'export-')), 'transfers.csv');
+      writeFileSync(transfers, [TRANSFER_EXPORT_COLUMNS, ...rows].join('\n'));
+      const stop = { exitCode: 2, stderr: matching(/line 3: exists_with_different_kind/) };
+      expect(await run(1, 'import', transfers, '--yes')).toMatchObject(stop);
+      await expect(copy.getTransfer('twice')).rejects.toMatchObject({ code: 'NOT_FOUND' });
     });
 
     test('a wrong row or option stops the import before it uses an id', async () => {

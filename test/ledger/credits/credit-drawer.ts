@@ -1,6 +1,7 @@
 import { TransferFlag } from '../../../src/ledger/codecs/transfer-fields';
 import { formatMinor, normaliseLimit } from '../../../src/ledger/commands/amounts';
-import { type Command, type OpenAccountCommand } from '../../../src/ledger/commands/commands';
+import { type Command, type OpenAccountCommand, type TransferCommand } from '../../../src/ledger/commands/commands';
+import { formatId } from '../../../src/ledger/commands/identifiers';
 import {
   type Destination,
   type FollowUp,
@@ -13,7 +14,7 @@ import { timeZoneOf } from '../../../src/text/time-zones';
 import { nameBeside } from '../../support/name-beside';
 import { type SeededRandom } from '../../support/seeded-random';
 import { STEP_MS } from '../controls/control-drawer';
-import { adjust, createLedger, linked, openAccount, post, transfer, update } from '../ledger-under-test';
+import { adjust, createLedger, linked, openAccount, post, reversal, transfer, update } from '../ledger-under-test';
 import { type Facts, type ModelAccount } from '../model/facts';
 import { grantsOf } from '../model/grants';
 import { FlowDrawer } from '../money-flows/flow-drawer';
@@ -179,6 +180,39 @@ export class CreditDrawer {
   purchase(grant: string): Command[] {
     const fee = transfer({ id: this.id(), from: grant, to: 'fees', amount: '0.01' });
     return linked(this.id(), this.payment('bank', grant), ...(this.random.chance(0.3) ? [fee] : []));
+  }
+
+  /** Sends a little from an account, and from the bank what that account does not pay. */
+  namedFirst(account: string): SendRequest {
+    const sources = [account, 'bank'].map((name) => ({ account: name, max: undefined }));
+    return { ...this.request(sources, [destinationOf('shop', 'remaining')], '0.5'), conditions: [] };
+  }
+
+  /** The send with which `ledger sweep` empties a grant. */
+  sweep(account: string, version: number): SendRequest {
+    const request = this.request([{ account, max: undefined }], [destinationOf('fees', 'remaining')], undefined, false);
+    return {
+      ...request,
+      force: false,
+      unforcedAccounts: undefined,
+      conditions: [{ account, test: 'version', value: String(version), number: 1 }],
+    };
+  }
+
+  /** Pays the account `interest`, which passes a fee on, and has two parts of the money on hold. */
+  delayedSale(): Command[] {
+    const hold = (payee: string) => ({
+      ...this.payment('interest', payee, TransferFlag.PENDING),
+      timeoutMs: this.random.pick([0, 2.5, 90.5]) * STEP_MS,
+    });
+    const holds = ['bank', this.random.pick(['bank', 'principal'])].map(hold);
+    const sale = transfer({ id: this.id(), from: 'bank', to: 'interest', amount: '15' });
+    return linked(this.id(), sale, this.payment('interest', 'fees'), ...holds);
+  }
+
+  refund({ id: to }: TransferCommand): Command {
+    const refund = reversal({ id: this.id(), to: formatId(to), amount: this.maybe(this.amount(), 0.8) });
+    return { ...refund, force: this.maybe(true, 0.3) } as Command;
   }
 
   /** Raises or lowers a hold, or posts it with force. */

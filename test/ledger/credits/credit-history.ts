@@ -1,4 +1,4 @@
-import { type Command, type OpenAccountCommand } from '../../../src/ledger/commands/commands';
+import { type Command, type OpenAccountCommand, type TransferCommand } from '../../../src/ledger/commands/commands';
 import { accessOf } from '../../../src/ledger/commands/definitions';
 import { formatId, normaliseId, type TransferId } from '../../../src/ledger/commands/identifiers';
 import { type SplitRequest } from '../../../src/ledger/commands/split-command';
@@ -7,11 +7,12 @@ import { spendableOf as shownSpendable } from '../../../src/ledger/grants/spenda
 import { type LedgerReader, type TransferView } from '../../../src/ledger/reader';
 import { MAX_TARGETS } from '../../../src/ledger/splits/split';
 import { fullAccess } from '../../../src/security/access';
+import { withReleases } from '../../../src/service/ledger/delayed-refunds';
 import { coverableSourcesOf, coversOf } from '../../../src/service/transactions/grant-covers';
 import { paymentsOf } from '../../../src/service/transactions/transaction-state';
 import { SeededRandom } from '../../support/seeded-random';
 import { STEP_MS } from '../controls/control-drawer';
-import { openAccount, update } from '../ledger-under-test';
+import { linked, openAccount, reversal, transfer, update } from '../ledger-under-test';
 import { expectEqual } from '../long-history/agreement';
 import { ComparedLedgers } from '../model/compared-ledgers';
 import { keyOf } from '../model/facts';
@@ -31,6 +32,7 @@ const BATCH_DELAY = 1_000;
 
 const OPENED_DURING_SEND = 'a grant is opened during a send, and pays';
 const FREED_PLACE = 'an expiry makes room for another grant';
+const EXPIRY_REFUSES = 'an expired grant refuses a transfer that it could pay';
 const CLOSED_PLACE = 'a closed grant makes room for another, and cannot be reopened';
 
 /** The results and situations that a few histories reach together. */
@@ -39,6 +41,8 @@ export const CREDIT_SITUATIONS = [
   OPENED_DURING_SEND,
   FREED_PLACE,
   CLOSED_PLACE,
+  EXPIRY_REFUSES,
+  'exists_with_different_kind',
   'source_may_overdraw',
   'grant_overdrawn',
   'spendable',
@@ -71,6 +75,9 @@ export class CreditHistory extends ComparedLedgers {
     await this.continue(steps);
     await this.send(this.drawer.instalment());
     for (let i = 0; i < SETTLEMENTS; i++) await this.settleJob();
+    await this.nameExpiredGrant();
+    await this.refundDelayedSale();
+    await this.reuseIds();
   }
 
   async continue(steps: number): Promise<void> {
@@ -235,6 +242,56 @@ export class CreditHistory extends ComparedLedgers {
     await this.send(request);
     this.wait(Math.max(0, Math.floor(((grant!.expiresAt ?? 0) - this.time) / STEP) - 1) * STEP_MS);
     if (this.transactions.includes(request.id)) await this.followUp(request.id);
+  }
+
+  /** Names a funded grant after its expiry in every way, each of which takes only a little. */
+  private async nameExpiredGrant(): Promise<void> {
+    const { drawer } = this;
+    const [owner, expiresAt] = [drawer.owner(), this.time - STEP];
+    const { name, grant } = drawer.grant(owner, this.time);
+    const funding = transfer({ id: `fund ${name}`, from: 'bank', to: name, amount: '20' });
+    await this.do([{ ...openAccount(name), grant: { ...grant!, expiresAt } } as Command, funding]);
+    const pay = (id: string, fields: object): Command => ({
+      ...transfer({ id: `${id} ${name}`, from: name, to: 'bank', amount: '0.1' }),
+      ...fields,
+    });
+    if ((await this.do([pay('late', { effectiveTime: expiresAt })])) === 'insufficient_funds')
+      this.seen.add(EXPIRY_REFUSES);
+    for (const [i, fields] of [
+      {},
+      { flags: 1 },
+      { effectiveTime: expiresAt - 1 },
+      { force: true },
+      { isLeg: true },
+    ].entries())
+      await this.do([pay(`way ${i}`, fields)]);
+    await this.do([reversal({ id: `refund ${name}`, to: `fund ${name}`, amount: '0.1' })]);
+    for (const effectiveTime of [undefined, undefined, expiresAt - 1])
+      await this.send({ ...drawer.namedFirst(name), effectiveTime });
+    await this.send(drawer.sweep(name, find(this.model.facts, { name })!.version));
+  }
+
+  /** Refunds the seller's transfer in parts, while holds delay that money or promise it to a third party. */
+  private async refundDelayedSale(): Promise<void> {
+    const sale = this.drawer.delayedSale();
+    if ((await this.do(sale)) !== 'ok') return;
+    for (let i = 0; i < 3; i++) {
+      const refund = this.drawer.refund(sale[0] as TransferCommand);
+      const [head] = withReleases([refund], this.one.state.reader)?.commands ?? [];
+      const request = head?.kind === 'split' ? head.request : undefined;
+      await (request ? this.split(request, request) : this.do([refund]));
+      if (request && this.random.chance(0.5)) await this.split(request, request);
+      await this.do([refund]);
+    }
+  }
+
+  /** Gives a transfer the id of a split, and a send and a transaction the id of a transfer. */
+  private async reuseIds(): Promise<void> {
+    const { drawer, random } = this;
+    const payment = drawer.payment('bank', 'shop') as TransferCommand;
+    await this.do([payment, { ...payment, id: random.pick(this.decided).id }]);
+    await this.send({ ...drawer.instalment(), id: payment.id });
+    await this.do(linked(formatId(payment.id), drawer.payment('bank', 'fees'), drawer.payment('fees', 'shop')));
   }
 
   private async openDuringSend(): Promise<void> {

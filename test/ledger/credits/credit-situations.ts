@@ -92,6 +92,21 @@ const NEW_SENDS: Situations<Send> = {
     ownerOf(send)?.spendingLimits?.length &&
     allGrants(send).some((grant) => grant.credits > grant.debits && isListed(send, grant)),
   'an owner pays what a forced send cannot take from its grant': isCovered,
+  'an expired grant that is named offers nothing': ({ facts, order, legs, time }) => {
+    const first = find(facts, { name: order.sources[0]!.account });
+    return (
+      first &&
+      isExpired(first, time) &&
+      first.credits - first.debits > first.debitsHeld &&
+      legs[0]?.debit!.name === 'bank'
+    );
+  },
+  'a sweep takes from an expired grant': ({ request, legs, time }) =>
+    !request.force &&
+    request.effectiveTime === undefined &&
+    request.amount === undefined &&
+    legs.length === 1 &&
+    isExpired(legs[0]!.debit!, time),
   'a hundred grants pay': (send) => grantsThatPaid(send).length === 100,
 };
 
@@ -113,6 +128,7 @@ const NEW_FOLLOW_UPS: Situations<FollowUp> = {
   'a refund goes to an expired grant': ({ legs, time }) =>
     legs.some(({ content, credit }) => content.kind === 'reverse' && isExpired(credit!, time)),
   'an owner pays what a chargeback cannot take from its grant': isCovered,
+  'the refund of one transfer releases two holds': ({ order, legs }) => order.isSingle && legs.length === 3,
   'a capture names one of two ledgers': (one) => one.order.action === 'post' && hasTwoLedgers(one),
   'a void names one of two ledgers': (one) => one.order.action === 'void' && hasTwoLedgers(one),
   'a refund names one of two ledgers': (one) => one.order.action === 'reverse' && hasTwoLedgers(one),

@@ -3,13 +3,14 @@ import { Use } from '../../../src/ledger/commands/access-set';
 import { type Command } from '../../../src/ledger/commands/commands';
 import { accessOf } from '../../../src/ledger/commands/definitions';
 import { normaliseId } from '../../../src/ledger/commands/identifiers';
+import { ResultCode } from '../../../src/ledger/commands/result-codes';
 import { type SplitRequest } from '../../../src/ledger/commands/split-command';
 import { ownerOf, withGrants, withListedGrants } from '../../../src/ledger/grants/grant-listing';
 import { spendableOf } from '../../../src/ledger/grants/spendable';
 import { resultingBalances } from '../../../src/ledger/resulting-balances';
 import { namedPayersOf, payersOf } from '../../../src/ledger/splits/split';
 import { EvictingState } from '../evicting-state';
-import { openAccount, pending, transfer, update } from '../ledger-under-test';
+import { adjust, openAccount, packed, pending, post, reversal, transfer, update } from '../ledger-under-test';
 import { recordsOf } from '../money-flows/flow-drawer';
 import { listed, openGrant, sendRequest, submitSend } from '../money-flows/send-texts';
 import { changeOf, Customer, JUNE, MAY } from './customer';
@@ -144,7 +145,7 @@ test('force overdraws the owner and never a grant, and a funding repays that deb
   ledger.moveTo(MAY);
   expect(ledger.send('560: c7 grants → used', 'forced', FORCE)).toBe('c7:june>used 50, c7>used 510');
   expect(ledger.spendable()).toBe(0n);
-  expect(ledger.send('all: c7:may → used')).toBe('c7:may>used 100');
+  expect(ledger.send('all: c7:may → used', 'rest', FORCE)).toBe('c7:may>used 100');
   expect(ledger.send('100: bank → c7 up to 0, c7:june')).toBe('bank>c7 10, bank>c7:june 90');
   expect(ledger.spendable()).toBe(90n);
 });
@@ -157,6 +158,62 @@ test.each([
   const ledger = new Customer();
   ledger.moveTo(time);
   expect(ledger.send(SPEND)).toBe(expected);
+});
+
+describe('an expired grant that a request names', () => {
+  const usage = (id: string, fields: object = {}): Command => ({
+    ...transfer({ id, from: 'c7:may', to: 'used', amount: '10' }),
+    ...fields,
+  });
+
+  function expired(rules?: number): Customer {
+    const ledger = new Customer(50, rules);
+    ledger.do(usage('early'), held('c7:may', '20'), transfer({ id: 'gift', from: 'bank', to: 'c7:may', amount: '5' }));
+    ledger.moveTo(MAY);
+    return ledger;
+  }
+
+  test.each<[string, Command, string]>([
+    ['a payment', usage('late'), 'insufficient_funds'],
+    ['a hold', pending({ id: 'late', from: 'c7:may', to: 'used', amount: '1' }), 'insufficient_funds'],
+    ['an increase of a hold', adjust({ id: 'late', to: 'hold c7:may', amount: '21' }), 'insufficient_funds'],
+    ['a payment dated at the expiry', usage('late', { effectiveTime: MAY }), 'insufficient_funds'],
+    ['a payment dated before the expiry', usage('late', { effectiveTime: MAY - 1 }), 'ok'],
+    ['a forced payment', usage('late', FORCE), 'ok'],
+    ['a retry', usage('early'), 'ok'],
+    ['a capture', post({ id: 'late', to: 'hold c7:may' }), 'ok'],
+    ['a decrease of a hold', adjust({ id: 'late', to: 'hold c7:may', amount: '19' }), 'ok'],
+    ['a refund that it pays', reversal({ id: 'late', to: 'gift' }), 'ok'],
+  ])('%s gets the result of the manual', (_, command, result) => {
+    expect(expired().results(command)).toEqual([result]);
+    expect(expired(9).results(command)).toEqual(['ok']);
+  });
+
+  test('does not pay a packed row', () => {
+    const ledger = expired();
+    const rows = ['c7:may', 'c7:june'].map((name, i) => packed(1 + i, ledger.handle(name), ledger.handle('used'), 1n));
+    expect(ledger.rows(rows).map(({ result }) => result)).toEqual([ResultCode.INSUFFICIENT_FUNDS, ResultCode.OK]);
+  });
+
+  test.each<[string, Partial<SplitRequest>, string]>([
+    ['10: c7:may → used', {}, 'insufficient_funds'],
+    ['hold 10: c7:may → used', {}, 'insufficient_funds'],
+    ['10: c7:may, c7 → used', {}, 'c7>used 10'],
+    ['60: c7:may, c7 grants → used', {}, 'c7:june>used 50, c7>used 10'],
+    ['all: c7:may → used', {}, 'nothing'],
+    ['10: c7:may, c7 → used', { effectiveTime: MAY - 1 }, 'c7:may>used 10'],
+    ['10: c7:may, c7 → used', FORCE, 'c7:may>used 10'],
+    ['10: c7:may, c7 → used', { ...FORCE, unforcedAccounts: new Set(['c7:may']) }, 'c7>used 10'],
+  ])('the send %s with %j gives %s', (text, fields, expected) => {
+    expect(expired().send(text, 'job', fields)).toBe(expected);
+  });
+
+  test('is emptied by a sweep, which names the version that it has read', () => {
+    const ledger = expired();
+    const version = ledger.balance('c7:may').version;
+    const conditions = [{ account: 'c7:may', test: 'version', value: String(version), number: 1 }] as const;
+    expect(ledger.send('all: c7:may → used', 'sweep', { conditions })).toBe('c7:may>used 75');
+  });
 });
 
 test('a read has each unexpired grant with its balance and its offer', () => {

@@ -43,6 +43,7 @@ export interface ModelLedger {
   hasRules6: boolean;
   hasRules7: boolean;
   hasRules9: boolean;
+  hasRules10: boolean;
 }
 
 export interface ModelClose {
@@ -97,6 +98,8 @@ export interface Content {
   /** Whether the limits and freezes of each side are ignored. */
   forces: { debit: boolean; credit: boolean };
   transaction: string | undefined;
+  /** Whether a split has already chosen the payer. A retry need not repeat this. */
+  isLeg?: boolean | undefined;
   /** Set if a grant pays in a send with grants: whether the limits of its owner are ignored. */
   forcesOwner: boolean | undefined;
   /** As first sent, in the order of their keys. */
@@ -241,6 +244,7 @@ export function contentOf(command: TransferCommand | ReferringCommand): Content 
     force: command.force === true,
     forces: { debit: forces(SideBit.debit), credit: forces(SideBit.credit) },
     transaction: command.group && keyOf(command.group.id),
+    isLeg: command.isLeg,
     forcesOwner: (command as OwnersLeg).forcesOwner,
     labels: sortedLabels(command.labels),
     conditions: command.conditions ?? [],

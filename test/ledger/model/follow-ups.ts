@@ -3,7 +3,7 @@ import { type FollowUp, type SplitRequest, type Target } from '../../../src/ledg
 import { minorIn } from './decimals';
 import { least, type ModelLeg, netDivision, netLeft, passesThrough, sum } from './division';
 import { type Facts, keyOf, type Leg, type ModelHold, type ModelLedger } from './facts';
-import { withReleases } from './refunds';
+import { legsOfSingleRefund, withReleases } from './refunds';
 import { directPart, flowingPart } from './running';
 
 /** What is left of a target, which must be a successful transfer, and why nothing is if that is so. */
@@ -64,6 +64,7 @@ export function legsOfFollowUp(facts: Facts, request: SplitRequest, order: Follo
   const stored = targets.map(({ id }) => facts.transfers.get(keyOf(id)));
   if (stored.some((one) => one?.outcome.result !== 'ok'))
     return `${action === 'reverse' ? 'reversed' : 'pending'}_transfer_not_found`;
+  if (order.isSingle) return legsOfSingleRefund(facts, request, order, time);
   const isForcedPost = request.force === true && action === 'post';
   const { hasRules6, hasRules7, hasRules9 } = stored[0]!.ledger!;
   const isLate = targets.map((target) => leftOf(facts, action, target, time)[1] === 'pending_transfer_expired');

@@ -47,6 +47,15 @@ export function timeOfUsage(facts: Facts, { effectiveTime = Infinity, order }: S
   return [...facts.ledgers.values()].some(({ hasRules9 }) => hasRules9) ? Math.min(time, effectiveTime) : time;
 }
 
+/** Whether a source offers nothing because of its expiry. */
+export function hasLapsed(facts: Facts, request: SplitRequest, send: Send, name: string, time: number): boolean {
+  const grant = find(facts, { name })?.grant;
+  if (!grant || !hasExpired(grant, timeOfUsage(facts, request, time))) return false;
+  if (request.force && !send.settles && !request.unforcedAccounts?.has(name)) return false;
+  const isAsRead = request.conditions.some(({ account, test }) => account === name && test === 'version');
+  return !(isAsRead && request.amount === undefined && !send.isPending && send.sources.length === 1);
+}
+
 /** Marks the legs that the owner's spending limits count in addition to its own. */
 export function withOwnersLegs(facts: Facts, request: SplitRequest, legs: readonly Leg[]): (Leg & OwnersLeg)[] {
   const owner = request.order.action === 'send' && request.order.sources.find(({ grants }) => grants)?.account;

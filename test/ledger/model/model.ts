@@ -61,6 +61,7 @@ export class Model {
         hasRules6: this.rulesVersion >= 6,
         hasRules7: this.rulesVersion >= 7,
         hasRules9: this.rulesVersion >= 9,
+        hasRules10: this.rulesVersion >= 10,
       });
     while (outcomes.length < commands.length) {
       const command = commands[outcomes.length] as Command;
@@ -144,6 +145,7 @@ export class Model {
         hasRules6: this.rulesVersion >= 6,
         hasRules7: this.rulesVersion >= 7,
         hasRules9: this.rulesVersion >= 9,
+        hasRules10: this.rulesVersion >= 10,
       });
       return this.answer('ok');
     }
@@ -314,6 +316,8 @@ export class Model {
       const field = difference(this.facts, first, content);
       return field === undefined ? { ...first.outcome, replayed: true } : this.answer(`exists_with_different_${field}`);
     }
+    if (this.rulesVersion >= 10 && (this.facts.groups.has(content.id) || this.facts.splits.has(content.id)))
+      return this.answer('exists_with_different_kind');
     const decision = decide(this.facts, content, this.time);
     this.last = decision;
     const dependsOnBalances = ['ok', 'insufficient_funds', 'exceeds_max_balance'].includes(decision.result);
@@ -430,6 +434,7 @@ export class Model {
     const known = splits.get(keyOf(id));
     if (known ? known.request !== asked.request : groups.has(keyOf(id)))
       return [this.answer('exists_with_different_transfers')];
+    if (!known && this.isIdOfTransfer(id)) return [this.answer('exists_with_different_kind')];
     if (known && known.labels !== asked.labels) return [this.answer('exists_with_different_labels')];
     if (known && 'result' in known.result) return [{ ...known.result, replayed: true }];
     const stored = known?.result as AnyTransfer[] | undefined;
@@ -461,6 +466,10 @@ export class Model {
     if (isStale || (result === 'ok' && !areMet(this.facts, conditions, 'balances'))) result = 'condition_failed';
     if (result === 'ok' || BURNS.has(result)) splits.set(keyOf(id), { ...asked, result: this.answer(result) });
     return [this.answer(result)];
+  }
+
+  private isIdOfTransfer(id: TransactionPosition['id']): boolean {
+    return this.rulesVersion >= 10 && this.facts.transfers.has(keyOf(id));
   }
 
   /** A new send must list every grant that could pay, and a retry every grant that did. */
@@ -531,7 +540,7 @@ export class Model {
   private group({ id }: TransactionPosition, members: readonly AnyTransfer[], mayBurn = true): ModelOutcome[] {
     const base = this.offset;
     const contents = members.map(contentOf);
-    const text = textOf(contents);
+    const text = textOf(contents.map((content) => ({ ...content, isLeg: undefined })));
     const known = this.facts.groups.get(keyOf(id));
     const each = (outcome: (i: number) => ModelOutcome): ModelOutcome[] =>
       members.map((_, i) => {
@@ -542,6 +551,8 @@ export class Model {
       if (known.content !== text) return each(() => this.answer('exists_with_different_transfers'));
       return known.outcomes.map((outcome) => ({ ...outcome, replayed: true }));
     }
+    if (this.isIdOfTransfer(id) && !contents.some((content) => content.id === keyOf(id)))
+      return each(() => this.answer('exists_with_different_kind'));
     const undo = checkpointFacts(this.facts, contents);
     const outcomes: ModelOutcome[] = [];
     for (const [i, content] of contents.entries()) {

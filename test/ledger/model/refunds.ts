@@ -1,6 +1,7 @@
 /** The model of what the reversal of a transaction does under rules version 9 to get at the money that it returns. */
-import { type FollowUp } from '../../../src/ledger/commands/split-command';
+import { type FollowUp, type SplitRequest } from '../../../src/ledger/commands/split-command';
 import { availableOf } from './conditions';
+import { minorIn } from './decimals';
 import { least, sum } from './division';
 import { type Facts, keyOf, type Leg } from './facts';
 
@@ -57,4 +58,17 @@ export function withReleases(
   for (const _ of reversals)
     ordered.push(...reversals.filter((leg) => !ordered.includes(leg) && canPay(leg)).slice(0, 1));
   return [...releases, ...(force || ordered.length < reversals.length ? reversals : ordered)];
+}
+
+/** The reversal of the first target alone, from rules version 10 on. */
+export function legsOfSingleRefund(facts: Facts, request: SplitRequest, order: FollowUp, time: number): Leg[] | string {
+  const stored = order.targets.map(({ id }) => facts.transfers.get(keyOf(id))!);
+  const left = stored.map(({ moved, reversed }) => moved - reversed);
+  const [{ id: to, debit, credit }, { moved, ledger }] = [order.targets[0]!, stored[0]!];
+  const minor = request.amount === undefined ? moved : minorIn(ledger!, request.amount);
+  if (moved === 0n) return 'reversed_transfer_not_posted';
+  if (minor > left[0]!) return 'reversed_transfer_amount_exceeded';
+  const parties = { debit: { name: debit }, credit: { name: credit } };
+  const reversal: Leg = { kind: 'refer', action: 'reverse', to, ...parties, amount: { minor } };
+  return withReleases(facts, order, left, [reversal], { time, force: true });
 }

@@ -5,7 +5,7 @@ import { availableOf } from './conditions';
 import { minorIn } from './decimals';
 import { divided, least, sum } from './division';
 import { type Facts, type Leg, type ModelLedger } from './facts';
-import { expandedSources, namedSources, payerError, timeOfUsage } from './grants';
+import { expandedSources, hasLapsed, namedSources, payerError, timeOfUsage } from './grants';
 import { emptyAccount, find, missingAccountError } from './transfers';
 
 function lowest(...bounds: (bigint | undefined)[]): bigint | undefined {
@@ -57,7 +57,8 @@ export function legsOfSend(facts: Facts, request: SplitRequest, asSent: Send, ti
   const most = onlyFills ? sum(rooms as bigint[]) : asked;
   const caps = send.sources.map(({ max, keep }, i) => {
     const above = keep === undefined ? undefined : availableOf({ ...sources[i]!, min: minorIn(ledger, keep) });
-    return lowest(above, max === undefined ? undefined : minorIn(ledger, max), most);
+    const isLapsed = ledger.hasRules10 && hasLapsed(facts, request, asSent, sources[i]!.name, time);
+    return lowest(above, max === undefined ? undefined : minorIn(ledger, max), most, isLapsed ? 0n : undefined);
   });
   const offers = caps.map((cap, i) => lowest(cap, availableOf(sources[i]!)));
   if (!offers.every((offer) => offer !== undefined)) return 'source_unlimited';

@@ -19,6 +19,7 @@ export function transfersOf(
 ): AnyTransfer[] | string {
   const { order, ledger, code, userData, metadata, effectiveTime, labels } = request;
   const isSettlement = order.action === 'send' && order.settles !== undefined;
+  const isSingle = order.action === 'reverse' && order.isSingle;
   const computed =
     order.action === 'send'
       ? (isSettlement ? legsOfSettlement : legsOfSend)(facts, request, order, time)
@@ -35,7 +36,8 @@ export function transfersOf(
     return {
       ...leg,
       unforcedSides: (isUnforced('debit') ? SideBit.debit : 0) + (isUnforced('credit') ? SideBit.credit : 0),
-      id: records[index]!.id,
+      id: isSingle && leg.kind === 'refer' && leg.action === 'reverse' ? request.id : records[index]!.id,
+      isLeg: true,
       force: request.force && (!isSettlement || leg.kind === 'transfer'),
       group,
       ledger,

@@ -206,6 +206,9 @@ function limitError(content: Content, decision: Decision, time: number): string 
     if (content.balancing && available < decision.amount) decision.amount = available;
     if (decision.amount <= 0n || (decision.amount > available && !content.forces.debit)) return 'insufficient_funds';
   }
+  const { expiresAt = Infinity } = (ledger.hasRules10 && decision.debit?.grant) || {};
+  const isExempt = content.forces.debit || content.kind === 'reverse' || content.isLeg;
+  if (expiresAt <= time && expiresAt <= (content.effective || time) && !isExempt) return 'insufficient_funds';
   const payment = decision.hold?.payment ?? paymentOf(payer, content.id, content.transaction);
   if (!content.forces.debit && !maySpend(payer, payment, decision.hold?.amount ?? 0n, decision.amount, time))
     return 'spending_limit_exceeded';

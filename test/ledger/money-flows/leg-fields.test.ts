@@ -58,7 +58,7 @@ test('the rules get every field of a leg that readers of the log see', async () 
     loadLeg(records[0]!.request!, legs, records[index]!, fields);
     const position = { id: records[index]!.id, index, size: 2 };
     const leg = legTransfer(request, legs[index]!, position, conditionsOfMember(request.conditions, index, 2));
-    const marked = leg.kind === 'refer' ? { ...leg, isLeg: true } : leg;
+    const marked = { ...leg, isLeg: true };
     expect(encodeTransfer(commandOfFields(fields)!).toString('hex')).toBe(encodeTransfer(marked).toString('hex'));
     expect(requestDigest(records[0]!.request!)).toEqual(requestDigest(request));
   });

@@ -158,7 +158,7 @@ test('rules version 4 can ask what a send would do if each source had its own ex
     0,
     2,
   )![0]!.request!;
-  const legs = sendLegs(ledger.tables, request, request.order as SendFields, (handle) =>
+  const legs = sendLegs(ledger.tables, request, request.order as SendFields, 0, (handle) =>
     handle === ledger.handle('six') ? 2n : 1n,
   );
   expect(legs).toMatchObject([{ amount: 11n }, { amount: 8n }]);

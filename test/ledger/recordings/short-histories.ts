@@ -14,9 +14,10 @@ import { accountLockKey } from '../../../src/ledger/locks/lock-keys';
 import { NEWEST_RULES_VERSION } from '../../../src/ledger/rules-versions';
 import { maxLegsOf } from '../../../src/ledger/splits/split';
 import { OldRefusals } from '../../../src/ledger/tables/old-refusals';
-import { withSubject } from '../../../src/log/chunk';
+import { encodeRows, withSubject } from '../../../src/log/chunk';
 import { encodeProducedChunk, NO_KEY } from '../../../src/log/produced-record';
 import { timeZoneOf } from '../../../src/text/time-zones';
+import { encodePackedRows } from '../../support/record-bytes';
 import {
   adjust,
   createLedger,
@@ -24,6 +25,7 @@ import {
   linked,
   NO_BYTES,
   openAccount,
+  packed,
   pending,
   post,
   reversal,
@@ -524,6 +526,46 @@ const LOCKS_AND_NOTES: ShortHistory[] = [
 const ON_UNLIMITED = [{ account: 'a', test: 'available_gte', value: '1000', number: 1 }];
 const CONDITIONS = [single(9, 'a condition without a minimum', having(pay('x'), { conditions: ON_UNLIMITED }))];
 
+const DELAYED_SALE = linked('order', pay('x'), pending({ id: 'delay', from: 'b', to: 'a', amount: '4' }));
+const [KNOWN_UUID, CLAIM] = [uuid(7), { kind: 'claim_id', from: 0, to: 1, generation: 0 } as const];
+const claim = (isTransaction: boolean, to = 1): Command => ({ ...CLAIM, id: idOf('order'), isTransaction, to });
+
+const KINDS_AND_EXPIRIES: ShortHistory[] = [
+  single(10, 'a transfer with the id of a transaction', ...PAYMENTS, pay('order')),
+  single(10, 'a transaction with the id of a transfer', pay('order'), ...PAYMENTS),
+  single(10, 'a send with the id of a transfer', pay('order'), ...recordsOf(sendRequest('order', '5: a → b'))),
+  {
+    version: 10,
+    title: 'a packed row with the id of a transaction of its batch',
+    write: (log) =>
+      log.addPayload(
+        Buffer.concat([chunkOf(...linked(KNOWN_UUID, pay('x'))), encodeRows(encodePackedRows([packed(7, 1, 2, 5n)]))]),
+      ),
+  },
+  single(10, 'a transfer whose id was claimed for a transaction', claim(true), pay('order')),
+  single(10, 'claims of one id for both kinds', claim(true), claim(false, 2)),
+  single(10, 'a claim of the id of a transaction for a transfer', ...PAYMENTS, claim(false)),
+  withUpgrade(9, 10, 'retries of both kinds under one old id, and a new request', (log) => {
+    log.add(pay('order'), ...PAYMENTS);
+    log.upgrade();
+    log.add(pay('order'), ...PAYMENTS, ...linked('x', pay('z')));
+  }),
+  single(10, 'a payment from an expired grant', ...EXPIRED_PACK, pay('x', '5', 'o:pack')),
+  single(
+    10,
+    'a copied payment from an expired grant',
+    ...EXPIRED_PACK,
+    having(pay('x', '5', 'o:pack'), { isLeg: true }),
+  ),
+  single(10, 'an expired grant as the first source', ...EXPIRED_PACK, ...spend('x', '1: o:pack, a → b', [])),
+  single(
+    10,
+    'a refund of one transfer that releases a hold',
+    ...DELAYED_SALE,
+    ...followUp('refund', DELAYED_SALE.slice(0, 1), { ...REFUND, isSingle: true, listedHolds: [DELAY] }),
+  ),
+];
+
 export const SHORT_HISTORIES = [
   ...GRANTS,
   ...NEW_FIELDS,
@@ -533,6 +575,7 @@ export const SHORT_HISTORIES = [
   ...LOCKS_AND_NOTES,
   ...SETTLEMENTS,
   ...CONDITIONS,
+  ...KINDS_AND_EXPIRIES,
 ];
 
 /** Returns the logs of a history under the version before its own, under its own, and under each later one. */

@@ -1,4 +1,5 @@
 /** The kinds of calls that need rules version 8: with `up_to`, with grants, or with an amount in one of two ledgers. */
+import { TransferKind } from '../../../src/proto/generated/ledger-v1';
 import { nameBeside } from '../../support/name-beside';
 import { type Call } from '../../support/service-calls';
 import { type Draw } from './kinds';
@@ -105,6 +106,13 @@ export const CREDIT_KINDS: Record<string, Draw> = {
       ? send(scene, { amount: 'all', from, to })
       : send(scene, { amount: scene.amount(), from, to: [...to, { account: second, share: 'remaining' }] });
   },
+  'delayed-refund': (scene) => {
+    const [group, reverses, seller] = [scene.transactionId(), scene.transferId(), scene.contested.account];
+    const sale = { id: reverses, debit_account: scene.bank, credit_account: seller, amount: '30', group, force: true };
+    const back = { debit_account: seller, credit_account: scene.bank, kind: TransferKind.PENDING };
+    scene.setup.push(transfers(sale, { ...sale, ...back, id: scene.transferId() }));
+    return transfers({ id: scene.transferId(), reverses, amount: scene.maybe(0.6, ['10', '40']) });
+  },
   'one-ledger': (scene) => {
     const method = scene.pick(['PostTransaction', 'VoidTransaction', 'ReverseTransaction', 'ReverseTransaction']);
     const transaction =
@@ -127,4 +135,6 @@ export const CREDIT_FAMILIES: readonly (readonly string[])[] = [
   ['spend-grants', 'spend-grants', 'capture', 'open-grant', 'repeat', 'midnight'],
   ['spend-grants', 'charge-back', 'spending-limit', 'capture', 'release', 'fund-grant'],
   ['one-ledger', 'one-ledger', 'one-ledger', 'repeat'],
+  ['delayed-refund', 'plain', 'repeat', 'read-balances'],
+  ['sweep-grant', 'spend-grants', 'midnight'],
 ];

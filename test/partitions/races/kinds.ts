@@ -103,10 +103,14 @@ export function isRead({ method }: Call): boolean {
   return /^(Get|List)/.test(method);
 }
 
-/** Draws a different request with the id of an earlier one. */
+/** Draws a different request, of either kind, with the id of an earlier one. */
 function sameId(scene: Scene, earlier: Call | undefined): Call {
   const first = earlier?.request.transfers?.[0];
   const id = first ? first.group : earlier?.request.id;
+  if (earlier && scene.random.chance(0.4))
+    return id
+      ? transfers({ ...scene.payment(), id })
+      : { method: 'Send', request: { ...send(scene, scene.amount()).request, id: first.id } };
   if (!id || (first && scene.random.chance(0.3)))
     return transfers({ ...scene.payment(), ...(first && { id: first.id }) });
   if (scene.random.chance(0.5)) return transfers({ ...scene.payment(), group: id }, { ...scene.payment(), group: id });

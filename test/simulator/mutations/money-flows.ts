@@ -58,4 +58,43 @@ export const MONEY_FLOW_MUTATIONS: readonly Mutation[] = [
       },
     ],
   },
+  {
+    name: 'id-serves-both-kinds',
+    source: 'idempotency',
+    breaks: 'A transfer and a send with the same id both pay.',
+    races: ['--kinds', 'same-id,plain,send', '--partitions', '1'],
+    edits: [
+      {
+        file: 'src/ledger/tables/id-kinds.ts',
+        original: `const hash = transfers.hashOf(id.words, 0);`,
+        replacement: `return false; const hash = 0;`,
+      },
+    ],
+  },
+  {
+    name: 'coordinator-overlooks-other-kind',
+    source: 'idempotency',
+    breaks: 'The coordinator accepts an id that a request of the other kind has used.',
+    races: ['--kinds', 'same-id,plain,send'],
+    edits: [
+      {
+        file: 'src/partitions/coordinator/resolver.ts',
+        original: `if (found.length > 0) this.takenIds`,
+        replacement: `if (false) this.takenIds`,
+      },
+    ],
+  },
+  {
+    name: 'single-refund-keeps-delay',
+    source: SOURCE,
+    breaks: 'The refund of one transfer leaves the hold that delays its money.',
+    races: ['--kinds', 'delayed-refund,plain', '--partitions', '1'],
+    edits: [
+      {
+        file: 'src/ledger/splits/refund-legs.ts',
+        original: `funds.length === 0 ? []`,
+        replacement: `funds.length === 0 || request.isSingle ? []`,
+      },
+    ],
+  },
 ];

@@ -88,7 +88,9 @@ const FIELDS = {
   keep_rest: field.flag.default(false).describe('For a post or a void with an amount: the rest stays on hold.'),
   whole_transaction: field.flag
     .default(false)
-    .describe('For a copied post or void: it was a part of a request for the whole transaction of its hold.'),
+    .describe(
+      'For a copy of another ledger. A post or void was a part of a request for the whole transaction of its hold. A reversal releases no holds, and an expired grant pays any other transfer.',
+    ),
   if: conditionsField,
   id: textField(
     'Any 1 to 64 bytes that make the request safe to repeat. Give this or `request_id`. In a transaction, a missing id is derived.',

@@ -21,7 +21,7 @@ import { type ApiError, errorForResult, refusalInfo } from '../../../service/err
 import { infoOf, ItemError, singleOutcome, unwrapOrThrow } from '../../../service/ledger/item-error';
 import { catchUp, readAt } from '../../../service/ledger/reads';
 import { refuseItem, type SubmittedItems } from '../../../service/ledger/submit-items';
-import { commandFromParts, transferCommand, type TransferItem } from '../../../service/ledger/transfer-item';
+import { asLeg, commandFromParts, transferCommand, type TransferItem } from '../../../service/ledger/transfer-item';
 import { RETURNED_BALANCES_VIEW } from '../json/account-json';
 import { DEFAULT_LEDGER, ledgerOfAccounts } from '../payment-ledger';
 import { type TransferCommand } from '../../../ledger/commands/commands';
@@ -185,7 +185,10 @@ async function createTransfer(request: HttpRequest<TransferBody>, services: Serv
   const { ledger } = request.body;
   const { code, isNamed } =
     ledger === undefined ? await ledgerOfAccounts(node, item, request) : { code: ledger, isNamed: true };
-  const command = await readPayment(node, id, { ...item, ledger: code }, request.budget);
+  const payment = await readPayment(node, id, { ...item, ledger: code }, request.budget);
+  const command = item.whole_transaction
+    ? await node.ledger.lookUp(remainingWorkMs(request.budget), (reader) => asLeg(payment, reader))
+    : payment;
   return submitPayment(services, request, isNamed ? command : { ...command, ledger: '' }, request.json);
 }
 

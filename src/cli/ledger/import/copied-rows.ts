@@ -3,6 +3,7 @@ import { type LedgerClient, type TransferView } from '../../../client';
 import { type ImportRow, type NamedTransfer } from '../../../books/import-files/import-row';
 import { isExpiry } from '../../../books/import-files/sources/export-reader';
 import { parseExact } from '../../../books/import-files/statement/exact';
+import { SINGLE_REFUNDS_VERSION } from '../../../ledger/commands/versions';
 import { CommandRefusedError } from '../terminal';
 import { unlessDenied } from './account-lookup';
 import { type ImportOptions } from './import-options';
@@ -21,7 +22,7 @@ export class CopiedRows implements RowSink {
 
   async submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
     const { force, dryRun, controls, resume } = this.options;
-    const sent = force ? await this.forced(units) : units;
+    const sent = this.asDecided(force ? await this.forced(units) : units);
     const results = await this.next.submit(sent, isWholeInput);
     if (!dryRun && !controls) {
       // An interrupted import may have sent rows without correcting them.
@@ -32,6 +33,23 @@ export class CopiedRows implements RowSink {
       await this.removeDefaultMaximums(copied);
     }
     return this.withEarlierCopies(results);
+  }
+
+  /**
+   * The source has decided which holds a reversal releases, and what an expired grant pays. The export says this of posts
+   * and voids itself. Older rules decide neither, and their nodes may refuse the mark.
+   */
+  private asDecided(units: readonly RowUnit[]): readonly RowUnit[] {
+    const { rulesVersion } = this.client.layout;
+    if (rulesVersion > 0 && rulesVersion < SINGLE_REFUNDS_VERSION) return units;
+    const mark = (row: ImportRow): ImportRow => {
+      const { transfer } = row;
+      // The name of a grant has a colon.
+      const isAffected = transfer?.reverses !== undefined || transfer?.debitAccount?.includes(':');
+      if (!transfer || !isAffected || transfer.kind === 'post' || transfer.kind === 'void') return row;
+      return { ...row, transfer: { ...transfer, wholeTransaction: true } };
+    };
+    return units.map((unit) => ({ ...unit, rows: unit.rows.map(mark) }));
   }
 
   /** No limit refuses a post or a void. A post needs force only if an earlier import's hold has expired here. */

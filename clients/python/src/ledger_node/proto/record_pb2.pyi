@@ -83,6 +83,7 @@ class ResultCode(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     GRANTS_CHANGED: _ClassVar[ResultCode]
     SOURCE_MAY_OVERDRAW: _ClassVar[ResultCode]
     GRANT_OVERDRAWN: _ClassVar[ResultCode]
+    EXISTS_WITH_DIFFERENT_KIND: _ClassVar[ResultCode]
     TOO_MANY_TRANSFERS: _ClassVar[ResultCode]
     SPENDING_LIMIT_DROPPED: _ClassVar[ResultCode]
 
@@ -168,6 +169,7 @@ EXISTS_WITH_DIFFERENT_GRANT: ResultCode
 GRANTS_CHANGED: ResultCode
 SOURCE_MAY_OVERDRAW: ResultCode
 GRANT_OVERDRAWN: ResultCode
+EXISTS_WITH_DIFFERENT_KIND: ResultCode
 TOO_MANY_TRANSFERS: ResultCode
 SPENDING_LIMIT_DROPPED: ResultCode
 ACCOUNT_TYPE_UNSPECIFIED: AccountType
@@ -938,7 +940,7 @@ class Split(_message.Message):
     def __init__(self, id: _Optional[bytes] = ..., index: _Optional[int] = ..., size: _Optional[int] = ..., request: _Optional[_Union[SplitRequest, _Mapping]] = ...) -> None: ...
 
 class SplitRequest(_message.Message):
-    __slots__ = ("id", "action", "amount", "code", "user_data", "metadata", "effective_time", "sources", "destinations", "pending", "timeout_ms", "transaction", "keep_rest", "targets", "ledger", "labels", "conditions", "partitions", "open_holds", "force", "return_balances", "unforced_accounts", "share", "in_order", "listed_holds", "amount_ledger", "listed_grants", "per_payee", "covers", "recharge", "settlement", "may_wait", "lists_refusal", "result_without_legs")
+    __slots__ = ("id", "action", "amount", "code", "user_data", "metadata", "effective_time", "sources", "destinations", "pending", "timeout_ms", "transaction", "keep_rest", "targets", "ledger", "labels", "conditions", "partitions", "open_holds", "force", "return_balances", "unforced_accounts", "share", "in_order", "listed_holds", "amount_ledger", "listed_grants", "per_payee", "covers", "recharge", "single", "settlement", "may_wait", "lists_refusal", "result_without_legs")
     ID_FIELD_NUMBER: _ClassVar[int]
     ACTION_FIELD_NUMBER: _ClassVar[int]
     AMOUNT_FIELD_NUMBER: _ClassVar[int]
@@ -969,6 +971,7 @@ class SplitRequest(_message.Message):
     PER_PAYEE_FIELD_NUMBER: _ClassVar[int]
     COVERS_FIELD_NUMBER: _ClassVar[int]
     RECHARGE_FIELD_NUMBER: _ClassVar[int]
+    SINGLE_FIELD_NUMBER: _ClassVar[int]
     SETTLEMENT_FIELD_NUMBER: _ClassVar[int]
     MAY_WAIT_FIELD_NUMBER: _ClassVar[int]
     LISTS_REFUSAL_FIELD_NUMBER: _ClassVar[int]
@@ -1003,11 +1006,12 @@ class SplitRequest(_message.Message):
     per_payee: bool
     covers: _containers.RepeatedCompositeFieldContainer[SplitCover]
     recharge: bool
+    single: bool
     settlement: SplitSettlement
     may_wait: bool
     lists_refusal: bool
     result_without_legs: int
-    def __init__(self, id: _Optional[str] = ..., action: _Optional[int] = ..., amount: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., sources: _Optional[_Iterable[_Union[SplitSource, _Mapping]]] = ..., destinations: _Optional[_Iterable[_Union[SplitDestination, _Mapping]]] = ..., pending: _Optional[bool] = ..., timeout_ms: _Optional[int] = ..., transaction: _Optional[str] = ..., keep_rest: _Optional[bool] = ..., targets: _Optional[_Iterable[_Union[SplitTarget, _Mapping]]] = ..., ledger: _Optional[str] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ..., partitions: _Optional[_Iterable[int]] = ..., open_holds: _Optional[_Iterable[_Union[SplitOpenHold, _Mapping]]] = ..., force: _Optional[bool] = ..., return_balances: _Optional[bool] = ..., unforced_accounts: _Optional[_Iterable[str]] = ..., share: _Optional[str] = ..., in_order: _Optional[bool] = ..., listed_holds: _Optional[_Iterable[_Union[SplitListedHold, _Mapping]]] = ..., amount_ledger: _Optional[str] = ..., listed_grants: _Optional[_Iterable[str]] = ..., per_payee: _Optional[bool] = ..., covers: _Optional[_Iterable[_Union[SplitCover, _Mapping]]] = ..., recharge: _Optional[bool] = ..., settlement: _Optional[_Union[SplitSettlement, _Mapping]] = ..., may_wait: _Optional[bool] = ..., lists_refusal: _Optional[bool] = ..., result_without_legs: _Optional[int] = ...) -> None: ...
+    def __init__(self, id: _Optional[str] = ..., action: _Optional[int] = ..., amount: _Optional[str] = ..., code: _Optional[int] = ..., user_data: _Optional[int] = ..., metadata: _Optional[bytes] = ..., effective_time: _Optional[int] = ..., sources: _Optional[_Iterable[_Union[SplitSource, _Mapping]]] = ..., destinations: _Optional[_Iterable[_Union[SplitDestination, _Mapping]]] = ..., pending: _Optional[bool] = ..., timeout_ms: _Optional[int] = ..., transaction: _Optional[str] = ..., keep_rest: _Optional[bool] = ..., targets: _Optional[_Iterable[_Union[SplitTarget, _Mapping]]] = ..., ledger: _Optional[str] = ..., labels: _Optional[_Union[Labels, _Mapping]] = ..., conditions: _Optional[_Union[Conditions, _Mapping]] = ..., partitions: _Optional[_Iterable[int]] = ..., open_holds: _Optional[_Iterable[_Union[SplitOpenHold, _Mapping]]] = ..., force: _Optional[bool] = ..., return_balances: _Optional[bool] = ..., unforced_accounts: _Optional[_Iterable[str]] = ..., share: _Optional[str] = ..., in_order: _Optional[bool] = ..., listed_holds: _Optional[_Iterable[_Union[SplitListedHold, _Mapping]]] = ..., amount_ledger: _Optional[str] = ..., listed_grants: _Optional[_Iterable[str]] = ..., per_payee: _Optional[bool] = ..., covers: _Optional[_Iterable[_Union[SplitCover, _Mapping]]] = ..., recharge: _Optional[bool] = ..., single: _Optional[bool] = ..., settlement: _Optional[_Union[SplitSettlement, _Mapping]] = ..., may_wait: _Optional[bool] = ..., lists_refusal: _Optional[bool] = ..., result_without_legs: _Optional[int] = ...) -> None: ...
 
 class SplitCover(_message.Message):
     __slots__ = ("grant", "owner")
