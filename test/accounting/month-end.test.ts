@@ -18,7 +18,7 @@ test('over three months, nothing is booked twice and every difference is listed'
   await playThreeMonths(business, random, async (file, decisions) => {
     const query = new URLSearchParams({
       apply: String(!decisions),
-      book: decisions?.bookLines.length === 0 ? '' : 'a:other',
+      ...(decisions?.bookLines.length !== 0 && { book: 'a:other' }),
     });
     for (const { line, transfer } of decisions?.match ?? []) query.append('match', `${line}=${transfer}`);
     for (const line of decisions?.bookLines ?? []) query.append('book_lines', line);
