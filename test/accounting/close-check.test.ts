@@ -42,7 +42,8 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     await expect(check(['everything'])).rejects.toMatchObject({ reason: 'FLAGS_INVALID' });
     await setChart('mint', '*:may', 'rent');
     await check([], JUNE - 1);
-    expect(await shop.pay([{ debit_account: '{c7}:may', credit_account: 'mint', amount: '400' }])).toBe('ok');
+    const sweep = { debit_account: '{c7}:may', credit_account: 'mint', amount: '400', force: true };
+    expect(await shop.pay([sweep])).toBe('ok');
     await check();
   });
 

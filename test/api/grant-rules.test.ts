@@ -120,7 +120,8 @@ describe.each(SHAPES)('with $partitions partitions', (shape) => {
     const effective_time = credits.now + 1;
     await credits.shop.expireAfter(DAY_MS);
     await open(PACK);
-    if (isSwept) await credits.fund(MAY, -100);
+    const sweep = { debit_account: MAY, credit_account: 'mint', amount: '100', effective_time };
+    if (isSwept) expect(await credits.shop.pay([sweep])).toBe('ok');
     const usage = credits.spending(60, { effective_time, return_balances: true });
     const [first, again] = [await credits.call('Send', usage), await credits.call('Send', usage)];
     expect(posted(MAY, OWNER)).toEqual(expected);

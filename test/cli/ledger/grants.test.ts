@@ -109,7 +109,7 @@ describe.each([
 
   test('a sweep takes only expired money that is not on hold, and later what the hold releases', async () => {
     const [[may], [future]] = [await openGrants(['may'], '100'), await openGrants(['next'], '5', micros('2090-01-01'))];
-    await client.hold({ id: code, debitAccount: may!, creditAccount: issued, amount: '60' });
+    await client.hold({ id: code, debitAccount: may!, creditAccount: issued, amount: '60', force: true });
     const part = { grant: may, amount: '40.00', result: 'ok', effectiveTime: JUNE - 1 };
     const ledgers = [{ ledger: code, to: expired, grants: 1, amount: '40.00', grantsLeft: 0, amountLeft: '0.00' }];
     expect((await sweep('--dry-run')).json()).toMatchObject([
@@ -227,7 +227,7 @@ describe.each([
 
   test('the refund of a capture after the expiry is not dated back, with or without an open hold', async () => {
     const [captured, held] = await openGrants(['captured', 'held'], '100');
-    const charge = { creditAccount: issued, amount: '60' };
+    const charge = { creditAccount: issued, amount: '60', force: true };
     await client.transfer({ ...charge, id: code, debitAccount: captured!, effectiveTime: '2020-06-10' });
     await client.reverse(code, { effectiveTime: '2020-07-10' });
     await client.hold({ ...charge, debitAccount: held! });
@@ -250,11 +250,13 @@ describe.each([
     const [quiet, dated, undated, held, busy, boundary] = names;
     const credit = (creditAccount: string, amount: string, effectiveTime?: number) =>
       client.transfer({ debitAccount: issued, creditAccount, amount, ...(effectiveTime && { effectiveTime }) });
-    const debit = { debitAccount: dated!, creditAccount: issued };
+    const debit = { debitAccount: dated!, creditAccount: issued, force: true };
     for (const time of [JUNE, JUNE + 1, JUNE + 1, JUNE + 2]) await credit(dated!, '2.50', time);
     await client.transfer({ ...debit, amount: '2.50', effectiveTime: JUNE + 2 });
     await client.transfer({ ...debit, amount: '1', effectiveTime: JUNE + 3 });
-    expect(await client.transfer({ ...debit, amount: '999' })).toMatchObject({ result: 'insufficient_funds' });
+    expect(await client.transfer({ ...debit, amount: '999', force: false })).toMatchObject({
+      result: 'insufficient_funds',
+    });
     await credit(undated!, '3');
     await client.send({ amount: '4', from: [{ account: issued }], to: [{ account: undated! }] });
     await client.hold({ ...debit, id: code, debitAccount: held!, amount: '60' });
