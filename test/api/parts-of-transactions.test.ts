@@ -211,10 +211,10 @@ describe.each([{ partitions: 1 }, { partitions: 4, hasKeys: true }])('with $part
       expect(await books.follow('Reverse', 'sale', amount, { id: `of ${amount}` })).toBe(legs);
   });
 
-  test('the reversal of a single transfer releases nothing', async () => {
+  test('the reversal of a single transfer releases as much as it returns', async () => {
     await books.book('sale', DELAYED_SALE);
     expect(await shop.pay([{ reverses: books.name('sale0'), amount: '5', force: true }])).toBe('ok');
-    expect(await books.balances('seller')).toBe('85/90');
+    expect(await books.balances('seller')).toBe('85/85');
   });
 
   test('a hold for a third party shrinks only when the sale no longer covers it', async () => {

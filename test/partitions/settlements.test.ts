@@ -308,15 +308,6 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     expect(await balances()).toEqual([0, 450, 150]);
   });
 
-  test('if a hold and a send have the same id, from decides which is settled', async () => {
-    await reserve('100');
-    await shop.pay([
-      { id: job, kind: TransferKind.PENDING, debit_account: card, credit_account: platform, amount: '7' },
-    ]);
-    expect(await settle('100')).toBe('100 + 0');
-    expect(await shop.balances(card)).toEqual(['500/7/0']);
-  });
-
   test('the cost is what the net payers pay, even if it equals the sum of all holds', async () => {
     await fund(seller, '15');
     const hold = { kind: TransferKind.PENDING };
@@ -477,5 +468,18 @@ test('rules version 8 settles nothing, and its reservations are settled after th
   expect(await settle('25')).toBe('RULES_TOO_OLD');
   shop.upgrade(9);
   await expectOnce('25', '0 + 25');
+  await shop.finish();
+});
+
+test.each([1, 4])('if an old hold and send have one id, from decides which is settled (%i partitions)', async (count) => {
+  shop = await Shop.open({ partitions: count, hasKeys: count > 1 }, 9);
+  [owner, card, seller, platform, job] = ['{c}', '{card}', '{seller}', '{platform}', 'job'];
+  await shop.openAccounts([owner, card, seller, platform]);
+  await Promise.all([fund(owner, '500'), fund(card, '500')]);
+  await reserve('100');
+  await shop.pay([{ id: job, kind: TransferKind.PENDING, debit_account: card, credit_account: platform, amount: '7' }]);
+  shop.upgrade(10);
+  expect(await settle('100')).toBe('100 + 0');
+  expect(await shop.balances(card)).toEqual(['500/7/0']);
   await shop.finish();
 });

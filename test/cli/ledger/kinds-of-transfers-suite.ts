@@ -241,8 +241,14 @@ describe('kinds of transfers', () => {
     });
 
     test('prefers a transfer with the same id', async () => {
-      expect(await run('transfer funds Bob 7 --id sale')).toMatchObject({ exitCode: 0 });
-      expect(await runJson('lookup sale')).toMatchObject({ creditAccount: 'Bob', amount: '7.00' });
+      const stdin = '{"id":"order","from":"funds","to":"Bob","amount":"7"}';
+      expect(await run('transaction --id order', { stdin })).toMatchObject({ exitCode: 0 });
+      expect(await runJson('lookup order')).toMatchObject({ creditAccount: 'Bob', amount: '7.00' });
+    });
+
+    test('refuses its id to a new transfer', async () => {
+      const refusal = await run('transfer funds Bob 7 --id sale');
+      expect([refusal.exitCode, refusal.stdout + refusal.stderr]).toEqual([1, matching(/exists_with_different_kind/)]);
     });
   });
 
