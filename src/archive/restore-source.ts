@@ -36,6 +36,8 @@ export interface GroupPlan extends ArchivedGroup {
 }
 
 export type RestorePlan = readonly [GroupPlan, ...GroupPlan[]] & {
+  /** The log time of group 0 before which entries are restored. Infinite if each log is taken to its end. */
+  readonly limit: number;
   /** The log time at which the restore ends, if transfers in flight have moved it before the requested point. */
   readonly earlierLimit: number | undefined;
   /** A warning that the partitions may have different histories. */
@@ -137,6 +139,7 @@ export async function planRestore(
   assertNoStreamIsLost(first.log, lostGroups, acceptedLoss, namedGroupsOf(first.head));
   const rewindTo = cut.isUneven ? after : undefined;
   return Object.assign(plan, {
+    limit,
     earlierLimit: cut.earlierLimit,
     historyWarning: mixed?.description,
     momentTime: at?.time,

@@ -1,7 +1,9 @@
 /** Checks every object of a cluster's archive, and the log that it inherits from earlier clusters, without writing anything. */
+import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
 import { type BatchHeader, BatchKind } from '../log/batch';
 import { boundaryAfter, continuityViolation } from '../log/continuity';
 import { type LogBoundary } from '../log/log-store';
+import { BackupError, readHistory } from '../raft/backup';
 import { type Attachment } from '../raft/snapshot';
 import { type Archive } from './archive';
 import {
@@ -16,6 +18,8 @@ import { findSpanBefore, type Span } from './archived-history';
 import { ArchivedLog, type Extent, streamGroupsOf } from './archived-log';
 import { ArchivedSnapshots, isInRange } from './archived-snapshots';
 import { type LogObjectName } from './log-object';
+import { OlderHistory } from './older-history';
+import { timeText } from './restore-point';
 import { planRestore, requireHead } from './restore-source';
 
 export interface ArchivedGroupReport {
@@ -34,6 +38,8 @@ export interface ArchiveObserver {
   readonly onDamage: (description: string) => void;
   /** Reports a limit of the archive that is not damage. */
   readonly onNote?: (description: string) => void;
+  /** Reports that a restore would lack a part of the ledger's history. */
+  readonly onGap?: (description: string) => void;
   /** Reports that the partitions may have different histories, although a restore would accept them. */
   readonly onDoubt?: (description: string) => void;
   readonly onProgress: (done: number, total: number, description: string) => void;
@@ -47,27 +53,63 @@ export async function verifyArchive(
   const groups = new Set([0, ...(await archive.groups(clusterId))]);
   const reports: ArchivedGroupReport[] = [];
   const damage = new Set<string>();
+  const gaps: string[] = [];
   const onDamage = (description: string): void => {
     damage.add(description);
     observer.onDamage(description);
   };
   for (const group of groups) {
     const log = new ArchivedLog(archive, clusterId, group);
-    const verifier = new GroupVerifier(log, { ...observer, onDamage });
+    const verifier = new GroupVerifier(log, { ...observer, onDamage, onGap: (gap) => gaps.push(gap) });
     reports.push(await verifier.run());
     // Check every partition, so that a partition is reported even if its whole folder is missing.
     for (let partition = 0; partition < (verifier.head?.partitions ?? 0); partition++) groups.add(partition);
     for (const stream of verifier.head ? streamGroupsOf(verifier.head) : []) groups.add(stream);
   }
-  if (damage.size === 0) await verifyRestorePlan(archive, clusterId, observer);
-  return reports.sort((a, b) => a.group - b.group);
+  if (gaps.length > 0) await verifyOlderHistory(new OlderHistory(archive, clusterId), gaps, { ...observer, onDamage });
+  const momentTime = damage.size === 0 ? await verifyRestorePlan(archive, clusterId, observer) : undefined;
+  const withinMoment = (report: ArchivedGroupReport): ArchivedGroupReport =>
+    report.group === 0 && momentTime !== undefined
+      ? { ...report, until: Math.min(report.until ?? 0, momentTime) }
+      : report;
+  return reports.map(withinMoment).sort((a, b) => a.group - b.group);
 }
 
-/** Intact groups may still not fit together. The check is the restore's own, so that the two cannot disagree. */
-async function verifyRestorePlan(archive: Archive, clusterId: string, observer: ArchiveObserver): Promise<void> {
+/** Checks the rows that stand in for the missing start of the ledger's log. */
+async function verifyOlderHistory(
+  history: OlderHistory,
+  gaps: readonly string[],
+  observer: ArchiveObserver,
+): Promise<void> {
+  try {
+    const manifest = await history.manifest();
+    if (manifest) await readHistory(history.read(manifest));
+    for (const gap of gaps) {
+      if (manifest) observer.onNote?.(`${gap} The embedded Postgres of ${timeText(manifest.time)} has their history.`);
+      else
+        observer.onGap?.(
+          `${gap} Nor does it have their history, so a restored cluster has no statements or reports without the original's database.`,
+        );
+    }
+  } catch (error) {
+    if (!isObjectError(error) && !(error instanceof BackupError)) throw error;
+    observer.onDamage(error.message);
+  }
+}
+
+/**
+ * Intact groups may still not fit together. The check is the restore's own, so that the two cannot disagree.
+ * @returns the time of the moment at which a restore would end
+ */
+async function verifyRestorePlan(
+  archive: Archive,
+  clusterId: string,
+  observer: ArchiveObserver,
+): Promise<number | undefined> {
   const plan = await planRestore(archive, clusterId, undefined).catch(returnObjectError);
   if (isObjectError(plan)) observer.onDamage(plan.message);
   else if (plan.historyWarning !== undefined) observer.onDoubt?.(plan.historyWarning);
+  return isObjectError(plan) ? undefined : plan.momentTime;
 }
 
 class GroupVerifier {
@@ -134,8 +176,10 @@ class GroupVerifier {
       return earlier.verifyEarlierClusters(span.first);
     }
     const gap = `begins with entry ${first.index}, and the archive does not have the entries before it`;
+    // The records that a stream has dropped before the archive began were meant to go.
+    const onMissing = log.group < FIRST_STREAM_GROUP ? observer.onGap : observer.onNote;
     if (!this.isRestored || (await this.verifyIdentity()))
-      return observer.onNote?.(log.archive.error(log.folder, gap).message);
+      return onMissing?.(log.archive.error(log.folder, gap).message);
     if (span) this.report(span);
     this.report(
       log.archive.error(log.folder, `${gap}. Put back the folder of the cluster from which this one was restored`),

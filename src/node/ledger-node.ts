@@ -304,7 +304,9 @@ export class LedgerNode {
     const groups = (): GroupRuntime[] => (this.group ? [this.group, ...(this.groups?.all() ?? [])] : []);
     const { transport } = rpc;
     const moments = (this.moments = new Moments({ data, transport, groups, isStopping: () => this.stopping }));
-    this.archiver = archive && createArchiver({ archive, config, data, copyCheck, transport, groups, moments, events });
+    const copyHistory = () => this.backend.cluster.historyForBackup();
+    this.archiver =
+      archive && createArchiver({ archive, config, data, copyCheck, transport, groups, moments, copyHistory, events });
     const addresses = new PeerAddresses(data.nodeId, transport);
     this.serveHealth(data, rpc);
     this.audit = new NodeAudit(this.backend, data.partitions, config, events);

@@ -14,10 +14,13 @@ export async function untilProjectionIsClosed(dir: string): Promise<void> {
   throw new StartupError(`process ${owner} still has ${dir} open. Repeat the command when it has ended`, 1);
 }
 
-/** Yields the section of a backup with the directory's embedded Postgres, if it has one. */
+export function hasEmbeddedPostgres(dataDir: string): boolean {
+  return existsSync(join(dataDir, PROJECTION_FOLDER));
+}
+
+/** Yields the section of a backup with the directory's embedded Postgres. */
 export async function* historyOfDirectory(dataDir: string): AsyncGenerator<Buffer, void, undefined> {
   const dir = join(dataDir, PROJECTION_FOLDER);
-  if (!existsSync(dir)) return;
   await untilProjectionIsClosed(dir);
   const history = await backUpHistory(dir, { isLive: false });
   try {

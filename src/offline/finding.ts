@@ -18,6 +18,8 @@ export interface Finding {
   readonly toIndex?: number;
   /** Marks a seal that contradicts the transfers. Every copy of the log has it, so no other copy can repair it. */
   readonly isWrongSeal?: boolean;
+  /** Marks a note about something that should be here and could not be checked. It makes `verify` fail. */
+  readonly isUnchecked?: boolean;
 }
 
 export type OnFinding = (finding: Finding) => void;

@@ -50,13 +50,13 @@ export async function listSegments(files: FileSystem, directory: string): Promis
   if (lostIndex !== undefined) {
     const limit = lostIndex === END_OF_TERM ? '' : ` up to ${lostIndex}`;
     const description = `An earlier start cut off entries${limit} that may have been acknowledged, and the node has not got them back from a leader yet.`;
-    findings.push({ kind: 'note', file: directory, position: 0, what: description });
+    findings.push({ kind: 'note', file: directory, position: 0, what: description, isUnchecked: true });
   }
   if (names.includes(RESET_MARKER_FILE)) {
     const path = join(directory, RESET_MARKER_FILE);
     const description =
       'A crash interrupted the replacement of the log after a snapshot was installed; the next start completes it. The old segments are not read.';
-    findings.push({ kind: 'note', file: path, position: 0, what: description });
+    findings.push({ kind: 'note', file: path, position: 0, what: description, isUnchecked: true });
     return { segments: [await statSegment(files, path, await readResetSegmentIndex(files, path))], findings };
   }
   const segments: SegmentFileInfo[] = [];

@@ -97,6 +97,13 @@ interface ProjectionReport extends Comparison {
   readonly index: number;
   /** The first offset that was compared with the log. Above 0 if the replay had to start from a snapshot. */
   readonly comparedFrom: number;
+  /** Whether that was because of a gap in the log, and not because of retention. */
+  readonly hasGap?: boolean;
+}
+
+interface ProjectionCheck extends ProjectionReport {
+  /** Says which rows were not compared with anything. */
+  readonly unchecked: readonly string[];
 }
 
 /** One partition of the stopped node. */
@@ -114,7 +121,7 @@ const LOG_GAP = Symbol('gap');
  * @returns undefined if there is nothing to compare: the database has no tables of this version, or the embedded
  * database was not closed cleanly
  */
-export async function checkProjection(options: ProjectionOptions): Promise<ProjectionReport | undefined> {
+export async function checkProjection(options: ProjectionOptions): Promise<ProjectionCheck | undefined> {
   const { clusterId, nodeName, partitions } = await readIdentity(options.files, options.dataDir);
   const database = await openProjectionDatabase(await releasedTarget(options, nodeName));
   if (!database) return undefined;
@@ -131,7 +138,15 @@ export async function checkProjection(options: ProjectionOptions): Promise<Proje
       if (!report && group === 0) return undefined;
       reports.push(report ?? singleDifferenceReport('The tables are missing.', 0));
     }
-    return partitions === 1 ? reports[0] : totalOf(reports);
+    const unchecked = reports.flatMap(({ index, found, hasGap }, group) => {
+      if (hasGap) return `The log of partition ${group} has a gap. Start the node, which repairs it, and check again.`;
+      if (missingPartitions.includes(group))
+        return `Partition ${group} is on other nodes, so its rows were not compared. Run "ledger audit" for all partitions.`;
+      return index === 0 && found === 0
+        ? `Partition ${group} has no rows yet. Start the node, and let its projection catch up.`
+        : [];
+    });
+    return { ...(partitions === 1 ? reports[0]! : totalOf(reports)), unchecked };
   } finally {
     await database.close();
   }
@@ -161,7 +176,7 @@ async function comparePartition(
 ): Promise<ProjectionReport | undefined> {
   for (const start of ['oldest', 'newest'] as const) {
     const report = await database.transaction((queries) => compareFrom(start, queries, partition));
-    if (report !== LOG_GAP) return report;
+    if (report !== LOG_GAP) return report && start === 'newest' ? { ...report, hasGap: true } : report;
   }
   throw new Error('The replay from the newest snapshot ended before the entry that the rows reflect.');
 }

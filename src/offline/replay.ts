@@ -217,7 +217,7 @@ export class Replay {
   }
 
   private reportNote(description: string): void {
-    this.options.report({ kind: 'note', file: this.file, position: 0, what: description });
+    this.options.report({ kind: 'note', file: this.file, position: 0, what: description, isUnchecked: true });
   }
 }
 

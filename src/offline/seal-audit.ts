@@ -63,14 +63,21 @@ export class SealAudit {
         // This is not damage, because older rules allowed such a seal.
         if (sum !== 0n)
           report({ kind: 'note', file, position: 0, what: `${sealDescription} ${imbalanceText(sum, scale)}` });
-        if (!period.seal || isSameSeal(sealOf(period, balances), period.seal)) continue;
+        if (isSameSeal(sealOf(period, balances), seal)) continue;
         // This node may have received the seal before it received the last transfers of another partition.
-        const mayBeBehind = parts.includes(undefined) || partitions.some((partition) => partition?.isSettling);
+        const isElsewhere = parts.includes(undefined);
+        const mayBeBehind = isElsewhere || !period.seal || partitions.some((partition) => partition?.isSettling);
+        const cause =
+          period.seal || isElsewhere
+            ? 'this node lacks a partition or has unfinished transfers between partitions'
+            : 'it is not known to be committed, and differs from the transfers that are';
         const description = mayBeBehind
-          ? `${sealDescription} was not confirmed, because this node lacks a partition or has unfinished transfers between partitions.`
+          ? `${sealDescription} was not confirmed, because ${cause}.`
           : `${sealDescription} does not match the closing balances that follow from the log.`;
         const finding = { file, position: 0, what: description };
-        report(mayBeBehind ? { kind: 'note', ...finding } : { kind: 'damage', ...finding, isWrongSeal: true });
+        // No start of this node would bring the partitions that belong to other nodes.
+        if (mayBeBehind) report({ kind: 'note', ...finding, ...(!isElsewhere && { isUnchecked: true }) });
+        else report({ kind: 'damage', ...finding, isWrongSeal: true });
       }
     }
   }

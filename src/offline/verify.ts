@@ -149,7 +149,7 @@ class GroupVerifier {
     this.checkBeginning(snapshots, segments);
     if (isReceiving) {
       const what = `This node is receiving group ${group} again, and its copy is not complete yet.`;
-      this.report({ kind: 'note', file: join(folder, 'log'), position: 0, what });
+      this.report({ kind: 'note', file: join(folder, 'log'), position: 0, what, isUnchecked: true });
     } else this.checkEnd(join(folder, 'log'), stable, snapshots);
     const { batches, records, firstIndex, lastIndex } = this;
     const counts = { segments: segments.length, snapshots: snapshots.length, batches, records };
@@ -260,7 +260,7 @@ class GroupVerifier {
     }
     if (!loss) return;
     const description = `This node may have lost acknowledged entries after entry ${end}, and has not got them back from a leader yet.`;
-    this.report({ kind: 'note', file, position: 0, what: description });
+    this.report({ kind: 'note', file, position: 0, what: description, isUnchecked: true });
   }
 
   /** If the start of the log was dropped, checks that a snapshot covers the dropped entries. */

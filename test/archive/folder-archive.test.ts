@@ -187,8 +187,8 @@ test(
 );
 
 test.each([
-  [['--until', '2200-01-01'], 1, 'is archived only until'],
-  [['--until', '2001-01-01'], 1, 'Choose a later --until'],
+  [['--until', '2200-01-01T00:00Z'], 1, 'is archived only until'],
+  [['--until', '2001-01-01T00:00-05:00'], 1, 'Choose a later --until'],
   [['--until', '@7258118400.25'], 1, 'not until 2200-01-01T00:00:00.250000Z'],
   [['--until', '@1772443800000'], 2, 'is not a Unix time in seconds'],
   [['--until', '1772443800'], 1, 'write --until @1772443800'],

@@ -276,10 +276,13 @@ describe('damage to each kind of object', () => {
 
   test('a restore needs neither the copy of a head nor the newest head', async () => {
     const newest = object('0/heads', 0)();
-    const found = await afterDamage((cluster) => {
-      for (const key of ['0/head', newest]) DAMAGE['altered']!(join(cluster, key));
-      for (const group of ['1', STREAM]) rmSync(join(cluster, group, 'head'));
-    });
+    const found = await afterDamage(
+      (cluster) => {
+        for (const key of ['0/head', newest]) DAMAGE['altered']!(join(cluster, key));
+        for (const group of ['1', STREAM]) rmSync(join(cluster, group, 'head'));
+      },
+      { until: 'end' },
+    );
     expect(found).toEqual({ isClean: false, verify: expect.stringContaining(newest), restored: intact, restore: '' });
   });
 

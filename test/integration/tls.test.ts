@@ -90,7 +90,7 @@ describe('a cluster with TLS', () => {
     await run('import', rows);
     await run('transfer', 'Carol', 'Dave', '2', '--id', 'tls-1');
     expect((await run('proof', 'transfer', 'tls-1')).stdout).toContain('tls-1');
-    expect((await run('bench', '--seconds', '1', '--only', 'packed-1')).stdout).toContain('packed-1');
+    expect((await run('bench', '--yes', '--seconds', '1', '--only', 'packed-1')).stdout).toContain('packed-1');
   });
 
   test('tells clients why they are refused', async () => {

@@ -3,7 +3,7 @@ import { type ClientOptions, type CredentialOptions, LedgerClient } from '../../
 import { runClosedLoop, type LoadResult } from './closed-loop';
 import { type IdKind, LocalRowMaker, PlacedRowMaker, type RowMaker } from './row-maker';
 
-const LEDGER = 'BENCH';
+export const LEDGER = 'BENCH';
 const ACCOUNTS_PER_BATCH = 1_000;
 /** Number of hex digits of the counter that follows the run's prefix in an id. */
 const COUNTER_HEX_DIGITS = 16;
@@ -15,6 +15,8 @@ export interface WorkloadOptions {
   readonly accounts: number;
   /** Whether each batch of packed rows stays within one partition. By default, the accounts are from all of them. */
   readonly hasLocalRows?: boolean;
+  /** The stream that gets the produced values. Without it, they go to the ledger's own log, and stay there. */
+  readonly stream?: string | undefined;
   readonly credentials?: CredentialOptions;
   readonly timeoutMs?: number;
   /** The client class of another version of this package, for comparing two versions under the same load. */
@@ -142,8 +144,10 @@ export class Workload {
   /** Sends values of 128 bytes, each in its own Produce call. */
   produce(inFlight: number, seconds: number): Promise<LoadResult> {
     const value = randomBytes(VALUE_BYTES);
+    const { stream } = this.options;
+    const target = stream === undefined ? this.client : this.client.stream(stream);
     return this.run(inFlight, seconds, async () => {
-      await this.client.produce(value);
+      await target.produce(value);
       return 1;
     });
   }

@@ -1,5 +1,7 @@
+import { returnObjectError } from '../../archive/archive-error';
 import { KnownArchives } from '../../archive/known-archives';
 import { hasLaterCluster, laterSystemCommands } from '../../archive/later-commands';
+import { lacksStart, OlderHistory } from '../../archive/older-history';
 import { timeText, type RestoreLimit } from '../../archive/restore-point';
 import {
   assertNoStreamIsLost,
@@ -14,6 +16,8 @@ import { partitionName } from '../../ledger/metadata/partition-names';
 import { OptionError } from '../../node/config/units';
 import { restore, type RestoreResult } from '../../offline/restore';
 import { NodeFiles } from '../../platform/node-files';
+import { restoreHistory } from '../../projection/embedded/history-backup';
+import { type ByteQueue } from '../../raft/backup/backup-reader';
 import { calendarMicros, readPoint } from '../../text/time-text';
 import { type ArchiveOptions, withArchive } from './archive-options';
 import type { Printer } from './printer';
@@ -66,6 +70,7 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
       printer.print({ type: 'note', what: plan.historyWarning }, `note: ${plan.historyWarning}`);
     const source = new RestoreSource(plan);
     let hasUnreadCommands = false;
+    const history = await olderHistoryOf(plan);
     const restored = await restore({
       source,
       dataDir: options.dataDir,
@@ -79,6 +84,7 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
       }),
       mayReviveAccess: async () =>
         options.confirm !== true && (hasUnreadCommands || (await hasLaterCluster(archive, oldClusterId, plan[0].head))),
+      ...(history.bytes && { restoreHistory: (dir: string) => restoreHistory(history.bytes!, dir) }),
       keepsWrongSeals: true,
       expectedBytes: 0,
       files: new NodeFiles(),
@@ -101,8 +107,36 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
     if (movedBackTo !== undefined)
       lines.push(`The restore point was moved back to ${movedBackTo} to leave out the transfers that were in flight.`);
     const moment = plan.momentTime === undefined ? undefined : timeText(plan.momentTime);
-    return { restored, oldClusterId, groups, movedBackTo, moment, lines: [...lines, ...momentLines(plan, groups)] };
+    return {
+      restored,
+      oldClusterId,
+      groups,
+      movedBackTo,
+      moment,
+      lines: [...lines, ...momentLines(plan, groups), ...history.lines],
+    };
   });
+}
+
+/** Returns the archived rows that replace the start of the ledger's log, or says why the restore lacks them. */
+async function olderHistoryOf(plan: RestorePlan): Promise<{ readonly bytes?: ByteQueue; readonly lines: string[] }> {
+  const partitions = plan.filter(({ log }) => log.group < FIRST_STREAM_GROUP);
+  let hasGap = false;
+  // An unreadable folder of an earlier cluster must not prevent a restore that does not need it.
+  for (const { log, head } of partitions) hasGap ||= (await lacksStart(log, head).catch(returnObjectError)) !== false;
+  if (!hasGap) return { lines: [] };
+  const history = new OlderHistory(plan[0].log.archive, plan[0].log.clusterId);
+  const manifest = await history.manifest();
+  const lack =
+    "The archive lacks the start of the ledger's log, so statements and reports need the original's database";
+  if (!manifest) return { lines: [`${lack}.`] };
+  // Rows that are ahead of the log would have to be rebuilt from its start.
+  if (plan.limit < manifest.time || partitions.some(({ head }) => head.completeUntil < manifest.time))
+    return { lines: [`${lack}, or a restore point after ${timeText(manifest.time)}.`] };
+  return {
+    bytes: history.read(manifest),
+    lines: ['The embedded Postgres was restored, with the history from before the archive began.'],
+  };
 }
 
 /** Says what it has cost to restore the ledger, the streams and the positions so that they fit together. */

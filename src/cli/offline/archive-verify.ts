@@ -18,21 +18,25 @@ export function printArchiveCheck(from: string, options: ArchiveCheckOptions, pr
     const damage = new Set<string>();
     const notes: string[] = [];
     const doubts: string[] = [];
+    const gaps: string[] = [];
     const groups = await verifyArchive(archive, clusterId, {
       onDamage: (description) => {
         if (!damage.has(description)) printer.print({ type: 'damage', what: description }, `damage: ${description}`);
         damage.add(description);
       },
       onNote: (description) => notes.push(description),
+      onGap: (description) => gaps.push(description),
       onDoubt: (description) => doubts.push(description),
       onProgress: printer.progress,
     }).catch((cause: unknown) => {
       if (!(cause instanceof ArchiveUnavailableError)) throw cause;
       throw new ArchiveUnavailableError(`${cause.message} The check is incomplete; run it again.`, { cause });
     });
-    notes.push(...doubts);
-    const isClean = damage.size === 0 && doubts.length === 0;
-    const failure = damage.size > 0 ? `DAMAGED: ${damage.size} faults` : 'UNCERTAIN: it may mix two histories';
+    notes.push(...gaps, ...doubts);
+    const isWhole = damage.size === 0 && gaps.length === 0;
+    const isClean = isWhole && doubts.length === 0;
+    const lack = gaps.length > 0 ? 'INCOMPLETE: it lacks older history' : 'UNCERTAIN: it may mix two histories';
+    const failure = damage.size > 0 ? `DAMAGED: ${damage.size} faults` : lack;
     const range = damage.size === 0 ? restorableRange(groups) : undefined;
     const lines = [
       `cluster ${clusterId} in ${archive.url}`,
@@ -46,7 +50,7 @@ export function printArchiveCheck(from: string, options: ArchiveCheckOptions, pr
       lines.join('\n'),
     );
     // A healthy archive can be uncertain just after an election, so by default that fails no scheduled check.
-    return options.strict ? isClean : damage.size === 0;
+    return options.strict ? isClean : isWhole;
   });
 }
 

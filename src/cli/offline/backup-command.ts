@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander';
 import { formatAddress } from '../../discovery/address';
 import { NodeFiles } from '../../platform/node-files';
 import { OptionError, parseAddress } from '../../node/config/units';
-import { historyOfDirectory } from '../../offline/closed-projection';
+import { hasEmbeddedPostgres, historyOfDirectory } from '../../offline/closed-projection';
 import { DirectorySource } from '../../offline/directory-source';
 import { withDirectoryLocks } from '../../offline/locked-directory';
 import { StartupError } from '../../platform/startup-error';
@@ -94,11 +94,12 @@ async function save(
 }
 
 async function* directoryBytes(first: DirectorySource, dataDir: string): AsyncGenerator<Buffer, void, undefined> {
-  let isTrimmed = false;
-  for (let source: DirectorySource | undefined = first; source; source = await source.next()) {
-    const { group, before } = source.header;
-    isTrimmed ||= before.index > 0 && group < Math.max(1, first.header.partitions);
-    yield* writeGroup(source);
-  }
-  if (isTrimmed) yield* historyOfDirectory(dataDir);
+  const partitions = [first];
+  while (partitions.length < first.header.partitions) partitions.push((await partitions.at(-1)!.next())!);
+  const hasHistory = partitions.some(({ header }) => header.before.index > 0) && hasEmbeddedPostgres(dataDir);
+  const header = { ...first.header, sections: first.choices.length + (hasHistory ? 1 : 0) };
+  yield* writeGroup({ header, snapshot: () => first.snapshot(), entries: () => first.entries() });
+  for (const partition of partitions.slice(1)) yield* writeGroup(partition);
+  for (let stream = await partitions.at(-1)!.next(); stream; stream = await stream.next()) yield* writeGroup(stream);
+  if (hasHistory) yield* historyOfDirectory(dataDir);
 }

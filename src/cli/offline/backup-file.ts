@@ -126,11 +126,17 @@ export async function checkBackupFile(path: string, printer: Printer): Promise<B
 
 async function readToEnd(bytes: AsyncIterable<Buffer>): Promise<BackupSummary> {
   const first = await BackupReader.open(bytes);
+  let sections = 0;
   for (let reader: BackupReader | undefined = first; reader; reader = await reader.next()) {
+    sections += 1;
     for await (const piece of reader.snapshot()) void piece;
     for await (const entries of reader.entries()) void entries;
   }
   const history = await readHistory(first.bytes);
+  // Each section has its own checksum, so a file that ends between two of them looks intact.
+  const expected = first.header.sections ?? first.header.partitions;
+  if (sections + (history ? 1 : 0) < expected)
+    throw new BackupError(first.bytes.position, `it ends after ${sections} of its ${expected} parts`);
   return { ...first.header, ...(history && { history }) };
 }
 

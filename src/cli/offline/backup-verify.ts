@@ -17,12 +17,14 @@ export function isBackupFile(from: string): boolean {
 /** Checks a backup file and prints the result. Resolves to true if it is intact. */
 export async function printBackupCheck(file: string, printer: Printer): Promise<boolean> {
   try {
-    const { clusterId, nodeName } = await checkBackupFile(file, printer);
+    const { clusterId, nodeName, history } = await checkBackupFile(file, printer);
+    const problem = history?.problem;
+    if (problem !== undefined) printer.print({ type: 'note', what: problem }, `note: ${problem}`);
     printer.print(
-      { type: 'summary', clean: true, damaged: 0, clusterId, nodeName },
-      `backup of node ${nodeName} of cluster ${clusterId}\nclean`,
+      { type: 'summary', clean: problem === undefined, damaged: 0, clusterId, nodeName },
+      `backup of node ${nodeName} of cluster ${clusterId}\n${problem === undefined ? 'clean' : 'INCOMPLETE: it may lack the history of the trimmed log'}`,
     );
-    return true;
+    return problem === undefined;
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;
     printer.print({ type: 'damage', what: error.message }, `damage: ${error.message}`);

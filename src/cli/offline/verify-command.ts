@@ -26,7 +26,7 @@ export function addVerifyCommand(program: Command): void {
   const command = program
     .command('verify')
     .description(
-      'check the data directory of a stopped node, an archive or a backup, without changing it; exits with 0 if it is intact and 1 if it is damaged',
+      'check the data directory of a stopped node, an archive or a backup, without changing it; exits with 0 if it is intact, and with 1 if it is damaged or could not be checked',
     )
     .option('--data-dir <DIR>', 'the data directory')
     .option('--from <DIR|URL|FILE>', 'the archive or backup')
@@ -42,6 +42,10 @@ async function run({ dataDir, from, ...options }: VerifyOptions): Promise<void> 
         'verify: --from checks an archive or a backup, and takes no --data-dir, --projection or --database-url',
       );
     }
+    if (isBackupFile(from) && (options.strict || (options.cluster ?? options.archiveKeyFile) !== undefined))
+      throw new OptionError(
+        'verify: --strict, --cluster and --archive-key-file need an archive, and --from is a backup',
+      );
     const printer = new Printer(options);
     const isIntact = await (isBackupFile(from)
       ? printBackupCheck(from, printer)
@@ -54,21 +58,29 @@ async function run({ dataDir, from, ...options }: VerifyOptions): Promise<void> 
     throw new OptionError('verify: --cluster and --archive-key-file need --from');
   }
   if (options.strict) throw new OptionError('verify: --strict needs --from');
+  if (options.databaseUrl !== undefined && !options.projection)
+    throw new OptionError('verify: add --projection to compare the rows of --database-url, or leave that option out');
   return options.projection ? verifyRows({ ...options, dataDir }) : verifyData({ ...options, dataDir });
 }
 
 async function verifyData({ dataDir, ...output }: VerifyArguments): Promise<void> {
   const printer = new Printer(output);
+  let hasUnchecked = false;
   const report = await withDirectoryLock(dataDir, () =>
     verifyDirectory({
       dataDir,
       files: new NodeFiles(),
-      onFinding: (finding) => printer.finding(finding),
+      onFinding: (finding) => {
+        hasUnchecked ||= finding.isUnchecked === true;
+        printer.finding(finding);
+      },
       onProgress: printer.progress,
     }),
   );
-  printer.print({ type: 'summary', ...report }, summaryOf(report));
-  if (!report.clean) process.exitCode = EXIT_DAMAGED;
+  const isComplete = !hasUnchecked && report.clusterId !== '' && report.replayed.to !== undefined;
+  const clean = report.clean && isComplete;
+  printer.print({ type: 'summary', ...report, clean }, summaryOf(report, isComplete));
+  if (!clean) process.exitCode = EXIT_DAMAGED;
 }
 
 async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments): Promise<void> {
@@ -83,19 +95,25 @@ async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments):
     const description =
       'There are no rows to compare yet, or the embedded Postgres was not shut down cleanly. Start and stop the node first.';
     printer.print({ type: 'note', what: description }, `note: ${description}`);
+    printer.print({ type: 'summary', clean: false, differences: 0 }, 'INCOMPLETE: no row was compared');
+    process.exitCode = EXIT_DAMAGED;
     return;
   }
-  const { accounts, comparedFrom, differences, found, index, transfers } = report;
+  const { accounts, comparedFrom, differences, found, index, transfers, unchecked } = report;
   for (const description of differences) printer.print({ type: 'damage', what: description }, `damage: ${description}`);
   if (comparedFrom > 0) {
     const description = `The log before offset ${comparedFrom} is missing or damaged, so for earlier rows only the sums were compared with the snapshot at that offset.`;
     printer.print({ type: 'note', what: description }, `note: ${description}`);
   }
-  const isClean = found === 0;
+  for (const what of unchecked) printer.print({ type: 'note', what }, `note: ${what}`);
+  const isClean = found === 0 && unchecked.length === 0;
   const differenceCountText = found === 1 ? '1 place' : `${found} places`;
-  const verdict = isClean
-    ? 'equal'
-    : `DIFFERENT in ${differenceCountText}: rebuild them with "ledger-node rebuild-projection"`;
+  const verdict =
+    found === 0
+      ? isClean
+        ? 'equal'
+        : 'INCOMPLETE: no difference in the rows that could be compared'
+      : `DIFFERENT in ${differenceCountText}: rebuild them with "ledger-node rebuild-projection"`;
   printer.print(
     { type: 'summary', clean: isClean, index, accounts, transfers, differences: found, comparedFrom },
     `rows at entry ${index}: ${accounts} accounts, ${transfers} transfers, ${verdict}`,
@@ -103,8 +121,11 @@ async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments):
   if (!isClean) process.exitCode = EXIT_DAMAGED;
 }
 
-function summaryOf(report: VerifyReport): string {
+function summaryOf(report: VerifyReport, isComplete: boolean): string {
   const { nodeName, clusterId, replayed, torn, damaged } = report;
+  const intact = isComplete
+    ? `clean${torn > 0 ? `, with ${torn} torn writes that are repaired at the next start` : ''}`
+    : 'INCOMPLETE: not everything could be checked. Start the node, let it catch up, stop it, and check again';
   const lines = [
     `node ${nodeName || '?'} of cluster ${clusterId || 'none'}`,
     `log: ${report.segments} segments, entries ${report.firstIndex} to ${report.lastIndex}, ${report.records} records; known to be committed up to entry ${report.committed}`,
@@ -119,9 +140,7 @@ function summaryOf(report: VerifyReport): string {
     ...(report.elsewhere
       ? [`not checked, because they are on other nodes: groups ${report.elsewhere.join(', ')}`]
       : []),
-    damaged > 0
-      ? `DAMAGED: ${damaged} faults`
-      : `clean${torn > 0 ? `, with ${torn} torn writes that are repaired at the next start` : ''}`,
+    damaged > 0 ? `DAMAGED: ${damaged} faults` : intact,
   ];
   return lines.join('\n');
 }

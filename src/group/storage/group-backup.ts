@@ -62,7 +62,7 @@ export interface PreparedBackup {
    * @param end must not be earlier than the backup's snapshot. The snapshot was applied before the first call of the
    *   `end` method
    */
-  run(end: BackupEnd): RunningBackup;
+  run(end: BackupEnd & Pick<BackupHeader, 'sections'>): RunningBackup;
   close(): Promise<void>;
 }
 
@@ -175,7 +175,7 @@ class LiveBackupSource implements BackupSource {
   constructor(
     private readonly options: GroupBackupOptions,
     private readonly reader: SnapshotReader | undefined,
-    { lastIndex, nextOffset }: BackupEnd,
+    { lastIndex, nextOffset, sections }: Parameters<PreparedBackup['run']>[0],
   ) {
     const { log, replica, owner, group } = options;
     this.header = {
@@ -186,6 +186,7 @@ class LiveBackupSource implements BackupSource {
       lastIndex,
       nextOffset,
       commitIndex: lastIndex,
+      ...(sections !== undefined && { sections }),
       isAccessChecked: true,
       // The replica forgets a configuration once it has applied the next one.
       configuration: replica.configurationAt(Math.max(lastIndex, replica.appliedIndex)),

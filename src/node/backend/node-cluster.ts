@@ -220,7 +220,8 @@ export class NodeCluster implements Cluster {
     );
   }
 
-  private async historyForBackup(): Promise<RunningBackup | undefined> {
+  /** Starts a copy of the embedded Postgres, if it has rows that the logs lack. */
+  async historyForBackup(): Promise<RunningBackup | undefined> {
     const projection = this.options.projection?.();
     if (projection) return projection.historyForBackup();
     const partitions = [0, ...this.state.otherPartitions()];

@@ -97,13 +97,13 @@ async function startParts(
   if (!moment && partitions.length > 1)
     ledgerEnds = await findConsistentEnds(partitions, ledgerEnds, await currentEnds());
   if (!moment) await prepareNew(placedStreams(node.ledger[0]));
-  const run = (item: PreparedBackup, end: PartitionEnd): RunningBackup => {
+  const run = (item: PreparedBackup, end: Parameters<PreparedBackup['run']>[0]): RunningBackup => {
     const running = item.run(end);
     open.delete(item);
     open.add(running);
     return running;
   };
-  const parts: Part[] = partitions.map((item, group) => run(item, ends.get(group) ?? ledgerEnds[group]!));
+  const parts: Part[] = [];
   for (const [group, stream] of [...streams].sort(([a], [b]) => a - b)) {
     if (!stream || (moment && !ends.has(group))) continue;
     if ('beginOnOlderNode' in stream) parts.push(stream.beginOnOlderNode);
@@ -112,7 +112,13 @@ async function startParts(
       if (reached) parts.push(run(stream, ends.get(group) ?? reached));
     }
   }
-  return history ? [...parts, history] : parts;
+  if (history) parts.push(history);
+  const sections = partitions.length + parts.length;
+  const endOf = (group: number): PartitionEnd => ends.get(group) ?? ledgerEnds[group]!;
+  return [
+    ...partitions.map((item, group) => run(item, { ...endOf(group), ...(group === 0 && { sections }) })),
+    ...parts,
+  ];
 }
 
 /** Returns the numbers of all placed stream groups, in ascending order. */

@@ -69,6 +69,8 @@ export interface BackupHeader {
   /** The membership configuration as of the backup's last entry. */
   readonly configuration: Configuration;
   readonly snapshot: BackedUpSnapshot | undefined;
+  /** In group 0, the least number of sections that the whole backup has. Releases up to 0.8.0 omit it. */
+  readonly sections?: number | undefined;
   /** Always written as true. Otherwise release 0.8.0 takes the backup for one of 0.7.0, and its node may refuse to serve. */
   readonly isAccessChecked?: boolean | undefined;
 }
@@ -207,6 +209,7 @@ const headerSchema = z.object({
   nextOffset: countSchema,
   commitIndex: countSchema,
   configuration: z.unknown(),
+  sections: countSchema.optional(),
   isAccessChecked: z.boolean().optional(),
   snapshot: z
     .object({

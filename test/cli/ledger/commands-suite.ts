@@ -286,7 +286,7 @@ describe('commands', () => {
 
   describe('bench', () => {
     test('runs the requested load on its own ledger', async () => {
-      const result = await runJson('bench --seconds 1 --accounts 10 --only transfers-16,packed-1');
+      const result = await runJson('bench --yes --seconds 1 --accounts 10 --only transfers-16,packed-1');
       expect(result.exitCode).toBe(0);
       const [report] = result.json();
       expect(report).toMatchObject({

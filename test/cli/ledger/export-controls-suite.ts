@@ -101,7 +101,11 @@ describe('exports of controls', () => {
       await atSource('--output csv transfers'),
     ];
     for (let round = 0; round < 2; round++) {
-      expect(await importText(accounts)).toMatchObject({ exitCode: 0, stderr: matching(/of 2 of these.*--controls/) });
+      expect(await importText(accounts)).toMatchObject({ exitCode: 2, stderr: matching('could pay here') });
+      expect(await importText(accounts, '--yes')).toMatchObject({
+        exitCode: 0,
+        stderr: matching(/of 2 of these.*--controls/),
+      });
       expect(await importText(transfers, '--dry-run')).toMatchObject({ exitCode: 0 });
       expect(await importText(transfers, ...(round === 0 ? ['--yes'] : []))).toMatchObject({ exitCode: 0 });
       expect(await importText(accounts, '--controls')).toMatchObject({ exitCode: 0 });
@@ -114,6 +118,51 @@ describe('exports of controls', () => {
     });
     expect(await target.client.getTransfer('tip')).toMatchObject({ kind: 'post', force: true });
     expect(await importText(transfers, '--controls')).toMatchObject({ exitCode: 2, stderr: matching('not accounts') });
+  });
+
+  test('the import of the transfers sets the controls of the accounts beside it, or fails', async () => {
+    const [copy, files] = [await startLedger({ inMemory: true }), mkdtempSync(join(folder, 'export-'))];
+    const run = (name: string, ...flags: string[]) =>
+      ledger(['--addr', copy.address, 'import', join(files, name), ...flags]);
+    try {
+      const accounts = await atSource('--output csv account list');
+      writeFileSync(join(files, 'accounts.csv'), accounts);
+      writeFileSync(join(files, 'payments.csv'), await atSource('--output csv transfers'));
+      writeFileSync(join(files, 'used-ids.csv'), await atSource('--output csv used-ids'));
+      expect(await run('accounts.csv')).toMatchObject({ exitCode: 0 });
+      expect(await run('payments.csv', '--dry-run')).toMatchObject({ exitCode: 0 });
+      expect(await stateOf(copy.client, 'a')).not.toMatchObject({ frozen: 'debits' });
+      expect(await run('payments.csv')).toMatchObject({ exitCode: 0 });
+      for (const name of NAMES) expect(await stateOf(copy.client, name)).toEqual(await stateOf(source, name));
+      writeFileSync(join(files, 'accounts.csv'), accounts.replace(/^a,/m, 'not-open,'));
+      expect(await run('payments.csv')).toMatchObject({
+        exitCode: 1,
+        stderr: matching('1 accounts lack their controls'),
+      });
+    } finally {
+      await copy.stop();
+    }
+  });
+
+  test('a benchmark refuses a cluster with other data, and leaves no value or stream behind', async () => {
+    const empty = await startLedger({ inMemory: true });
+    const bench = (address: string) =>
+      ledger(['--addr', address, '--timeout', '2m', ...'bench --seconds 1 --accounts 2 --only produce-256'.split(' ')]);
+    try {
+      expect(await bench(target.address)).toMatchObject({
+        exitCode: 1,
+        stderr: matching('accounts in the ledger USD'),
+      });
+      expect(await bench(empty.address)).toMatchObject({ exitCode: 0, stdout: matching('produce-256') });
+      expect((await empty.client.streams()).filter(({ name }) => name !== '')).toEqual([]);
+      const until = (await empty.client.logRange()).nextOffset;
+      const records = await Array.fromAsync(empty.client.stream().consume({ until }));
+      expect(records.filter(({ type }) => type === 0)).toEqual([]);
+      await empty.client.produce('a real command');
+      expect(await bench(empty.address)).toMatchObject({ exitCode: 1, stderr: matching('records of a producer') });
+    } finally {
+      await empty.stop();
+    }
   });
 
   test('an exported limit that an earlier release stored in IST keeps its offset', async () => {

@@ -8,6 +8,7 @@ import { ValidationErrors } from '../../../books/import-files/validation-errors'
 import { calendarMicros } from '../../../text/time-text';
 import { checkAccounts } from './account-check';
 import { type CheckContext, type CheckedFile } from './checked-file';
+import { controlsBeside, isBesideTransfers, setControls } from './copied-controls';
 import { CopiedExpiries } from './copied-expiries';
 import { CopiedHolds } from './copied-holds';
 import { CopiedRows } from './copied-rows';
@@ -36,11 +37,29 @@ function needOfUsedIds(usedIds: InputText | undefined, { lastRequestTime }: Expo
   return { ...USED_IDS_NEED, problem };
 }
 
-function printOmissions({ controls, lacksUsage, lacksEndings }: ExportOmissions, { session }: CheckContext): void {
-  if (controls > 0)
-    session.output.printError(
-      `the freezes, spending limits, locks and closings of ${controls} of these accounts are not set yet; import the transfers, and then this file again with --controls`,
+/** Controls would refuse the old transfers, so the import of those sets them. This makes sure that it can. */
+async function requireLaterControls(
+  { controls }: ExportOmissions,
+  { session, options, file }: CheckContext,
+): Promise<void> {
+  if (controls === 0) return;
+  const subject = `the freezes, spending limits, locks and closings of ${controls} of these accounts`;
+  if (await isBesideTransfers(file))
+    return session.output.printError(`${subject} are set when you import the transfers from the same folder`);
+  if (options.yes || options.dryRun)
+    return session.output.printError(
+      `${subject} are not set yet; import the transfers, and then this file again with --controls`,
     );
+  throw new MissingOptions([
+    {
+      problem: `${subject} would not be set, so frozen and closed accounts could pay here`,
+      choices: { '--yes': 'if you import this file again with --controls, after the transfers' },
+      remark: 'otherwise name it accounts.csv, put it in one folder with the export of the transfers, and add nothing',
+    },
+  ]);
+}
+
+function printOmissions({ lacksUsage, lacksEndings }: ExportOmissions, { session }: CheckContext): void {
   if (lacksUsage)
     session.output.printError(
       'the exports of version 0.3 do not say what is used of a spending limit, so the limits start unused; export both files with this version to keep that',
@@ -59,9 +78,11 @@ export async function checkedExport(
   const { deadlines, spending } = omissions;
   const { session, options } = context;
   const { signal } = session.terminal;
+  await requireLaterControls(omissions, context);
   printOmissions(omissions, context);
   const hasTransfers = !check.hasAccountRows && !options.controls;
   const usedIds = hasTransfers ? await usedIdsBeside(context.file) : undefined;
+  const controls = hasTransfers ? await controlsBeside(context) : undefined;
   const usedIdCount = usedIds && (await countUsedIds(usedIds));
   const need = hasTransfers ? needOfUsedIds(usedIds, omissions) : undefined;
   const notes = need ? [`${need.problem}; \`ledger used-ids\` writes that file`] : [];
@@ -100,9 +121,18 @@ export async function checkedExport(
       return options.dryRun || deadlines.size === 0 ? rows : new CopiedHolds(client, rows, deadlines);
     },
     report: async (client, isDone) => {
-      if (!usedIds || !isDone) return { notes };
-      await useUpAll(session, client, usedIds);
-      return { notes: [...notes, `the ${usedIdCount} ids of used-ids.csv are used up`] };
+      if (!isDone) return { notes };
+      const done: string[] = [];
+      try {
+        if (usedIds) await useUpAll(session, client, usedIds);
+        if (usedIds) done.push(`the ${usedIdCount} ids of used-ids.csv are used up`);
+      } finally {
+        // An id is used up by a send from any account, which a freeze would refuse.
+        const count = controls ? await setControls(client, controls) : 0;
+        if (count > 0)
+          done.push(`the freezes, spending limits, locks and closings of ${count} accounts are set from accounts.csv`);
+      }
+      return { notes: [...notes, ...done] };
     },
   };
 }

@@ -83,7 +83,11 @@ export function addImportOptions(command: Command): Command {
       'give each row a label, such as order={order_id}; repeatable',
       collectLastPairs('--label', 'order={order_id}'),
     )
-    .option('--yes', 'book rows without a date today, or import an export without its used-ids.csv', false)
+    .option(
+      '--yes',
+      'book rows without a date today, or import an export without its used-ids.csv or its controls',
+      false,
+    )
     .option(
       '--ledger <code>',
       'ledger for rows that do not specify one (default for accounts: USD, if it is the only ledger)',

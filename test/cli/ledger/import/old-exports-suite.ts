@@ -113,7 +113,7 @@ describe('exports of earlier releases', () => {
       ['description', 'locked'],
       ['Savings', 'all'],
     ]);
-    expect(await run('import', file(stdout.replace('described', 'copied')))).toMatchObject({
+    expect(await run('import', file(stdout.replace('described', 'copied')), '--yes')).toMatchObject({
       exitCode: 0,
       stderr: expect.stringContaining('--controls'),
     });
