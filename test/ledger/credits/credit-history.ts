@@ -78,6 +78,7 @@ export class CreditHistory extends ComparedLedgers {
     await this.nameExpiredGrant();
     await this.refundDelayedSale();
     await this.reuseIds();
+    await this.chargeTwoGrants();
   }
 
   async continue(steps: number): Promise<void> {
@@ -197,6 +198,15 @@ export class CreditHistory extends ComparedLedgers {
     await this.send(drawer.spendAll(owner, random.chance(0.3)));
     if (random.chance(0.5)) return this.send(drawer.charge(name, false, random.chance(0.2)));
     return this.followUp(accessOf(purchase).transaction!, true);
+  }
+
+  /** Independent draws rarely force a send that names two grants. */
+  private async chargeTwoGrants(): Promise<void> {
+    const { drawer } = this;
+    const grants = [await this.addGrant(drawer.owner()), await this.addGrant(drawer.owner())];
+    const sources = grants.map(({ name }) => ({ account: name, max: undefined }));
+    const request = drawer.charge(grants[0]!.name, false, false);
+    await this.send({ ...request, amount: '0.1', order: { ...request.order, sources } });
   }
 
   /** Reserves credits of an owner with a daily limit, and changes or ends those holds. */
