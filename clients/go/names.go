@@ -267,6 +267,7 @@ const (
 	ReasonReportTooLarge             Reason = "REPORT_TOO_LARGE"
 	ReasonResetInvalid               Reason = "RESET_INVALID"
 	ReasonResourceExhausted          Reason = "RESOURCE_EXHAUSTED"
+	ReasonRestoreUnconfirmed         Reason = "RESTORE_UNCONFIRMED"
 	ReasonResultTooLarge             Reason = "RESULT_TOO_LARGE"
 	ReasonRetentionInvalid           Reason = "RETENTION_INVALID"
 	ReasonRulesTooOld                Reason = "RULES_TOO_OLD"
