@@ -48,7 +48,8 @@ func (c *Client) DailyBalances(ctx context.Context, request *ledgerv1.GetDailyBa
 }
 
 // Report returns a trial balance, a balance sheet or an income statement. For a report in a base currency, set Conversion
-// instead of Ledger. It needs a projection.
+// instead of Ledger. It needs a projection. A report whose profit would be wrong fails with [ReasonBooksIncomplete], unless
+// Accept has the causes.
 func (c *Client) Report(ctx context.Context, request *ledgerv1.GetReportRequest) (*ledgerv1.GetReportResponse, error) {
 	if request.GetConversion() != nil && request.Ledger != "" {
 		return nil, invalidArgument("Set Ledger or Conversion, but not both.")

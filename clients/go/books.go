@@ -20,8 +20,8 @@ func (c *Client) Chart(ctx context.Context, request *ledgerv1.GetChartRequest) (
 // ClosePeriod refuses transfers with an earlier effective time from now on, and seals the closing balances. The time is in
 // microseconds since the Unix epoch, as [TimeIn] returns it.
 //
-// A close cannot be undone, so it fails with [ReasonBooksIncomplete] while accounts are outside the chart or expired grants
-// have not been swept, unless accept has "uncovered_accounts" or "unswept_grants". It is safe to repeat. If the seal is not
+// A close cannot be undone, so it fails with [ReasonBooksIncomplete] while its profit would be wrong, unless accept has
+// the causes: "uncovered_accounts", "unswept_grants" or "closing_entries". It is safe to repeat. If the seal is not
 // ready by the deadline, the error matches [ReasonOutcomeUnknown], and the node goes on.
 func (c *Client) ClosePeriod(ctx context.Context, ledger string, before uint64, accept ...string) (*ledgerv1.ClosedPeriodInfo, error) {
 	p := plan{method: ledgerv1.Accounting_ClosePeriod_FullMethodName, kind: idempotent}

@@ -55,6 +55,9 @@ func TestKeepingTheBooks(t *testing.T) {
 	_, err = client.Report(ctx, request)
 	require(t, errors.Is(err, ledger.ReasonRateMissing), err)
 	request.Conversion.Rates = []*ledgerv1.ExchangeRate{{Ledger: "JPY", Rate: "0.0061"}}
+	_, err = client.Report(ctx, request)
+	require(t, errors.Is(err, ledger.ReasonBooksIncomplete), err)
+	request.Accept = []string{"uncovered_accounts", "unswept_grants"}
 	report, err := client.Report(ctx, request)
 	require(t, err == nil && report.NetIncome == "195.45" && len(report.Conversion.Rates) == 2, report, err)
 	request.Ledger = "EUR"

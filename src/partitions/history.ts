@@ -4,6 +4,7 @@
  *
  * Offsets and times (microseconds since the Unix epoch) are safe integers. Amounts are decimals at the ledger's scale.
  */
+import { type AccountType } from '../ledger/accounting/chart';
 import { type TransferView } from '../ledger/reader';
 import { type Labels } from '../ledger/labels/labels';
 import { type ReadScope } from '../ledger/scope-search';
@@ -295,6 +296,26 @@ export interface SumEntriesResult {
   readonly entries: readonly SumEntry[];
 }
 
+/** Asks what has gone from income and expense accounts to the accounts that `patterns` selects, as far as they are equity. */
+export interface EquityFlowsQuery extends Omit<LabelSumsQuery, 'kind'> {
+  readonly kind: 'equityFlows';
+  readonly patterns: readonly string[];
+  readonly chart: readonly { readonly pattern: string; readonly type: AccountType }[];
+  /** Only the income and expense accounts whose names have this prefix count. */
+  readonly otherPrefix: string;
+}
+
+export interface EquityFlowsResult {
+  readonly asOf: AsOf;
+  /** The `limit` largest sums of one moment, each with the id of its largest transaction or transfer. */
+  readonly flows: readonly {
+    readonly time: number;
+    readonly id: string;
+    readonly income: string;
+    readonly expense: string;
+  }[];
+}
+
 export interface ActivityQuery extends CallerQuery {
   readonly kind: 'activity';
   readonly ledger: string;
@@ -381,6 +402,7 @@ export type HistoryQuery =
   | SumsQuery
   | LabelSumsQuery
   | SumEntriesQuery
+  | EquityFlowsQuery
   | ActivityQuery
   | LateChangesQuery
   | SearchQuery
@@ -505,6 +527,7 @@ export interface HistoryResults {
   readonly sums: SumsResult;
   readonly labelSums: LabelSumsResult;
   readonly sumEntries: SumEntriesResult;
+  readonly equityFlows: EquityFlowsResult;
   readonly tree: TreeResult;
 }
 

@@ -47,6 +47,17 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     await check();
   });
 
+  test('a closing entry cannot be ruled out once income was debited and equity credited', async () => {
+    const accounts = [
+      { pattern: 'mint', type: 'income' },
+      { pattern: 'rent', type: 'equity' },
+    ];
+    await shop.call('SetChart', { ledger: 'L', strict: false, accounts });
+    const others = ['uncovered_accounts', 'unswept_grants'];
+    await expect(check(others)).rejects.toMatchObject(causes('closing_entries'));
+    await check([...others, 'closing_entries']);
+  });
+
   test('a caller who may not read the ledger gets the causes without their counts', async () => {
     const refusal = await check([], JUNE, fixedAccess(ANONYMOUS, NO_GRANTS)).catch((error: Error) => error);
     expect(refusal).toMatchObject(causes('uncovered_accounts,unswept_grants'));

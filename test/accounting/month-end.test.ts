@@ -108,9 +108,10 @@ test("a closed period's journal keeps its labels, and a report can carry those o
   expect(await journal('2023-01-02')).toContain('note:after');
   await root.updateAccounts([{ account: 'a:bank:closed', labels: { branch: 'north' } }]);
   for (const report of ['trial-balance', 'balance-sheet'])
-    expect((await run('a', `--output csv report ${report} --ledger USD --prefix a: --details`)).stdout).toMatch(
-      /,description,labels\s[^]*a:bank:closed,.*north/,
-    );
+    expect(
+      (await run('a', `--output csv report ${report} --ledger USD --prefix a: --details --accept uncovered_accounts`))
+        .stdout,
+    ).toMatch(/,description,labels\s[^]*a:bank:closed,.*north/);
 });
 
 test('a person matches instalments across statements, confirms a match and undoes it', async () => {

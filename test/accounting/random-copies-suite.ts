@@ -15,7 +15,11 @@ let code: string;
 async function booksOf(site: Site, { accounts, transactions }: RandomHistory, end: number): Promise<unknown[]> {
   const books: unknown[] = [];
   for (const report of ['trial-balance', 'balance-sheet', 'income --from=2024-01-01'])
-    books.push(await site.csv(`report ${report} --ledger=${code} --to=${end}`));
+    books.push(
+      await site.csv(
+        `report ${report} --ledger=${code} --to=${end} --accept=uncovered_accounts --accept=unswept_grants`,
+      ),
+    );
   for (const name of accounts) {
     const { account, balance } = await site.client.account(name);
     books.push({ ...account, ...balance, handle: 0, openedAt: 0, version: 0 });

@@ -87,6 +87,7 @@ async function expectSameAsReport(choices: Partial<ReportRequest>, conversion?: 
     by: 'effective',
     depth: 0,
     prefix: '',
+    accept: ['uncovered_accounts'],
     ledger: conversion ? '' : 'EUR',
     ...choices,
   };

@@ -242,11 +242,105 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
     expect([await read('2024-02-01'), await read('2024-03-01')]).toEqual([january, february]);
   });
 
+  const book = async (id: string, date: string, ...legs: [string, string, string][]): Promise<void> => {
+    const transfers = legs.map(([from, to, amount]) => leg(from, to, amount, day(date)));
+    expect(await client.transaction({ id: `${code}-${id}`, transfers })).toMatchObject({ result: 'ok' });
+  };
+
+  test.each<[string, string, [string, string, string][]]>([
+    [
+      'a profit',
+      '2024-12-31',
+      [
+        ['income:1', 'expense:1', '400'],
+        ['income:1', 'equity:1', '600'],
+      ],
+    ],
+    [
+      'a loss',
+      '2024-12-31',
+      [
+        ['expense:1', 'asset:1', '700'],
+        ['income:1', 'expense:1', '1000'],
+        ['equity:1', 'expense:1', '100'],
+      ],
+    ],
+    [
+      'new sales on its day',
+      '2025-01-01',
+      [
+        ['income:1', 'equity:1', '1000'],
+        ['asset:1', 'income:2', '30'],
+      ],
+    ],
+  ])('a closing entry with %s stops the close and the reports until it is reversed', async (_, date, legs) => {
+    await setChart();
+    // The year before has no closing entry, and an owner's private cost is none either.
+    await earn('77', '2023-05-10');
+    await earn('1000', '2024-05-10');
+    await book('wages', '2024-06-01', ['expense:1', 'asset:1', '450']);
+    await book('private', '2024-07-01', ['equity:2', 'expense:1', '50']);
+    await book('closing', date, ...legs);
+    const refusal = {
+      reason: 'BOOKS_INCOMPLETE',
+      message: expect.stringContaining(`closing_entries (1: ${code}-closing)`),
+    };
+    await expect(client.accounting.closePeriod(code, '2025-02-01')).rejects.toMatchObject(refusal);
+    await expect(client.accounting.balanceSheet(code)).rejects.toMatchObject(refusal);
+    expect(await client.accounting.previewClose(code, '2025-02-01')).toMatchObject({ closingEntries: 1 });
+    await client.accounting.incomeStatement(code, { accept: ['closing_entries'] });
+    await client.accounting.incomeStatement(code, { to: '2024-12-01' });
+    await book('undone', date, ...legs.map(([from, to, amount]): [string, string, string] => [to, from, amount]));
+    expect(await client.accounting.incomeStatement(code, { from: '2024-01-01' })).toMatchObject({
+      netIncome: '600.00',
+    });
+    expect(await client.accounting.previewClose(code, '2025-02-01')).not.toHaveProperty('closingEntries');
+  });
+
+  test('an import stops at a closing entry, unless it is skipped or accepted', async () => {
+    await setChart();
+    await earn('400', '2024-02-10');
+    const entry = (id: string, from: string, to: string, amount: string, date: string): string =>
+      `${code}-${id},${code}:${from},${amount},,${date}\n${code}-${id},${code}:${to},,${amount},${date}\n`;
+    const file = join(cluster.folder, `${code}.csv`);
+    const entries =
+      entry('1', 'asset:1', 'income:1', '600', '2024-05-10') + entry('2', 'income:1', 'equity:1', '1000', '2024-12-31');
+    writeFileSync(file, `txn,account,debit,credit,date\n${entries}`);
+    const command = `import ${file} --time-zone=UTC --trial-balance=none`;
+    expect(await run(`${command} --ledger=${code}`)).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining(`closing entry ${code}-2 `),
+    });
+    await print(`${command} --skip=txn=${code}-2`);
+    expect(await client.accounting.incomeStatement(code)).toMatchObject({ netIncome: '1000.00' });
+    await print(`${command} --accept=closing_entries`);
+    await print('period close --before=2025-01-01 --accept=closing_entries');
+    expect(await client.accounting.incomeStatement(code, { to: '2025-01-01' })).toMatchObject({ netIncome: '0.00' });
+  });
+
   test('a dry run predicts the seal and the refusals, and reports name the accounts outside the chart', async () => {
     await setChart();
     await earn('100', '2024-01-15');
     await earn('5', '2024-01-16', { creditAccount: 'tips' });
-    expect((await run(`report income --ledger=${code}`)).stderr).toContain('(1 in all): tips');
+    expect((await run(`report income --ledger=${code} --accept=uncovered_accounts`)).stderr).toContain(
+      '(1 in all): tips',
+    );
+    for (const report of [
+      'income?',
+      'balance-sheet?',
+      'trial-balance?fiscal_year_start=01-01&',
+      'trial-balance?fiscal_year_start=01-01&format=csv&',
+    ])
+      for (const scope of [`ledger=${code}`, `base=${code}&ledgers=${code}`]) {
+        const refusal = await http(`reports/${report}${scope}`);
+        expect([refusal.status, await refusal.json()]).toMatchObject([422, { code: 'books_incomplete' }]);
+        expect(await (await http(`reports/${report}${scope}&accept=uncovered_accounts`)).text()).toContain('100.00');
+      }
+    await expect(client.accounting.incomeStatement(code)).rejects.toThrow('uncovered_accounts (1: tips)');
+    for (const part of [{ prefix: `${code}:` }, { to: '2024-01-16' }])
+      expect(await client.accounting.incomeStatement(code, part)).toMatchObject({ netIncome: '100.00' });
+    expect((await client.accounting.trialBalance(code)).rows).toHaveLength(3);
+    expect((await http(`reports/income?ledger=${code}&accept=`)).status).toBe(400);
     const preview = await client.accounting.previewClose(code, day('2024-02-01'));
     expect(await print('period close --before=2024-02-01 --dry-run')).toMatch(/outside the chart +1/);
     const dryRun = async (before: string) => (await http(`ledgers/${code}/close`, { before, dry_run: true })).json();

@@ -467,7 +467,7 @@ function baseCurrency(): void {
     await visit('books/balance-sheet');
     await page.getByLabel(/Include the other ledgers/).check();
     expect(page.url()).toContain(`ledger=${await field('Ledger').inputValue()}`);
-    await visit('books/balance-sheet?ledger=GBP&without=EUR,JPY');
+    await visit('books/balance-sheet?ledger=GBP&without=EUR,JPY&accept=uncovered_accounts,unswept_grants');
     await field('Include the other ledgers, converted to GBP').check();
     await page
       .getByRole('alert')

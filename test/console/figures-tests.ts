@@ -117,7 +117,7 @@ function reports(): void {
     ['accounts', 'Accounts'],
     ['books/balance-sheet', 'Balance sheet'],
   ])('a branch of %s has a row for its own account, and is still open after going back', async (route, name) => {
-    await visit(`${route}?ledger=CREDITS`);
+    await visit(`${route}?ledger=CREDITS&accept=uncovered_accounts,unswept_grants`);
     await button('{acme}').click();
     await link('{acme}:trial').click();
     await heading(/trial/);

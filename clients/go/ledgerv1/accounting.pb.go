@@ -1757,7 +1757,10 @@ type GetReportRequest struct {
 	// The zone of that day, such as "Europe/Paris" or "+02:00". Default: UTC.
 	TimeZone string `protobuf:"bytes,10,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	// Set this instead of `ledger` for a report over several ledgers in one currency.
-	Conversion    *Conversion `protobuf:"bytes,11,opt,name=conversion,proto3,oneof" json:"conversion,omitempty"` // rules: any
+	Conversion *Conversion `protobuf:"bytes,11,opt,name=conversion,proto3,oneof" json:"conversion,omitempty"` // rules: any
+	// A balance sheet, an income statement and a trial balance with a fiscal year fail with BOOKS_INCOMPLETE where a close
+	// would, unless the causes of ClosePeriodRequest.accept are named here.
+	Accept        []string `protobuf:"bytes,12,rep,name=accept,proto3" json:"accept,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1865,6 +1868,13 @@ func (x *GetReportRequest) GetTimeZone() string {
 func (x *GetReportRequest) GetConversion() *Conversion {
 	if x != nil {
 		return x.Conversion
+	}
+	return nil
+}
+
+func (x *GetReportRequest) GetAccept() []string {
+	if x != nil {
+		return x.Accept
 	}
 	return nil
 }
@@ -2326,8 +2336,8 @@ type ClosePeriodRequest struct {
 	Before int64                  `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"`
 	// Give this instead of `before` for a dry run, which needs the projection and permission to read the whole ledger.
 	DryRunBefore int64 `protobuf:"varint,3,opt,name=dry_run_before,json=dryRunBefore,proto3" json:"dry_run_before,omitempty"`
-	// The close is refused with BOOKS_INCOMPLETE if the dry run counts "uncovered_accounts" or "unswept_grants", unless they
-	// are named here.
+	// The close is refused with BOOKS_INCOMPLETE if the dry run counts "uncovered_accounts", "unswept_grants" or
+	// "closing_entries", unless they are named here.
 	Accept        []string `protobuf:"bytes,4,rep,name=accept,proto3" json:"accept,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2402,8 +2412,10 @@ type ClosePreview struct {
 	// The grants that have expired by the end of the period and still have money beyond their holds, counted up to
 	// 100,000. Not set if there are none.
 	UnsweptGrants *uint64 `protobuf:"varint,5,opt,name=unswept_grants,json=unsweptGrants,proto3,oneof" json:"unswept_grants,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// The entries of the period that empty the income accounts into equity. Not set if there are none.
+	ClosingEntries *uint64 `protobuf:"varint,6,opt,name=closing_entries,json=closingEntries,proto3,oneof" json:"closing_entries,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *ClosePreview) Reset() {
@@ -2467,6 +2479,13 @@ func (x *ClosePreview) GetTotals() []*TypeTotal {
 func (x *ClosePreview) GetUnsweptGrants() uint64 {
 	if x != nil && x.UnsweptGrants != nil {
 		return *x.UnsweptGrants
+	}
+	return 0
+}
+
+func (x *ClosePreview) GetClosingEntries() uint64 {
+	if x != nil && x.ClosingEntries != nil {
+		return *x.ClosingEntries
 	}
 	return 0
 }
@@ -4567,7 +4586,7 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12+\n" +
 	"\x04days\x18\x02 \x03(\v2\x17.ledger.v1.DailyBalanceR\x04days\x12&\n" +
 	"\x0fnext_page_token\x18\x03 \x01(\tR\rnextPageToken\x123\n" +
-	"\bposition\x18\x04 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xd1\x03\n" +
+	"\bposition\x18\x04 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xe9\x03\n" +
 	"\x10GetReportRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12)\n" +
 	"\x04kind\x18\x02 \x01(\x0e2\x15.ledger.v1.ReportKindR\x04kind\x12\x17\n" +
@@ -4582,7 +4601,8 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	" \x01(\tR\btimeZone\x12:\n" +
 	"\n" +
 	"conversion\x18\v \x01(\v2\x15.ledger.v1.ConversionH\x04R\n" +
-	"conversion\x88\x01\x01B\a\n" +
+	"conversion\x88\x01\x01\x12\x16\n" +
+	"\x06accept\x18\f \x03(\tR\x06acceptB\a\n" +
 	"\x05_fromB\x05\n" +
 	"\x03_toB\x05\n" +
 	"\x03_byB\t\n" +
@@ -4631,14 +4651,16 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\x03R\x06before\x12$\n" +
 	"\x0edry_run_before\x18\x03 \x01(\x03R\fdryRunBefore\x12\x16\n" +
-	"\x06accept\x18\x04 \x03(\tR\x06accept\"\xed\x01\n" +
+	"\x06accept\x18\x04 \x03(\tR\x06accept\"\xaf\x02\n" +
 	"\fClosePreview\x12%\n" +
 	"\x0ealready_closed\x18\x01 \x01(\bR\ralreadyClosed\x12\x1a\n" +
 	"\baccounts\x18\x02 \x01(\x04R\baccounts\x12-\n" +
 	"\x12uncovered_accounts\x18\x03 \x01(\x04R\x11uncoveredAccounts\x12,\n" +
 	"\x06totals\x18\x04 \x03(\v2\x14.ledger.v1.TypeTotalR\x06totals\x12*\n" +
-	"\x0eunswept_grants\x18\x05 \x01(\x04H\x00R\runsweptGrants\x88\x01\x01B\x11\n" +
-	"\x0f_unswept_grants\"\xf9\x01\n" +
+	"\x0eunswept_grants\x18\x05 \x01(\x04H\x00R\runsweptGrants\x88\x01\x01\x12,\n" +
+	"\x0fclosing_entries\x18\x06 \x01(\x04H\x01R\x0eclosingEntries\x88\x01\x01B\x11\n" +
+	"\x0f_unswept_grantsB\x12\n" +
+	"\x10_closing_entries\"\xf9\x01\n" +
 	"\n" +
 	"SignedSeal\x12\x1d\n" +
 	"\n" +

@@ -82,6 +82,9 @@ def test_a_period_is_previewed_closed_and_listed(client: Client) -> None:
     assert not preview.already_closed
     assert client.closed_periods("DKK") == []
 
+    with pytest.raises(CallFailed, match="uncovered_accounts"):
+        client.report("DKK", "income_statement", accept=["unswept_grants"])
+    assert client.report("DKK", "income_statement", accept=["uncovered_accounts", "unswept_grants"]).net_income == 250
     with pytest.raises(CallFailed, match="unswept_grants"):
         client.close_period("DKK", date(2024, 12, 1), time_zone="UTC+1", accept=["uncovered_accounts"])
     period = client.close_period(

@@ -5,7 +5,7 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { type SignedSeal } from '../../proof/balance-proof';
 import * as wire from '../../proto/generated/ledger-v1';
 import { type ChartEntrySpec, getChart, setChart, type StoredChartSpec } from '../../service/accounting/charts';
-import { previewClose } from '../../service/accounting/close-preview';
+import { type ClosePreview, previewClose } from '../../service/accounting/close-preview';
 import { readConvertedReport } from '../../service/accounting/converted-reports';
 import { importTurn } from '../../service/accounting/import-turn';
 import { readLabelSums } from '../../service/accounting/label-sums';
@@ -73,9 +73,7 @@ function accountingCalls(api: GrpcApi): UnaryHandlers<'partial'> {
       if (dryRunBefore) {
         if (before) throw invalid('before', 'MOMENT_INVALID', 'Give before or dry_run_before, but not both.');
         const { value, position } = await previewClose(node, request.ledger, dryRunBefore, context);
-        const { unswept_grants: unswept, totals, ...counts } = value;
-        const preview = { ...counts, totals: totalsToWire(totals), ...(unswept > 0 && { unswept_grants: unswept }) };
-        return { preview, position };
+        return { preview: previewToWire(value), position };
       }
       if (!before) throw invalid('before', 'MOMENT_INVALID', 'The time before which the ledger is closed is missing.');
       const { value, position, replayed } = await closePeriod(
@@ -166,6 +164,16 @@ function chartToWire({ value: { strict, accounts }, position }: Read<StoredChart
 
 function sealToWire({ clusterId, nodeId, totalsHash, ...seal }: SignedSeal): wire.SignedSealOut {
   return { ...seal, cluster_id: clusterId, node_id: nodeId, totals_hash: totalsHash };
+}
+
+function previewToWire(preview: ClosePreview): wire.ClosePreviewOut {
+  const { unswept_grants: unswept, closing_entries: closing, totals, ...counts } = preview;
+  return {
+    ...counts,
+    totals: totalsToWire(totals),
+    ...(unswept > 0 && { unswept_grants: unswept }),
+    ...(closing > 0 && { closing_entries: closing }),
+  };
 }
 
 function totalsToWire(totals: PeriodView['totals']): wire.TypeTotalOut[] {

@@ -4,10 +4,11 @@ import { formatMinor } from '../../ledger/commands/amounts';
 import { type Ledger } from '../../partitions/ledger';
 import { lastOffsetsOf } from '../../partitions/reads/committed-view';
 import { ACCOUNTS_PER_PAGE, type QueryRunner } from '../../service/accounting/account-pages';
+import { requireCompleteReport } from '../../service/accounting/close-check';
 import { type Conversion } from '../../service/accounting/conversion';
 import { readRatedLedgers } from '../../service/accounting/converted-reports';
 import { type ReportRow } from '../../service/accounting/report-rows';
-import { readReportedLedger, type ReportRequest } from '../../service/accounting/reports';
+import { readReportedLedger, type ReportRequest, showsProfit } from '../../service/accounting/reports';
 import { type TrialBalancePlan, trialBalancePages } from '../../service/accounting/trial-balance-pages';
 import { remainingTimeoutMs, remainingWorkMs, withoutDeadline, withTimeout } from '../../service/deadline';
 import { invalid } from '../../service/errors';
@@ -77,6 +78,8 @@ async function planOf(
     : await readReportedLedger(ledger, report, consistency, context);
   const { query, scale } = value;
   const ledgers = 'rated' in value ? value.rated : [{ ...value, rate: '1' }];
+  for (const each of showsProfit(query) ? ledgers : [])
+    await withRetries(context, () => requireCompleteReport(ledger, { ...each, ...query }, undefined, context));
   // The first offsets may be older than the close, with which this node has caught up since.
   const visibleOffsets = ledgers.some(({ closed }) => closed)
     ? (await readAt(ledger, consistency, context.budget, lastOffsetsOf)).value

@@ -1,4 +1,5 @@
 /** Validators for the arguments of `client.accounting`. */
+import { CLOSE_CAUSES } from '../../proto/close-causes';
 import { ACCOUNT_TYPES } from '../../ledger/accounting/chart';
 import {
   COMMON_OPTION_FIELDS,
@@ -115,7 +116,13 @@ const RANGE_FIELDS = {
   timeZone: text,
 };
 
-const REPORT_FIELDS = { ...RANGE_FIELDS, depth: uint32, prefix: filled(text), fiscalYearStart: text };
+const REPORT_FIELDS = {
+  ...RANGE_FIELDS,
+  depth: uint32,
+  prefix: filled(text),
+  fiscalYearStart: text,
+  accept: listOf(oneOf(...CLOSE_CAUSES)),
+};
 export const reportOptions = optionsOf<ReportOptions & BalanceSheetOptions>(REPORT_FIELDS);
 export const trialBalanceCsvOptions = optionsOf<TrialBalanceCsvOptions>({ ...REPORT_FIELDS, details: flag });
 

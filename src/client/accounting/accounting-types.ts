@@ -191,6 +191,8 @@ export interface ReportOptions extends ReadOptions {
   readonly depth?: number;
   /** Only accounts whose names begin with this text. */
   readonly prefix?: string;
+  /** Gives the report although these causes make its profit wrong. Otherwise they fail it with `BOOKS_INCOMPLETE`. */
+  readonly accept?: readonly CloseCause[];
   /** The zone of `from`, `to` and the fiscal year, such as `Europe/Paris` or `+02:00`. Default: UTC. */
   readonly timeZone?: string;
   /**
@@ -202,7 +204,7 @@ export interface ReportOptions extends ReadOptions {
   readonly ledgers?: readonly string[];
 }
 
-export interface SumsOptions extends Omit<ReportOptions, 'depth' | 'prefix'> {
+export interface SumsOptions extends Omit<ReportOptions, 'depth' | 'prefix' | 'accept'> {
   /** Up to three keys of labels, and `day` or `month`. Write `label.day` for a label that has the key `day`. */
   readonly sumBy: readonly string[];
   /** Only transfers that have all these labels count. */
@@ -298,6 +300,8 @@ export interface ClosePreview {
   readonly totals: ClosedPeriod['totals'];
   /** How many grants have expired by then and still need `ledger sweep`, up to 100,000. Omitted if there are none. */
   readonly unsweptGrants?: number;
+  /** How many entries of the period empty the income accounts into equity. Omitted if there are none. */
+  readonly closingEntries?: number;
 }
 
 export interface ClosedPeriod {

@@ -60,12 +60,17 @@ function UnsweptGrants({ preview: { ledger, unswept_grants: count } }: { preview
   );
 }
 
-const CLOSE_CAUSES = ['uncovered_accounts', 'unswept_grants'] as const satisfies (keyof ClosePreview)[];
+const CLOSE_CAUSES = [
+  'uncovered_accounts',
+  'unswept_grants',
+  'closing_entries',
+] as const satisfies (keyof ClosePreview)[];
 type CloseCause = (typeof CLOSE_CAUSES)[number];
 
 const ACCEPTANCES: Readonly<Record<CloseCause, string>> = {
   uncovered_accounts: 'Close it even with accounts outside the chart',
   unswept_grants: 'Close it even with grants that are not swept',
+  closing_entries: 'Close it even with a closing entry, which makes the profit zero',
 };
 
 function Accept({ cause }: { cause: CloseCause }) {

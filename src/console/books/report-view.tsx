@@ -107,6 +107,7 @@ function treeOf(kind: ReportKind, ledger: string, codes: readonly string[], quer
       from,
       to: rangeEndOf(query),
       ...ZONE_PARAMETER,
+      accept: query['accept'],
       fiscal_year_start: kind === 'balance-sheet' ? query['year_start'] : '',
     },
     conversion: conversionOf(query, ledger, codes),
@@ -123,6 +124,17 @@ function rateProblemOf(error: Error | undefined): string | undefined {
   if (error.code === 'rate_missing') return `${cause}. Type their rates, or leave them out.`;
   if (error.code !== 'conversion_invalid') return undefined;
   return cause.endsWith(' is zero') ? `${cause}. Type a rate above zero, or leave the ledger out.` : error.message;
+}
+
+/** The causes that a refusal names in its last sentence are added to those that the user has accepted already. */
+function IncompleteBooks({ message }: { message: string }) {
+  const [problem, causes = ''] = message.split(' To see the report as it is, accept ');
+  const accept = [useRoute().query['accept'] ?? [], causes.slice(0, -1).split(' and ')].flat().join();
+  return (
+    <Notice tone="warning">
+      {problem} <button onClick={() => setQuery({ accept })}>Show it as it is</button>
+    </Notice>
+  );
 }
 
 export function ReportView({ kind, ledger, codes }: { kind: ReportKind; ledger: string; codes: readonly string[] }) {
@@ -150,7 +162,10 @@ export function ReportView({ kind, ledger, codes }: { kind: ReportKind; ledger: 
     <>
       <Period kind={kind} />
       <ConversionChoice base={ledger} codes={codes} />
-      {rateProblem !== undefined ? (
+      {query['accept'] && <p class="muted">The profit may be wrong, because you have accepted {query['accept']}.</p>}
+      {topLevel.error instanceof CallError && topLevel.error.code === 'books_incomplete' ? (
+        <IncompleteBooks message={topLevel.error.message} />
+      ) : rateProblem !== undefined ? (
         <Notice tone="warning">{rateProblem}</Notice>
       ) : (
         <Card title={REPORT_TITLES[kind]} aside={aside}>

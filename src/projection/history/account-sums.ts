@@ -16,7 +16,7 @@ export type PastBalanceMethod = 'lookup' | 'scan';
 type AccountSelection = Pick<
   SumsQuery,
   'ledger' | 'pattern' | 'prefix' | 'name' | 'parent' | 'afterName' | 'onlyOpen' | 'inTransitPrefix'
->;
+> & { readonly patterns?: readonly string[] };
 
 /** The accounts of this many open holds are always looked up. */
 const MAX_LOOKED_UP_HOLDS = 1_000;
@@ -48,11 +48,12 @@ export function selectedAccountsSql(
 
 /** Returns the condition that the query selects the account whose name is in the column `name`. */
 export function isSelectedNameSql(query: AccountSelection, values: Parameters): string {
-  const { pattern, prefix, name, parent } = query;
+  const { pattern, patterns, prefix, name, parent } = query;
   const conditions = [];
   if (pattern !== undefined) conditions.push(values.nameMatches(pattern));
+  if (patterns) conditions.push(`(${patterns.map((one) => `(${values.nameMatches(one)})`).join(' OR ')})`);
   if (prefix) conditions.push(values.nameBeginsWith(prefix));
-  if (pattern !== undefined || prefix) conditions.push(`NOT ${isInTransitSql(query, values)}`);
+  if (pattern !== undefined || patterns || prefix) conditions.push(`NOT ${isInTransitSql(query, values)}`);
   if (name !== undefined) conditions.push(`name = ${values.text(name)}`);
   if (parent !== undefined)
     conditions.push(`(name = ${values.text(parent)} OR ${values.nameBeginsWith(parent + SEPARATOR)})`);

@@ -124,7 +124,7 @@ export function groupedPostingsSql(
     OR (t.unknown_debit IS NOT NULL AND (SELECT ${isSelectedNameSql(query, values)} FROM (SELECT t.unknown_debit AS name) payer)))`;
   return `
 WITH selected AS (${accountsSql})
-SELECT t.*, ${keysSql.join(', ')}, ${timeSql} AS moment, (${isCountedSql}) AS is_counted
+SELECT ${['t.*', ...keysSql].join(', ')}, ${timeSql} AS moment, (${isCountedSql}) AS is_counted
   FROM (SELECT t.*, ${labelsSql(query, scope, values)} AS labels_then FROM (${postingsSql(query, scope, values, columns)}) t OFFSET 0) t
  ${labels ? `WHERE t.labels_then @> ${values.text(JSON.stringify(labels))}::jsonb` : ''}`;
 }

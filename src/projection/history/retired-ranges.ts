@@ -47,6 +47,7 @@ async function isKept(partition: Partition, query: HistoryQuery, horizon: Horizo
     case 'activity':
     case 'labelSums':
     case 'sumEntries':
+    case 'equityFlows':
       return hasTransfersFrom(horizon, query.from);
     case 'eventRecords':
     case 'lateChanges':

@@ -533,6 +533,7 @@ export interface ClosePreview<N = string> {
   uncovered_accounts: N;
   totals: TypeTotal[];
   unswept_grants?: N;
+  closing_entries?: N;
 }
 
 export interface ClosePreviewOut {
@@ -541,6 +542,7 @@ export interface ClosePreviewOut {
   uncovered_accounts?: Int64;
   totals?: TypeTotalOut[];
   unswept_grants?: Int64;
+  closing_entries?: Int64;
 }
 
 export interface ClosedPeriodInfo<N = string> {
@@ -1469,6 +1471,7 @@ export interface GetReportRequest<N = string> {
   fiscal_year_start: string;
   time_zone: string;
   conversion?: Conversion | null;
+  accept: string[];
 }
 
 export interface GetReportRequestOut {
@@ -1483,6 +1486,7 @@ export interface GetReportRequestOut {
   fiscal_year_start?: string;
   time_zone?: string;
   conversion?: ConversionOut | null;
+  accept?: string[];
 }
 
 export interface GetReportResponse<N = string> {

@@ -2841,6 +2841,7 @@ export const SCHEMA: object = {
                 fiscal_year_start: {"type":"string","id":9},
                 time_zone: {"type":"string","id":10},
                 conversion: {"type":"Conversion","id":11,"options":{"proto3_optional":true}},
+                accept: {"rule":"repeated","type":"string","id":12},
               },
             },
             Conversion: {
@@ -2912,6 +2913,9 @@ export const SCHEMA: object = {
                 _unswept_grants: {
                   oneof: ["unswept_grants"],
                 },
+                _closing_entries: {
+                  oneof: ["closing_entries"],
+                },
               },
               fields: {
                 already_closed: {"type":"bool","id":1},
@@ -2919,6 +2923,7 @@ export const SCHEMA: object = {
                 uncovered_accounts: {"type":"uint64","id":3},
                 totals: {"rule":"repeated","type":"TypeTotal","id":4},
                 unswept_grants: {"type":"uint64","id":5,"options":{"proto3_optional":true}},
+                closing_entries: {"type":"uint64","id":6,"options":{"proto3_optional":true}},
               },
             },
             SignedSeal: {

@@ -10,6 +10,7 @@ import { requirePassedAudit } from '../cluster/audit';
 import { type Read, readAt } from '../ledger/reads';
 import { accountingRefusal } from './accounting-writes';
 import { countUnsweptGrants } from './close-check';
+import { findClosingEntries } from './closing-entries';
 import { checkLedgerCode, existingLedger } from './ledger-lookup';
 import { closingOf } from './partition-sums';
 import { type PeriodView } from './periods';
@@ -25,6 +26,8 @@ export interface ClosePreview {
   readonly totals: PeriodView['totals'];
   /** The grants that have expired by the end of the period, and whose money `ledger sweep` would still move. */
   readonly unswept_grants: number;
+  /** The moments at which the income accounts were emptied into equity. */
+  readonly closing_entries: number;
 }
 
 /**
@@ -50,7 +53,7 @@ export async function previewClose(
     await requirePassedAudit(cluster, budget);
   const decision = decideClose(books.periods, before, systemClock.wallMicros());
   if (decision !== ResultCode.OK && decision !== 'replayed') throw accountingRefusal(decision);
-  const { chart } = chartOfRange(books, before);
+  const { chart, closedBefore } = chartOfRange(books, before);
   const sumsOf = await typeSums(ledger, { ledger: code, by: 'effective', to: before, chart, scale }, context);
   const types = [undefined, ...ACCOUNT_TYPES];
   const preview = {
@@ -58,7 +61,9 @@ export async function previewClose(
     accounts: types.reduce((count, type) => count + sumsOf(type).accounts, 0),
     uncovered_accounts: sumsOf(undefined).accounts,
     totals: types.map((type) => ({ type: type ?? null, closing: formatMinor(closingOf(sumsOf(type)), scale) })),
-    unswept_grants: await countUnsweptGrants(ledger, code, before, context),
+    unswept_grants: await countUnsweptGrants(ledger, { code, before }, context),
+    closing_entries: (await findClosingEntries(ledger, { code, scale, chart, closedBefore, to: before }, context))
+      .length,
   };
   return { value: preview, position };
 }

@@ -115,8 +115,8 @@ export async function readRatedLedgers(
 }
 
 /** Each query may need most of the default time, and an HTTP caller cannot ask for more. */
-function stepsOf({ budget, quotaOwner }: CallContext): Pick<CallContext, 'budget' | 'quotaOwner'> {
-  return { budget: budget.isDefault ? withoutDeadline(budget) : budget, quotaOwner };
+function stepsOf(context: CallContext): CallContext {
+  return context.budget.isDefault ? { ...context, budget: withoutDeadline(context.budget) } : context;
 }
 
 /**

@@ -7,11 +7,13 @@ import { type TimeBasis } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
 import { lastOffsetsOf } from '../../partitions/reads/committed-view';
 import { definedFields } from '../../platform/values';
+import { CLOSE_CAUSES } from '../../proto/close-causes';
 import { type CallContext } from '../call-context';
 import { type Budget, remainingTimeoutMs, remainingWorkMs, withoutDeadline, withTimeout } from '../deadline';
 import { invalid } from '../errors';
 import { catchUp, type Read, readAt } from '../ledger/reads';
 import { checkedZone, endOfPresent, fiscalYearStart } from './calendar';
+import { checkedCauses, requireCompleteReport } from './close-check';
 import { existingLedger } from './ledger-lookup';
 import {
   addSums,
@@ -63,12 +65,15 @@ export interface ReportRequest {
   readonly timeZone?: string;
   /** The rows that are also divided into their parts. */
   readonly expand?: readonly string[];
+  /** The causes of a wrong profit in spite of which the report is given. */
+  readonly accept?: readonly string[];
 }
 
 /** A validated request, with the defaults of its range filled in. */
 export interface ReportQuery extends Pick<ReportRequest, 'kind' | 'from' | 'to' | 'by' | 'depth' | 'prefix'> {
   readonly yearStart?: number;
   readonly expand: readonly string[];
+  readonly accept: readonly string[];
   /** Selects only the account with this name. */
   readonly name?: string;
 }
@@ -77,6 +82,8 @@ export interface ReportedLedger extends Pick<LedgerSumsQuery, 'visibleOffsets'> 
   readonly code: string;
   readonly scale: number;
   readonly chart: Chart | undefined;
+  /** The end of the last closed period, or 0. */
+  readonly closedBefore: number;
 }
 
 export async function readReport(
@@ -129,7 +136,7 @@ export async function reportWithBranches(
   // The fiscal year changes no row of a balance sheet, and would cost a further query.
   const { yearStart: _, ...withoutYear } = query;
   const readPart = (selection: BranchSelection): Promise<ReportSums> =>
-    read({ ...(query.kind === 'balance-sheet' ? withoutYear : query), ...selection });
+    read({ ...(query.kind === 'balance-sheet' ? withoutYear : query), ...selection, accept: CLOSE_CAUSES });
   return { ...report, branches: await readBranches(query.kind, query.expand, sums, readPart) };
 }
 
@@ -139,12 +146,20 @@ export async function catchUpWithClose(ledger: Ledger, consistency: Consistency,
   if (isRemote && consistency.level !== 'STALE') await catchUp(ledger, budget);
 }
 
+/** A trial balance without a fiscal year lists every account as it was booked, and is the way to find what is missing. */
+export function showsProfit({ kind, yearStart }: ReportQuery): boolean {
+  return kind !== 'trial-balance' || yearStart !== undefined;
+}
+
 export async function readReportSums(
   ledger: Ledger,
-  { code, scale, chart, visibleOffsets }: ReportedLedger,
-  { kind, from, to, yearStart, by, depth, prefix, name }: ReportQuery,
-  { budget, quotaOwner }: Pick<CallContext, 'budget' | 'quotaOwner'>,
+  reported: ReportedLedger,
+  asked: ReportQuery,
+  context: CallContext,
 ): Promise<ReportSums> {
+  const { code, scale, chart, visibleOffsets } = reported;
+  const { kind, from, to, yearStart, by, depth, prefix, name } = asked;
+  const { budget, quotaOwner } = context;
   const query = {
     ledger: code,
     by,
@@ -164,6 +179,7 @@ export async function readReportSums(
     return rows;
   };
   const sums = await sumsIn(definedFields({ from, to }), budget);
+  if (showsProfit(asked)) await requireCompleteReport(ledger, { ...reported, ...asked }, sums, context);
   if (yearStart === undefined) return { sums, retained: 0n, scale };
   // In a large ledger each query may need most of the time, and an HTTP caller cannot ask for more.
   const nextStep = withoutDeadline(budget);
@@ -179,7 +195,15 @@ export async function readReportSums(
 export function checkedQuery(request: ReportRequest): ReportQuery {
   const { kind, by, depth } = request;
   const expand = checkedBranchNames(request.expand ?? [], depth);
-  return { kind, by, depth, expand, prefix: checkedPrefix(request), ...timesOf(request) };
+  return {
+    kind,
+    by,
+    depth,
+    expand,
+    accept: checkedCauses(request.accept ?? []),
+    prefix: checkedPrefix(request),
+    ...timesOf(request),
+  };
 }
 
 /** Returns a report's range and, if the report has a fiscal year, the start of that year. */
@@ -226,9 +250,13 @@ function checkedPrefix({ kind, from, to, depth, prefix }: ReportRequest): string
 export function chartOfRange(
   { chart, periods }: Books,
   to: number | undefined,
-): { chart: Chart | undefined; closed: boolean } {
+): { chart: Chart | undefined; closed: boolean; closedBefore: number } {
   const period = periods.find(({ before }) => to !== undefined && to <= before);
-  return { chart: period ? period.chart : chart, closed: period !== undefined };
+  return {
+    chart: period ? period.chart : chart,
+    closed: period !== undefined,
+    closedBefore: periods.at(-1)?.before ?? 0,
+  };
 }
 
 /** Merges the sums of all partitions into one row per name and account type. */

@@ -4,7 +4,7 @@ import { type CallContext } from '../call-context';
 import { remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
 import { addSums, isInTransit, type LedgerSumsQuery, NO_SUMS, partitionSums, type Sums } from './partition-sums';
 
-interface TypeSumsQuery extends Pick<LedgerSumsQuery, 'ledger' | 'by' | 'prefix' | 'to' | 'visibleOffsets'> {
+interface TypeSumsQuery extends Pick<LedgerSumsQuery, 'ledger' | 'by' | 'prefix' | 'from' | 'to' | 'visibleOffsets'> {
   readonly chart: Chart | undefined;
   readonly scale: number;
 }

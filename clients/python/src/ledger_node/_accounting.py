@@ -1,7 +1,7 @@
 """Totals, reports, journals and reconciliation. They need a projection, and accounting.proto documents their fields."""
 
 import codecs
-from collections.abc import AsyncGenerator, Iterable, Mapping
+from collections.abc import AsyncGenerator, Iterable, Mapping, Sequence
 from contextlib import aclosing
 from dataclasses import dataclass, field
 from datetime import date, datetime
@@ -9,7 +9,7 @@ from decimal import Decimal
 from typing import Literal, cast
 
 from ._arguments import names_wrong_arguments
-from ._books import account_type_of
+from ._books import CloseCause, account_type_of
 from ._caller import ACCOUNTING, Caller
 from ._errors import Refused
 from ._filters import refuses_empty_arguments
@@ -196,6 +196,7 @@ def _report_request(
     fiscal_year_start: str,
     time_zone: str,
     consistency: Consistency | None,
+    accept: Sequence[CloseCause],
 ) -> pb.GetReportRequest:
     conversion = _conversion(ledger, rates, ledgers)
     request = pb.GetReportRequest(
@@ -209,6 +210,7 @@ def _report_request(
         fiscal_year_start=fiscal_year_start,
         time_zone=time_zone,
         consistency=consistency,
+        accept=names(accept),
     )
     if since is not None:
         setattr(request, "from", microseconds(since, time_zone))
@@ -387,6 +389,7 @@ class AccountingCalls:
         ledgers: Iterable[str] | Omitted = OMITTED,
         fiscal_year_start: str = "",
         time_zone: str = "",
+        accept: Sequence[CloseCause] = (),
         consistency: Consistency | None = None,
         timeout: float | None = None,
     ) -> Report:
@@ -394,6 +397,8 @@ class AccountingCalls:
 
         With `rates`, such as {"JPY": "0.0061"}, it converts `ledgers` to the currency of `ledger`. By default, these
         are all that the caller may read. A last row "rounding" then has what the rounded rows lack.
+
+        A report whose profit would be wrong fails with `BOOKS_INCOMPLETE`, unless you `accept` the causes.
         """
         request = _report_request(
             ledger,
@@ -408,6 +413,7 @@ class AccountingCalls:
             fiscal_year_start,
             time_zone,
             consistency,
+            accept,
         )
         m = await self._caller.call(ACCOUNTING + "GetReport", request, pb.GetReportResponse, "read", timeout)
         rows, types = list(map(_row_of, m.rows)), list(map(_row_of, m.types))
@@ -427,6 +433,7 @@ class AccountingCalls:
         fiscal_year_start: str = "",
         time_zone: str = "",
         details: bool = False,
+        accept: Sequence[CloseCause] = (),
         consistency: Consistency | None = None,
         timeout: float | None = None,
     ) -> AsyncGenerator[str]:
@@ -447,6 +454,7 @@ class AccountingCalls:
             fiscal_year_start,
             time_zone,
             consistency,
+            accept,
         )
         request = pb.ExportTrialBalanceRequest(report=report, details=details)
         decoder = codecs.getincrementaldecoder("utf-8")()

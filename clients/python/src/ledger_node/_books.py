@@ -16,6 +16,7 @@ from .proto import record_pb2
 from .proto.ledger_pb2 import Consistency
 
 AccountType = Literal["asset", "liability", "equity", "income", "expense"]
+CloseCause = Literal["uncovered_accounts", "unswept_grants", "closing_entries"]
 
 _NO_LIMIT = "none"
 
@@ -71,6 +72,8 @@ class ClosePreview:
     totals: dict[AccountType | None, Decimal]
     unswept_grants: int
     """How many grants have expired by then and still need a sweep, counted up to 100,000."""
+    closing_entries: int
+    """How many entries of the period empty the income accounts into equity."""
 
 
 def _limit_text(limit: Limit) -> str | None:
@@ -175,13 +178,13 @@ class BookCalls:
         before: Time,
         *,
         time_zone: str = "",
-        accept: Sequence[Literal["uncovered_accounts", "unswept_grants"]] = (),
+        accept: Sequence[CloseCause] = (),
         timeout: float | None = None,
     ) -> ClosedPeriod:
         """Refuses transfers with an earlier effective time from now on, and seals the closing balances.
 
-        A close cannot be undone, so it fails with `BOOKS_INCOMPLETE` while accounts are outside the chart or expired
-        grants have not been swept, unless you `accept` that. It is safe to repeat. If the seal takes longer than
+        A close cannot be undone, so it fails with `BOOKS_INCOMPLETE` while its profit would be wrong,
+        unless you `accept` the causes. It is safe to repeat. If the seal takes longer than
         `timeout`, the call raises `OutcomeUnknown`, and the node goes on.
         """
         request = pb.ClosePeriodRequest(ledger=ledger, before=microseconds(before, time_zone), accept=names(accept))
@@ -195,7 +198,10 @@ class BookCalls:
         request = pb.ClosePeriodRequest(ledger=ledger, dry_run_before=microseconds(before, time_zone))
         response = await self._caller.call(ACCOUNTING + "ClosePeriod", request, pb.ClosePeriodResponse, "read", timeout)
         m = response.preview
-        return ClosePreview(m.already_closed, m.accounts, m.uncovered_accounts, _totals_of(m.totals), m.unswept_grants)
+        totals = _totals_of(m.totals)
+        return ClosePreview(
+            m.already_closed, m.accounts, m.uncovered_accounts, totals, m.unswept_grants, m.closing_entries
+        )
 
     async def closed_periods(
         self, ledger: str, *, consistency: Consistency | None = None, timeout: float | None = None

@@ -50,6 +50,7 @@ export const ClosePreviewSchema = namedSchema(
     uncovered_accounts: Integer.describe('How many of them match no entry of the chart.'),
     totals: TypeTotalsSchema,
     unswept_grants: Integer.describe('Grants that have expired by then and still have money, counted up to 100,000.'),
+    closing_entries: Integer.describe('Entries of the period that empty the income accounts into equity.'),
     ...POSITION_FIELDS,
   }),
 );

@@ -1,6 +1,7 @@
 /** Totals over a pattern of names, and the financial reports. */
 import { z } from 'zod';
 import { exportTrialBalance } from '../../../books/trial-balance/export-trial-balance';
+import { CLOSE_CAUSES } from '../../../proto/close-causes';
 import { READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { type Conversion } from '../../../service/accounting/conversion';
 import { readConvertedReport } from '../../../service/accounting/converted-reports';
@@ -130,6 +131,10 @@ const END_TIME_PARAMETERS = {
   expand: optionalList(
     'With `depth`: up to 50 rows, of the report or of a branch, whose parts are added as `branches`.',
   ),
+  accept: z
+    .array(z.enum(CLOSE_CAUSES))
+    .optional()
+    .describe('Gives the report although these causes make its profit wrong.'),
 };
 
 export function parseRange(
@@ -186,6 +191,7 @@ function reportRoute(kind: ReportKind, id: string, summary: string): Route {
           ? ['The report. The connection is closed early if a CSV file cannot be completed.', ReportSchema, 'text/csv']
           : ['The report.', ReportSchema],
       404: 'There is no such ledger.',
+      422: 'The books are incomplete, so the profit would be wrong.',
     },
     async handle(request, { node }) {
       const { query } = request;
@@ -196,6 +202,7 @@ function reportRoute(kind: ReportKind, id: string, summary: string): Route {
         depth: wholeNumber(query, 'depth'),
         prefix: query.get('prefix') ?? '',
         expand: query.getAll('expand'),
+        accept: query.getAll('accept').flatMap((causes) => causes.split(',')),
       };
       const conversion = parseConversion(query);
       const details = enumParameter(query, 'details', ['false', 'true']) === 'true';

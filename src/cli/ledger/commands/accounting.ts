@@ -2,10 +2,11 @@
 import { type Command } from 'commander';
 import { type ClosedPeriod, type ManualMatch, sealJson } from '../../../client';
 import { STILL_SEALING } from '../../../errors/endings';
-import { CLOSE_CAUSES, type CloseCause } from '../../../proto/close-causes';
+import { type CloseCause } from '../../../proto/close-causes';
 import { Calendar } from '../../../text/calendar';
 import { wholeNumberParser } from '../arguments';
 import { addReadingOptions } from '../import/import-options';
+import { acceptOption } from './reports';
 import { chosenLedger, LEDGER_OPTION } from '../ledger-choice';
 import { timeText } from '../output';
 import { readDocument } from '../read-document';
@@ -61,7 +62,7 @@ export function addAccountingCommands(program: Command, session: () => Session):
     .requiredOption('--before <time>', 'end of the period, such as 2026-12-01 for November')
     .option(...TIME_ZONE_OPTION)
     .option(...LEDGER_OPTION)
-    .option('--accept <cause>', `close in spite of ${CLOSE_CAUSES.join(' or ')}; may be repeated`, addCause)
+    .option(...acceptOption('close'))
     .option('--dry-run', 'show what would be sealed, and close nothing', false)
     .option('--yes', 'do not ask for confirmation on a terminal', false)
     .action((flags: CloseFlags) => closePeriod(session(), flags));
@@ -141,10 +142,6 @@ function addReconcileCommand(program: Command, session: () => Session): void {
   });
 }
 
-function addCause(text: string, earlier: readonly CloseCause[] = []): CloseCause[] {
-  return [...earlier, oneOf('--accept', CLOSE_CAUSES)(text) as CloseCause];
-}
-
 function addLines(text: string, earlier: readonly string[] = []): string[] {
   return [...earlier, ...text.split(',').map((line) => line.trim())];
 }
@@ -204,18 +201,23 @@ function periodJson({ seal, totalsSalt, ...period }: ClosedPeriod): object {
 
 async function previewClose(session: Session, ledger: string, before: number, zone: Calendar): Promise<void> {
   const preview = await session.withClient((client) => client.accounting.previewClose(ledger, before));
-  const { unsweptGrants = 0 } = preview;
-  session.output.record({ ledger, before, dryRun: true, ...preview, unsweptGrants }, [
+  const { unsweptGrants = 0, closingEntries = 0 } = preview;
+  session.output.record({ ledger, before, dryRun: true, ...preview, unsweptGrants, closingEntries }, [
     [preview.alreadyClosed ? 'already closed before' : 'would close before', zone.textAt(before)],
     ['accounts', preview.accounts],
     ['accounts outside the chart', preview.uncoveredAccounts],
     ...(unsweptGrants > 0 ? [['expired grants to sweep', unsweptGrants] as const] : []),
+    ...(closingEntries > 0 ? [['closing entries', closingEntries] as const] : []),
     ...preview.totals.map(({ type, closing }) => [type ?? 'no type', closing] as const),
   ]);
   if (session.output.json || preview.alreadyClosed) return;
   if (unsweptGrants > 0)
     session.output.printError(
       'warning: run `ledger sweep` first, or the close needs --accept unswept_grants, which books them in a later period',
+    );
+  if (closingEntries > 0)
+    session.output.printError(
+      'warning: reverse the closing entries first, or the close needs --accept closing_entries; `ledger report income` names them',
     );
   if (preview.uncoveredAccounts === 0) return;
   session.output.printError(

@@ -10,6 +10,7 @@ import {
   type ReportOptions,
 } from '../../../client';
 import { definedFields } from '../../../platform/values';
+import { CLOSE_CAUSES, type CloseCause } from '../../../proto/close-causes';
 import { formatRates, splitList, splitRates } from '../../../text/rates';
 import { wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, consistencyOf, type ConsistencyOptions } from '../consistency';
@@ -49,7 +50,7 @@ interface TotalsFlags extends ConsistencyOptions, PastPointFlags, ZonedRangeFlag
 type ReportFlags = ConsistencyOptions &
   ZonedRangeFlags &
   ConversionFlags &
-  Pick<BalanceSheetOptions, 'fiscalYearStart' | 'by' | 'depth' | 'prefix'> & {
+  Pick<BalanceSheetOptions, 'fiscalYearStart' | 'by' | 'depth' | 'prefix' | 'accept'> & {
     readonly details: boolean;
   };
 
@@ -108,10 +109,20 @@ export function addReportCommands(program: Command, session: () => Session): voi
         'group accounts by this many segments of their names',
         wholeNumberParser('--depth', 1, 64),
       )
-      .option('--prefix <text>', 'only accounts whose names begin with this text');
+      .option('--prefix <text>', 'only accounts whose names begin with this text')
+      .option(...acceptOption('print the report'));
     addConversionOptions(command).option(...DETAILS_OPTION);
     addConsistencyOptions(command).action((flags: ReportFlags) => report(session(), definition, flags));
   }
+}
+
+export function acceptOption(action: string): [string, string, (text: string, earlier?: CloseCause[]) => CloseCause[]] {
+  const description = `${action} in spite of ${CLOSE_CAUSES.join(' or ')}; may be repeated`;
+  return [
+    '--accept <cause>',
+    description,
+    (text, earlier = []) => [...earlier, oneOf('--accept', CLOSE_CAUSES)(text) as CloseCause],
+  ];
 }
 
 function addConversionOptions(command: Command): Command {
@@ -180,10 +191,10 @@ async function printTotals(session: Session, pattern: string, flags: TotalsFlags
 }
 
 async function report(session: Session, { method, print }: ReportDefinition, flags: ReportFlags): Promise<void> {
-  const { by, depth, prefix, fiscalYearStart } = flags;
+  const { by, depth, prefix, fiscalYearStart, accept } = flags;
   const options = {
     ...zonedRange(flags),
-    ...definedFields({ by, depth, prefix, fiscalYearStart }),
+    ...definedFields({ by, depth, prefix, fiscalYearStart, accept }),
     ...conversionOf('report', flags),
     consistency: consistencyOf(flags),
   };

@@ -306,7 +306,8 @@ function reportResult(session: Session, tally: ImportTally, report: ImportReport
     throw new CommandRefusedError('rows_refused', `${tally.refused} of ${tally.rows} rows, in ${file}`);
 }
 
-function checkJournalOptions({ trialBalance }: ImportOptions, isJournal: boolean): void {
+function checkJournalOptions({ trialBalance, accept }: ImportOptions, isJournal: boolean): void {
+  if (accept !== undefined && !isJournal) throw new UsageError('import --accept: the file must have journal entries');
   if (trialBalance !== undefined && !isJournal)
     throw new UsageError('import --trial-balance: the file must have journal entries');
 }

@@ -29,6 +29,7 @@ export interface ImportOptions {
   readonly overlap?: OverlapAnswers;
   readonly trialBalance?: string;
   readonly bookLate?: boolean;
+  readonly accept?: 'closing_entries';
   readonly controls: boolean;
   readonly force: boolean;
   readonly yes: boolean;
@@ -138,6 +139,11 @@ function addComparisonOptions(command: Command): Command {
     .option(
       '--trial-balance <file|none>',
       "import a journal only if the accounts would end with the source's balances in this file; none if the source never changes what it has exported",
+    )
+    .option(
+      '--accept <closing_entries>',
+      'import a journal although an entry empties the income accounts into equity',
+      oneOf('--accept', ['closing_entries']),
     )
     .option(
       '--book-late',

@@ -324,7 +324,7 @@ class GetDailyBalancesResponse(_message.Message):
     def __init__(self, ledger: _Optional[str] = ..., days: _Optional[_Iterable[_Union[DailyBalance, _Mapping]]] = ..., next_page_token: _Optional[str] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
 
 class GetReportRequest(_message.Message):
-    __slots__ = ("ledger", "kind", "to", "by", "depth", "prefix", "consistency", "fiscal_year_start", "time_zone", "conversion")
+    __slots__ = ("ledger", "kind", "to", "by", "depth", "prefix", "consistency", "fiscal_year_start", "time_zone", "conversion", "accept")
     LEDGER_FIELD_NUMBER: _ClassVar[int]
     KIND_FIELD_NUMBER: _ClassVar[int]
     FROM_FIELD_NUMBER: _ClassVar[int]
@@ -336,6 +336,7 @@ class GetReportRequest(_message.Message):
     FISCAL_YEAR_START_FIELD_NUMBER: _ClassVar[int]
     TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
     CONVERSION_FIELD_NUMBER: _ClassVar[int]
+    ACCEPT_FIELD_NUMBER: _ClassVar[int]
     ledger: str
     kind: ReportKind
     to: int
@@ -346,7 +347,8 @@ class GetReportRequest(_message.Message):
     fiscal_year_start: str
     time_zone: str
     conversion: Conversion
-    def __init__(self, ledger: _Optional[str] = ..., kind: _Optional[_Union[ReportKind, str]] = ..., to: _Optional[int] = ..., by: _Optional[_Union[_ledger_pb2.TimeBasis, str]] = ..., depth: _Optional[int] = ..., prefix: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ..., fiscal_year_start: _Optional[str] = ..., time_zone: _Optional[str] = ..., conversion: _Optional[_Union[Conversion, _Mapping]] = ..., **kwargs) -> None: ...
+    accept: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, ledger: _Optional[str] = ..., kind: _Optional[_Union[ReportKind, str]] = ..., to: _Optional[int] = ..., by: _Optional[_Union[_ledger_pb2.TimeBasis, str]] = ..., depth: _Optional[int] = ..., prefix: _Optional[str] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ..., fiscal_year_start: _Optional[str] = ..., time_zone: _Optional[str] = ..., conversion: _Optional[_Union[Conversion, _Mapping]] = ..., accept: _Optional[_Iterable[str]] = ..., **kwargs) -> None: ...
 
 class Conversion(_message.Message):
     __slots__ = ("base", "rates", "ledgers")
@@ -439,18 +441,20 @@ class ClosePeriodRequest(_message.Message):
     def __init__(self, ledger: _Optional[str] = ..., before: _Optional[int] = ..., dry_run_before: _Optional[int] = ..., accept: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ClosePreview(_message.Message):
-    __slots__ = ("already_closed", "accounts", "uncovered_accounts", "totals", "unswept_grants")
+    __slots__ = ("already_closed", "accounts", "uncovered_accounts", "totals", "unswept_grants", "closing_entries")
     ALREADY_CLOSED_FIELD_NUMBER: _ClassVar[int]
     ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
     UNCOVERED_ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
     TOTALS_FIELD_NUMBER: _ClassVar[int]
     UNSWEPT_GRANTS_FIELD_NUMBER: _ClassVar[int]
+    CLOSING_ENTRIES_FIELD_NUMBER: _ClassVar[int]
     already_closed: bool
     accounts: int
     uncovered_accounts: int
     totals: _containers.RepeatedCompositeFieldContainer[TypeTotal]
     unswept_grants: int
-    def __init__(self, already_closed: _Optional[bool] = ..., accounts: _Optional[int] = ..., uncovered_accounts: _Optional[int] = ..., totals: _Optional[_Iterable[_Union[TypeTotal, _Mapping]]] = ..., unswept_grants: _Optional[int] = ...) -> None: ...
+    closing_entries: int
+    def __init__(self, already_closed: _Optional[bool] = ..., accounts: _Optional[int] = ..., uncovered_accounts: _Optional[int] = ..., totals: _Optional[_Iterable[_Union[TypeTotal, _Mapping]]] = ..., unswept_grants: _Optional[int] = ..., closing_entries: _Optional[int] = ...) -> None: ...
 
 class SignedSeal(_message.Message):
     __slots__ = ("cluster_id", "node_id", "ledger", "scale", "before", "accounts", "root", "totals_hash", "signature")

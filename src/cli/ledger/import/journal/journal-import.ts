@@ -19,6 +19,7 @@ import { FinalTurnover } from '../own-turnover';
 import { type RowResult, type RowSink } from '../row-sender';
 import { type ImportReport } from '../statement/statement-report';
 import { transfersWithId } from './booked-transactions';
+import { ClosingEntries } from './closing-entries';
 import { BOOK_LATE_HINT } from './late-entries';
 import { type Plan, type Step } from './plan';
 import { describeEntry, describeStops, type PlanEntry, summaryOf } from './plan-text';
@@ -85,12 +86,14 @@ class CheckedJournal implements CheckedFile {
     let usedIds = await this.usedIdsOfEmptyTransactions(client);
     let refusals: ValidationErrors;
     let turnover: FinalTurnover | undefined;
+    let closing: ClosingEntries | undefined;
     let runs = 0;
     do {
       this.plan = await planner.plan(usedIds);
       // Every real run records it, because the answer for all rows may first be given with `--resume`.
       if (!dryRun) turnover = new FinalTurnover(accounts);
-      ({ usedIds, refusals } = await this.dryRun(client, planner, trialBalance, turnover));
+      if (!context.options.accept) closing = new ClosingEntries(client);
+      ({ usedIds, refusals } = await this.dryRun(client, planner, trialBalance, turnover, closing));
     } while (usedIds.length > 0 && ++runs < MAX_DRY_RUNS);
     if (usedIds.length > 0) refusals.add(1, `the ledger has too many earlier editions of transaction ${usedIds[0]}`);
     const advice = planner.gap === undefined || trialBalance ? undefined : RESUME_ADVICE;
@@ -108,6 +111,7 @@ class CheckedJournal implements CheckedFile {
     if (stops.length > 0) throw new CommandRefusedError('file_has_mistakes', await describe(stops));
     // A dry run lists the refusals itself.
     if (!dryRun && !rowByRow) refusals.throwIfAny();
+    await closing?.throwIfAny();
     const differences = await trialBalance?.differences(
       client,
       [...(accounts ?? []), ...planner.accounts],
@@ -176,6 +180,7 @@ class CheckedJournal implements CheckedFile {
     planner: Planner,
     trialBalance: TrialBalance | undefined,
     turnover: FinalTurnover | undefined,
+    closing: ClosingEntries | undefined,
   ): Promise<{ readonly usedIds: string[]; readonly refusals: ValidationErrors }> {
     const refusals = new ValidationErrors();
     const usedIds = new Set<string>();
@@ -196,7 +201,8 @@ class CheckedJournal implements CheckedFile {
         if (result.includes('same_ledger')) hints.add('an account has one currency, so add the currency to its name');
       }
     };
-    const wrap = (sink: RowSink): RowSink => this.planned(this.transfers.wrapSink(client, sink));
+    const wrap = (sink: RowSink): RowSink =>
+      this.planned(this.transfers.wrapSink(client, closing?.watch(sink) ?? sink));
     const note = await checkWithDryRun(client, this.passes, this.context.session.terminal.signal, check, wrap);
     if (note !== undefined) {
       refusals.add(1, note);
