@@ -21,12 +21,12 @@ const BANDS = {
     'streams',
   ],
   serving: [
+    'text',
     'projection',
     'security',
     'audit',
     'archive',
     'proto',
-    'text',
     'service',
     'books',
     'api',

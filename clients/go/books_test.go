@@ -43,6 +43,11 @@ func TestKeepingTheBooks(t *testing.T) {
 		_, err = client.SetChart(ctx, &ledgerv1.SetChartRequest{Ledger: code, Accounts: entries})
 		require(t, err == nil, err)
 	}
+	for _, name := range []string{"+02:00", "UTC"} {
+		require(t, client.SetTimeZone(ctx, "JPY", name) == nil, name)
+		zone, err := client.TimeZone(ctx, "JPY")
+		require(t, err == nil && zone.String() == name, zone, err)
+	}
 	chart, err := client.Chart(ctx, &ledgerv1.GetChartRequest{Ledger: "EUR"})
 	require(t, err == nil && len(chart.Accounts) == 2 && chart.Accounts[0].GetMinBalance() == "none", chart, err)
 	err = errors.Join(

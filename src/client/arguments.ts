@@ -337,6 +337,7 @@ export const ledgers = listOf(
       rounding: oneOf('reject', 'half_up'),
       defaultMinBalance: limit,
       defaultMaxBalance: amount,
+      timeZone,
     },
     {
       required: ['code', 'scale'],

@@ -13,6 +13,7 @@ const LIST_OF_MESSAGE: Readonly<Record<string, string>> = {
   SendSource: 'from',
   SendDestination: 'to',
   FollowUpRequest: 'followUps',
+  LedgerSpec: 'newLedgers',
 };
 const SPECIAL_LISTS = Object.values(LIST_OF_MESSAGE);
 

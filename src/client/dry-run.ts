@@ -25,6 +25,7 @@ import {
   type ReadPosition,
   type Timed,
 } from './types';
+import { type LedgerZones } from './ledger-zones';
 
 const LEDGER_SERVICE = clientDefinition('ledger.v1.Ledger');
 
@@ -47,6 +48,7 @@ export class DryRunStream {
   constructor(
     private readonly caller: Caller,
     private readonly seen: SeenPosition,
+    private readonly zones: LedgerZones,
     private readonly options: Timed<ReadOptions>,
     private readonly signal: AbortSignal,
   ) {}
@@ -73,10 +75,11 @@ export class DryRunStream {
    * console.log(transfers[0].result);
    */
   async send(items: DryRunInput): Promise<Pick<DryRunOutcome, 'accounts' | 'transfers'>> {
-    const preparedDryRun = dryRunRequest(checked(dryRunInput, items, 'items'));
-    const pendingOutcomes = this.previousPart.then(() =>
-      this.caller.ifSupported(this.options, items, () => this.sendNow(preparedDryRun)),
-    );
+    const prepared = this.zones.forDryRun(checked(dryRunInput, items, 'items'), this.options).then(dryRunRequest);
+    const pendingOutcomes = Promise.allSettled([this.previousPart, prepared]).then(async () => {
+      const preparedDryRun = await prepared;
+      return this.caller.ifSupported(this.options, items, () => this.sendNow(preparedDryRun));
+    });
     this.previousPart = pendingOutcomes.catch(() => undefined);
     return pendingOutcomes;
   }

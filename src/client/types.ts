@@ -70,7 +70,7 @@ export interface ClientOptions<R extends Refusals = 'reject'> extends Credential
 /** An unsigned 64-bit integer. */
 export type UInt64 = number | bigint;
 
-/** A Date, ISO 8601 text (in UTC unless it has an offset), or microseconds since the Unix epoch. */
+/** A Date, ISO 8601 text (in the ledger's time zone unless it has an offset), or microseconds since the Unix epoch. */
 export type Time = number | Date | string;
 
 export type Labels = Readonly<Record<string, string>>;
@@ -149,7 +149,7 @@ export interface TransferInput extends Controls {
   readonly effectiveTime?: Time;
   /** For imported history: when the transfer happened in the previous system. */
   readonly importedTime?: Time;
-  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: UTC. */
+  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: the ledger's. */
   readonly timeZone?: string;
   /** Up to 32 key-value pairs of strings. A key has at most 64 bytes, and all pairs together have at most 2 KiB. */
   readonly labels?: Labels;
@@ -385,6 +385,8 @@ export interface LedgerInput {
    */
   readonly defaultMinBalance?: string | null;
   readonly defaultMaxBalance?: string;
+  /** The zone of all days that are given without one, such as `America/New_York`. UTC if omitted. */
+  readonly timeZone?: string;
 }
 
 export interface AccountInput {
@@ -399,7 +401,7 @@ export interface AccountInput {
   readonly labels?: Labels;
   /** For imported history: when the account was opened in the previous system. */
   readonly importedTime?: Time;
-  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: UTC. */
+  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: the ledger's. */
   readonly timeZone?: string;
   /** At most 8. Default: those of the account's chart entry. */
   readonly spendingLimits?: readonly SpendingLimit[];
@@ -444,7 +446,7 @@ export interface SpendingLimit {
   readonly amount?: string;
   readonly count?: number;
   readonly per: 'transaction' | 'day' | 'week' | 'month';
-  /** An IANA name, such as `Europe/Berlin`. Default: UTC. */
+  /** An IANA name, such as `Europe/Berlin`. Default: the zone that the ledger has now. */
   readonly timeZone?: string;
 }
 
@@ -763,7 +765,7 @@ export interface BalanceOptions extends ReadOptions {
   readonly before?: PointInTime;
   /** Adds `grants` and `spendable` to the current balance. */
   readonly grants?: boolean;
-  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: UTC. */
+  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: the ledger's. */
   readonly timeZone?: string;
 }
 
@@ -797,7 +799,7 @@ export interface TransferFilter {
   readonly toOffset?: number;
   readonly fromTime?: Time;
   readonly toTime?: Time;
-  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: UTC. */
+  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: the ledger's. */
   readonly timeZone?: string;
 }
 

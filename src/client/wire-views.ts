@@ -36,6 +36,7 @@ import {
 import { attributesByKey, attributesByName } from '../ledger/commands/transfer-attributes';
 import { conditionsToWire, labelChangeToWire, labelsFromWire, labelsToWire } from './flows/label-messages';
 import { printable } from './printable';
+import { bareDayProblem } from '../text/time-text';
 
 export type OutgoingConsistency = Partial<wire.Consistency<Int64>>;
 
@@ -66,6 +67,7 @@ export function ledgerToWire(ledger: LedgerInput): Partial<wire.LedgerSpec> {
     auto_open: autoOpen,
     rounding: rounding === 'half_up' ? 1 : 0,
     default_no_min_balance: defaultMinBalance === null,
+    time_zone: ledger.timeZone ?? '',
     ...(typeof defaultMinBalance === 'string' ? { default_min_balance: defaultMinBalance } : {}),
     ...(defaultMaxBalance === undefined ? {} : { default_max_balance: defaultMaxBalance }),
   };
@@ -292,6 +294,8 @@ export function pointToWire({
   if ('offset' in point && point.offset !== undefined)
     return { offset: String(step === 0 ? point.offset : Number(point.offset) - step) };
   const { by, time } = point as { readonly time: Time; readonly by?: TimeBasis };
+  const problem = at && bareDayProblem(time, (day) => `before: { time: '${day}' }`);
+  if (problem) throw invalidArgument(`at: ${problem}.`, { field: 'at' });
   return {
     time: String(step === 0 ? microsOf(time, timeZone) : Math.max(0, Number(microsOf(time, timeZone)) - step)),
     by: basisToWire(by),

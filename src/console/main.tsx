@@ -19,6 +19,7 @@ import { Notices } from './shell/notices';
 import { link, useRoute } from './shell/router';
 import { Search } from './shell/search';
 import { Sidebar } from './shell/sidebar';
+import { useShownZone } from './shell/zone-choice';
 import './styles/base.css';
 import './styles/shell.css';
 import './styles/components.css';
@@ -75,6 +76,7 @@ function App() {
   const { segments } = useRoute();
   const main = useRef<HTMLElement>(null);
   const access = useLoaded<Access>(apiPath(['access']), ACCESS_REFRESH_MS);
+  const zone = useShownZone(access.value?.somewhere.includes('read') ?? false);
   useEffect(() => keepFocusInside(main.current!), []);
   const path = link(segments);
   const shownPath = useRef(path);
@@ -101,7 +103,7 @@ function App() {
       </header>
       <main id="main" ref={main} tabIndex={-1}>
         <Notices />
-        <CurrentPage key={path} segments={segments} />
+        <CurrentPage key={`${path} ${zone}`} segments={segments} />
       </main>
     </AccessContext.Provider>
   );

@@ -109,6 +109,7 @@ const RULES: { readonly [C in Exclude<Command, MetadataCommand> as C['kind']]: R
   set_chart: accounting,
   close_period: accounting,
   seal_period: accounting,
+  set_time_zone: accounting,
   claim_id: (command, { claims, gate }, context) =>
     gate.admitsClaim(command.id) ? claims.apply(command, context) : gate.postpone(context),
   lock_rows: (command, { tables }, context) => lockRows(tables, command, context),

@@ -68,7 +68,7 @@ export const RULES_VERSIONS: readonly RulesVersion[] = [
   {
     version: 10,
     description:
-      'one kind of request for each id, refunds of single transfers that release holds, expired grants that pay nothing, stored filters and age thresholds of named consumers',
+      'time zones of ledgers, one kind of request for each id, refunds of single transfers that release holds, expired grants that pay nothing, stored filters and age thresholds of named consumers',
     apply: (state, batch, payload) => state.apply(batch, payload),
   },
 ];

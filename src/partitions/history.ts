@@ -238,9 +238,12 @@ export interface SumsResult {
   readonly pageEnd?: string | null;
 }
 
-export type SumKey = { readonly label: string } | { readonly period: 'day' | 'month' };
+export const SUM_PERIODS = ['day', 'week', 'month', 'quarter', 'year'] as const;
+export type SumPeriod = (typeof SUM_PERIODS)[number];
 
-/** Sums the transfers of the selected accounts, grouped by the values of labels and by day or month. */
+export type SumKey = { readonly label: string } | { readonly period: SumPeriod };
+
+/** Sums the transfers of the selected accounts, grouped by the values of labels and by period. */
 export interface LabelSumsQuery extends Pick<
   SumsQuery,
   'caller' | 'ledger' | 'pattern' | 'parent' | 'inTransitPrefix' | 'by' | 'from' | 'to' | 'visibleOffset' | 'limit'
@@ -321,12 +324,11 @@ export interface ActivityQuery extends CallerQuery {
   readonly ledger: string;
   /** The earliest effective time, in microseconds since the Unix epoch. */
   readonly from: number;
-  /** The date of `from` in a time zone, and when that day and the following ones begin. Without it, days are in UTC. */
-  readonly days?: { readonly first: string; readonly starts: readonly number[] };
+  readonly zone: LabelSumsQuery['zone'];
 }
 
 export interface ActivityResult {
-  /** The transfers of each day in UTC, by result. */
+  /** The transfers of each day, by result. */
   readonly days: readonly {
     readonly day: string;
     readonly result: string;

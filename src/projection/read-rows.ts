@@ -1,6 +1,7 @@
 /** Runs a single read-only user statement, with limits on rows, size and time. */
 import { QUERY_CANCELED_CODE } from './bounded-rows';
 import { type BoundedTable, type Database, DatabaseBrokenError, type Transaction } from './database';
+import { setStatementZone } from './statement-zone';
 
 export interface ReadRequest {
   /** A single statement, with `$1`, `$2` and so on as placeholders for the parameters. */
@@ -131,7 +132,14 @@ async function executeRead(
   await transaction.query('SET LOCAL search_path = ledger, pg_catalog');
   const checkpoint = await readCheckpoints(transaction, positions);
   if (isUserStatement && isOnServer) await transaction.script(USER_SETTINGS_SQL);
-  if (timeZone) await transaction.query(`SELECT set_config('TimeZone', $1, true)`, [timeZone]);
+  const unclearDay = isUserStatement && (await setStatementZone(transaction, { sql, parameters, timeZone }));
+  if (unclearDay) {
+    const advice = `Give a time zone, or write ledger.time_of(account, '${unclearDay}').`;
+    throw new ReadRefusedError(
+      'refused',
+      `The ledgers have different time zones, and ${unclearDay} has none. ${advice}`,
+    );
+  }
   if (!isUserStatement) await transaction.script(OWN_SETTINGS_SQL);
   if (signal.aborted) throw readCancelledError();
   if (performance.now() >= deadline) throw readTimeoutError(timeoutMs);

@@ -4,7 +4,7 @@
  * so that every local day has the same length.
  */
 import { UsageError } from '../errors/command-errors';
-import { calendarMicros, dateText, readTime } from './time-text';
+import { dateText, needsZone, readTime } from './time-text';
 import { type OffsetLookup, parseZone, zoneProblem } from './zone-names';
 
 const SECOND_MICROS = 1_000_000;
@@ -68,8 +68,7 @@ export class Calendar {
   /** Like the function `readTime`, except that a day or time without an offset is in this zone. */
   readTime(text: string): number | string {
     const asUtc = readTime(text);
-    const hasOffset = calendarMicros(text.trim(), () => 1) === calendarMicros(text.trim());
-    return typeof asUtc === 'string' || hasOffset ? asUtc : this.timeAt(asUtc);
+    return typeof asUtc === 'string' || !needsZone(text) ? asUtc : this.timeAt(asUtc);
   }
 
   /**

@@ -42,6 +42,23 @@ export function calendarMicros(text: string, defaultOffset: (clockMs: number) =>
   return (clock - utcOffsetMs) * MICROS_PER_MS + Number(fraction.slice(0, 6).padEnd(6, '0'));
 }
 
+/** Whether a value is a day, or a time without an offset, so that its meaning depends on a time zone. */
+export function needsZone(value: unknown): value is string {
+  return typeof value === 'string' && calendarMicros(value.trim(), () => 1) !== calendarMicros(value.trim());
+}
+
+/**
+ * Says why a day cannot stand for a moment: its first moment is rarely the one that is meant. Returns undefined for any
+ * other value.
+ * @param optionOf writes the option that is to be used instead
+ */
+export function bareDayProblem(value: unknown, optionOf: (nextDay: string) => string): string | undefined {
+  const midnight = typeof value === 'string' && !/[T:]/i.test(value) ? calendarMicros(value.trim()) : undefined;
+  if (midnight === undefined) return undefined;
+  const advice = `For the end of that day, give ${optionOf(dateText(midnight + MS_PER_DAY * MICROS_PER_MS))}`;
+  return `${dateText(midnight)} is a whole day, not a moment. ${advice}`;
+}
+
 function clockMs(hour: number, minute: number, second: number): number | undefined {
   const ms = ((hour * 60 + minute) * 60 + second) * 1000;
   // ISO 8601 allows 24:00 for the end of a day.

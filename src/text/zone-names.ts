@@ -30,6 +30,11 @@ const AMBIGUOUS_ZONES: ReadonlyMap<string, readonly [suggestions: string, stored
   ['VST', ['America/Caracas', 'Asia/Ho_Chi_Minh']],
 ]);
 
+/** Why a day was not read. The server and the client both say so. */
+export const DIFFERENT_ZONES_MESSAGE =
+  'The request has a day or a time without a zone, and the ledgers that it may concern have different time zones. ' +
+  'Name one ledger, or give a time zone.';
+
 /** Returns how many seconds a zone is ahead of UTC at a time in milliseconds since the Unix epoch. */
 export type OffsetLookup = (ms: number) => number;
 
@@ -55,12 +60,25 @@ export function isFixedOffset(name: string): boolean {
   return FIXED_OFFSET_PATTERN.test(name.trim());
 }
 
+/** Returns the spelling in which a ledger stores a zone that `parseZone` accepts. Postgres, Python and Go know it too. */
+export function usualZoneName(name: string): string {
+  const timeZone = name.trim();
+  const [, sign, hours = '', minutes = '00'] = FIXED_OFFSET_PATTERN.exec(timeZone) ?? [];
+  if (sign !== undefined)
+    return secondsOf([sign, hours, minutes]) === 0 ? 'UTC' : `${sign}${hours.padStart(2, '0')}:${minutes}`;
+  const resolved = new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions().timeZone;
+  // Intl corrects the case of letters, but it also resolves some names to old spellings, such as Asia/Calcutta.
+  const isNewerName = resolved.includes('/') && resolved.toLowerCase() !== timeZone.toLowerCase();
+  return isNewerName && /^[A-Z][a-z]+(?:\/[A-Z][a-z]\w*)+$/.test(timeZone) ? timeZone : resolved;
+}
+
 /** Returns Postgres' name for a zone that `parseZone` accepts. */
 export function postgresZoneName(name: string): string {
   const timeZone = name.trim();
-  const [, sign, hours, minutes = '00'] = FIXED_OFFSET_PATTERN.exec(timeZone) ?? [];
-  // Postgres counts an offset towards the west.
-  if (sign !== undefined) return `UTC${sign === '+' ? '-' : '+'}${hours}:${minutes}`;
+  const [, sign, hours = '', minutes = '00'] = FIXED_OFFSET_PATTERN.exec(timeZone) ?? [];
+  // Postgres counts an offset towards the west. It would also take a leading `UTC` as an abbreviation for this zone.
+  if (sign !== undefined)
+    return `<${sign}${hours.padStart(2, '0')}${minutes}>${sign === '+' ? '-' : '+'}${hours}:${minutes}`;
   // Intl resolves some names to old spellings that a server may lack, so it is asked only about abbreviations.
   return timeZone.includes('/') ? timeZone : new Intl.DateTimeFormat('en-US', { timeZone }).resolvedOptions().timeZone;
 }

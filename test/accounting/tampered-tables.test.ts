@@ -79,7 +79,13 @@ const TAMPERINGS: Record<string, Tampering> = {
 const OTHER_TABLES = {
   'Its amounts are changed in tampered-amounts.test.ts.': ['crossings'],
   'It is empty without grants, so integration/stored-grants.test.ts changes it.': ['grant_terms'],
-  'No report, statement or seal reads it.': ['charts', 'malformed_records', 'refused_parties', 'refused_parties_range'],
+  'No report, statement or seal reads it.': [
+    'charts',
+    'time_zones',
+    'malformed_records',
+    'refused_parties',
+    'refused_parties_range',
+  ],
   'It only orders the transfers of one moment in a list of several partitions.': ['rounds'],
   'It is the state of the projector, without which no read succeeds.': [
     'checkpoint',

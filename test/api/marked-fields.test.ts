@@ -43,6 +43,7 @@ const EXAMPLES: Readonly<Record<string, () => Promise<unknown>>> = {
   'AccountUpdate.locked': () => client.updateAccounts([{ account: 'b', locked: false }]),
   'AccountUpdate.unfreeze': () => client.updateAccounts([{ account: 'b', unfreeze: 'debits' }]),
   'FollowUpRequest.divide': () => refund({ divide: 'in_order' }),
+  'LedgerSpec.time_zone': () => client.createLedgers([{ code: 'JPY', scale: 0, timeZone: 'Asia/Tokyo' }]),
   'SendDestination.max': () => client.send({ ...SEND, to: [...SEND.to, { account: 'c', max: '1' }] }),
   'SendSource.grants': () => client.send({ ...SEND, from: [{ account: 'a', grants: true }] }),
   'Transfer.force': () => client.transfer({ ...PAYMENT, force: true }),

@@ -230,7 +230,7 @@ describeUnless(MISSING, 'history in a cluster of three nodes with an external, a
     'the command omits the available balance by effective time, and shows both times of a transfer',
     async () => {
       const at = ['--addr', cluster.addresses[0]!];
-      const balance = await ledger([...at, 'balance', 'Alice', '--at', '2024-02-01', '--by', 'effective']);
+      const balance = await ledger([...at, 'balance', 'Alice', '--at', '2024-02-01T00:00', '--by', 'effective']);
       expect(balance.stdout).toMatch(/^available +-$/m);
       const { stdout } = await ledger([...at, 'statement', 'Alice']);
       expect(stdout).toMatch(/^offset +posted at +effective at +id/);

@@ -193,7 +193,11 @@ describe('access rules', () => {
   test('functions keep their own security and settings when they are replaced', async () => {
     const partitions = ['ledger_0', 'ledger_1'].map((schema) => new NamedSchema(database, schema));
     const settingsOf = async (name: string) =>
-      (await database.table(`SELECT prosecdef, proconfig FROM pg_proc WHERE oid = '${name}'::regproc`)).rows.flat();
+      (
+        await database.table(
+          `SELECT prosecdef, proconfig FROM pg_proc WHERE oid = '${name}'::${name.includes('(') ? 'regprocedure' : 'regproc'}`,
+        )
+      ).rows.flat();
     const define = (name: string) =>
       database.script(
         `ALTER FUNCTION ${name} SECURITY DEFINER SET search_path = ledger, "o'ther" SET work_mem = '8MB'`,
@@ -207,10 +211,11 @@ describe('access rules', () => {
     expect(await settingsOf('ledger_0.balance_at')).toEqual(defined);
     expect(await settingsOf('ledger.offset_at')).toEqual(['f', null]);
 
-    for (const name of ['ledger.balance_at', 'ledger.balance_before']) await define(name);
+    for (const name of ['ledger.balance_at', 'ledger.balance_before(text, timestamptz)']) await define(name);
     await database.script(`COMMENT ON SCHEMA ledger IS 'All partitions of the ledger, version 16'`);
     await createUnionViews(database, 2);
-    for (const name of ['ledger.balance_at', 'ledger.balance_before']) expect(await settingsOf(name)).toEqual(defined);
+    for (const name of ['ledger.balance_at', 'ledger.balance_before(text, timestamptz)'])
+      expect(await settingsOf(name)).toEqual(defined);
   });
 
   test("forced row security fails the node's own reads, and filters a user's statement", async () => {

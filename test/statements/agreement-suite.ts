@@ -224,7 +224,7 @@ function refusalsAndCommand(): void {
       expect(await (await fetch(url, { headers: { authorization: `Bearer ${keys['root']}` } })).text()).toBe(csv);
       const posted = async (flags: string) =>
         JSON.parse((await run(`balance a:1 --output json ${flags}`)).stdout).posted;
-      expect(await posted('--at 2024-05-25')).toBe('-49.90');
+      expect(await posted('--at 2024-05-25T00:00')).toBe('-49.90');
       expect(await posted('--before 2024-05-25')).toBe('0.00');
       expect(await posted('--before 2024-05-25 --time-zone America/Havana')).toBe('-49.90');
       const days = await run('daily-balances a:* --ledger EUR --from 2024-05-24 --to 2024-05-26 --output csv');

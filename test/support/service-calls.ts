@@ -15,8 +15,9 @@ import { type Backend } from '../../src/service/backend';
 import { failureOfCall } from '../../src/service/call-failure';
 import { ApiError } from '../../src/service/errors';
 import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
+import { setTimeZone } from '../../src/service/accounting/ledger-zones';
 
-/** A unary method of `ledger.v1.Ledger`, `ClosePeriod` or `SetChart`, with a request in which fields may be omitted. */
+/** A unary method of `ledger.v1.Ledger`, `ClosePeriod`, `SetChart` or `SetTimeZone`, with a request in which fields may be omitted. */
 export interface Call {
   readonly method: string;
   readonly request: any;
@@ -69,6 +70,8 @@ export function serviceOf(ledger: Ledger, defer: (task: () => void) => void): Se
     const context = contextOf(workMs, access, idempotencyKey);
     try {
       if (method === 'SetChart') return (await setChart(node, request.ledger, request, context)).value;
+      if (method === 'SetTimeZone')
+        return { time_zone: (await setTimeZone(node, request.ledger, request.time_zone, context)).value };
       if (method === 'ClosePeriod') {
         const close = { kind: 'close_period', salt: Buffer.alloc(32), ...request };
         return { replayed: (await writeAccounting(node, close, context)).replayed };

@@ -70,6 +70,8 @@ export function httpCallOf(call: Call): HttpCall {
       return to('PATCH', 'transfers/{id}');
     case 'LabelTransaction':
       return to('PATCH', 'transactions/{id}');
+    case 'SetTimeZone':
+      return to('PATCH', 'ledgers/{ledger}');
     case 'SetChart':
       return to('POST', 'ledgers/{ledger}/chart');
     case 'ClosePeriod':

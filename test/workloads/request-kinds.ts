@@ -90,6 +90,7 @@ export const REQUEST_KINDS: Readonly<Record<string, RequestKind>> = {
       { pattern: 'payer:*', type: 'liability', spending_limits: [{ per: 'transaction', amount: '10', time_zone: '' }] },
     ],
   })),
+  'time zone': kind('SetTimeZone', ['open ledger'], ({ ledger }) => ({ ledger, time_zone: 'Asia/Tokyo' })),
   close: kind('ClosePeriod', ['open ledger'], ({ ledger }) => ({ ledger, before: LONG_AGO + 1 })),
 };
 

@@ -47,6 +47,7 @@ const EXAMPLES: Readonly<Record<string, (fixture: Fixture, item: object) => obje
   rounding: () => ({ rounding: 1 }),
   share: () => ({ share: '90%' }),
   spending_limits: () => ({ spending_limits: { limits: [{ per: 'transaction', amount: '10' }] } }),
+  time_zone: () => ({ time_zone: 'Asia/Tokyo' }),
   timeout_ms: () => ({ timeout_ms: 2 ** 40 }),
   unfreeze: () => ({ unfreeze: 'debits' }),
   user_data: () => ({ user_data: 9 }),

@@ -87,7 +87,7 @@ function withHandles(item: object, { world }: Stage): object {
 }
 
 const isTransfer = (call: Call): boolean => call.method === 'CreateTransfers' && !itemOf(call).group;
-const isChange = ({ method }: Call): boolean => /^(Update|Label|SetChart)/.test(method);
+const isChange = ({ method }: Call): boolean => /^(Update|Label|SetChart|SetTimeZone)/.test(method);
 
 export const PLAIN: Wrapping = { takes: () => true, send: plainly };
 

@@ -130,7 +130,9 @@ type LedgerInfo struct {
 	DefaultMinBalance *string `protobuf:"bytes,5,opt,name=default_min_balance,json=defaultMinBalance,proto3,oneof" json:"default_min_balance,omitempty"`
 	DefaultMaxBalance *string `protobuf:"bytes,6,opt,name=default_max_balance,json=defaultMaxBalance,proto3,oneof" json:"default_max_balance,omitempty"`
 	// Absent if no period is closed.
-	ClosedBefore  *int64 `protobuf:"varint,7,opt,name=closed_before,json=closedBefore,proto3,oneof" json:"closed_before,omitempty"`
+	ClosedBefore *int64 `protobuf:"varint,7,opt,name=closed_before,json=closedBefore,proto3,oneof" json:"closed_before,omitempty"`
+	// "UTC" until a zone is set. Empty only from nodes that know no zones.
+	TimeZone      string `protobuf:"bytes,8,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -214,6 +216,13 @@ func (x *LedgerInfo) GetClosedBefore() int64 {
 	return 0
 }
 
+func (x *LedgerInfo) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
 type ListLedgersResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Ledgers       []*LedgerInfo          `protobuf:"bytes,1,rep,name=ledgers,proto3" json:"ledgers,omitempty"`
@@ -266,6 +275,299 @@ func (x *ListLedgersResponse) GetPosition() *ReadPosition {
 	return nil
 }
 
+type SetTimeZoneRequest struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Ledger string                 `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"` // rules: any
+	// A name such as "Europe/Paris", or an offset such as "+02:00".
+	TimeZone      string `protobuf:"bytes,2,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"` // rules: any
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetTimeZoneRequest) Reset() {
+	*x = SetTimeZoneRequest{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetTimeZoneRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetTimeZoneRequest) ProtoMessage() {}
+
+func (x *SetTimeZoneRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetTimeZoneRequest.ProtoReflect.Descriptor instead.
+func (*SetTimeZoneRequest) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *SetTimeZoneRequest) GetLedger() string {
+	if x != nil {
+		return x.Ledger
+	}
+	return ""
+}
+
+func (x *SetTimeZoneRequest) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+type SetTimeZoneResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The zone that the ledger has now, in its usual spelling.
+	TimeZone      string        `protobuf:"bytes,1,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	Position      *ReadPosition `protobuf:"bytes,2,opt,name=position,proto3" json:"position,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetTimeZoneResponse) Reset() {
+	*x = SetTimeZoneResponse{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetTimeZoneResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetTimeZoneResponse) ProtoMessage() {}
+
+func (x *SetTimeZoneResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetTimeZoneResponse.ProtoReflect.Descriptor instead.
+func (*SetTimeZoneResponse) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *SetTimeZoneResponse) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+func (x *SetTimeZoneResponse) GetPosition() *ReadPosition {
+	if x != nil {
+		return x.Position
+	}
+	return nil
+}
+
+// What a request says about its ledgers. If it says nothing, it concerns all ledgers that the caller may use.
+type ZoneSubject struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Ledgers []string               `protobuf:"bytes,1,rep,name=ledgers,proto3" json:"ledgers,omitempty"` // rules: any
+	// These count only if no ledger is named.
+	Accounts []string `protobuf:"bytes,2,rep,name=accounts,proto3" json:"accounts,omitempty"`       // rules: any
+	Handles  []uint64 `protobuf:"varint,3,rep,packed,name=handles,proto3" json:"handles,omitempty"` // rules: any
+	// The id of the transfer or transaction that the request posts, voids, settles or reverses.
+	RefersTo string `protobuf:"bytes,4,opt,name=refers_to,json=refersTo,proto3" json:"refers_to,omitempty"` // rules: any
+	// The id of a write. If it is already used, the answer is the zone of that time, so that a retry has the same times.
+	Id string `protobuf:"bytes,5,opt,name=id,proto3" json:"id,omitempty"` // rules: any
+	// The account that the request opens, for the same purpose.
+	Opens         string `protobuf:"bytes,6,opt,name=opens,proto3" json:"opens,omitempty"` // rules: any
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ZoneSubject) Reset() {
+	*x = ZoneSubject{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ZoneSubject) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ZoneSubject) ProtoMessage() {}
+
+func (x *ZoneSubject) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ZoneSubject.ProtoReflect.Descriptor instead.
+func (*ZoneSubject) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ZoneSubject) GetLedgers() []string {
+	if x != nil {
+		return x.Ledgers
+	}
+	return nil
+}
+
+func (x *ZoneSubject) GetAccounts() []string {
+	if x != nil {
+		return x.Accounts
+	}
+	return nil
+}
+
+func (x *ZoneSubject) GetHandles() []uint64 {
+	if x != nil {
+		return x.Handles
+	}
+	return nil
+}
+
+func (x *ZoneSubject) GetRefersTo() string {
+	if x != nil {
+		return x.RefersTo
+	}
+	return ""
+}
+
+func (x *ZoneSubject) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *ZoneSubject) GetOpens() string {
+	if x != nil {
+		return x.Opens
+	}
+	return ""
+}
+
+type GetTimeZonesRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// At most as many as a batch has items.
+	Subjects      []*ZoneSubject `protobuf:"bytes,1,rep,name=subjects,proto3" json:"subjects,omitempty"`       // rules: any
+	Consistency   *Consistency   `protobuf:"bytes,2,opt,name=consistency,proto3" json:"consistency,omitempty"` // rules: any
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetTimeZonesRequest) Reset() {
+	*x = GetTimeZonesRequest{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetTimeZonesRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetTimeZonesRequest) ProtoMessage() {}
+
+func (x *GetTimeZonesRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetTimeZonesRequest.ProtoReflect.Descriptor instead.
+func (*GetTimeZonesRequest) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *GetTimeZonesRequest) GetSubjects() []*ZoneSubject {
+	if x != nil {
+		return x.Subjects
+	}
+	return nil
+}
+
+func (x *GetTimeZonesRequest) GetConsistency() *Consistency {
+	if x != nil {
+		return x.Consistency
+	}
+	return nil
+}
+
+type GetTimeZonesResponse struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// One for each subject. It is empty if the subject's ledgers have different zones.
+	TimeZones     []string `protobuf:"bytes,1,rep,name=time_zones,json=timeZones,proto3" json:"time_zones,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *GetTimeZonesResponse) Reset() {
+	*x = GetTimeZonesResponse{}
+	mi := &file_ledger_v1_accounting_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *GetTimeZonesResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*GetTimeZonesResponse) ProtoMessage() {}
+
+func (x *GetTimeZonesResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_accounting_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use GetTimeZonesResponse.ProtoReflect.Descriptor instead.
+func (*GetTimeZonesResponse) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *GetTimeZonesResponse) GetTimeZones() []string {
+	if x != nil {
+		return x.TimeZones
+	}
+	return nil
+}
+
 // What an entry leaves out is taken from the ledger's own settings. Responses leave out nothing but absent limits.
 type ChartEntrySpec struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -287,7 +589,7 @@ type ChartEntrySpec struct {
 
 func (x *ChartEntrySpec) Reset() {
 	*x = ChartEntrySpec{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[3]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -299,7 +601,7 @@ func (x *ChartEntrySpec) String() string {
 func (*ChartEntrySpec) ProtoMessage() {}
 
 func (x *ChartEntrySpec) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[3]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -312,7 +614,7 @@ func (x *ChartEntrySpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChartEntrySpec.ProtoReflect.Descriptor instead.
 func (*ChartEntrySpec) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{3}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ChartEntrySpec) GetPattern() string {
@@ -379,7 +681,7 @@ type SetChartRequest struct {
 
 func (x *SetChartRequest) Reset() {
 	*x = SetChartRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[4]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -391,7 +693,7 @@ func (x *SetChartRequest) String() string {
 func (*SetChartRequest) ProtoMessage() {}
 
 func (x *SetChartRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[4]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -404,7 +706,7 @@ func (x *SetChartRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetChartRequest.ProtoReflect.Descriptor instead.
 func (*SetChartRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{4}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *SetChartRequest) GetLedger() string {
@@ -448,7 +750,7 @@ type GetChartRequest struct {
 
 func (x *GetChartRequest) Reset() {
 	*x = GetChartRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[5]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -460,7 +762,7 @@ func (x *GetChartRequest) String() string {
 func (*GetChartRequest) ProtoMessage() {}
 
 func (x *GetChartRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[5]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -473,7 +775,7 @@ func (x *GetChartRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetChartRequest.ProtoReflect.Descriptor instead.
 func (*GetChartRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{5}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetChartRequest) GetLedger() string {
@@ -508,7 +810,7 @@ type ChartResponse struct {
 
 func (x *ChartResponse) Reset() {
 	*x = ChartResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[6]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -520,7 +822,7 @@ func (x *ChartResponse) String() string {
 func (*ChartResponse) ProtoMessage() {}
 
 func (x *ChartResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[6]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -533,7 +835,7 @@ func (x *ChartResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChartResponse.ProtoReflect.Descriptor instead.
 func (*ChartResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{6}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ChartResponse) GetStrict() bool {
@@ -572,7 +874,7 @@ type GetTotalsRequest struct {
 
 func (x *GetTotalsRequest) Reset() {
 	*x = GetTotalsRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[7]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -584,7 +886,7 @@ func (x *GetTotalsRequest) String() string {
 func (*GetTotalsRequest) ProtoMessage() {}
 
 func (x *GetTotalsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[7]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -597,7 +899,7 @@ func (x *GetTotalsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTotalsRequest.ProtoReflect.Descriptor instead.
 func (*GetTotalsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{7}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *GetTotalsRequest) GetLedger() string {
@@ -655,7 +957,7 @@ type GetTotalsResponse struct {
 
 func (x *GetTotalsResponse) Reset() {
 	*x = GetTotalsResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[8]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -667,7 +969,7 @@ func (x *GetTotalsResponse) String() string {
 func (*GetTotalsResponse) ProtoMessage() {}
 
 func (x *GetTotalsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[8]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -680,7 +982,7 @@ func (x *GetTotalsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTotalsResponse.ProtoReflect.Descriptor instead.
 func (*GetTotalsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{8}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *GetTotalsResponse) GetAccounts() uint64 {
@@ -745,7 +1047,8 @@ type GetSumsRequest struct {
 	Ledger        string `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`                                    // rules: any
 	Pattern       string `protobuf:"bytes,2,opt,name=pattern,proto3" json:"pattern,omitempty"`                                  // rules: any
 	ParentAccount string `protobuf:"bytes,3,opt,name=parent_account,json=parentAccount,proto3" json:"parent_account,omitempty"` // rules: any
-	// Up to three keys of labels, and "day" or "month". Write "label.day" for a label that has the key "day".
+	// Up to three keys of labels, and "day", "week", "month", "quarter" or "year". Write "label.day" for a label that
+	// has the key "day".
 	SumBy []string `protobuf:"bytes,4,rep,name=sum_by,json=sumBy,proto3" json:"sum_by,omitempty"` // rules: any
 	// Only transfers that have all these labels count.
 	Labels []*Label `protobuf:"bytes,5,rep,name=labels,proto3" json:"labels,omitempty"` // rules: any
@@ -754,7 +1057,7 @@ type GetSumsRequest struct {
 	To   *int64 `protobuf:"varint,7,opt,name=to,proto3,oneof" json:"to,omitempty"`     // rules: any
 	// Default: BY_EFFECT.
 	By *TimeBasis `protobuf:"varint,8,opt,name=by,proto3,enum=ledger.v1.TimeBasis,oneof" json:"by,omitempty"` // rules: any
-	// The zone of days and months, such as "Europe/Paris" or "+02:00". Default: UTC.
+	// The zone of the periods, such as "Europe/Paris" or "+02:00". Default: the ledger's.
 	TimeZone string `protobuf:"bytes,9,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"` // rules: any
 	// Set this instead of `ledger` to add up several ledgers in one currency.
 	Conversion    *Conversion  `protobuf:"bytes,10,opt,name=conversion,proto3,oneof" json:"conversion,omitempty"` // rules: any
@@ -765,7 +1068,7 @@ type GetSumsRequest struct {
 
 func (x *GetSumsRequest) Reset() {
 	*x = GetSumsRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[9]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -777,7 +1080,7 @@ func (x *GetSumsRequest) String() string {
 func (*GetSumsRequest) ProtoMessage() {}
 
 func (x *GetSumsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[9]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -790,7 +1093,7 @@ func (x *GetSumsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSumsRequest.ProtoReflect.Descriptor instead.
 func (*GetSumsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{9}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetSumsRequest) GetLedger() string {
@@ -872,7 +1175,8 @@ func (x *GetSumsRequest) GetConsistency() *Consistency {
 
 type SumValue struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// A label's value, a day such as "2026-05-31" or a month such as "2026-05". Absent for transfers without the label.
+	// A label's value, or a period such as "2026-05-31", "2026-W22", "2026-05", "2026-Q2" or "2026". Absent for transfers
+	// without the label.
 	Text          *string `protobuf:"bytes,1,opt,name=text,proto3,oneof" json:"text,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -880,7 +1184,7 @@ type SumValue struct {
 
 func (x *SumValue) Reset() {
 	*x = SumValue{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[10]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -892,7 +1196,7 @@ func (x *SumValue) String() string {
 func (*SumValue) ProtoMessage() {}
 
 func (x *SumValue) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[10]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -905,7 +1209,7 @@ func (x *SumValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SumValue.ProtoReflect.Descriptor instead.
 func (*SumValue) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{10}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *SumValue) GetText() string {
@@ -931,7 +1235,7 @@ type Sum struct {
 
 func (x *Sum) Reset() {
 	*x = Sum{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[11]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -943,7 +1247,7 @@ func (x *Sum) String() string {
 func (*Sum) ProtoMessage() {}
 
 func (x *Sum) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[11]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -956,7 +1260,7 @@ func (x *Sum) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sum.ProtoReflect.Descriptor instead.
 func (*Sum) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{11}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Sum) GetValues() []*SumValue {
@@ -1011,7 +1315,7 @@ type GetSumsResponse struct {
 
 func (x *GetSumsResponse) Reset() {
 	*x = GetSumsResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[12]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1023,7 +1327,7 @@ func (x *GetSumsResponse) String() string {
 func (*GetSumsResponse) ProtoMessage() {}
 
 func (x *GetSumsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[12]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1036,7 +1340,7 @@ func (x *GetSumsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSumsResponse.ProtoReflect.Descriptor instead.
 func (*GetSumsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{12}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *GetSumsResponse) GetLedger() string {
@@ -1107,7 +1411,7 @@ type GetStatementRequest struct {
 
 func (x *GetStatementRequest) Reset() {
 	*x = GetStatementRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[13]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1119,7 +1423,7 @@ func (x *GetStatementRequest) String() string {
 func (*GetStatementRequest) ProtoMessage() {}
 
 func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[13]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1132,7 +1436,7 @@ func (x *GetStatementRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementRequest.ProtoReflect.Descriptor instead.
 func (*GetStatementRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{13}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GetStatementRequest) GetAccount() string {
@@ -1261,7 +1565,7 @@ type StatementRow struct {
 
 func (x *StatementRow) Reset() {
 	*x = StatementRow{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[14]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1273,7 +1577,7 @@ func (x *StatementRow) String() string {
 func (*StatementRow) ProtoMessage() {}
 
 func (x *StatementRow) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[14]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1286,7 +1590,7 @@ func (x *StatementRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StatementRow.ProtoReflect.Descriptor instead.
 func (*StatementRow) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{14}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *StatementRow) GetId() string {
@@ -1399,7 +1703,7 @@ type GetStatementResponse struct {
 
 func (x *GetStatementResponse) Reset() {
 	*x = GetStatementResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[15]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1411,7 +1715,7 @@ func (x *GetStatementResponse) String() string {
 func (*GetStatementResponse) ProtoMessage() {}
 
 func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[15]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1424,7 +1728,7 @@ func (x *GetStatementResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetStatementResponse.ProtoReflect.Descriptor instead.
 func (*GetStatementResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{15}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *GetStatementResponse) GetRows() []*StatementRow {
@@ -1486,7 +1790,7 @@ type GetDailyBalancesRequest struct {
 	FromDay string `protobuf:"bytes,4,opt,name=from_day,json=fromDay,proto3" json:"from_day,omitempty"`
 	// The day after the last one. By default, the last day is today.
 	ToDay string `protobuf:"bytes,5,opt,name=to_day,json=toDay,proto3" json:"to_day,omitempty"`
-	// The zone whose midnight ends each day, such as "Europe/Paris" or "+02:00". Default: UTC.
+	// The zone whose midnight ends each day, such as "Europe/Paris" or "+02:00". Default: the ledger's.
 	TimeZone string `protobuf:"bytes,6,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	// Default: BY_EFFECT.
 	By *TimeBasis `protobuf:"varint,7,opt,name=by,proto3,enum=ledger.v1.TimeBasis,oneof" json:"by,omitempty"`
@@ -1500,7 +1804,7 @@ type GetDailyBalancesRequest struct {
 
 func (x *GetDailyBalancesRequest) Reset() {
 	*x = GetDailyBalancesRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1512,7 +1816,7 @@ func (x *GetDailyBalancesRequest) String() string {
 func (*GetDailyBalancesRequest) ProtoMessage() {}
 
 func (x *GetDailyBalancesRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[16]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1525,7 +1829,7 @@ func (x *GetDailyBalancesRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDailyBalancesRequest.ProtoReflect.Descriptor instead.
 func (*GetDailyBalancesRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{16}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *GetDailyBalancesRequest) GetAccount() string {
@@ -1611,7 +1915,7 @@ type DailyBalance struct {
 
 func (x *DailyBalance) Reset() {
 	*x = DailyBalance{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1623,7 +1927,7 @@ func (x *DailyBalance) String() string {
 func (*DailyBalance) ProtoMessage() {}
 
 func (x *DailyBalance) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[17]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1636,7 +1940,7 @@ func (x *DailyBalance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DailyBalance.ProtoReflect.Descriptor instead.
 func (*DailyBalance) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{17}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *DailyBalance) GetDay() string {
@@ -1681,7 +1985,7 @@ type GetDailyBalancesResponse struct {
 
 func (x *GetDailyBalancesResponse) Reset() {
 	*x = GetDailyBalancesResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1693,7 +1997,7 @@ func (x *GetDailyBalancesResponse) String() string {
 func (*GetDailyBalancesResponse) ProtoMessage() {}
 
 func (x *GetDailyBalancesResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[18]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1706,7 +2010,7 @@ func (x *GetDailyBalancesResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDailyBalancesResponse.ProtoReflect.Descriptor instead.
 func (*GetDailyBalancesResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{18}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetDailyBalancesResponse) GetLedger() string {
@@ -1754,7 +2058,7 @@ type GetReportRequest struct {
 	// The month and day on which the fiscal year begins. A balance sheet defaults to "01-01". If it is set, a trial
 	// balance shows the income and expenses of earlier years as retained earnings.
 	FiscalYearStart string `protobuf:"bytes,9,opt,name=fiscal_year_start,json=fiscalYearStart,proto3" json:"fiscal_year_start,omitempty"`
-	// The zone of that day, such as "Europe/Paris" or "+02:00". Default: UTC.
+	// The zone of that day, such as "Europe/Paris" or "+02:00". Default: the ledger's.
 	TimeZone string `protobuf:"bytes,10,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	// Set this instead of `ledger` for a report over several ledgers in one currency.
 	Conversion *Conversion `protobuf:"bytes,11,opt,name=conversion,proto3,oneof" json:"conversion,omitempty"` // rules: any
@@ -1767,7 +2071,7 @@ type GetReportRequest struct {
 
 func (x *GetReportRequest) Reset() {
 	*x = GetReportRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1779,7 +2083,7 @@ func (x *GetReportRequest) String() string {
 func (*GetReportRequest) ProtoMessage() {}
 
 func (x *GetReportRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[19]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1792,7 +2096,7 @@ func (x *GetReportRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReportRequest.ProtoReflect.Descriptor instead.
 func (*GetReportRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{19}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *GetReportRequest) GetLedger() string {
@@ -1894,7 +2198,7 @@ type Conversion struct {
 
 func (x *Conversion) Reset() {
 	*x = Conversion{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1906,7 +2210,7 @@ func (x *Conversion) String() string {
 func (*Conversion) ProtoMessage() {}
 
 func (x *Conversion) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[20]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1919,7 +2223,7 @@ func (x *Conversion) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Conversion.ProtoReflect.Descriptor instead.
 func (*Conversion) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{20}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Conversion) GetBase() string {
@@ -1954,7 +2258,7 @@ type ExchangeRate struct {
 
 func (x *ExchangeRate) Reset() {
 	*x = ExchangeRate{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1966,7 +2270,7 @@ func (x *ExchangeRate) String() string {
 func (*ExchangeRate) ProtoMessage() {}
 
 func (x *ExchangeRate) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[21]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1979,7 +2283,7 @@ func (x *ExchangeRate) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeRate.ProtoReflect.Descriptor instead.
 func (*ExchangeRate) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{21}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ExchangeRate) GetLedger() string {
@@ -2015,7 +2319,7 @@ type ReportRow struct {
 
 func (x *ReportRow) Reset() {
 	*x = ReportRow{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2027,7 +2331,7 @@ func (x *ReportRow) String() string {
 func (*ReportRow) ProtoMessage() {}
 
 func (x *ReportRow) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[22]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2040,7 +2344,7 @@ func (x *ReportRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReportRow.ProtoReflect.Descriptor instead.
 func (*ReportRow) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{22}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ReportRow) GetName() string {
@@ -2124,7 +2428,7 @@ type GetReportResponse struct {
 
 func (x *GetReportResponse) Reset() {
 	*x = GetReportResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2136,7 +2440,7 @@ func (x *GetReportResponse) String() string {
 func (*GetReportResponse) ProtoMessage() {}
 
 func (x *GetReportResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[23]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2149,7 +2453,7 @@ func (x *GetReportResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetReportResponse.ProtoReflect.Descriptor instead.
 func (*GetReportResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{23}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *GetReportResponse) GetRows() []*ReportRow {
@@ -2227,7 +2531,7 @@ type UncoveredAccounts struct {
 
 func (x *UncoveredAccounts) Reset() {
 	*x = UncoveredAccounts{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2239,7 +2543,7 @@ func (x *UncoveredAccounts) String() string {
 func (*UncoveredAccounts) ProtoMessage() {}
 
 func (x *UncoveredAccounts) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[24]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2252,7 +2556,7 @@ func (x *UncoveredAccounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UncoveredAccounts.ProtoReflect.Descriptor instead.
 func (*UncoveredAccounts) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{24}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *UncoveredAccounts) GetAccounts() uint64 {
@@ -2281,7 +2585,7 @@ type Earnings struct {
 
 func (x *Earnings) Reset() {
 	*x = Earnings{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2293,7 +2597,7 @@ func (x *Earnings) String() string {
 func (*Earnings) ProtoMessage() {}
 
 func (x *Earnings) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[25]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2306,7 +2610,7 @@ func (x *Earnings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Earnings.ProtoReflect.Descriptor instead.
 func (*Earnings) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{25}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Earnings) GetYearStart() int64 {
@@ -2345,7 +2649,7 @@ type ClosePeriodRequest struct {
 
 func (x *ClosePeriodRequest) Reset() {
 	*x = ClosePeriodRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2357,7 +2661,7 @@ func (x *ClosePeriodRequest) String() string {
 func (*ClosePeriodRequest) ProtoMessage() {}
 
 func (x *ClosePeriodRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[26]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2370,7 +2674,7 @@ func (x *ClosePeriodRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePeriodRequest.ProtoReflect.Descriptor instead.
 func (*ClosePeriodRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{26}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ClosePeriodRequest) GetLedger() string {
@@ -2420,7 +2724,7 @@ type ClosePreview struct {
 
 func (x *ClosePreview) Reset() {
 	*x = ClosePreview{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2432,7 +2736,7 @@ func (x *ClosePreview) String() string {
 func (*ClosePreview) ProtoMessage() {}
 
 func (x *ClosePreview) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[27]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2445,7 +2749,7 @@ func (x *ClosePreview) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePreview.ProtoReflect.Descriptor instead.
 func (*ClosePreview) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{27}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ClosePreview) GetAlreadyClosed() bool {
@@ -2508,7 +2812,7 @@ type SignedSeal struct {
 
 func (x *SignedSeal) Reset() {
 	*x = SignedSeal{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2520,7 +2824,7 @@ func (x *SignedSeal) String() string {
 func (*SignedSeal) ProtoMessage() {}
 
 func (x *SignedSeal) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[28]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2533,7 +2837,7 @@ func (x *SignedSeal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SignedSeal.ProtoReflect.Descriptor instead.
 func (*SignedSeal) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{28}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *SignedSeal) GetClusterId() string {
@@ -2610,7 +2914,7 @@ type TypeTotal struct {
 
 func (x *TypeTotal) Reset() {
 	*x = TypeTotal{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2622,7 +2926,7 @@ func (x *TypeTotal) String() string {
 func (*TypeTotal) ProtoMessage() {}
 
 func (x *TypeTotal) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[29]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2635,7 +2939,7 @@ func (x *TypeTotal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TypeTotal.ProtoReflect.Descriptor instead.
 func (*TypeTotal) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{29}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *TypeTotal) GetType() AccountType {
@@ -2667,7 +2971,7 @@ type ClosedPeriodInfo struct {
 
 func (x *ClosedPeriodInfo) Reset() {
 	*x = ClosedPeriodInfo{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2679,7 +2983,7 @@ func (x *ClosedPeriodInfo) String() string {
 func (*ClosedPeriodInfo) ProtoMessage() {}
 
 func (x *ClosedPeriodInfo) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[30]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2692,7 +2996,7 @@ func (x *ClosedPeriodInfo) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosedPeriodInfo.ProtoReflect.Descriptor instead.
 func (*ClosedPeriodInfo) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{30}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ClosedPeriodInfo) GetBefore() int64 {
@@ -2744,7 +3048,7 @@ type ClosePeriodResponse struct {
 
 func (x *ClosePeriodResponse) Reset() {
 	*x = ClosePeriodResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2756,7 +3060,7 @@ func (x *ClosePeriodResponse) String() string {
 func (*ClosePeriodResponse) ProtoMessage() {}
 
 func (x *ClosePeriodResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[31]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2769,7 +3073,7 @@ func (x *ClosePeriodResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ClosePeriodResponse.ProtoReflect.Descriptor instead.
 func (*ClosePeriodResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{31}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ClosePeriodResponse) GetPeriod() *ClosedPeriodInfo {
@@ -2810,7 +3114,7 @@ type ListClosedPeriodsRequest struct {
 
 func (x *ListClosedPeriodsRequest) Reset() {
 	*x = ListClosedPeriodsRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2822,7 +3126,7 @@ func (x *ListClosedPeriodsRequest) String() string {
 func (*ListClosedPeriodsRequest) ProtoMessage() {}
 
 func (x *ListClosedPeriodsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[32]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2835,7 +3139,7 @@ func (x *ListClosedPeriodsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClosedPeriodsRequest.ProtoReflect.Descriptor instead.
 func (*ListClosedPeriodsRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{32}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ListClosedPeriodsRequest) GetLedger() string {
@@ -2863,7 +3167,7 @@ type ListClosedPeriodsResponse struct {
 
 func (x *ListClosedPeriodsResponse) Reset() {
 	*x = ListClosedPeriodsResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2875,7 +3179,7 @@ func (x *ListClosedPeriodsResponse) String() string {
 func (*ListClosedPeriodsResponse) ProtoMessage() {}
 
 func (x *ListClosedPeriodsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[33]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2888,7 +3192,7 @@ func (x *ListClosedPeriodsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListClosedPeriodsResponse.ProtoReflect.Descriptor instead.
 func (*ListClosedPeriodsResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{33}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ListClosedPeriodsResponse) GetPeriods() []*ClosedPeriodInfo {
@@ -2916,7 +3220,7 @@ type GetBalanceProofRequest struct {
 
 func (x *GetBalanceProofRequest) Reset() {
 	*x = GetBalanceProofRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2928,7 +3232,7 @@ func (x *GetBalanceProofRequest) String() string {
 func (*GetBalanceProofRequest) ProtoMessage() {}
 
 func (x *GetBalanceProofRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[34]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2941,7 +3245,7 @@ func (x *GetBalanceProofRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalanceProofRequest.ProtoReflect.Descriptor instead.
 func (*GetBalanceProofRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{34}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *GetBalanceProofRequest) GetAccount() string {
@@ -2973,7 +3277,7 @@ type GetBalanceProofResponse struct {
 
 func (x *GetBalanceProofResponse) Reset() {
 	*x = GetBalanceProofResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2985,7 +3289,7 @@ func (x *GetBalanceProofResponse) String() string {
 func (*GetBalanceProofResponse) ProtoMessage() {}
 
 func (x *GetBalanceProofResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[35]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2998,7 +3302,7 @@ func (x *GetBalanceProofResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetBalanceProofResponse.ProtoReflect.Descriptor instead.
 func (*GetBalanceProofResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{35}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *GetBalanceProofResponse) GetAccount() string {
@@ -3080,7 +3384,7 @@ type ReconcileRequest struct {
 
 func (x *ReconcileRequest) Reset() {
 	*x = ReconcileRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3092,7 +3396,7 @@ func (x *ReconcileRequest) String() string {
 func (*ReconcileRequest) ProtoMessage() {}
 
 func (x *ReconcileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[36]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3105,7 +3409,7 @@ func (x *ReconcileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconcileRequest.ProtoReflect.Descriptor instead.
 func (*ReconcileRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{36}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ReconcileRequest) GetAccount() string {
@@ -3223,7 +3527,7 @@ type ManualMatch struct {
 
 func (x *ManualMatch) Reset() {
 	*x = ManualMatch{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[37]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3235,7 +3539,7 @@ func (x *ManualMatch) String() string {
 func (*ManualMatch) ProtoMessage() {}
 
 func (x *ManualMatch) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[37]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3248,7 +3552,7 @@ func (x *ManualMatch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ManualMatch.ProtoReflect.Descriptor instead.
 func (*ManualMatch) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{37}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *ManualMatch) GetLine() string {
@@ -3266,7 +3570,7 @@ func (x *ManualMatch) GetTransfer() string {
 }
 
 // The first response has the summary and the position, and each later one continues a list. Amounts are positive for
-// money that the bank received. Dates are days in UTC, such as 2026-11-30.
+// money that the bank received. Dates are days, such as 2026-11-30.
 type ReconcileResponse struct {
 	state      protoimpl.MessageState `protogen:"open.v1"`
 	Summary    *ReconciliationSummary `protobuf:"bytes,1,opt,name=summary,proto3" json:"summary,omitempty"`
@@ -3283,7 +3587,7 @@ type ReconcileResponse struct {
 
 func (x *ReconcileResponse) Reset() {
 	*x = ReconcileResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[38]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3295,7 +3599,7 @@ func (x *ReconcileResponse) String() string {
 func (*ReconcileResponse) ProtoMessage() {}
 
 func (x *ReconcileResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[38]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3308,7 +3612,7 @@ func (x *ReconcileResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconcileResponse.ProtoReflect.Descriptor instead.
 func (*ReconcileResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{38}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *ReconcileResponse) GetSummary() *ReconciliationSummary {
@@ -3368,7 +3672,7 @@ type ReconciliationSummary struct {
 
 func (x *ReconciliationSummary) Reset() {
 	*x = ReconciliationSummary{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[39]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3380,7 +3684,7 @@ func (x *ReconciliationSummary) String() string {
 func (*ReconciliationSummary) ProtoMessage() {}
 
 func (x *ReconciliationSummary) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[39]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3393,7 +3697,7 @@ func (x *ReconciliationSummary) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciliationSummary.ProtoReflect.Descriptor instead.
 func (*ReconciliationSummary) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{39}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *ReconciliationSummary) GetAccount() string {
@@ -3461,7 +3765,7 @@ type ReconciliationReport struct {
 
 func (x *ReconciliationReport) Reset() {
 	*x = ReconciliationReport{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[40]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3473,7 +3777,7 @@ func (x *ReconciliationReport) String() string {
 func (*ReconciliationReport) ProtoMessage() {}
 
 func (x *ReconciliationReport) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[40]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3486,7 +3790,7 @@ func (x *ReconciliationReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciliationReport.ProtoReflect.Descriptor instead.
 func (*ReconciliationReport) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{40}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *ReconciliationReport) GetFirstDay() string {
@@ -3564,7 +3868,7 @@ type ReconciledBalances struct {
 
 func (x *ReconciledBalances) Reset() {
 	*x = ReconciledBalances{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[41]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3576,7 +3880,7 @@ func (x *ReconciledBalances) String() string {
 func (*ReconciledBalances) ProtoMessage() {}
 
 func (x *ReconciledBalances) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[41]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3589,7 +3893,7 @@ func (x *ReconciledBalances) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReconciledBalances.ProtoReflect.Descriptor instead.
 func (*ReconciledBalances) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{41}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *ReconciledBalances) GetBank() string {
@@ -3651,7 +3955,7 @@ type AppliedCounts struct {
 
 func (x *AppliedCounts) Reset() {
 	*x = AppliedCounts{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[42]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3663,7 +3967,7 @@ func (x *AppliedCounts) String() string {
 func (*AppliedCounts) ProtoMessage() {}
 
 func (x *AppliedCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[42]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3676,7 +3980,7 @@ func (x *AppliedCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AppliedCounts.ProtoReflect.Descriptor instead.
 func (*AppliedCounts) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{42}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *AppliedCounts) GetLabelled() uint32 {
@@ -3712,7 +4016,7 @@ type MatchedLine struct {
 
 func (x *MatchedLine) Reset() {
 	*x = MatchedLine{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[43]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3724,7 +4028,7 @@ func (x *MatchedLine) String() string {
 func (*MatchedLine) ProtoMessage() {}
 
 func (x *MatchedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[43]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3737,7 +4041,7 @@ func (x *MatchedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MatchedLine.ProtoReflect.Descriptor instead.
 func (*MatchedLine) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{43}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *MatchedLine) GetLine() uint32 {
@@ -3808,7 +4112,7 @@ type UnmatchedLine struct {
 
 func (x *UnmatchedLine) Reset() {
 	*x = UnmatchedLine{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[44]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3820,7 +4124,7 @@ func (x *UnmatchedLine) String() string {
 func (*UnmatchedLine) ProtoMessage() {}
 
 func (x *UnmatchedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[44]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3833,7 +4137,7 @@ func (x *UnmatchedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnmatchedLine.ProtoReflect.Descriptor instead.
 func (*UnmatchedLine) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{44}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *UnmatchedLine) GetLine() uint32 {
@@ -3896,7 +4200,7 @@ type UnmatchedTransfer struct {
 
 func (x *UnmatchedTransfer) Reset() {
 	*x = UnmatchedTransfer{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[45]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3908,7 +4212,7 @@ func (x *UnmatchedTransfer) String() string {
 func (*UnmatchedTransfer) ProtoMessage() {}
 
 func (x *UnmatchedTransfer) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[45]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3921,7 +4225,7 @@ func (x *UnmatchedTransfer) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UnmatchedTransfer.ProtoReflect.Descriptor instead.
 func (*UnmatchedTransfer) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{45}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *UnmatchedTransfer) GetTransfer() string {
@@ -3956,7 +4260,7 @@ type RefusedLine struct {
 
 func (x *RefusedLine) Reset() {
 	*x = RefusedLine{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[46]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3968,7 +4272,7 @@ func (x *RefusedLine) String() string {
 func (*RefusedLine) ProtoMessage() {}
 
 func (x *RefusedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[46]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3981,7 +4285,7 @@ func (x *RefusedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RefusedLine.ProtoReflect.Descriptor instead.
 func (*RefusedLine) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{46}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RefusedLine) GetLine() uint32 {
@@ -4014,7 +4318,7 @@ type ExportJournalRequest struct {
 	From        *int64       `protobuf:"varint,3,opt,name=from,proto3,oneof" json:"from,omitempty"`
 	To          *int64       `protobuf:"varint,4,opt,name=to,proto3,oneof" json:"to,omitempty"`
 	Consistency *Consistency `protobuf:"bytes,5,opt,name=consistency,proto3" json:"consistency,omitempty"`
-	// The zone in which entries are dated, such as "Europe/Paris" or "+02:00". Default: UTC.
+	// The zone in which entries are dated, such as "Europe/Paris" or "+02:00". Default: the ledger's.
 	TimeZone string `protobuf:"bytes,6,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
 	// The month and day on which the fiscal year begins, such as "04-01". The profit of earlier years opens as retained
 	// earnings. By default, a range of one year is itself the fiscal year, and otherwise the year begins on 1 January.
@@ -4025,7 +4329,7 @@ type ExportJournalRequest struct {
 
 func (x *ExportJournalRequest) Reset() {
 	*x = ExportJournalRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[47]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4037,7 +4341,7 @@ func (x *ExportJournalRequest) String() string {
 func (*ExportJournalRequest) ProtoMessage() {}
 
 func (x *ExportJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[47]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4050,7 +4354,7 @@ func (x *ExportJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportJournalRequest.ProtoReflect.Descriptor instead.
 func (*ExportJournalRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{47}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *ExportJournalRequest) GetLedger() string {
@@ -4116,7 +4420,7 @@ type JournalChunk struct {
 
 func (x *JournalChunk) Reset() {
 	*x = JournalChunk{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[48]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4128,7 +4432,7 @@ func (x *JournalChunk) String() string {
 func (*JournalChunk) ProtoMessage() {}
 
 func (x *JournalChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[48]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4141,7 +4445,7 @@ func (x *JournalChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalChunk.ProtoReflect.Descriptor instead.
 func (*JournalChunk) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{48}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *JournalChunk) GetData() []byte {
@@ -4177,7 +4481,7 @@ type ExportTrialBalanceRequest struct {
 
 func (x *ExportTrialBalanceRequest) Reset() {
 	*x = ExportTrialBalanceRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[49]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4189,7 +4493,7 @@ func (x *ExportTrialBalanceRequest) String() string {
 func (*ExportTrialBalanceRequest) ProtoMessage() {}
 
 func (x *ExportTrialBalanceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[49]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4202,7 +4506,7 @@ func (x *ExportTrialBalanceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExportTrialBalanceRequest.ProtoReflect.Descriptor instead.
 func (*ExportTrialBalanceRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{49}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ExportTrialBalanceRequest) GetReport() *GetReportRequest {
@@ -4230,7 +4534,7 @@ type CsvChunk struct {
 
 func (x *CsvChunk) Reset() {
 	*x = CsvChunk{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[50]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4242,7 +4546,7 @@ func (x *CsvChunk) String() string {
 func (*CsvChunk) ProtoMessage() {}
 
 func (x *CsvChunk) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[50]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4255,7 +4559,7 @@ func (x *CsvChunk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CsvChunk.ProtoReflect.Descriptor instead.
 func (*CsvChunk) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{50}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *CsvChunk) GetData() []byte {
@@ -4282,7 +4586,7 @@ type ImportTurnRequest struct {
 
 func (x *ImportTurnRequest) Reset() {
 	*x = ImportTurnRequest{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[51]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[56]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4294,7 +4598,7 @@ func (x *ImportTurnRequest) String() string {
 func (*ImportTurnRequest) ProtoMessage() {}
 
 func (x *ImportTurnRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[51]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[56]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4307,7 +4611,7 @@ func (x *ImportTurnRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportTurnRequest.ProtoReflect.Descriptor instead.
 func (*ImportTurnRequest) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{51}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{56}
 }
 
 func (x *ImportTurnRequest) GetStep() string {
@@ -4351,7 +4655,7 @@ type ImportTurnResponse struct {
 
 func (x *ImportTurnResponse) Reset() {
 	*x = ImportTurnResponse{}
-	mi := &file_ledger_v1_accounting_proto_msgTypes[52]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[57]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4363,7 +4667,7 @@ func (x *ImportTurnResponse) String() string {
 func (*ImportTurnResponse) ProtoMessage() {}
 
 func (x *ImportTurnResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_accounting_proto_msgTypes[52]
+	mi := &file_ledger_v1_accounting_proto_msgTypes[57]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4376,7 +4680,7 @@ func (x *ImportTurnResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportTurnResponse.ProtoReflect.Descriptor instead.
 func (*ImportTurnResponse) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{52}
+	return file_ledger_v1_accounting_proto_rawDescGZIP(), []int{57}
 }
 
 func (x *ImportTurnResponse) GetGranted() bool {
@@ -4406,7 +4710,7 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\n" +
 	"\x1aledger/v1/accounting.proto\x12\tledger.v1\x1a\x16ledger/v1/ledger.proto\x1a\x16ledger/v1/record.proto\"N\n" +
 	"\x12ListLedgersRequest\x128\n" +
-	"\vconsistency\x18\x01 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"\xda\x02\n" +
+	"\vconsistency\x18\x01 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"\xf7\x02\n" +
 	"\n" +
 	"LedgerInfo\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x14\n" +
@@ -4415,13 +4719,33 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\brounding\x18\x04 \x01(\x0e2\x13.ledger.v1.RoundingR\brounding\x123\n" +
 	"\x13default_min_balance\x18\x05 \x01(\tH\x00R\x11defaultMinBalance\x88\x01\x01\x123\n" +
 	"\x13default_max_balance\x18\x06 \x01(\tH\x01R\x11defaultMaxBalance\x88\x01\x01\x12(\n" +
-	"\rclosed_before\x18\a \x01(\x03H\x02R\fclosedBefore\x88\x01\x01B\x16\n" +
+	"\rclosed_before\x18\a \x01(\x03H\x02R\fclosedBefore\x88\x01\x01\x12\x1b\n" +
+	"\ttime_zone\x18\b \x01(\tR\btimeZoneB\x16\n" +
 	"\x14_default_min_balanceB\x16\n" +
 	"\x14_default_max_balanceB\x10\n" +
 	"\x0e_closed_before\"{\n" +
 	"\x13ListLedgersResponse\x12/\n" +
 	"\aledgers\x18\x01 \x03(\v2\x15.ledger.v1.LedgerInfoR\aledgers\x123\n" +
-	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xdd\x02\n" +
+	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"I\n" +
+	"\x12SetTimeZoneRequest\x12\x16\n" +
+	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x1b\n" +
+	"\ttime_zone\x18\x02 \x01(\tR\btimeZone\"g\n" +
+	"\x13SetTimeZoneResponse\x12\x1b\n" +
+	"\ttime_zone\x18\x01 \x01(\tR\btimeZone\x123\n" +
+	"\bposition\x18\x02 \x01(\v2\x17.ledger.v1.ReadPositionR\bposition\"\xa0\x01\n" +
+	"\vZoneSubject\x12\x18\n" +
+	"\aledgers\x18\x01 \x03(\tR\aledgers\x12\x1a\n" +
+	"\baccounts\x18\x02 \x03(\tR\baccounts\x12\x18\n" +
+	"\ahandles\x18\x03 \x03(\x04R\ahandles\x12\x1b\n" +
+	"\trefers_to\x18\x04 \x01(\tR\brefersTo\x12\x0e\n" +
+	"\x02id\x18\x05 \x01(\tR\x02id\x12\x14\n" +
+	"\x05opens\x18\x06 \x01(\tR\x05opens\"\x83\x01\n" +
+	"\x13GetTimeZonesRequest\x122\n" +
+	"\bsubjects\x18\x01 \x03(\v2\x16.ledger.v1.ZoneSubjectR\bsubjects\x128\n" +
+	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\"5\n" +
+	"\x14GetTimeZonesResponse\x12\x1d\n" +
+	"\n" +
+	"time_zones\x18\x01 \x03(\tR\ttimeZones\"\xdd\x02\n" +
 	"\x0eChartEntrySpec\x12\x18\n" +
 	"\apattern\x18\x01 \x01(\tR\apattern\x12*\n" +
 	"\x04type\x18\x02 \x01(\x0e2\x16.ledger.v1.AccountTypeR\x04type\x12 \n" +
@@ -4836,10 +5160,13 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"ReportKind\x12\x11\n" +
 	"\rTRIAL_BALANCE\x10\x00\x12\x11\n" +
 	"\rBALANCE_SHEET\x10\x01\x12\x14\n" +
-	"\x10INCOME_STATEMENT\x10\x022\x9b\t\n" +
+	"\x10INCOME_STATEMENT\x10\x022\xba\n" +
+	"\n" +
 	"\n" +
 	"Accounting\x12L\n" +
-	"\vListLedgers\x12\x1d.ledger.v1.ListLedgersRequest\x1a\x1e.ledger.v1.ListLedgersResponse\x12@\n" +
+	"\vListLedgers\x12\x1d.ledger.v1.ListLedgersRequest\x1a\x1e.ledger.v1.ListLedgersResponse\x12L\n" +
+	"\vSetTimeZone\x12\x1d.ledger.v1.SetTimeZoneRequest\x1a\x1e.ledger.v1.SetTimeZoneResponse\x12O\n" +
+	"\fGetTimeZones\x12\x1e.ledger.v1.GetTimeZonesRequest\x1a\x1f.ledger.v1.GetTimeZonesResponse\x12@\n" +
 	"\bSetChart\x12\x1a.ledger.v1.SetChartRequest\x1a\x18.ledger.v1.ChartResponse\x12@\n" +
 	"\bGetChart\x12\x1a.ledger.v1.GetChartRequest\x1a\x18.ledger.v1.ChartResponse\x12F\n" +
 	"\tGetTotals\x12\x1b.ledger.v1.GetTotalsRequest\x1a\x1c.ledger.v1.GetTotalsResponse\x12@\n" +
@@ -4870,184 +5197,196 @@ func file_ledger_v1_accounting_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_accounting_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_ledger_v1_accounting_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
+var file_ledger_v1_accounting_proto_msgTypes = make([]protoimpl.MessageInfo, 58)
 var file_ledger_v1_accounting_proto_goTypes = []any{
 	(ReportKind)(0),                   // 0: ledger.v1.ReportKind
 	(*ListLedgersRequest)(nil),        // 1: ledger.v1.ListLedgersRequest
 	(*LedgerInfo)(nil),                // 2: ledger.v1.LedgerInfo
 	(*ListLedgersResponse)(nil),       // 3: ledger.v1.ListLedgersResponse
-	(*ChartEntrySpec)(nil),            // 4: ledger.v1.ChartEntrySpec
-	(*SetChartRequest)(nil),           // 5: ledger.v1.SetChartRequest
-	(*GetChartRequest)(nil),           // 6: ledger.v1.GetChartRequest
-	(*ChartResponse)(nil),             // 7: ledger.v1.ChartResponse
-	(*GetTotalsRequest)(nil),          // 8: ledger.v1.GetTotalsRequest
-	(*GetTotalsResponse)(nil),         // 9: ledger.v1.GetTotalsResponse
-	(*GetSumsRequest)(nil),            // 10: ledger.v1.GetSumsRequest
-	(*SumValue)(nil),                  // 11: ledger.v1.SumValue
-	(*Sum)(nil),                       // 12: ledger.v1.Sum
-	(*GetSumsResponse)(nil),           // 13: ledger.v1.GetSumsResponse
-	(*GetStatementRequest)(nil),       // 14: ledger.v1.GetStatementRequest
-	(*StatementRow)(nil),              // 15: ledger.v1.StatementRow
-	(*GetStatementResponse)(nil),      // 16: ledger.v1.GetStatementResponse
-	(*GetDailyBalancesRequest)(nil),   // 17: ledger.v1.GetDailyBalancesRequest
-	(*DailyBalance)(nil),              // 18: ledger.v1.DailyBalance
-	(*GetDailyBalancesResponse)(nil),  // 19: ledger.v1.GetDailyBalancesResponse
-	(*GetReportRequest)(nil),          // 20: ledger.v1.GetReportRequest
-	(*Conversion)(nil),                // 21: ledger.v1.Conversion
-	(*ExchangeRate)(nil),              // 22: ledger.v1.ExchangeRate
-	(*ReportRow)(nil),                 // 23: ledger.v1.ReportRow
-	(*GetReportResponse)(nil),         // 24: ledger.v1.GetReportResponse
-	(*UncoveredAccounts)(nil),         // 25: ledger.v1.UncoveredAccounts
-	(*Earnings)(nil),                  // 26: ledger.v1.Earnings
-	(*ClosePeriodRequest)(nil),        // 27: ledger.v1.ClosePeriodRequest
-	(*ClosePreview)(nil),              // 28: ledger.v1.ClosePreview
-	(*SignedSeal)(nil),                // 29: ledger.v1.SignedSeal
-	(*TypeTotal)(nil),                 // 30: ledger.v1.TypeTotal
-	(*ClosedPeriodInfo)(nil),          // 31: ledger.v1.ClosedPeriodInfo
-	(*ClosePeriodResponse)(nil),       // 32: ledger.v1.ClosePeriodResponse
-	(*ListClosedPeriodsRequest)(nil),  // 33: ledger.v1.ListClosedPeriodsRequest
-	(*ListClosedPeriodsResponse)(nil), // 34: ledger.v1.ListClosedPeriodsResponse
-	(*GetBalanceProofRequest)(nil),    // 35: ledger.v1.GetBalanceProofRequest
-	(*GetBalanceProofResponse)(nil),   // 36: ledger.v1.GetBalanceProofResponse
-	(*ReconcileRequest)(nil),          // 37: ledger.v1.ReconcileRequest
-	(*ManualMatch)(nil),               // 38: ledger.v1.ManualMatch
-	(*ReconcileResponse)(nil),         // 39: ledger.v1.ReconcileResponse
-	(*ReconciliationSummary)(nil),     // 40: ledger.v1.ReconciliationSummary
-	(*ReconciliationReport)(nil),      // 41: ledger.v1.ReconciliationReport
-	(*ReconciledBalances)(nil),        // 42: ledger.v1.ReconciledBalances
-	(*AppliedCounts)(nil),             // 43: ledger.v1.AppliedCounts
-	(*MatchedLine)(nil),               // 44: ledger.v1.MatchedLine
-	(*UnmatchedLine)(nil),             // 45: ledger.v1.UnmatchedLine
-	(*UnmatchedTransfer)(nil),         // 46: ledger.v1.UnmatchedTransfer
-	(*RefusedLine)(nil),               // 47: ledger.v1.RefusedLine
-	(*ExportJournalRequest)(nil),      // 48: ledger.v1.ExportJournalRequest
-	(*JournalChunk)(nil),              // 49: ledger.v1.JournalChunk
-	(*ExportTrialBalanceRequest)(nil), // 50: ledger.v1.ExportTrialBalanceRequest
-	(*CsvChunk)(nil),                  // 51: ledger.v1.CsvChunk
-	(*ImportTurnRequest)(nil),         // 52: ledger.v1.ImportTurnRequest
-	(*ImportTurnResponse)(nil),        // 53: ledger.v1.ImportTurnResponse
-	(*Consistency)(nil),               // 54: ledger.v1.Consistency
-	(Rounding)(0),                     // 55: ledger.v1.Rounding
-	(*ReadPosition)(nil),              // 56: ledger.v1.ReadPosition
-	(AccountType)(0),                  // 57: ledger.v1.AccountType
-	(*SpendingLimit)(nil),             // 58: ledger.v1.SpendingLimit
-	(*PointInTime)(nil),               // 59: ledger.v1.PointInTime
-	(*Label)(nil),                     // 60: ledger.v1.Label
-	(TimeBasis)(0),                    // 61: ledger.v1.TimeBasis
-	(*StatementEntry)(nil),            // 62: ledger.v1.StatementEntry
-	(*Balance)(nil),                   // 63: ledger.v1.Balance
-	(Side)(0),                         // 64: ledger.v1.Side
+	(*SetTimeZoneRequest)(nil),        // 4: ledger.v1.SetTimeZoneRequest
+	(*SetTimeZoneResponse)(nil),       // 5: ledger.v1.SetTimeZoneResponse
+	(*ZoneSubject)(nil),               // 6: ledger.v1.ZoneSubject
+	(*GetTimeZonesRequest)(nil),       // 7: ledger.v1.GetTimeZonesRequest
+	(*GetTimeZonesResponse)(nil),      // 8: ledger.v1.GetTimeZonesResponse
+	(*ChartEntrySpec)(nil),            // 9: ledger.v1.ChartEntrySpec
+	(*SetChartRequest)(nil),           // 10: ledger.v1.SetChartRequest
+	(*GetChartRequest)(nil),           // 11: ledger.v1.GetChartRequest
+	(*ChartResponse)(nil),             // 12: ledger.v1.ChartResponse
+	(*GetTotalsRequest)(nil),          // 13: ledger.v1.GetTotalsRequest
+	(*GetTotalsResponse)(nil),         // 14: ledger.v1.GetTotalsResponse
+	(*GetSumsRequest)(nil),            // 15: ledger.v1.GetSumsRequest
+	(*SumValue)(nil),                  // 16: ledger.v1.SumValue
+	(*Sum)(nil),                       // 17: ledger.v1.Sum
+	(*GetSumsResponse)(nil),           // 18: ledger.v1.GetSumsResponse
+	(*GetStatementRequest)(nil),       // 19: ledger.v1.GetStatementRequest
+	(*StatementRow)(nil),              // 20: ledger.v1.StatementRow
+	(*GetStatementResponse)(nil),      // 21: ledger.v1.GetStatementResponse
+	(*GetDailyBalancesRequest)(nil),   // 22: ledger.v1.GetDailyBalancesRequest
+	(*DailyBalance)(nil),              // 23: ledger.v1.DailyBalance
+	(*GetDailyBalancesResponse)(nil),  // 24: ledger.v1.GetDailyBalancesResponse
+	(*GetReportRequest)(nil),          // 25: ledger.v1.GetReportRequest
+	(*Conversion)(nil),                // 26: ledger.v1.Conversion
+	(*ExchangeRate)(nil),              // 27: ledger.v1.ExchangeRate
+	(*ReportRow)(nil),                 // 28: ledger.v1.ReportRow
+	(*GetReportResponse)(nil),         // 29: ledger.v1.GetReportResponse
+	(*UncoveredAccounts)(nil),         // 30: ledger.v1.UncoveredAccounts
+	(*Earnings)(nil),                  // 31: ledger.v1.Earnings
+	(*ClosePeriodRequest)(nil),        // 32: ledger.v1.ClosePeriodRequest
+	(*ClosePreview)(nil),              // 33: ledger.v1.ClosePreview
+	(*SignedSeal)(nil),                // 34: ledger.v1.SignedSeal
+	(*TypeTotal)(nil),                 // 35: ledger.v1.TypeTotal
+	(*ClosedPeriodInfo)(nil),          // 36: ledger.v1.ClosedPeriodInfo
+	(*ClosePeriodResponse)(nil),       // 37: ledger.v1.ClosePeriodResponse
+	(*ListClosedPeriodsRequest)(nil),  // 38: ledger.v1.ListClosedPeriodsRequest
+	(*ListClosedPeriodsResponse)(nil), // 39: ledger.v1.ListClosedPeriodsResponse
+	(*GetBalanceProofRequest)(nil),    // 40: ledger.v1.GetBalanceProofRequest
+	(*GetBalanceProofResponse)(nil),   // 41: ledger.v1.GetBalanceProofResponse
+	(*ReconcileRequest)(nil),          // 42: ledger.v1.ReconcileRequest
+	(*ManualMatch)(nil),               // 43: ledger.v1.ManualMatch
+	(*ReconcileResponse)(nil),         // 44: ledger.v1.ReconcileResponse
+	(*ReconciliationSummary)(nil),     // 45: ledger.v1.ReconciliationSummary
+	(*ReconciliationReport)(nil),      // 46: ledger.v1.ReconciliationReport
+	(*ReconciledBalances)(nil),        // 47: ledger.v1.ReconciledBalances
+	(*AppliedCounts)(nil),             // 48: ledger.v1.AppliedCounts
+	(*MatchedLine)(nil),               // 49: ledger.v1.MatchedLine
+	(*UnmatchedLine)(nil),             // 50: ledger.v1.UnmatchedLine
+	(*UnmatchedTransfer)(nil),         // 51: ledger.v1.UnmatchedTransfer
+	(*RefusedLine)(nil),               // 52: ledger.v1.RefusedLine
+	(*ExportJournalRequest)(nil),      // 53: ledger.v1.ExportJournalRequest
+	(*JournalChunk)(nil),              // 54: ledger.v1.JournalChunk
+	(*ExportTrialBalanceRequest)(nil), // 55: ledger.v1.ExportTrialBalanceRequest
+	(*CsvChunk)(nil),                  // 56: ledger.v1.CsvChunk
+	(*ImportTurnRequest)(nil),         // 57: ledger.v1.ImportTurnRequest
+	(*ImportTurnResponse)(nil),        // 58: ledger.v1.ImportTurnResponse
+	(*Consistency)(nil),               // 59: ledger.v1.Consistency
+	(Rounding)(0),                     // 60: ledger.v1.Rounding
+	(*ReadPosition)(nil),              // 61: ledger.v1.ReadPosition
+	(AccountType)(0),                  // 62: ledger.v1.AccountType
+	(*SpendingLimit)(nil),             // 63: ledger.v1.SpendingLimit
+	(*PointInTime)(nil),               // 64: ledger.v1.PointInTime
+	(*Label)(nil),                     // 65: ledger.v1.Label
+	(TimeBasis)(0),                    // 66: ledger.v1.TimeBasis
+	(*StatementEntry)(nil),            // 67: ledger.v1.StatementEntry
+	(*Balance)(nil),                   // 68: ledger.v1.Balance
+	(Side)(0),                         // 69: ledger.v1.Side
 }
 var file_ledger_v1_accounting_proto_depIdxs = []int32{
-	54, // 0: ledger.v1.ListLedgersRequest.consistency:type_name -> ledger.v1.Consistency
-	55, // 1: ledger.v1.LedgerInfo.rounding:type_name -> ledger.v1.Rounding
+	59, // 0: ledger.v1.ListLedgersRequest.consistency:type_name -> ledger.v1.Consistency
+	60, // 1: ledger.v1.LedgerInfo.rounding:type_name -> ledger.v1.Rounding
 	2,  // 2: ledger.v1.ListLedgersResponse.ledgers:type_name -> ledger.v1.LedgerInfo
-	56, // 3: ledger.v1.ListLedgersResponse.position:type_name -> ledger.v1.ReadPosition
-	57, // 4: ledger.v1.ChartEntrySpec.type:type_name -> ledger.v1.AccountType
-	58, // 5: ledger.v1.ChartEntrySpec.spending_limits:type_name -> ledger.v1.SpendingLimit
-	4,  // 6: ledger.v1.SetChartRequest.accounts:type_name -> ledger.v1.ChartEntrySpec
-	54, // 7: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
-	4,  // 8: ledger.v1.ChartResponse.accounts:type_name -> ledger.v1.ChartEntrySpec
-	56, // 9: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
-	59, // 10: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
-	54, // 11: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
-	56, // 12: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
-	60, // 13: ledger.v1.GetSumsRequest.labels:type_name -> ledger.v1.Label
-	61, // 14: ledger.v1.GetSumsRequest.by:type_name -> ledger.v1.TimeBasis
-	21, // 15: ledger.v1.GetSumsRequest.conversion:type_name -> ledger.v1.Conversion
-	54, // 16: ledger.v1.GetSumsRequest.consistency:type_name -> ledger.v1.Consistency
-	11, // 17: ledger.v1.Sum.values:type_name -> ledger.v1.SumValue
-	12, // 18: ledger.v1.GetSumsResponse.rows:type_name -> ledger.v1.Sum
-	12, // 19: ledger.v1.GetSumsResponse.rounding:type_name -> ledger.v1.Sum
-	12, // 20: ledger.v1.GetSumsResponse.total:type_name -> ledger.v1.Sum
-	21, // 21: ledger.v1.GetSumsResponse.conversion:type_name -> ledger.v1.Conversion
-	56, // 22: ledger.v1.GetSumsResponse.position:type_name -> ledger.v1.ReadPosition
-	61, // 23: ledger.v1.GetStatementRequest.by:type_name -> ledger.v1.TimeBasis
-	60, // 24: ledger.v1.GetStatementRequest.labels:type_name -> ledger.v1.Label
-	54, // 25: ledger.v1.GetStatementRequest.consistency:type_name -> ledger.v1.Consistency
-	60, // 26: ledger.v1.StatementRow.labels:type_name -> ledger.v1.Label
-	62, // 27: ledger.v1.StatementRow.entry:type_name -> ledger.v1.StatementEntry
-	15, // 28: ledger.v1.GetStatementResponse.rows:type_name -> ledger.v1.StatementRow
-	56, // 29: ledger.v1.GetStatementResponse.position:type_name -> ledger.v1.ReadPosition
-	63, // 30: ledger.v1.GetStatementResponse.opening:type_name -> ledger.v1.Balance
-	63, // 31: ledger.v1.GetStatementResponse.closing:type_name -> ledger.v1.Balance
-	61, // 32: ledger.v1.GetDailyBalancesRequest.by:type_name -> ledger.v1.TimeBasis
-	54, // 33: ledger.v1.GetDailyBalancesRequest.consistency:type_name -> ledger.v1.Consistency
-	18, // 34: ledger.v1.GetDailyBalancesResponse.days:type_name -> ledger.v1.DailyBalance
-	56, // 35: ledger.v1.GetDailyBalancesResponse.position:type_name -> ledger.v1.ReadPosition
-	0,  // 36: ledger.v1.GetReportRequest.kind:type_name -> ledger.v1.ReportKind
-	61, // 37: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
-	54, // 38: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
-	21, // 39: ledger.v1.GetReportRequest.conversion:type_name -> ledger.v1.Conversion
-	22, // 40: ledger.v1.Conversion.rates:type_name -> ledger.v1.ExchangeRate
-	57, // 41: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
-	23, // 42: ledger.v1.GetReportResponse.rows:type_name -> ledger.v1.ReportRow
-	23, // 43: ledger.v1.GetReportResponse.types:type_name -> ledger.v1.ReportRow
-	23, // 44: ledger.v1.GetReportResponse.total:type_name -> ledger.v1.ReportRow
-	56, // 45: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
-	25, // 46: ledger.v1.GetReportResponse.uncovered:type_name -> ledger.v1.UncoveredAccounts
-	26, // 47: ledger.v1.GetReportResponse.earnings:type_name -> ledger.v1.Earnings
-	21, // 48: ledger.v1.GetReportResponse.conversion:type_name -> ledger.v1.Conversion
-	30, // 49: ledger.v1.ClosePreview.totals:type_name -> ledger.v1.TypeTotal
-	57, // 50: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
-	29, // 51: ledger.v1.ClosedPeriodInfo.seal:type_name -> ledger.v1.SignedSeal
-	30, // 52: ledger.v1.ClosedPeriodInfo.totals:type_name -> ledger.v1.TypeTotal
-	31, // 53: ledger.v1.ClosePeriodResponse.period:type_name -> ledger.v1.ClosedPeriodInfo
-	56, // 54: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
-	28, // 55: ledger.v1.ClosePeriodResponse.preview:type_name -> ledger.v1.ClosePreview
-	54, // 56: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
-	31, // 57: ledger.v1.ListClosedPeriodsResponse.periods:type_name -> ledger.v1.ClosedPeriodInfo
-	56, // 58: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
-	29, // 59: ledger.v1.GetBalanceProofResponse.seal:type_name -> ledger.v1.SignedSeal
-	64, // 60: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
-	38, // 61: ledger.v1.ReconcileRequest.match:type_name -> ledger.v1.ManualMatch
-	40, // 62: ledger.v1.ReconcileResponse.summary:type_name -> ledger.v1.ReconciliationSummary
-	44, // 63: ledger.v1.ReconcileResponse.matched:type_name -> ledger.v1.MatchedLine
-	45, // 64: ledger.v1.ReconcileResponse.only_at_bank:type_name -> ledger.v1.UnmatchedLine
-	46, // 65: ledger.v1.ReconcileResponse.only_in_ledger:type_name -> ledger.v1.UnmatchedTransfer
-	47, // 66: ledger.v1.ReconcileResponse.refused:type_name -> ledger.v1.RefusedLine
-	56, // 67: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
-	64, // 68: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
-	42, // 69: ledger.v1.ReconciliationSummary.balances:type_name -> ledger.v1.ReconciledBalances
-	43, // 70: ledger.v1.ReconciliationSummary.applied:type_name -> ledger.v1.AppliedCounts
-	41, // 71: ledger.v1.ReconciliationSummary.report:type_name -> ledger.v1.ReconciliationReport
-	54, // 72: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
-	20, // 73: ledger.v1.ExportTrialBalanceRequest.report:type_name -> ledger.v1.GetReportRequest
-	1,  // 74: ledger.v1.Accounting.ListLedgers:input_type -> ledger.v1.ListLedgersRequest
-	5,  // 75: ledger.v1.Accounting.SetChart:input_type -> ledger.v1.SetChartRequest
-	6,  // 76: ledger.v1.Accounting.GetChart:input_type -> ledger.v1.GetChartRequest
-	8,  // 77: ledger.v1.Accounting.GetTotals:input_type -> ledger.v1.GetTotalsRequest
-	10, // 78: ledger.v1.Accounting.GetSums:input_type -> ledger.v1.GetSumsRequest
-	20, // 79: ledger.v1.Accounting.GetReport:input_type -> ledger.v1.GetReportRequest
-	50, // 80: ledger.v1.Accounting.ExportTrialBalance:input_type -> ledger.v1.ExportTrialBalanceRequest
-	27, // 81: ledger.v1.Accounting.ClosePeriod:input_type -> ledger.v1.ClosePeriodRequest
-	33, // 82: ledger.v1.Accounting.ListClosedPeriods:input_type -> ledger.v1.ListClosedPeriodsRequest
-	35, // 83: ledger.v1.Accounting.GetBalanceProof:input_type -> ledger.v1.GetBalanceProofRequest
-	37, // 84: ledger.v1.Accounting.Reconcile:input_type -> ledger.v1.ReconcileRequest
-	48, // 85: ledger.v1.Accounting.ExportJournal:input_type -> ledger.v1.ExportJournalRequest
-	14, // 86: ledger.v1.Accounting.GetStatement:input_type -> ledger.v1.GetStatementRequest
-	17, // 87: ledger.v1.Accounting.GetDailyBalances:input_type -> ledger.v1.GetDailyBalancesRequest
-	52, // 88: ledger.v1.Accounting.ImportTurn:input_type -> ledger.v1.ImportTurnRequest
-	3,  // 89: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
-	7,  // 90: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
-	7,  // 91: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
-	9,  // 92: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
-	13, // 93: ledger.v1.Accounting.GetSums:output_type -> ledger.v1.GetSumsResponse
-	24, // 94: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
-	51, // 95: ledger.v1.Accounting.ExportTrialBalance:output_type -> ledger.v1.CsvChunk
-	32, // 96: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
-	34, // 97: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
-	36, // 98: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
-	39, // 99: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
-	49, // 100: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
-	16, // 101: ledger.v1.Accounting.GetStatement:output_type -> ledger.v1.GetStatementResponse
-	19, // 102: ledger.v1.Accounting.GetDailyBalances:output_type -> ledger.v1.GetDailyBalancesResponse
-	53, // 103: ledger.v1.Accounting.ImportTurn:output_type -> ledger.v1.ImportTurnResponse
-	89, // [89:104] is the sub-list for method output_type
-	74, // [74:89] is the sub-list for method input_type
-	74, // [74:74] is the sub-list for extension type_name
-	74, // [74:74] is the sub-list for extension extendee
-	0,  // [0:74] is the sub-list for field type_name
+	61, // 3: ledger.v1.ListLedgersResponse.position:type_name -> ledger.v1.ReadPosition
+	61, // 4: ledger.v1.SetTimeZoneResponse.position:type_name -> ledger.v1.ReadPosition
+	6,  // 5: ledger.v1.GetTimeZonesRequest.subjects:type_name -> ledger.v1.ZoneSubject
+	59, // 6: ledger.v1.GetTimeZonesRequest.consistency:type_name -> ledger.v1.Consistency
+	62, // 7: ledger.v1.ChartEntrySpec.type:type_name -> ledger.v1.AccountType
+	63, // 8: ledger.v1.ChartEntrySpec.spending_limits:type_name -> ledger.v1.SpendingLimit
+	9,  // 9: ledger.v1.SetChartRequest.accounts:type_name -> ledger.v1.ChartEntrySpec
+	59, // 10: ledger.v1.GetChartRequest.consistency:type_name -> ledger.v1.Consistency
+	9,  // 11: ledger.v1.ChartResponse.accounts:type_name -> ledger.v1.ChartEntrySpec
+	61, // 12: ledger.v1.ChartResponse.position:type_name -> ledger.v1.ReadPosition
+	64, // 13: ledger.v1.GetTotalsRequest.at:type_name -> ledger.v1.PointInTime
+	59, // 14: ledger.v1.GetTotalsRequest.consistency:type_name -> ledger.v1.Consistency
+	61, // 15: ledger.v1.GetTotalsResponse.position:type_name -> ledger.v1.ReadPosition
+	65, // 16: ledger.v1.GetSumsRequest.labels:type_name -> ledger.v1.Label
+	66, // 17: ledger.v1.GetSumsRequest.by:type_name -> ledger.v1.TimeBasis
+	26, // 18: ledger.v1.GetSumsRequest.conversion:type_name -> ledger.v1.Conversion
+	59, // 19: ledger.v1.GetSumsRequest.consistency:type_name -> ledger.v1.Consistency
+	16, // 20: ledger.v1.Sum.values:type_name -> ledger.v1.SumValue
+	17, // 21: ledger.v1.GetSumsResponse.rows:type_name -> ledger.v1.Sum
+	17, // 22: ledger.v1.GetSumsResponse.rounding:type_name -> ledger.v1.Sum
+	17, // 23: ledger.v1.GetSumsResponse.total:type_name -> ledger.v1.Sum
+	26, // 24: ledger.v1.GetSumsResponse.conversion:type_name -> ledger.v1.Conversion
+	61, // 25: ledger.v1.GetSumsResponse.position:type_name -> ledger.v1.ReadPosition
+	66, // 26: ledger.v1.GetStatementRequest.by:type_name -> ledger.v1.TimeBasis
+	65, // 27: ledger.v1.GetStatementRequest.labels:type_name -> ledger.v1.Label
+	59, // 28: ledger.v1.GetStatementRequest.consistency:type_name -> ledger.v1.Consistency
+	65, // 29: ledger.v1.StatementRow.labels:type_name -> ledger.v1.Label
+	67, // 30: ledger.v1.StatementRow.entry:type_name -> ledger.v1.StatementEntry
+	20, // 31: ledger.v1.GetStatementResponse.rows:type_name -> ledger.v1.StatementRow
+	61, // 32: ledger.v1.GetStatementResponse.position:type_name -> ledger.v1.ReadPosition
+	68, // 33: ledger.v1.GetStatementResponse.opening:type_name -> ledger.v1.Balance
+	68, // 34: ledger.v1.GetStatementResponse.closing:type_name -> ledger.v1.Balance
+	66, // 35: ledger.v1.GetDailyBalancesRequest.by:type_name -> ledger.v1.TimeBasis
+	59, // 36: ledger.v1.GetDailyBalancesRequest.consistency:type_name -> ledger.v1.Consistency
+	23, // 37: ledger.v1.GetDailyBalancesResponse.days:type_name -> ledger.v1.DailyBalance
+	61, // 38: ledger.v1.GetDailyBalancesResponse.position:type_name -> ledger.v1.ReadPosition
+	0,  // 39: ledger.v1.GetReportRequest.kind:type_name -> ledger.v1.ReportKind
+	66, // 40: ledger.v1.GetReportRequest.by:type_name -> ledger.v1.TimeBasis
+	59, // 41: ledger.v1.GetReportRequest.consistency:type_name -> ledger.v1.Consistency
+	26, // 42: ledger.v1.GetReportRequest.conversion:type_name -> ledger.v1.Conversion
+	27, // 43: ledger.v1.Conversion.rates:type_name -> ledger.v1.ExchangeRate
+	62, // 44: ledger.v1.ReportRow.type:type_name -> ledger.v1.AccountType
+	28, // 45: ledger.v1.GetReportResponse.rows:type_name -> ledger.v1.ReportRow
+	28, // 46: ledger.v1.GetReportResponse.types:type_name -> ledger.v1.ReportRow
+	28, // 47: ledger.v1.GetReportResponse.total:type_name -> ledger.v1.ReportRow
+	61, // 48: ledger.v1.GetReportResponse.position:type_name -> ledger.v1.ReadPosition
+	30, // 49: ledger.v1.GetReportResponse.uncovered:type_name -> ledger.v1.UncoveredAccounts
+	31, // 50: ledger.v1.GetReportResponse.earnings:type_name -> ledger.v1.Earnings
+	26, // 51: ledger.v1.GetReportResponse.conversion:type_name -> ledger.v1.Conversion
+	35, // 52: ledger.v1.ClosePreview.totals:type_name -> ledger.v1.TypeTotal
+	62, // 53: ledger.v1.TypeTotal.type:type_name -> ledger.v1.AccountType
+	34, // 54: ledger.v1.ClosedPeriodInfo.seal:type_name -> ledger.v1.SignedSeal
+	35, // 55: ledger.v1.ClosedPeriodInfo.totals:type_name -> ledger.v1.TypeTotal
+	36, // 56: ledger.v1.ClosePeriodResponse.period:type_name -> ledger.v1.ClosedPeriodInfo
+	61, // 57: ledger.v1.ClosePeriodResponse.position:type_name -> ledger.v1.ReadPosition
+	33, // 58: ledger.v1.ClosePeriodResponse.preview:type_name -> ledger.v1.ClosePreview
+	59, // 59: ledger.v1.ListClosedPeriodsRequest.consistency:type_name -> ledger.v1.Consistency
+	36, // 60: ledger.v1.ListClosedPeriodsResponse.periods:type_name -> ledger.v1.ClosedPeriodInfo
+	61, // 61: ledger.v1.ListClosedPeriodsResponse.position:type_name -> ledger.v1.ReadPosition
+	34, // 62: ledger.v1.GetBalanceProofResponse.seal:type_name -> ledger.v1.SignedSeal
+	69, // 63: ledger.v1.ReconcileRequest.money_in:type_name -> ledger.v1.Side
+	43, // 64: ledger.v1.ReconcileRequest.match:type_name -> ledger.v1.ManualMatch
+	45, // 65: ledger.v1.ReconcileResponse.summary:type_name -> ledger.v1.ReconciliationSummary
+	49, // 66: ledger.v1.ReconcileResponse.matched:type_name -> ledger.v1.MatchedLine
+	50, // 67: ledger.v1.ReconcileResponse.only_at_bank:type_name -> ledger.v1.UnmatchedLine
+	51, // 68: ledger.v1.ReconcileResponse.only_in_ledger:type_name -> ledger.v1.UnmatchedTransfer
+	52, // 69: ledger.v1.ReconcileResponse.refused:type_name -> ledger.v1.RefusedLine
+	61, // 70: ledger.v1.ReconcileResponse.position:type_name -> ledger.v1.ReadPosition
+	69, // 71: ledger.v1.ReconciliationSummary.money_in:type_name -> ledger.v1.Side
+	47, // 72: ledger.v1.ReconciliationSummary.balances:type_name -> ledger.v1.ReconciledBalances
+	48, // 73: ledger.v1.ReconciliationSummary.applied:type_name -> ledger.v1.AppliedCounts
+	46, // 74: ledger.v1.ReconciliationSummary.report:type_name -> ledger.v1.ReconciliationReport
+	59, // 75: ledger.v1.ExportJournalRequest.consistency:type_name -> ledger.v1.Consistency
+	25, // 76: ledger.v1.ExportTrialBalanceRequest.report:type_name -> ledger.v1.GetReportRequest
+	1,  // 77: ledger.v1.Accounting.ListLedgers:input_type -> ledger.v1.ListLedgersRequest
+	4,  // 78: ledger.v1.Accounting.SetTimeZone:input_type -> ledger.v1.SetTimeZoneRequest
+	7,  // 79: ledger.v1.Accounting.GetTimeZones:input_type -> ledger.v1.GetTimeZonesRequest
+	10, // 80: ledger.v1.Accounting.SetChart:input_type -> ledger.v1.SetChartRequest
+	11, // 81: ledger.v1.Accounting.GetChart:input_type -> ledger.v1.GetChartRequest
+	13, // 82: ledger.v1.Accounting.GetTotals:input_type -> ledger.v1.GetTotalsRequest
+	15, // 83: ledger.v1.Accounting.GetSums:input_type -> ledger.v1.GetSumsRequest
+	25, // 84: ledger.v1.Accounting.GetReport:input_type -> ledger.v1.GetReportRequest
+	55, // 85: ledger.v1.Accounting.ExportTrialBalance:input_type -> ledger.v1.ExportTrialBalanceRequest
+	32, // 86: ledger.v1.Accounting.ClosePeriod:input_type -> ledger.v1.ClosePeriodRequest
+	38, // 87: ledger.v1.Accounting.ListClosedPeriods:input_type -> ledger.v1.ListClosedPeriodsRequest
+	40, // 88: ledger.v1.Accounting.GetBalanceProof:input_type -> ledger.v1.GetBalanceProofRequest
+	42, // 89: ledger.v1.Accounting.Reconcile:input_type -> ledger.v1.ReconcileRequest
+	53, // 90: ledger.v1.Accounting.ExportJournal:input_type -> ledger.v1.ExportJournalRequest
+	19, // 91: ledger.v1.Accounting.GetStatement:input_type -> ledger.v1.GetStatementRequest
+	22, // 92: ledger.v1.Accounting.GetDailyBalances:input_type -> ledger.v1.GetDailyBalancesRequest
+	57, // 93: ledger.v1.Accounting.ImportTurn:input_type -> ledger.v1.ImportTurnRequest
+	3,  // 94: ledger.v1.Accounting.ListLedgers:output_type -> ledger.v1.ListLedgersResponse
+	5,  // 95: ledger.v1.Accounting.SetTimeZone:output_type -> ledger.v1.SetTimeZoneResponse
+	8,  // 96: ledger.v1.Accounting.GetTimeZones:output_type -> ledger.v1.GetTimeZonesResponse
+	12, // 97: ledger.v1.Accounting.SetChart:output_type -> ledger.v1.ChartResponse
+	12, // 98: ledger.v1.Accounting.GetChart:output_type -> ledger.v1.ChartResponse
+	14, // 99: ledger.v1.Accounting.GetTotals:output_type -> ledger.v1.GetTotalsResponse
+	18, // 100: ledger.v1.Accounting.GetSums:output_type -> ledger.v1.GetSumsResponse
+	29, // 101: ledger.v1.Accounting.GetReport:output_type -> ledger.v1.GetReportResponse
+	56, // 102: ledger.v1.Accounting.ExportTrialBalance:output_type -> ledger.v1.CsvChunk
+	37, // 103: ledger.v1.Accounting.ClosePeriod:output_type -> ledger.v1.ClosePeriodResponse
+	39, // 104: ledger.v1.Accounting.ListClosedPeriods:output_type -> ledger.v1.ListClosedPeriodsResponse
+	41, // 105: ledger.v1.Accounting.GetBalanceProof:output_type -> ledger.v1.GetBalanceProofResponse
+	44, // 106: ledger.v1.Accounting.Reconcile:output_type -> ledger.v1.ReconcileResponse
+	54, // 107: ledger.v1.Accounting.ExportJournal:output_type -> ledger.v1.JournalChunk
+	21, // 108: ledger.v1.Accounting.GetStatement:output_type -> ledger.v1.GetStatementResponse
+	24, // 109: ledger.v1.Accounting.GetDailyBalances:output_type -> ledger.v1.GetDailyBalancesResponse
+	58, // 110: ledger.v1.Accounting.ImportTurn:output_type -> ledger.v1.ImportTurnResponse
+	94, // [94:111] is the sub-list for method output_type
+	77, // [77:94] is the sub-list for method input_type
+	77, // [77:77] is the sub-list for extension type_name
+	77, // [77:77] is the sub-list for extension extendee
+	0,  // [0:77] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_accounting_proto_init() }
@@ -5058,33 +5397,33 @@ func file_ledger_v1_accounting_proto_init() {
 	file_ledger_v1_ledger_proto_init()
 	file_ledger_v1_record_proto_init()
 	file_ledger_v1_accounting_proto_msgTypes[1].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[3].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[5].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[7].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[8].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[9].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[10].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[12].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[13].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[14].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[15].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[16].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[19].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[23].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[27].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[34].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[36].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[40].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[17].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[18].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[20].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[21].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[24].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[28].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[32].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[39].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[41].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[43].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[44].OneofWrappers = []any{}
-	file_ledger_v1_accounting_proto_msgTypes[47].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[45].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[46].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[48].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[49].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[52].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_accounting_proto_rawDesc), len(file_ledger_v1_accounting_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   53,
+			NumMessages:   58,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -24,6 +24,8 @@ const _ = grpc.SupportPackageIsVersion9
 
 const (
 	Accounting_ListLedgers_FullMethodName        = "/ledger.v1.Accounting/ListLedgers"
+	Accounting_SetTimeZone_FullMethodName        = "/ledger.v1.Accounting/SetTimeZone"
+	Accounting_GetTimeZones_FullMethodName       = "/ledger.v1.Accounting/GetTimeZones"
 	Accounting_SetChart_FullMethodName           = "/ledger.v1.Accounting/SetChart"
 	Accounting_GetChart_FullMethodName           = "/ledger.v1.Accounting/GetChart"
 	Accounting_GetTotals_FullMethodName          = "/ledger.v1.Accounting/GetTotals"
@@ -46,12 +48,17 @@ const (
 type AccountingClient interface {
 	// Lists the ledgers with their settings.
 	ListLedgers(ctx context.Context, in *ListLedgersRequest, opts ...grpc.CallOption) (*ListLedgersResponse, error)
+	// Sets the zone of all days that are given without one. No stored time, closed period or spending limit changes. It
+	// requires rules version 10, and is safe to retry.
+	SetTimeZone(ctx context.Context, in *SetTimeZoneRequest, opts ...grpc.CallOption) (*SetTimeZoneResponse, error)
+	// Tells a client in which zone to read the days of its requests.
+	GetTimeZones(ctx context.Context, in *GetTimeZonesRequest, opts ...grpc.CallOption) (*GetTimeZonesResponse, error)
 	// Replaces the chart of accounts of a ledger. Existing accounts and balances do not change. It is safe to retry.
 	SetChart(ctx context.Context, in *SetChartRequest, opts ...grpc.CallOption) (*ChartResponse, error)
 	GetChart(ctx context.Context, in *GetChartRequest, opts ...grpc.CallOption) (*ChartResponse, error)
 	// Sums the balances of the accounts whose names match a pattern. It needs the projection.
 	GetTotals(ctx context.Context, in *GetTotalsRequest, opts ...grpc.CallOption) (*GetTotalsResponse, error)
-	// Sums the transfers of such accounts by label, day and month. It needs the projection.
+	// Sums the transfers of such accounts by label and by period. It needs the projection.
 	GetSums(ctx context.Context, in *GetSumsRequest, opts ...grpc.CallOption) (*GetSumsResponse, error)
 	// Returns a trial balance, a balance sheet or an income statement. It needs the projection.
 	GetReport(ctx context.Context, in *GetReportRequest, opts ...grpc.CallOption) (*GetReportResponse, error)
@@ -88,6 +95,26 @@ func (c *accountingClient) ListLedgers(ctx context.Context, in *ListLedgersReque
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
 	out := new(ListLedgersResponse)
 	err := c.cc.Invoke(ctx, Accounting_ListLedgers_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *accountingClient) SetTimeZone(ctx context.Context, in *SetTimeZoneRequest, opts ...grpc.CallOption) (*SetTimeZoneResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(SetTimeZoneResponse)
+	err := c.cc.Invoke(ctx, Accounting_SetTimeZone_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *accountingClient) GetTimeZones(ctx context.Context, in *GetTimeZonesRequest, opts ...grpc.CallOption) (*GetTimeZonesResponse, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(GetTimeZonesResponse)
+	err := c.cc.Invoke(ctx, Accounting_GetTimeZones_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -267,12 +294,17 @@ func (c *accountingClient) ImportTurn(ctx context.Context, in *ImportTurnRequest
 type AccountingServer interface {
 	// Lists the ledgers with their settings.
 	ListLedgers(context.Context, *ListLedgersRequest) (*ListLedgersResponse, error)
+	// Sets the zone of all days that are given without one. No stored time, closed period or spending limit changes. It
+	// requires rules version 10, and is safe to retry.
+	SetTimeZone(context.Context, *SetTimeZoneRequest) (*SetTimeZoneResponse, error)
+	// Tells a client in which zone to read the days of its requests.
+	GetTimeZones(context.Context, *GetTimeZonesRequest) (*GetTimeZonesResponse, error)
 	// Replaces the chart of accounts of a ledger. Existing accounts and balances do not change. It is safe to retry.
 	SetChart(context.Context, *SetChartRequest) (*ChartResponse, error)
 	GetChart(context.Context, *GetChartRequest) (*ChartResponse, error)
 	// Sums the balances of the accounts whose names match a pattern. It needs the projection.
 	GetTotals(context.Context, *GetTotalsRequest) (*GetTotalsResponse, error)
-	// Sums the transfers of such accounts by label, day and month. It needs the projection.
+	// Sums the transfers of such accounts by label and by period. It needs the projection.
 	GetSums(context.Context, *GetSumsRequest) (*GetSumsResponse, error)
 	// Returns a trial balance, a balance sheet or an income statement. It needs the projection.
 	GetReport(context.Context, *GetReportRequest) (*GetReportResponse, error)
@@ -307,6 +339,12 @@ type UnimplementedAccountingServer struct{}
 
 func (UnimplementedAccountingServer) ListLedgers(context.Context, *ListLedgersRequest) (*ListLedgersResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListLedgers not implemented")
+}
+func (UnimplementedAccountingServer) SetTimeZone(context.Context, *SetTimeZoneRequest) (*SetTimeZoneResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method SetTimeZone not implemented")
+}
+func (UnimplementedAccountingServer) GetTimeZones(context.Context, *GetTimeZonesRequest) (*GetTimeZonesResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method GetTimeZones not implemented")
 }
 func (UnimplementedAccountingServer) SetChart(context.Context, *SetChartRequest) (*ChartResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method SetChart not implemented")
@@ -385,6 +423,42 @@ func _Accounting_ListLedgers_Handler(srv interface{}, ctx context.Context, dec f
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
 		return srv.(AccountingServer).ListLedgers(ctx, req.(*ListLedgersRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Accounting_SetTimeZone_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(SetTimeZoneRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountingServer).SetTimeZone(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounting_SetTimeZone_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountingServer).SetTimeZone(ctx, req.(*SetTimeZoneRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Accounting_GetTimeZones_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(GetTimeZonesRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(AccountingServer).GetTimeZones(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Accounting_GetTimeZones_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(AccountingServer).GetTimeZones(ctx, req.(*GetTimeZonesRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -630,6 +704,14 @@ var Accounting_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListLedgers",
 			Handler:    _Accounting_ListLedgers_Handler,
+		},
+		{
+			MethodName: "SetTimeZone",
+			Handler:    _Accounting_SetTimeZone_Handler,
+		},
+		{
+			MethodName: "GetTimeZones",
+			Handler:    _Accounting_GetTimeZones_Handler,
 		},
 		{
 			MethodName: "SetChart",

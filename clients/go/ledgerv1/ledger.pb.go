@@ -530,8 +530,10 @@ type LedgerSpec struct {
 	DefaultMinBalance   *string `protobuf:"bytes,5,opt,name=default_min_balance,json=defaultMinBalance,proto3,oneof" json:"default_min_balance,omitempty"`
 	DefaultNoMinBalance bool    `protobuf:"varint,6,opt,name=default_no_min_balance,json=defaultNoMinBalance,proto3" json:"default_no_min_balance,omitempty"`
 	DefaultMaxBalance   *string `protobuf:"bytes,7,opt,name=default_max_balance,json=defaultMaxBalance,proto3,oneof" json:"default_max_balance,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// The zone of all days that are given without one, such as "Europe/Paris" or "+02:00". Default: UTC.
+	TimeZone      string `protobuf:"bytes,8,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"` // rules: 10
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LedgerSpec) Reset() {
@@ -609,6 +611,13 @@ func (x *LedgerSpec) GetDefaultNoMinBalance() bool {
 func (x *LedgerSpec) GetDefaultMaxBalance() string {
 	if x != nil && x.DefaultMaxBalance != nil {
 		return *x.DefaultMaxBalance
+	}
+	return ""
+}
+
+func (x *LedgerSpec) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
 	}
 	return ""
 }
@@ -7556,7 +7565,7 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\x10max_staleness_ms\x18\x03 \x01(\x04R\x0emaxStalenessMs\"<\n" +
 	"\fReadPosition\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\tR\x05token\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\x03R\x06offset\"\xd3\x02\n" +
+	"\x06offset\x18\x02 \x01(\x03R\x06offset\"\xf0\x02\n" +
 	"\n" +
 	"LedgerSpec\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x14\n" +
@@ -7565,7 +7574,8 @@ const file_ledger_v1_ledger_proto_rawDesc = "" +
 	"\brounding\x18\x04 \x01(\x0e2\x13.ledger.v1.RoundingR\brounding\x123\n" +
 	"\x13default_min_balance\x18\x05 \x01(\tH\x00R\x11defaultMinBalance\x88\x01\x01\x123\n" +
 	"\x16default_no_min_balance\x18\x06 \x01(\bR\x13defaultNoMinBalance\x123\n" +
-	"\x13default_max_balance\x18\a \x01(\tH\x01R\x11defaultMaxBalance\x88\x01\x01B\x16\n" +
+	"\x13default_max_balance\x18\a \x01(\tH\x01R\x11defaultMaxBalance\x88\x01\x01\x12\x1b\n" +
+	"\ttime_zone\x18\b \x01(\tR\btimeZoneB\x16\n" +
 	"\x14_default_min_balanceB\x16\n" +
 	"\x14_default_max_balance\"G\n" +
 	"\x14CreateLedgersRequest\x12/\n" +

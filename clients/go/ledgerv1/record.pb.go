@@ -421,6 +421,7 @@ type LogRecord struct {
 	//	*LogRecord_SetChart
 	//	*LogRecord_ClosePeriod
 	//	*LogRecord_SealPeriod
+	//	*LogRecord_SetTimeZone
 	//	*LogRecord_ClaimId
 	//	*LogRecord_CheckCrossing
 	//	*LogRecord_Split
@@ -738,6 +739,15 @@ func (x *LogRecord) GetSealPeriod() *SealPeriod {
 	return nil
 }
 
+func (x *LogRecord) GetSetTimeZone() *SetTimeZone {
+	if x != nil {
+		if x, ok := x.Command.(*LogRecord_SetTimeZone); ok {
+			return x.SetTimeZone
+		}
+	}
+	return nil
+}
+
 func (x *LogRecord) GetClaimId() *ClaimId {
 	if x != nil {
 		if x, ok := x.Command.(*LogRecord_ClaimId); ok {
@@ -963,6 +973,10 @@ type LogRecord_SealPeriod struct {
 	SealPeriod *SealPeriod `protobuf:"bytes,62,opt,name=seal_period,json=sealPeriod,proto3,oneof"`
 }
 
+type LogRecord_SetTimeZone struct {
+	SetTimeZone *SetTimeZone `protobuf:"bytes,63,opt,name=set_time_zone,json=setTimeZone,proto3,oneof"`
+}
+
 type LogRecord_ClaimId struct {
 	ClaimId *ClaimId `protobuf:"bytes,36,opt,name=claim_id,json=claimId,proto3,oneof"`
 }
@@ -1061,6 +1075,8 @@ func (*LogRecord_ClosePeriod) isLogRecord_Command() {}
 
 func (*LogRecord_SealPeriod) isLogRecord_Command() {}
 
+func (*LogRecord_SetTimeZone) isLogRecord_Command() {}
+
 func (*LogRecord_ClaimId) isLogRecord_Command() {}
 
 func (*LogRecord_CheckCrossing) isLogRecord_Command() {}
@@ -1144,8 +1160,10 @@ type CreateLedger struct {
 	// Default limits in minor units, each a 16-byte little-endian integer in two's complement. Empty means no limit.
 	DefaultMinBalance []byte `protobuf:"bytes,5,opt,name=default_min_balance,json=defaultMinBalance,proto3" json:"default_min_balance,omitempty"`
 	DefaultMaxBalance []byte `protobuf:"bytes,6,opt,name=default_max_balance,json=defaultMaxBalance,proto3" json:"default_max_balance,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// As in SetTimeZone. Empty if the ledger has no zone of its own.
+	TimeZone      string `protobuf:"bytes,7,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CreateLedger) Reset() {
@@ -1218,6 +1236,13 @@ func (x *CreateLedger) GetDefaultMaxBalance() []byte {
 		return x.DefaultMaxBalance
 	}
 	return nil
+}
+
+func (x *CreateLedger) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
 }
 
 type OpenAccount struct {
@@ -6260,6 +6285,68 @@ func (x *SealPeriod) GetTotals() []string {
 	return nil
 }
 
+// Stores the time zone of a ledger in partition 0. No rule reads it, so its offsets are not logged.
+type SetTimeZone struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Ledger string                 `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
+	// A name such as "Europe/Paris", or an offset such as "+02:00".
+	TimeZone      string       `protobuf:"bytes,2,opt,name=time_zone,json=timeZone,proto3" json:"time_zone,omitempty"`
+	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SetTimeZone) Reset() {
+	*x = SetTimeZone{}
+	mi := &file_ledger_v1_record_proto_msgTypes[60]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SetTimeZone) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SetTimeZone) ProtoMessage() {}
+
+func (x *SetTimeZone) ProtoReflect() protoreflect.Message {
+	mi := &file_ledger_v1_record_proto_msgTypes[60]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SetTimeZone.ProtoReflect.Descriptor instead.
+func (*SetTimeZone) Descriptor() ([]byte, []int) {
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{60}
+}
+
+func (x *SetTimeZone) GetLedger() string {
+	if x != nil {
+		return x.Ledger
+	}
+	return ""
+}
+
+func (x *SetTimeZone) GetTimeZone() string {
+	if x != nil {
+		return x.TimeZone
+	}
+	return ""
+}
+
+func (x *SetTimeZone) GetGuard() *ChangeGuard {
+	if x != nil {
+		return x.Guard
+	}
+	return nil
+}
+
 // Replaces all locks of the partition, unless the current locks are newer.
 type LockRows struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -6275,7 +6362,7 @@ type LockRows struct {
 
 func (x *LockRows) Reset() {
 	*x = LockRows{}
-	mi := &file_ledger_v1_record_proto_msgTypes[60]
+	mi := &file_ledger_v1_record_proto_msgTypes[61]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6287,7 +6374,7 @@ func (x *LockRows) String() string {
 func (*LockRows) ProtoMessage() {}
 
 func (x *LockRows) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[60]
+	mi := &file_ledger_v1_record_proto_msgTypes[61]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6300,7 +6387,7 @@ func (x *LockRows) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LockRows.ProtoReflect.Descriptor instead.
 func (*LockRows) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{60}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{61}
 }
 
 func (x *LockRows) GetEpoch() uint64 {
@@ -6342,7 +6429,7 @@ type CommitRound struct {
 
 func (x *CommitRound) Reset() {
 	*x = CommitRound{}
-	mi := &file_ledger_v1_record_proto_msgTypes[61]
+	mi := &file_ledger_v1_record_proto_msgTypes[62]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6354,7 +6441,7 @@ func (x *CommitRound) String() string {
 func (*CommitRound) ProtoMessage() {}
 
 func (x *CommitRound) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[61]
+	mi := &file_ledger_v1_record_proto_msgTypes[62]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6367,7 +6454,7 @@ func (x *CommitRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CommitRound.ProtoReflect.Descriptor instead.
 func (*CommitRound) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{61}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{62}
 }
 
 func (x *CommitRound) GetEpoch() uint64 {
@@ -6397,7 +6484,7 @@ type RoundDelivery struct {
 
 func (x *RoundDelivery) Reset() {
 	*x = RoundDelivery{}
-	mi := &file_ledger_v1_record_proto_msgTypes[62]
+	mi := &file_ledger_v1_record_proto_msgTypes[63]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6409,7 +6496,7 @@ func (x *RoundDelivery) String() string {
 func (*RoundDelivery) ProtoMessage() {}
 
 func (x *RoundDelivery) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[62]
+	mi := &file_ledger_v1_record_proto_msgTypes[63]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6422,7 +6509,7 @@ func (x *RoundDelivery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundDelivery.ProtoReflect.Descriptor instead.
 func (*RoundDelivery) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{62}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{63}
 }
 
 func (x *RoundDelivery) GetPartition() uint32 {
@@ -6469,7 +6556,7 @@ type ApplyRound struct {
 
 func (x *ApplyRound) Reset() {
 	*x = ApplyRound{}
-	mi := &file_ledger_v1_record_proto_msgTypes[63]
+	mi := &file_ledger_v1_record_proto_msgTypes[64]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6481,7 +6568,7 @@ func (x *ApplyRound) String() string {
 func (*ApplyRound) ProtoMessage() {}
 
 func (x *ApplyRound) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[63]
+	mi := &file_ledger_v1_record_proto_msgTypes[64]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6494,7 +6581,7 @@ func (x *ApplyRound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ApplyRound.ProtoReflect.Descriptor instead.
 func (*ApplyRound) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{63}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{64}
 }
 
 func (x *ApplyRound) GetNumber() uint64 {
@@ -6555,7 +6642,7 @@ type RoundEffect struct {
 
 func (x *RoundEffect) Reset() {
 	*x = RoundEffect{}
-	mi := &file_ledger_v1_record_proto_msgTypes[64]
+	mi := &file_ledger_v1_record_proto_msgTypes[65]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6567,7 +6654,7 @@ func (x *RoundEffect) String() string {
 func (*RoundEffect) ProtoMessage() {}
 
 func (x *RoundEffect) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[64]
+	mi := &file_ledger_v1_record_proto_msgTypes[65]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6580,7 +6667,7 @@ func (x *RoundEffect) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RoundEffect.ProtoReflect.Descriptor instead.
 func (*RoundEffect) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{64}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{65}
 }
 
 func (x *RoundEffect) GetResult() ResultCode {
@@ -6679,7 +6766,7 @@ type MovedId struct {
 
 func (x *MovedId) Reset() {
 	*x = MovedId{}
-	mi := &file_ledger_v1_record_proto_msgTypes[65]
+	mi := &file_ledger_v1_record_proto_msgTypes[66]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6691,7 +6778,7 @@ func (x *MovedId) String() string {
 func (*MovedId) ProtoMessage() {}
 
 func (x *MovedId) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[65]
+	mi := &file_ledger_v1_record_proto_msgTypes[66]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6704,7 +6791,7 @@ func (x *MovedId) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MovedId.ProtoReflect.Descriptor instead.
 func (*MovedId) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{65}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{66}
 }
 
 func (x *MovedId) GetId() string {
@@ -6743,7 +6830,7 @@ type ChangeGuard struct {
 
 func (x *ChangeGuard) Reset() {
 	*x = ChangeGuard{}
-	mi := &file_ledger_v1_record_proto_msgTypes[66]
+	mi := &file_ledger_v1_record_proto_msgTypes[67]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6755,7 +6842,7 @@ func (x *ChangeGuard) String() string {
 func (*ChangeGuard) ProtoMessage() {}
 
 func (x *ChangeGuard) ProtoReflect() protoreflect.Message {
-	mi := &file_ledger_v1_record_proto_msgTypes[66]
+	mi := &file_ledger_v1_record_proto_msgTypes[67]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6768,7 +6855,7 @@ func (x *ChangeGuard) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ChangeGuard.ProtoReflect.Descriptor instead.
 func (*ChangeGuard) Descriptor() ([]byte, []int) {
-	return file_ledger_v1_record_proto_rawDescGZIP(), []int{66}
+	return file_ledger_v1_record_proto_rawDescGZIP(), []int{67}
 }
 
 func (x *ChangeGuard) GetKey() []byte {
@@ -6796,7 +6883,7 @@ var File_ledger_v1_record_proto protoreflect.FileDescriptor
 
 const file_ledger_v1_record_proto_rawDesc = "" +
 	"\n" +
-	"\x16ledger/v1/record.proto\x12\tledger.v1\"\xc8\x14\n" +
+	"\x16ledger/v1/record.proto\x12\tledger.v1\"\x86\x15\n" +
 	"\tLogRecord\x12>\n" +
 	"\rcreate_ledger\x18\x01 \x01(\v2\x17.ledger.v1.CreateLedgerH\x00R\fcreateLedger\x12;\n" +
 	"\fopen_account\x18\x02 \x01(\v2\x16.ledger.v1.OpenAccountH\x00R\vopenAccount\x128\n" +
@@ -6830,7 +6917,8 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\tset_chart\x18< \x01(\v2\x13.ledger.v1.SetChartH\x00R\bsetChart\x12;\n" +
 	"\fclose_period\x18= \x01(\v2\x16.ledger.v1.ClosePeriodH\x00R\vclosePeriod\x128\n" +
 	"\vseal_period\x18> \x01(\v2\x15.ledger.v1.SealPeriodH\x00R\n" +
-	"sealPeriod\x12/\n" +
+	"sealPeriod\x12<\n" +
+	"\rset_time_zone\x18? \x01(\v2\x16.ledger.v1.SetTimeZoneH\x00R\vsetTimeZone\x12/\n" +
 	"\bclaim_id\x18$ \x01(\v2\x12.ledger.v1.ClaimIdH\x00R\aclaimId\x12A\n" +
 	"\x0echeck_crossing\x18% \x01(\v2\x18.ledger.v1.CheckCrossingH\x00R\rcheckCrossing\x12(\n" +
 	"\x05split\x18( \x01(\v2\x10.ledger.v1.SplitH\x00R\x05split\x12A\n" +
@@ -6849,14 +6937,15 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"SeenOffset\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\rR\tpartition\x12\x1f\n" +
 	"\vnext_offset\x18\x02 \x01(\x04R\n" +
-	"nextOffset\"\xd1\x01\n" +
+	"nextOffset\"\xee\x01\n" +
 	"\fCreateLedger\x12\x12\n" +
 	"\x04code\x18\x01 \x01(\tR\x04code\x12\x14\n" +
 	"\x05scale\x18\x02 \x01(\rR\x05scale\x12\x1b\n" +
 	"\tauto_open\x18\x03 \x01(\bR\bautoOpen\x12\x1a\n" +
 	"\brounding\x18\x04 \x01(\rR\brounding\x12.\n" +
 	"\x13default_min_balance\x18\x05 \x01(\fR\x11defaultMinBalance\x12.\n" +
-	"\x13default_max_balance\x18\x06 \x01(\fR\x11defaultMaxBalance\"\xef\x03\n" +
+	"\x13default_max_balance\x18\x06 \x01(\fR\x11defaultMaxBalance\x12\x1b\n" +
+	"\ttime_zone\x18\a \x01(\tR\btimeZone\"\xef\x03\n" +
 	"\vOpenAccount\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06ledger\x18\x02 \x01(\tR\x06ledger\x12\x19\n" +
@@ -7330,7 +7419,11 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x06before\x18\x02 \x01(\x04R\x06before\x12\x12\n" +
 	"\x04root\x18\x03 \x01(\fR\x04root\x12\x1a\n" +
 	"\baccounts\x18\x04 \x01(\x04R\baccounts\x12\x16\n" +
-	"\x06totals\x18\x05 \x03(\tR\x06totals\"d\n" +
+	"\x06totals\x18\x05 \x03(\tR\x06totals\"p\n" +
+	"\vSetTimeZone\x12\x16\n" +
+	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x1b\n" +
+	"\ttime_zone\x18\x02 \x01(\tR\btimeZone\x12,\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"d\n" +
 	"\bLockRows\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\x12\x12\n" +
@@ -7485,7 +7578,7 @@ func file_ledger_v1_record_proto_rawDescGZIP() []byte {
 }
 
 var file_ledger_v1_record_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 67)
+var file_ledger_v1_record_proto_msgTypes = make([]protoimpl.MessageInfo, 68)
 var file_ledger_v1_record_proto_goTypes = []any{
 	(ResultCode)(0),              // 0: ledger.v1.ResultCode
 	(AccountType)(0),             // 1: ledger.v1.AccountType
@@ -7549,13 +7642,14 @@ var file_ledger_v1_record_proto_goTypes = []any{
 	(*ChartEntry)(nil),           // 59: ledger.v1.ChartEntry
 	(*ClosePeriod)(nil),          // 60: ledger.v1.ClosePeriod
 	(*SealPeriod)(nil),           // 61: ledger.v1.SealPeriod
-	(*LockRows)(nil),             // 62: ledger.v1.LockRows
-	(*CommitRound)(nil),          // 63: ledger.v1.CommitRound
-	(*RoundDelivery)(nil),        // 64: ledger.v1.RoundDelivery
-	(*ApplyRound)(nil),           // 65: ledger.v1.ApplyRound
-	(*RoundEffect)(nil),          // 66: ledger.v1.RoundEffect
-	(*MovedId)(nil),              // 67: ledger.v1.MovedId
-	(*ChangeGuard)(nil),          // 68: ledger.v1.ChangeGuard
+	(*SetTimeZone)(nil),          // 62: ledger.v1.SetTimeZone
+	(*LockRows)(nil),             // 63: ledger.v1.LockRows
+	(*CommitRound)(nil),          // 64: ledger.v1.CommitRound
+	(*RoundDelivery)(nil),        // 65: ledger.v1.RoundDelivery
+	(*ApplyRound)(nil),           // 66: ledger.v1.ApplyRound
+	(*RoundEffect)(nil),          // 67: ledger.v1.RoundEffect
+	(*MovedId)(nil),              // 68: ledger.v1.MovedId
+	(*ChangeGuard)(nil),          // 69: ledger.v1.ChangeGuard
 }
 var file_ledger_v1_record_proto_depIdxs = []int32{
 	4,   // 0: ledger.v1.LogRecord.create_ledger:type_name -> ledger.v1.CreateLedger
@@ -7586,85 +7680,87 @@ var file_ledger_v1_record_proto_depIdxs = []int32{
 	58,  // 25: ledger.v1.LogRecord.set_chart:type_name -> ledger.v1.SetChart
 	60,  // 26: ledger.v1.LogRecord.close_period:type_name -> ledger.v1.ClosePeriod
 	61,  // 27: ledger.v1.LogRecord.seal_period:type_name -> ledger.v1.SealPeriod
-	34,  // 28: ledger.v1.LogRecord.claim_id:type_name -> ledger.v1.ClaimId
-	33,  // 29: ledger.v1.LogRecord.check_crossing:type_name -> ledger.v1.CheckCrossing
-	48,  // 30: ledger.v1.LogRecord.split:type_name -> ledger.v1.Split
-	45,  // 31: ledger.v1.LogRecord.label_transfer:type_name -> ledger.v1.LabelTransfer
-	62,  // 32: ledger.v1.LogRecord.lock_rows:type_name -> ledger.v1.LockRows
-	63,  // 33: ledger.v1.LogRecord.commit_round:type_name -> ledger.v1.CommitRound
-	65,  // 34: ledger.v1.LogRecord.apply_round:type_name -> ledger.v1.ApplyRound
-	13,  // 35: ledger.v1.LogRecord.use_placement_keys:type_name -> ledger.v1.UsePlacementKeys
-	14,  // 36: ledger.v1.LogRecord.set_replication:type_name -> ledger.v1.SetReplication
-	25,  // 37: ledger.v1.LogRecord.update_consumer:type_name -> ledger.v1.UpdateConsumer
-	57,  // 38: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
-	3,   // 39: ledger.v1.LogRecord.seen:type_name -> ledger.v1.SeenOffset
-	8,   // 40: ledger.v1.OpenAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
-	6,   // 41: ledger.v1.OpenAccount.grant:type_name -> ledger.v1.LoggedGrant
-	43,  // 42: ledger.v1.OpenAccount.labels:type_name -> ledger.v1.Labels
-	68,  // 43: ledger.v1.OpenAccount.guard:type_name -> ledger.v1.ChangeGuard
-	8,   // 44: ledger.v1.UpdateAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
-	44,  // 45: ledger.v1.UpdateAccount.labels:type_name -> ledger.v1.LabelChange
-	68,  // 46: ledger.v1.UpdateAccount.guard:type_name -> ledger.v1.ChangeGuard
-	9,   // 47: ledger.v1.LoggedSpendingLimits.limits:type_name -> ledger.v1.LoggedSpendingLimit
-	10,  // 48: ledger.v1.LoggedSpendingLimit.zone:type_name -> ledger.v1.LoggedTimeZone
-	11,  // 49: ledger.v1.LoggedTimeZone.changes:type_name -> ledger.v1.LoggedOffsetChange
-	68,  // 50: ledger.v1.SetReplication.guard:type_name -> ledger.v1.ChangeGuard
-	68,  // 51: ledger.v1.CreateAccessKey.guard:type_name -> ledger.v1.ChangeGuard
-	68,  // 52: ledger.v1.RevokeAccessKey.guard:type_name -> ledger.v1.ChangeGuard
-	68,  // 53: ledger.v1.SetAccessPolicy.guard:type_name -> ledger.v1.ChangeGuard
-	68,  // 54: ledger.v1.CreateStream.guard:type_name -> ledger.v1.ChangeGuard
-	68,  // 55: ledger.v1.DeleteStream.guard:type_name -> ledger.v1.ChangeGuard
-	23,  // 56: ledger.v1.CommitPositions.positions:type_name -> ledger.v1.ConsumerPosition
-	68,  // 57: ledger.v1.CommitPositions.guard:type_name -> ledger.v1.ChangeGuard
-	68,  // 58: ledger.v1.DeleteConsumer.guard:type_name -> ledger.v1.ChangeGuard
-	26,  // 59: ledger.v1.UpdateConsumer.filter:type_name -> ledger.v1.ConsumerFilter
-	68,  // 60: ledger.v1.UpdateConsumer.guard:type_name -> ledger.v1.ChangeGuard
-	68,  // 61: ledger.v1.CreateWebhook.guard:type_name -> ledger.v1.ChangeGuard
-	68,  // 62: ledger.v1.UpdateWebhook.guard:type_name -> ledger.v1.ChangeGuard
-	68,  // 63: ledger.v1.DeleteWebhook.guard:type_name -> ledger.v1.ChangeGuard
-	68,  // 64: ledger.v1.ReportWebhook.guard:type_name -> ledger.v1.ChangeGuard
-	68,  // 65: ledger.v1.RotateWebhookSecret.guard:type_name -> ledger.v1.ChangeGuard
-	41,  // 66: ledger.v1.StartCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	35,  // 67: ledger.v1.StartCrossing.proposal:type_name -> ledger.v1.Proposal
-	0,   // 68: ledger.v1.StartCrossing.payee_refusal:type_name -> ledger.v1.ResultCode
-	46,  // 69: ledger.v1.CheckCrossing.condition:type_name -> ledger.v1.Conditions
-	41,  // 70: ledger.v1.ReserveCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	0,   // 71: ledger.v1.DecideCrossing.result:type_name -> ledger.v1.ResultCode
-	41,  // 72: ledger.v1.ResolveCrossing.transfer:type_name -> ledger.v1.TransferCommand
-	43,  // 73: ledger.v1.TransferCommand.labels:type_name -> ledger.v1.Labels
-	46,  // 74: ledger.v1.TransferCommand.conditions:type_name -> ledger.v1.Conditions
-	42,  // 75: ledger.v1.Labels.own:type_name -> ledger.v1.Label
-	42,  // 76: ledger.v1.Labels.inherited:type_name -> ledger.v1.Label
-	42,  // 77: ledger.v1.LabelChange.set:type_name -> ledger.v1.Label
-	42,  // 78: ledger.v1.LabelChange.deleted:type_name -> ledger.v1.Label
-	44,  // 79: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
-	43,  // 80: ledger.v1.LabelTransfer.seen:type_name -> ledger.v1.Labels
-	68,  // 81: ledger.v1.LabelTransfer.guard:type_name -> ledger.v1.ChangeGuard
-	47,  // 82: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
-	49,  // 83: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
-	54,  // 84: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
-	55,  // 85: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
-	56,  // 86: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
-	43,  // 87: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
-	46,  // 88: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
-	52,  // 89: ledger.v1.SplitRequest.open_holds:type_name -> ledger.v1.SplitOpenHold
-	53,  // 90: ledger.v1.SplitRequest.listed_holds:type_name -> ledger.v1.SplitListedHold
-	50,  // 91: ledger.v1.SplitRequest.covers:type_name -> ledger.v1.SplitCover
-	51,  // 92: ledger.v1.SplitRequest.settlement:type_name -> ledger.v1.SplitSettlement
-	0,   // 93: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
-	59,  // 94: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
-	68,  // 95: ledger.v1.SetChart.guard:type_name -> ledger.v1.ChangeGuard
-	1,   // 96: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
-	9,   // 97: ledger.v1.ChartEntry.spending_limits:type_name -> ledger.v1.LoggedSpendingLimit
-	64,  // 98: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
-	66,  // 99: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
-	67,  // 100: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
-	0,   // 101: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
-	102, // [102:102] is the sub-list for method output_type
-	102, // [102:102] is the sub-list for method input_type
-	102, // [102:102] is the sub-list for extension type_name
-	102, // [102:102] is the sub-list for extension extendee
-	0,   // [0:102] is the sub-list for field type_name
+	62,  // 28: ledger.v1.LogRecord.set_time_zone:type_name -> ledger.v1.SetTimeZone
+	34,  // 29: ledger.v1.LogRecord.claim_id:type_name -> ledger.v1.ClaimId
+	33,  // 30: ledger.v1.LogRecord.check_crossing:type_name -> ledger.v1.CheckCrossing
+	48,  // 31: ledger.v1.LogRecord.split:type_name -> ledger.v1.Split
+	45,  // 32: ledger.v1.LogRecord.label_transfer:type_name -> ledger.v1.LabelTransfer
+	63,  // 33: ledger.v1.LogRecord.lock_rows:type_name -> ledger.v1.LockRows
+	64,  // 34: ledger.v1.LogRecord.commit_round:type_name -> ledger.v1.CommitRound
+	66,  // 35: ledger.v1.LogRecord.apply_round:type_name -> ledger.v1.ApplyRound
+	13,  // 36: ledger.v1.LogRecord.use_placement_keys:type_name -> ledger.v1.UsePlacementKeys
+	14,  // 37: ledger.v1.LogRecord.set_replication:type_name -> ledger.v1.SetReplication
+	25,  // 38: ledger.v1.LogRecord.update_consumer:type_name -> ledger.v1.UpdateConsumer
+	57,  // 39: ledger.v1.LogRecord.outcome:type_name -> ledger.v1.Outcome
+	3,   // 40: ledger.v1.LogRecord.seen:type_name -> ledger.v1.SeenOffset
+	8,   // 41: ledger.v1.OpenAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
+	6,   // 42: ledger.v1.OpenAccount.grant:type_name -> ledger.v1.LoggedGrant
+	43,  // 43: ledger.v1.OpenAccount.labels:type_name -> ledger.v1.Labels
+	69,  // 44: ledger.v1.OpenAccount.guard:type_name -> ledger.v1.ChangeGuard
+	8,   // 45: ledger.v1.UpdateAccount.spending_limits:type_name -> ledger.v1.LoggedSpendingLimits
+	44,  // 46: ledger.v1.UpdateAccount.labels:type_name -> ledger.v1.LabelChange
+	69,  // 47: ledger.v1.UpdateAccount.guard:type_name -> ledger.v1.ChangeGuard
+	9,   // 48: ledger.v1.LoggedSpendingLimits.limits:type_name -> ledger.v1.LoggedSpendingLimit
+	10,  // 49: ledger.v1.LoggedSpendingLimit.zone:type_name -> ledger.v1.LoggedTimeZone
+	11,  // 50: ledger.v1.LoggedTimeZone.changes:type_name -> ledger.v1.LoggedOffsetChange
+	69,  // 51: ledger.v1.SetReplication.guard:type_name -> ledger.v1.ChangeGuard
+	69,  // 52: ledger.v1.CreateAccessKey.guard:type_name -> ledger.v1.ChangeGuard
+	69,  // 53: ledger.v1.RevokeAccessKey.guard:type_name -> ledger.v1.ChangeGuard
+	69,  // 54: ledger.v1.SetAccessPolicy.guard:type_name -> ledger.v1.ChangeGuard
+	69,  // 55: ledger.v1.CreateStream.guard:type_name -> ledger.v1.ChangeGuard
+	69,  // 56: ledger.v1.DeleteStream.guard:type_name -> ledger.v1.ChangeGuard
+	23,  // 57: ledger.v1.CommitPositions.positions:type_name -> ledger.v1.ConsumerPosition
+	69,  // 58: ledger.v1.CommitPositions.guard:type_name -> ledger.v1.ChangeGuard
+	69,  // 59: ledger.v1.DeleteConsumer.guard:type_name -> ledger.v1.ChangeGuard
+	26,  // 60: ledger.v1.UpdateConsumer.filter:type_name -> ledger.v1.ConsumerFilter
+	69,  // 61: ledger.v1.UpdateConsumer.guard:type_name -> ledger.v1.ChangeGuard
+	69,  // 62: ledger.v1.CreateWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	69,  // 63: ledger.v1.UpdateWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	69,  // 64: ledger.v1.DeleteWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	69,  // 65: ledger.v1.ReportWebhook.guard:type_name -> ledger.v1.ChangeGuard
+	69,  // 66: ledger.v1.RotateWebhookSecret.guard:type_name -> ledger.v1.ChangeGuard
+	41,  // 67: ledger.v1.StartCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	35,  // 68: ledger.v1.StartCrossing.proposal:type_name -> ledger.v1.Proposal
+	0,   // 69: ledger.v1.StartCrossing.payee_refusal:type_name -> ledger.v1.ResultCode
+	46,  // 70: ledger.v1.CheckCrossing.condition:type_name -> ledger.v1.Conditions
+	41,  // 71: ledger.v1.ReserveCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	0,   // 72: ledger.v1.DecideCrossing.result:type_name -> ledger.v1.ResultCode
+	41,  // 73: ledger.v1.ResolveCrossing.transfer:type_name -> ledger.v1.TransferCommand
+	43,  // 74: ledger.v1.TransferCommand.labels:type_name -> ledger.v1.Labels
+	46,  // 75: ledger.v1.TransferCommand.conditions:type_name -> ledger.v1.Conditions
+	42,  // 76: ledger.v1.Labels.own:type_name -> ledger.v1.Label
+	42,  // 77: ledger.v1.Labels.inherited:type_name -> ledger.v1.Label
+	42,  // 78: ledger.v1.LabelChange.set:type_name -> ledger.v1.Label
+	42,  // 79: ledger.v1.LabelChange.deleted:type_name -> ledger.v1.Label
+	44,  // 80: ledger.v1.LabelTransfer.change:type_name -> ledger.v1.LabelChange
+	43,  // 81: ledger.v1.LabelTransfer.seen:type_name -> ledger.v1.Labels
+	69,  // 82: ledger.v1.LabelTransfer.guard:type_name -> ledger.v1.ChangeGuard
+	47,  // 83: ledger.v1.Conditions.conditions:type_name -> ledger.v1.LoggedCondition
+	49,  // 84: ledger.v1.Split.request:type_name -> ledger.v1.SplitRequest
+	54,  // 85: ledger.v1.SplitRequest.sources:type_name -> ledger.v1.SplitSource
+	55,  // 86: ledger.v1.SplitRequest.destinations:type_name -> ledger.v1.SplitDestination
+	56,  // 87: ledger.v1.SplitRequest.targets:type_name -> ledger.v1.SplitTarget
+	43,  // 88: ledger.v1.SplitRequest.labels:type_name -> ledger.v1.Labels
+	46,  // 89: ledger.v1.SplitRequest.conditions:type_name -> ledger.v1.Conditions
+	52,  // 90: ledger.v1.SplitRequest.open_holds:type_name -> ledger.v1.SplitOpenHold
+	53,  // 91: ledger.v1.SplitRequest.listed_holds:type_name -> ledger.v1.SplitListedHold
+	50,  // 92: ledger.v1.SplitRequest.covers:type_name -> ledger.v1.SplitCover
+	51,  // 93: ledger.v1.SplitRequest.settlement:type_name -> ledger.v1.SplitSettlement
+	0,   // 94: ledger.v1.Outcome.result:type_name -> ledger.v1.ResultCode
+	59,  // 95: ledger.v1.SetChart.entries:type_name -> ledger.v1.ChartEntry
+	69,  // 96: ledger.v1.SetChart.guard:type_name -> ledger.v1.ChangeGuard
+	1,   // 97: ledger.v1.ChartEntry.type:type_name -> ledger.v1.AccountType
+	9,   // 98: ledger.v1.ChartEntry.spending_limits:type_name -> ledger.v1.LoggedSpendingLimit
+	69,  // 99: ledger.v1.SetTimeZone.guard:type_name -> ledger.v1.ChangeGuard
+	65,  // 100: ledger.v1.CommitRound.deliveries:type_name -> ledger.v1.RoundDelivery
+	67,  // 101: ledger.v1.ApplyRound.effects:type_name -> ledger.v1.RoundEffect
+	68,  // 102: ledger.v1.ApplyRound.moved_ids:type_name -> ledger.v1.MovedId
+	0,   // 103: ledger.v1.RoundEffect.result:type_name -> ledger.v1.ResultCode
+	104, // [104:104] is the sub-list for method output_type
+	104, // [104:104] is the sub-list for method input_type
+	104, // [104:104] is the sub-list for extension type_name
+	104, // [104:104] is the sub-list for extension extendee
+	0,   // [0:104] is the sub-list for field type_name
 }
 
 func init() { file_ledger_v1_record_proto_init() }
@@ -7702,6 +7798,7 @@ func file_ledger_v1_record_proto_init() {
 		(*LogRecord_SetChart)(nil),
 		(*LogRecord_ClosePeriod)(nil),
 		(*LogRecord_SealPeriod)(nil),
+		(*LogRecord_SetTimeZone)(nil),
 		(*LogRecord_ClaimId)(nil),
 		(*LogRecord_CheckCrossing)(nil),
 		(*LogRecord_Split)(nil),
@@ -7727,7 +7824,7 @@ func file_ledger_v1_record_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_ledger_v1_record_proto_rawDesc), len(file_ledger_v1_record_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   67,
+			NumMessages:   68,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

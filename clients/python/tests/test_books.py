@@ -120,3 +120,19 @@ def test_a_report_in_a_base_currency(client: Client) -> None:
         client.report("EUR", rates={"JPY": 0.0061})  # type: ignore[dict-item]
     with pytest.raises(ValueError, match="at least one"):
         client.report("EUR", ledgers=[])
+
+
+def test_a_date_is_a_day_of_the_ledgers_zone(client: Client) -> None:
+    open_books(client, "CAD", 2)
+    client.set_time_zone("CAD", "America/Toronto")
+    try:
+        assert client.time_zone("CAD") == "America/Toronto"
+        sell(client, "CAD", "5", date(2025, 6, 1))
+        assert client.balance("sales:CAD", before=datetime(2025, 6, 1, 4, tzinfo=UTC)).posted == 0
+        assert client.report("CAD", "income_statement", since=date(2025, 6, 1)).net_income == 5
+        with pytest.raises(ValueError, match="different time zones"):
+            list(client.transfers(since=date(2025, 6, 1)))
+        with pytest.raises(ValueError, match="whole day"):
+            client.balance("sales:CAD", at=date(2025, 6, 1))
+    finally:
+        client.set_time_zone("CAD", "UTC")

@@ -68,7 +68,7 @@ def test_an_event_has_the_spendable_balance(client: Client) -> None:
 
 def test_a_balance_passes_on_its_time_and_its_consistency(client: Client) -> None:
     with pytest.raises(CallFailed, match="NO_PROJECTION"):
-        client.balance("used", at=date(2024, 6, 1))
+        client.balance("used", before=date(2024, 6, 1))
     with pytest.raises(CallFailed, match="token"):
         client.balance("used", grants=True, consistency=at_least("no token"))
 

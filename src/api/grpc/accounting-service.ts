@@ -24,6 +24,8 @@ import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 import { accountOrParent, getDailyBalances, getStatement, parsePoint, parseTimestamp } from './history-calls';
 import { decodeConsistency } from './ledger-codec';
 import { parseRange, parseReportRequest } from './report-request';
+import { setTimeZone, zonesOfRequests } from '../../service/accounting/ledger-zones';
+import { checkCount } from '../../service/ledger/submit-items';
 
 export function accountingService(api: GrpcApi): UntypedServiceImplementation {
   return { ...accountingStreams(api), ...api.unaryMethods(accountingCalls(api)) };
@@ -39,6 +41,11 @@ function accountingCalls(api: GrpcApi): UnaryHandlers<'partial'> {
       const { value, position } = await listLedgers(node.ledger, decodeConsistency(consistency), context);
       return { ledgers: value.map(ledgerToWire), position };
     },
+    async SetTimeZone({ ledger, time_zone }, context) {
+      const { value, position } = await setTimeZone(node, ledger, time_zone, context);
+      return { time_zone: value, position };
+    },
+    GetTimeZones: (request, context) => getTimeZones(api, request, context),
     SetChart: async ({ ledger, strict, accounts, replace_limits }, context) =>
       chartToWire(
         await setChart(node, ledger, { strict, replace_limits, accounts: accounts.map(parseChartEntry) }, context),
@@ -94,6 +101,21 @@ function accountingCalls(api: GrpcApi): UnaryHandlers<'partial'> {
   };
 }
 
+async function getTimeZones(
+  { node, limits }: GrpcApi,
+  request: wire.GetTimeZonesRequest,
+  context: CallContext,
+): Promise<wire.GetTimeZonesResponseOut> {
+  checkCount(request.subjects.length, limits, 'subjects');
+  const subjects = request.subjects.map(({ refers_to: refersTo, handles, ...subject }) => ({
+    ...subject,
+    refersTo,
+    handles: handles.map(Number),
+  }));
+  const zones = await zonesOfRequests(node.ledger, subjects, context, decodeConsistency(request.consistency));
+  return { time_zones: zones.map((zone) => zone ?? '') };
+}
+
 async function answerImportTurn(
   { node }: GrpcApi,
   request: wire.ImportTurnRequest,
@@ -136,6 +158,7 @@ function ledgerToWire(ledger: ListedLedger): wire.LedgerInfoOut {
     code,
     scale,
     auto_open: autoOpen,
+    time_zone: ledger.timeZone,
     rounding: rounding === 'half_up' ? wire.Rounding.HALF_UP : wire.Rounding.REJECT,
     ...(min !== undefined && { default_min_balance: formatMinor(min, scale) }),
     ...(max !== undefined && { default_max_balance: formatMinor(max, scale) }),

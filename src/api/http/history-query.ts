@@ -5,7 +5,7 @@ import { checkedZone } from '../../service/accounting/calendar';
 import { invalid } from '../../service/errors';
 import { pointBefore, pointOf, type TransferListRequest } from '../../service/history/history-queries';
 import { type Calendar } from '../../text/calendar';
-import { type Point, readTime, timeInsteadOfOffset } from '../../text/time-text';
+import { bareDayProblem, type Point, readTime, timeInsteadOfOffset } from '../../text/time-text';
 import { readZonedPoint } from '../../text/zoned-point';
 import {
   CONSISTENCY_PARAMETERS,
@@ -28,11 +28,11 @@ const TimeBasisParameter = z
   );
 
 const TimeZoneParameter = optionalText(
-  'The zone of dates, and of times without an offset, such as Europe/Paris. Default: UTC.',
+  'The zone of dates, and of times without an offset, such as Europe/Paris. Default: that of the ledger.',
 );
 
 export const POINT_IN_TIME_PARAMETERS = {
-  at: optionalText('Returns the balance at this offset, date or time, including what happened exactly then.'),
+  at: optionalText('Returns the balance at this offset or time, including what happened exactly then.'),
   by: TimeBasisParameter,
   before: optionalText('Like `at`, but exclusive: `before=2024-06-01` is the end of May.'),
   time_zone: TimeZoneParameter,
@@ -83,6 +83,8 @@ export function parsePointInTime(query: URLSearchParams): HistoryPoint | undefin
   const by = parseTimeBasis(query);
   if (query.has('at') && query.has('before'))
     throw invalid('before', 'MOMENT_INVALID', 'Give at or before, but not both.');
+  const problem = bareDayProblem(query.get('at'), (day) => `before=${day}`);
+  if (problem) throw invalid('at', 'MOMENT_INVALID', `at: ${problem}.`);
   const name = query.has('before') ? 'before' : 'at';
   if (query.has(name)) {
     const given = parsePoint(query, name, 'to');
@@ -159,7 +161,7 @@ export function parseShownZone(query: URLSearchParams): Calendar | undefined {
   const isLocal = enumParameter(query, 'local_times', ['true', 'false']);
   const zone = query.get('format') === 'csv' && isLocal !== 'false' ? zoneOf(query) : undefined;
   if (zone || isLocal !== 'true') return zone;
-  const message = 'local_times needs time_zone and format=csv. JSON has times in microseconds, which have no zone.';
+  const message = 'local_times needs format=csv. JSON has times in microseconds, which have no zone.';
   throw invalid('local_times', 'QUERY_INVALID', message);
 }
 

@@ -91,6 +91,8 @@ export function refuseUnknownParameters(query: URLSearchParams, { once, lists }:
 
 /** Maximum number of characters in a parameter other than a token. */
 const MAX_PARAMETER_LENGTH = 1024;
+/** The `values` of a row of sums are JSON, which needs up to six characters for each of the 2,048 bytes of its labels. */
+const MAX_VALUES_LENGTH = 13_000;
 /** Query parameters that can contain a whole import profile, and may therefore be longer than others. */
 const PROFILE_PARAMETERS = ['profile', 'options'];
 
@@ -99,13 +101,14 @@ const PROFILE_PARAMETERS = ['profile', 'options'];
  */
 export function refuseLongParameters(parameters: Iterable<readonly [string, string]>): void {
   for (const [name, value] of parameters) {
-    const limit =
+    const usualLimit =
       name.endsWith('token') ||
       PROFILE_PARAMETERS.includes(name) ||
       name === LABEL_PARAMETER ||
       name.startsWith(LABEL_PREFIX)
         ? MAX_TEXT_BYTES
         : MAX_PARAMETER_LENGTH;
+    const limit = name === 'values' ? MAX_VALUES_LENGTH : usualLimit;
     if (value.length > limit) throw fieldTooLarge(name, limit);
   }
 }

@@ -27,6 +27,7 @@ export interface BodyOptions<Field extends string> {
 export interface RequestBody<Body> {
   readonly schema: z.ZodType;
   readonly options: BodyOptions<string>;
+  readonly fields: ReadonlySet<string>;
   /**
    * Validates an object. Unknown fields are refused, so that a misspelled field is not treated as absent. Null counts
    * as absent unless the field is nullable.
@@ -61,7 +62,7 @@ export function requestBody<Shape extends Record<string, z.ZodType>>(
     if (unknownName !== undefined) throw unknownFieldError(unknownName, only, where);
     return result.data;
   };
-  return { schema: name === undefined ? schema : namedSchema(name, schema), options, parse };
+  return { schema: name === undefined ? schema : namedSchema(name, schema), options, fields: allowedFields, parse };
 }
 
 function withoutNulls(object: JsonObject, shape: Record<string, z.ZodType>): JsonObject {

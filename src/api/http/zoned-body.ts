@@ -11,7 +11,9 @@ import { type RequestBody } from './request-body';
 export const timeZoneField = field
   .text('America/New_York')
   .optional()
-  .describe('The zone of dates, and of times without an offset, in this object and in its transfers. Default: UTC.');
+  .describe(
+    'The zone of dates, and of times without an offset, in this object and in its transfers. Default: that of the ledger.',
+  );
 
 export function zonedBody<Body>(body: RequestBody<Body>): RequestBody<Body> {
   return { ...body, parse: (value, where) => body.parse(withZonedTimes(value), where) };

@@ -122,7 +122,7 @@ function datedTotalsSql(partition: number, lastAccount: number): string {
                      SELECT ARRAY[sum(p.debits), sum(p.credits)] FROM ledger.dated_totals p
                       WHERE p.account = d.account AND p.by_effective = d.by_effective AND p.level = d.level - 1
                         AND p.at >= d.at AND p.at < d.at + (ARRAY[1, 24])[d.level] * interval '1 hour'
-                        AND d.at = date_trunc((ARRAY['hour', 'day'])[d.level], d.at, 'UTC'))
+                        AND d.at = date_trunc((ARRAY['hour', 'day'])[d.level], d.at, 'UTC0'))
                    WHEN d.by_effective THEN ARRAY[${movedSql('t.effective_time = d.at')}]
                    ELSE (SELECT ARRAY[${movedSql(inBatchSql)}]
                            FROM ledger.batches b WHERE b.partition = ${partition} AND b.time = d.at) END),

@@ -122,7 +122,7 @@ export function missingDatedTotalsSql(span: Span): string {
         FROM (${postingsSql(`${inSpanSql(span)} AND t.effective_time IS NOT NULL`)}) p,
              LATERAL ${coveringSql('batches', span.partition, 'p.log_offset')} b,
              LATERAL (VALUES (true, p.effective_time), (false, b.time)) m (by_effective, moment),
-             LATERAL (VALUES (0, moment), (1, date_trunc('hour', moment, 'UTC')), (2, date_trunc('day', moment, 'UTC'))) l (level, at)
+             LATERAL (VALUES (0, moment), (1, date_trunc('hour', moment, 'UTC0')), (2, date_trunc('day', moment, 'UTC0'))) l (level, at)
        WHERE isfinite(moment) AND ${isKeptSql('l.at')} AND ${inLedgerSql('p.account')} GROUP BY 1, 2, 3, 4) k
      WHERE NOT EXISTS (SELECT FROM ledger.dated_totals d
                         WHERE (d.account, d.by_effective, d.level, d.at) = (k.account, k.by_effective, k.level, k.at)

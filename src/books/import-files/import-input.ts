@@ -100,6 +100,18 @@ export async function detectFileFormat(
   return { format, records: isSheet ? 'sheet' : 'lines', table, entryProfile, open };
 }
 
+/** Adds a default zone, unless the options name a zone or a column of UTC times, as Stripe's profile does. */
+export function withDefaultZone(given: ProfileAndFlags, zoneOf: () => string | undefined): ProfileAndFlags {
+  const zone = takesDefaultZone(given) ? zoneOf() : undefined;
+  return zone === undefined ? given : { ...given, flags: { ...given.flags, 'time-zone': zone } };
+}
+
+export function takesDefaultZone({ baseProfile, flags }: ProfileAndFlags): boolean {
+  const profile = withFlags(baseProfile, flags);
+  const [dateColumn = ''] = [profile.map?.['effective_time'] ?? []].flat();
+  return profile['time-zone'] === undefined && !/utc/i.test(dateColumn);
+}
+
 export interface InputText {
   /** The start of the file. */
   readonly head: string;

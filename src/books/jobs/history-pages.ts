@@ -8,30 +8,12 @@ import { DEFAULT_LIMITS } from '../../group/limits';
 import { type Consistency } from '../../group/node-port';
 import { type PastTransfer } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
-import { checkTransferQuery, type TransferListRequest } from '../../service/history/history-queries';
+import { checkTransferQuery, NO_FILTER, type TransferListRequest } from '../../service/history/history-queries';
 import { type JobContext } from './job';
 
 const TEMPORARY_REASONS: ReadonlySet<string> = new Set(['PROJECTION_BEHIND', 'HISTORY_BUSY']);
 const RETRY_PAUSE_MS = 200;
 const MAX_RETRY_DURATION_MS = 60_000;
-
-const NO_FILTER = {
-  account: '',
-  side: '',
-  ids: [],
-  ledger: '',
-  kinds: [],
-  results: [],
-  codes: [],
-  minAmount: '',
-  maxAmount: '',
-  newestFirst: false,
-  fromOffset: undefined,
-  toOffset: undefined,
-  fromTime: undefined,
-  toTime: undefined,
-  pageSize: DEFAULT_LIMITS.pageItems,
-};
 
 export type PageFilter = Partial<
   Pick<TransferListRequest, 'fromTime' | 'toTime' | 'labels' | 'newestFirst' | 'pageSize' | 'reconciled' | 'labelsAt'> &

@@ -14,13 +14,14 @@ import { type Job, type JobContext, withJob } from '../jobs/job';
 import { atLeast, readAt } from '../../service/ledger/reads';
 import { JOURNAL_FORMATS } from './journal-format';
 import { type JournalWriter } from './journal-writer';
+import { zoneOfRequest } from '../../service/accounting/ledger-zones';
 
 export interface JournalRequest {
   readonly ledger: string;
   readonly format: string;
   readonly from: number | undefined;
   readonly to: number | undefined;
-  /** The zone in which entries are dated. Empty for UTC. */
+  /** The zone in which entries are dated. Empty for that of the ledger. */
   readonly timeZone: string;
   /** The month and day on which the fiscal year begins. Empty for the default. */
   readonly fiscalYearStart: string;
@@ -31,14 +32,16 @@ export interface JournalRequest {
 export async function* exportJournal(node: Backend, request: JournalRequest, call: JobContext): AsyncGenerator<string> {
   // An export outlasts the deadline of an ordinary call, so each of its queries gets the whole time.
   const context = { ...call, budget: withoutDeadline(call.budget) };
-  const { ledger: code, from, to, timeZone } = request;
+  const { ledger: code, from, to } = request;
   authorizeNames(context.access, code, '');
   const format = JOURNAL_FORMATS.find((name) => name === request.format);
   if (format === undefined)
     throw invalid('format', 'FILTER_INVALID', `format must be ${JOURNAL_FORMATS.join(' or ')}.`);
   if (from !== undefined && to !== undefined && from > to)
     throw invalid('from', 'FILTER_INVALID', '"from" is later than "to".');
-  const yearStart = yearStartOf(request);
+  const timeZone =
+    request.timeZone || (await zoneOfRequest(node.ledger, { ledgers: [code] }, context, request.consistency));
+  const yearStart = yearStartOf({ ...request, timeZone });
   const { value: setup, position } = await readAt(node.ledger, request.consistency, context.budget, (reader) => ({
     format,
     code,

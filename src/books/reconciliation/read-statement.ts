@@ -13,7 +13,13 @@ import { messageOf } from '../../platform/error-text';
 import { MAX_STATEMENT_BYTES } from '../../proto/field-limits';
 import { FilePasses } from '../import-files/file-passes';
 import { scanFile } from '../import-files/first-pass';
-import { detectFileFormat, type DetectOptions, openText, type ProfileAndFlags } from '../import-files/import-input';
+import {
+  detectFileFormat,
+  type DetectOptions,
+  openText,
+  type ProfileAndFlags,
+  withDefaultZone,
+} from '../import-files/import-input';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../import-files/import-row';
 import { describeNeed, MissingOptions, type Need } from '../import-files/needs';
 import { BUILT_IN_PROFILES } from '../import-files/profiles/built-in-profiles';
@@ -28,6 +34,7 @@ import { eventOf } from './events';
 import { groupByKeys, type LineEvent, type Period, type StatementLine } from './items';
 import { type ReadingOptions, type ReconciledAccount } from './reconciliation-types';
 import { withoutAmount, withoutDatesAndAmounts } from './references';
+import { mkdtemp } from 'node:fs/promises';
 
 /** Maximum number of rows in a statement. The limit is needed because all of them are kept in memory. */
 const MAX_ROWS = 200_000;
@@ -74,6 +81,8 @@ export interface Upload {
   readonly path: string;
   readonly account: ReconciledAccount;
   readonly reading: ReadingOptions;
+  /** The zone of the account's ledger. */
+  readonly timeZone: string;
 }
 
 /**
@@ -90,9 +99,13 @@ export async function readStatement(upload: Upload, folder: string): Promise<Sta
       maxBytes: MAX_STATEMENT_BYTES,
     });
     const form = { isSheet: sheet !== undefined, format: upload.reading.format || undefined, folder, signal };
-    return await readWithFirstFittingProfile(profilesToTry(upload), (overrides) =>
-      readWithProfile(overrides, { ...upload, path }, form),
-    );
+    return await readWithFirstFittingProfile(profilesToTry(upload), async (overrides) => {
+      // The ledger's zone must not settle a doubt about the file's own zone, so the file is first read without it.
+      const statement = await readWithProfile(overrides, { ...upload, path }, form);
+      const zoned = withDefaultZone(overrides, () => (upload.timeZone === 'UTC' ? undefined : upload.timeZone));
+      if (zoned === overrides) return statement;
+      return readWithProfile(zoned, { ...upload, path }, { ...form, folder: await mkdtemp(join(folder, 'zone-')) });
+    });
   } catch (error) {
     if (!(error instanceof UsageError)) throw error;
     const message = (error instanceof MissingOptions ? error.needs.map(describeOwnNeed).join('\n') : error.message)

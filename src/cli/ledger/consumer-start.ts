@@ -2,7 +2,7 @@ import { type Command, Option } from 'commander';
 import { type ConsumerStart } from '../../client';
 import { readTime } from '../../text/time-text';
 import { UsageError } from './terminal';
-import { TIME_ZONE_OPTION, zonedTime } from './zoned-times';
+import { TIME_ZONE_OPTION, timeForClient } from './zoned-times';
 
 /** The `--start` flag of the commands that join a named consumer. */
 export function startOption(purpose = 'where a new --group begins'): Option {
@@ -28,6 +28,6 @@ export function addZoneOfStart(command: Command, name = 'start'): Command {
     const start = command.getOptionValue(name) as ConsumerStart | number | undefined;
     const zone = command.getOptionValue('timeZone') as string | undefined;
     if (typeof start === 'object')
-      command.setOptionValue(name, { time: zonedTime(`--${name}`, String(start.time), zone) });
+      command.setOptionValue(name, { time: timeForClient(`--${name}`, String(start.time), zone) });
   });
 }

@@ -42,6 +42,7 @@ export const LEDGER_HELP: HelpLayout = {
     ],
     'Keep the books': [
       'ledgers',
+      'set-time-zone',
       'chart',
       'report',
       'sweep',

@@ -1,20 +1,23 @@
-/** Prints sums by label, day and month. */
+/** Prints sums by label and by period. */
 import { type Sum, type Sums } from '../../client';
 import { formatRates } from '../../text/rates';
 import { type Cell, type Output } from './output';
 
-const NO_LABEL = '(no label)';
+const [NO_LABEL, ROUNDING, TOTAL] = ['(no label)', '(rounding)', 'total'];
 
-/** An apostrophe marks text, as in a spreadsheet, so that no value can pass for the missing label. */
-function textOf(value: string | null | undefined): string {
-  return value === NO_LABEL ? `'${value}` : (value ?? NO_LABEL);
+/** An apostrophe marks text, as in a spreadsheet, so that no value can pass for a row that the command adds. */
+function textOf(value: string | null, isCsv: boolean): string {
+  if (value === null) return NO_LABEL;
+  // A table pads its cells, so spaces at the ends make no difference there.
+  const isReserved = isCsv ? [NO_LABEL, ROUNDING].includes(value) : [NO_LABEL, ROUNDING, TOTAL].includes(value.trim());
+  return isReserved ? `'${value}` : value;
 }
 
 /** CSV has no row of totals, because summing a column would then count everything twice. */
 export function printSums(output: Output, sumBy: readonly string[], sums: Sums): void {
   const isCsv = output.format === 'csv';
-  const cells = (values: readonly (string | null)[], { count, debits, credits, change }: Sum): Cell[] => [
-    ...sumBy.map((_, i) => (i < values.length ? textOf(values[i]) : '')),
+  const cells = (values: readonly string[], { count, debits, credits, change }: Sum): Cell[] => [
+    ...sumBy.map((_, i) => values[i] ?? ''),
     count,
     debits,
     credits,
@@ -22,9 +25,14 @@ export function printSums(output: Output, sumBy: readonly string[], sums: Sums):
   ];
   const { conversion, rounding } = sums;
   const rows = [
-    ...sums.rows.map((row) => cells(row.values, row)),
-    ...(rounding ? [cells(['(rounding)'], rounding)] : []),
-    ...(isCsv ? [] : [cells(['total'], sums.total)]),
+    ...sums.rows.map((row) =>
+      cells(
+        row.values.map((value) => textOf(value, isCsv)),
+        row,
+      ),
+    ),
+    ...(rounding ? [cells([ROUNDING], rounding)] : []),
+    ...(isCsv ? [] : [cells([TOTAL], sums.total)]),
   ];
   const rates = conversion && isCsv ? { base: conversion.base, rates: formatRates(conversion.rates) } : {};
   output.list(

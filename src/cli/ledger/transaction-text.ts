@@ -5,7 +5,7 @@
 import { type Condition, type Labels, type TransactionInput, type TransferInput } from '../../client';
 import { isObject, tryParseJson } from '../../platform/values';
 import { parseJsonText } from '../../service/text/json-text';
-import { zonedTime } from './zoned-times';
+import { timeForClient } from './zoned-times';
 import { parseZone, zoneProblem } from '../../text/zone-names';
 import { UsageError } from './terminal';
 import { attributesByName, TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
@@ -226,7 +226,7 @@ function fieldOf(name: string, value: unknown, location: string, zone?: string):
   }
   const time = TRANSFER_ATTRIBUTES.find((attribute) => attribute.name === name);
   if (time && typeof value === 'string')
-    return { [time.key]: zonedTime(`transaction: ${location}: ${name}`, value, zone) };
+    return { [time.key]: timeForClient(`transaction: ${location}: ${name}`, value, zone) };
   if (Object.hasOwn(NUMBER_FIELDS, name)) {
     if (typeof value !== 'number') throw invalidFieldError('a number');
     return { [NUMBER_FIELDS[name as keyof typeof NUMBER_FIELDS]]: value };

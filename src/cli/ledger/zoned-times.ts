@@ -1,15 +1,17 @@
 /** Time options that depend on `--time-zone`, and can therefore be read only after all options are known. */
 import { type Command } from 'commander';
-import { type PointInTime, type TimeBasis } from '../../client';
+import { type PointInTime, type Time, type TimeBasis } from '../../client';
 import { Calendar, calendarOf } from '../../text/calendar';
-import { type Point } from '../../text/time-text';
+import { bareDayProblem, needsZone, type Point, readTime } from '../../text/time-text';
 import { readZonedPoint } from '../../text/zoned-point';
 import { parseZone, zoneProblem } from '../../text/zone-names';
 import { type Terminal, UsageError } from './terminal';
+import { consistencyOf, type ConsistencyOptions } from './consistency';
+import { type Session } from './session';
 
 export const TIME_ZONE_OPTION = [
   '--time-zone <name>',
-  'zone of dates, and of times without an offset, such as America/New_York (default: $LEDGER_TIME_ZONE, or UTC)',
+  'zone of dates, and of times without an offset, such as America/New_York (default: $LEDGER_TIME_ZONE, or that of the ledger)',
 ] as const;
 
 /** `TZ` is not used, because a script must book the same times on every machine. */
@@ -25,7 +27,9 @@ export function useEnvironmentZone(program: Command, terminal: Pick<Terminal, 'e
     const has = (flag: string): boolean => command.options.some(({ long }) => long === flag);
     // A profile can name a zone too, which comes first; see given-profile.ts.
     if (!has('--time-zone') || has('--profile')) return;
-    const zone = command.opts<ZonedRangeFlags>().timeZone ?? zoneOfEnvironment(terminal);
+    // The zone of a new ledger is stored for everybody, so it does not come from one user's environment.
+    const isStored = command.name() === 'create-ledger';
+    const zone = command.opts<ZonedRangeFlags>().timeZone ?? (isStored ? undefined : zoneOfEnvironment(terminal));
     if (!zone) return;
     calendarOf(zone);
     command.setOptionValue('timeZone', zone);
@@ -39,16 +43,43 @@ export interface ZonedRangeFlags {
 }
 
 /** Reads the value of the option `name` as microseconds since the Unix epoch. */
-export function zonedTime(name: string, text: string, timeZone = '+00:00'): number {
-  const micros = calendarOf(timeZone).readTime(text);
+export function zonedTime(name: string, text: string, timeZone: string | undefined): number {
+  const micros = timeZone === undefined ? readTime(text) : calendarOf(timeZone).readTime(text);
   if (typeof micros === 'string') throw new UsageError(`${name}: ${micros}`);
   return micros;
 }
 
-export function zonedRange({ from, to, timeZone }: ZonedRangeFlags): { from?: number; to?: number; timeZone?: string } {
+/** Like `zonedTime`, but leaves a day without a zone to the client, which reads it in the zone of the ledger. */
+export function timeForClient(name: string, text: string, timeZone: string | undefined): number | string {
+  const micros = zonedTime(name, text, timeZone);
+  return timeZone === undefined && needsZone(text) ? text : micros;
+}
+
+/**
+ * Gives the flags the zone of a ledger, for a command that needs the times itself.
+ * @param showsTimes whether the command also prints times, so that it needs the zone in any case
+ */
+export async function withLedgerZone<Flags extends ZonedRangeFlags & PastPointFlags & Partial<ConsistencyOptions>>(
+  session: Session,
+  flags: Flags,
+  subject: { readonly ledger?: string | undefined; readonly account?: string | undefined },
+  showsTimes = false,
+): Promise<Flags> {
+  const hasDay = [flags.from, flags.to, flags.at, flags.before].some(needsZone);
+  if (flags.timeZone !== undefined || !(hasDay || showsTimes)) return flags;
+  const question = { ledgers: [subject.ledger ?? ''], accounts: [subject.account ?? ''] };
+  const limits = {
+    timeoutMs: session.timeoutMs,
+    consistency: consistencyOf({ consistency: 'linearizable', ...flags }),
+  };
+  const timeZone = await session.withClient(({ zones }) => zones.of(question, limits));
+  return { ...flags, timeZone };
+}
+
+export function zonedRange({ from, to, timeZone }: ZonedRangeFlags): { from?: Time; to?: Time; timeZone?: string } {
   return {
-    ...(from !== undefined && { from: zonedTime('--from', from, timeZone) }),
-    ...(to !== undefined && { to: zonedTime('--to', to, timeZone) }),
+    ...(from !== undefined && { from: timeForClient('--from', from, timeZone) }),
+    ...(to !== undefined && { to: timeForClient('--to', to, timeZone) }),
     ...(timeZone !== undefined && { timeZone }),
   };
 }
@@ -83,12 +114,18 @@ export interface PastPointFlags {
 
 /** Converts `--at` or `--before` to the client's options. `point` is the one that is given. */
 export function pastPointOf({ at, before, timeZone, by }: PastPointFlags): {
-  readonly point: Point | undefined;
+  readonly point: Point | { readonly time: string } | undefined;
   readonly options: { readonly at?: PointInTime; readonly before?: PointInTime };
 } {
   if (at !== undefined && before !== undefined) throw new UsageError('give --at or --before, but not both');
+  const problem = bareDayProblem(at, (day) => `--before ${day}`);
+  if (problem) throw new UsageError(`--at: ${problem}`);
   const points = zonedPoints({ at, before }, timeZone);
-  const point = points.at ?? points.before;
-  if (!point) return { point, options: {} };
+  const parsed = points.at ?? points.before;
+  if (!parsed) return { point: undefined, options: {} };
+  const text = at ?? before ?? '';
+  // A time outside the ledger's range stands for one end of it, in every zone.
+  const isLeftToClient = timeZone === undefined && needsZone(text) && typeof readTime(text) === 'number';
+  const point = isLeftToClient ? { time: text } : parsed;
   return { point, options: { [points.at ? 'at' : 'before']: by && 'time' in point ? { ...point, by } : point } };
 }

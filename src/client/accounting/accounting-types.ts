@@ -32,6 +32,8 @@ export interface LedgerInfo {
   readonly defaultMaxBalance: string | null;
   /** The end of the last closed period. Undefined if no period is closed. */
   readonly closedBefore: number | undefined;
+  /** The zone of all days that are given without one. It is `UTC` until one is set. */
+  readonly timeZone: string;
 }
 
 /** An entry of a chart. Omitted fields take their values from the ledger's own settings. */
@@ -82,7 +84,7 @@ export interface TotalsOptions extends ReadOptions {
   readonly at?: PointInTime;
   /** Like `at`, but exclusive. */
   readonly before?: PointInTime;
-  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: UTC. */
+  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: the ledger's. */
   readonly timeZone?: string;
 }
 
@@ -142,7 +144,7 @@ export interface DailyBalanceOptions extends ReadOptions {
   readonly from: string;
   /** The day after the last one. By default, the last day is today. */
   readonly to?: string;
-  /** The zone whose midnight ends each day, such as `Europe/Paris` or `+02:00`. Default: UTC. */
+  /** The zone whose midnight ends each day, such as `Europe/Paris` or `+02:00`. Default: the ledger's. */
   readonly timeZone?: string;
   /** Which time of a transfer counts. Default: `effective`. */
   readonly by?: TimeBasis;
@@ -193,7 +195,7 @@ export interface ReportOptions extends ReadOptions {
   readonly prefix?: string;
   /** Gives the report although these causes make its profit wrong. Otherwise they fail it with `BOOKS_INCOMPLETE`. */
   readonly accept?: readonly CloseCause[];
-  /** The zone of `from`, `to` and the fiscal year, such as `Europe/Paris` or `+02:00`. Default: UTC. */
+  /** The zone of `from`, `to` and the fiscal year, such as `Europe/Paris` or `+02:00`. Default: the ledger's. */
   readonly timeZone?: string;
   /**
    * Converts other ledgers to the currency of the report's ledger. Each value is what one unit of that ledger is worth,
@@ -285,7 +287,7 @@ export interface Report {
 }
 
 export interface CloseOptions extends CallOptions {
-  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: UTC. */
+  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: the ledger's. */
   readonly timeZone?: string;
   /** Closes the period although these causes would make its profit wrong. `previewClose` counts them in any case. */
   readonly accept?: readonly CloseCause[];
@@ -321,7 +323,7 @@ export interface ClosedPeriod {
 export interface BalanceProofOptions extends CallOptions {
   /** The end of a closed period. Default: the newest one. */
   readonly before?: Time;
-  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: UTC. */
+  /** The zone of a date, or of a time without an offset, such as `America/New_York`. Default: the ledger's. */
   readonly timeZone?: string;
 }
 
@@ -369,7 +371,7 @@ export interface StatementLine {
   readonly line: number;
   /** The line number, followed by a position such as `.2` if that line of the file has several payments. */
   readonly key?: string;
-  /** The day in UTC, such as 2026-11-30. */
+  /** The day, such as 2026-11-30. */
   readonly date: string | null;
   readonly amount: string;
   readonly text: string;
@@ -436,6 +438,6 @@ export interface JournalOptions extends ReadOptions {
   readonly to?: Time;
   /** The month and day on which the fiscal year begins. Default: `01-01`, unless the range is one year. */
   readonly fiscalYearStart?: string;
-  /** The zone of `from` and `to`, and in which entries are dated, such as `Europe/Paris` or `+02:00`. Default: UTC. */
+  /** The zone of `from` and `to`, and in which entries are dated, such as `Europe/Paris` or `+02:00`. Default: the ledger's. */
   readonly timeZone?: string;
 }

@@ -49,6 +49,7 @@ const COMMANDS = Object.keys({
   set_chart: true,
   close_period: true,
   seal_period: true,
+  set_time_zone: true,
   start_crossing: true,
   reserve_crossing: true,
   decide_crossing: true,

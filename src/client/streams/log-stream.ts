@@ -37,7 +37,9 @@ import {
   type StreamView,
   type Timed,
   type Value,
+  type Time,
 } from '../types';
+import { type LedgerZones } from '../ledger-zones';
 
 const LOG_SERVICE = clientDefinition('log.v1.Log');
 export const MAX_BATCH_RECORDS = 1_000;
@@ -45,6 +47,7 @@ export const MAX_BATCH_RECORDS = 1_000;
 /** The parts of LedgerClient that a LogStream needs. */
 export interface StreamClient {
   readonly caller: Caller;
+  readonly zones: LedgerZones;
   readonly producers: ProducerOrder;
   /** Validates the options and adds the default timeout. */
   timed<T extends CallOptions>(shape: ObjectShape<T>, options: CallOptions): Timed<T>;
@@ -154,10 +157,12 @@ export class LogStream {
   ): Promise<ConsumerPosition[]> {
     const { partition, ...limits } = this.client.timed(args.resetConsumerOptions, options);
     checked(args.resetTarget, to, 'to');
+    const timeOf = async (time: Time): Promise<number> =>
+      this.name === '' ? this.client.zones.startOf(time, {}, limits) : microsOf(time);
     const request = {
       consumer: checked(args.name, consumer, 'consumer'),
       stream: this.name,
-      ...(typeof to === 'number' ? { offset: to } : typeof to === 'string' ? { to } : { time: microsOf(to.time) }),
+      ...(typeof to === 'number' ? { offset: to } : typeof to === 'string' ? { to } : { time: await timeOf(to.time) }),
       ...(partition !== undefined && { partition }),
     };
     const plan = { ...limits, target: 'leader', kind: 'idempotent' } as const;

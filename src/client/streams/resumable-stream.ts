@@ -4,6 +4,7 @@ import { type Directory } from '../transport/directory';
 import { type ClientEnvironment, sleep, type ServerConnection } from '../environment';
 import { ClientReason, fromServiceError, LedgerError, retryStrategyOf } from '../errors';
 import { exponentialDelay } from '../../platform/exponential-delay';
+import { type LedgerZones } from '../ledger-zones';
 
 /** Backoff between attempts to resume. It doubles with each attempt. */
 const MIN_BACKOFF_MS = 25;
@@ -11,6 +12,7 @@ const MAX_BACKOFF_MS = 500;
 
 export interface ResumeOptions {
   readonly directory: Directory;
+  readonly zones: LedgerZones;
   readonly environment: ClientEnvironment;
   /** The stream fails if no server has worked for this long. */
   readonly timeoutMs: number;

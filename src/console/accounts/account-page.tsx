@@ -20,6 +20,7 @@ import { type Lists, type PageSource, useOneMoment } from './one-moment';
 import { hasHolds, incomingFacts, OpenHolds } from './open-holds';
 import { SpendingLimits } from './spending-limits';
 import { basisOf, StatementCard } from './statement-card';
+import { useZoneOfLedger } from '../shell/zone-choice';
 
 const REFRESH_MS = 5_000;
 
@@ -132,6 +133,7 @@ function AccountDetails({
 }: Figures & { lists: Lists; isDebitNormal: boolean }) {
   const pages = lists.statement;
   const { ledger, balance } = account;
+  useZoneOfLedger(ledger);
   const { query } = useRoute();
   const chart = { from: query['from'] ?? '', by: basisOf(query), isDebitNormal };
   const renderAmount = (value: string) => <Amount value={value} ledger={ledger} />;

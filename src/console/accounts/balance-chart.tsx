@@ -7,7 +7,7 @@ import { formatAmount } from '../format/money';
 import { Chart } from '../ui/chart';
 import { Empty, Loading } from '../ui/states';
 import { type TimeBasis, timeBy } from './other-basis-notice';
-import { ZONE_PARAMETER } from '../format/time-zone';
+import { zoneParameter } from '../format/time-zone';
 
 /** The number of balances in the chart if the range has more than one page of entries. */
 const SAMPLE_COUNT = 30;
@@ -22,7 +22,7 @@ function pointOf(entry: Entry, by: TimeBasis): Point {
 
 async function samplePoints({ account, entries }: Statement, from: string, by: TimeBasis): Promise<Point[]> {
   const oldestEntryPage = await get<Statement>(
-    apiPath(['accounts', account, 'statement'], { by, from, ...ZONE_PARAMETER, page_size: 1 }),
+    apiPath(['accounts', account, 'statement'], { by, from, ...zoneParameter(), page_size: 1 }),
   );
   const newestPoint = pointOf(entries[0]!, by);
   const start = pointOf(oldestEntryPage.entries[0] ?? entries[0]!, by)[0];

@@ -18,6 +18,7 @@ import { type Customer, loadCustomer, MAX_ACCOUNTS } from './customer';
 import { type Lists, useOneMoment } from './one-moment';
 import { hasHolds, incomingFacts, OpenHolds } from './open-holds';
 import { StatementCard, type Subject } from './statement-card';
+import { useZoneOfLedger } from '../shell/zone-choice';
 
 const REFRESH_MS = 15_000;
 
@@ -160,6 +161,7 @@ function History({ customer, lists }: { customer: Customer; lists: Lists }) {
 
 function CustomerDetails({ customer, lists }: { customer: Customer; lists: Lists }) {
   const { name, accounts, coverage } = customer;
+  useZoneOfLedger(customer.ledger);
   const stats = statsOf(customer, lists).filter(([, value]) => value);
   const ordinary = accounts.filter(({ grant }) => !grant);
   const isDebitNormal = isAllDebitNormal(customer);

@@ -3,7 +3,7 @@ import { type Entry, type Statement } from '../api/types';
 import { type Pages } from '../api/use-pages';
 import { onNormalSide } from '../books/account-signs';
 import { isZero } from '../format/money';
-import { TIME_ZONE, ZONE_PARAMETER } from '../format/time-zone';
+import { shownZone, zoneParameter } from '../format/time-zone';
 import { link, type Route, useRoute } from '../shell/router';
 import { Parties } from '../transactions/transaction-table';
 import { kindName } from '../transactions/transfer-groups';
@@ -133,7 +133,7 @@ function statementPath(subject: Subject, query: Route['query'], parameters: Para
     group,
     from,
     to: rangeEndOf(query),
-    ...ZONE_PARAMETER,
+    ...zoneParameter(),
     ...parameters,
   });
 }
@@ -172,8 +172,8 @@ export function StatementCard({ subject, pages, isDebitNormal }: StatementProps)
       }
     >
       <FilterGroup look="compact inset" ignored={['ledger', 'account', 'before']}>
-        <Filter label={`From date (${TIME_ZONE})`} name="from" type="date" />
-        <Filter label={`To date (${TIME_ZONE})`} name="to" type="date" />
+        <Filter label={`From date (${shownZone()})`} name="from" type="date" />
+        <Filter label={`To date (${shownZone()})`} name="to" type="date" />
         <SelectFilter
           label="Dates"
           name="by"

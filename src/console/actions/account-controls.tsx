@@ -5,10 +5,10 @@ import { FormDialog, type FormValues } from '../ui/dialog';
 import { Field, SelectField } from '../ui/fields';
 import { focusAfterRender } from '../ui/focus';
 import { useAccess } from '../api/use-access';
-import { TIME_ZONE } from '../format/time-zone';
+import { shownZone } from '../format/time-zone';
 
 const MAX_SPENDING_LIMITS = 8;
-const NEW_LIMIT: SpendingLimit = { per: 'day', time_zone: TIME_ZONE };
+const newLimit = (): SpendingLimit => ({ per: 'day', time_zone: shownZone() });
 const PERIODS = { transaction: 'Transaction', day: 'Day', week: 'Week', month: 'Month' };
 const FREEZES: Readonly<Record<Account['frozen'], string>> = {
   debits: 'Debits',
@@ -92,10 +92,10 @@ function LimitFields({ limit, row }: { limit: SpendingLimit; row: number }) {
 
 export function SpendingDialog({ account, close, update }: ControlProps) {
   const lock = useLock(account.limits_locked);
-  const [rows, setRows] = useState(account.spending_limits.length > 0 ? account.spending_limits : [NEW_LIMIT]);
+  const [rows, setRows] = useState(account.spending_limits.length > 0 ? account.spending_limits : [newLimit()]);
   const [usesChart, setUsesChart] = useState(account.spending_limits_from_chart === true);
   const addRow = (): void => {
-    setRows([...rows, NEW_LIMIT]);
+    setRows([...rows, newLimit()]);
     focusAfterRender(() => document.querySelector(`dialog [name="amount-${rows.length + 1}"]`));
   };
   const submit = (values: FormValues): Promise<void> => {

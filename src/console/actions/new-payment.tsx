@@ -7,7 +7,7 @@ import { Field, parseLabels } from '../ui/fields';
 import { focusAfterRender } from '../ui/focus';
 import { ForceField } from './force-field';
 import { MoneyDialog, type MoneyRequest } from './money-dialog';
-import { TIME_ZONE, ZONE_PARAMETER } from '../format/time-zone';
+import { CHOSEN_ZONE_PARAMETER, zoneOfWrites } from '../format/time-zone';
 
 /**
  * Builds a destination. `part` is a share such as `85%` or `1/3`, or a fixed amount. Without a part, the destination is
@@ -44,7 +44,7 @@ function requestOf(values: FormValues, id: string, payees: number): MoneyRequest
     id,
     labels: parseLabels(fieldValue('labels')),
     send: { amount: fieldValue('amount'), from: [source], to },
-    ...(fieldValue('date') !== '' && { effective_time: fieldValue('date'), ...ZONE_PARAMETER }),
+    ...(fieldValue('date') !== '' && { effective_time: fieldValue('date'), ...CHOSEN_ZONE_PARAMETER }),
     ...(values['hold'] !== undefined && { kind: 'pending' }),
     ...(values['force'] !== undefined && { force: true }),
   };
@@ -134,7 +134,7 @@ function PaymentDialog({ from = '', to = '', withGrants = false, close }: NewPay
         only up to a balance
       </label>
       <Field
-        label={`Date (${TIME_ZONE})`}
+        label={`Date (${zoneOfWrites()})`}
         name="date"
         type="date"
         hint="The day on which it takes effect. Leave it empty for now."

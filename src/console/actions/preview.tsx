@@ -6,7 +6,7 @@ import { loadDebitNormal, onNormalSide } from '../books/account-signs';
 import { isPositive, sum } from '../format/money';
 import { sentenceCase } from '../format/text';
 import { formatDay } from '../format/time';
-import { TIME_ZONE } from '../format/time-zone';
+import { zoneOfWrites } from '../format/time-zone';
 import { loadGrantsAmong } from '../grants/grant-reads';
 import { ClosedUntil } from '../transactions/refusal';
 import { distinct, netTotals } from '../transactions/transfer-groups';
@@ -178,7 +178,7 @@ export function Preview(preview: PreviewData) {
       )}
       {day !== undefined && (
         <Notice tone="warning">
-          It is dated {formatDay(day)} ({TIME_ZONE}) in statements and reports, but the money{' '}
+          It is dated {formatDay(day)} ({zoneOfWrites()}) in statements and reports, but the money{' '}
           {isOnlyHeld ? 'is put on hold' : 'moves'} now.
         </Notice>
       )}

@@ -15,7 +15,8 @@ import { type Column, Table } from '../ui/table';
 import { Amount, Badge, Id, Time } from '../ui/values';
 import { TYPE_TITLES } from './account-types';
 import { JournalExport } from './journal-export';
-import { TIME_ZONE } from '../format/time-zone';
+import { shownZone } from '../format/time-zone';
+import { LedgerZoneSetting } from '../shell/zone-choice';
 
 /** A node that works on a seal answers after 45 seconds. A much earlier error has another cause, which the user must see. */
 const MIN_SEALING_MS = 30_000;
@@ -123,7 +124,7 @@ function CloseDialog({ ledger, close }: { ledger: string; close: () => void }) {
   const path = apiPath(['ledgers', ledger, 'close']);
   const submit = async ({ day = '', ...boxes }: FormValues): Promise<void> => {
     if (!review) {
-      const request = { before: dayAfter(day), time_zone: TIME_ZONE };
+      const request = { before: dayAfter(day), time_zone: shownZone() };
       const preview = await write<ClosePreview>(path, { ...request, dry_run: true }).catch(unavailablePreview);
       return setReview({ request, preview });
     }
@@ -142,7 +143,7 @@ function CloseDialog({ ledger, close }: { ledger: string; close: () => void }) {
     >
       <div class="stack" hidden={back !== undefined}>
         <Field label="Last day of the period" name="day" type="date" initial={monthRange(-1).to} required />
-        <small>The day ends at midnight in {TIME_ZONE}.</small>
+        <small>The day ends at midnight in {shownZone()}.</small>
       </div>
       {review && <Preview preview={review.preview} />}
       {review && (
@@ -178,9 +179,12 @@ function columnsOf(ledger: string): Column<ClosedPeriods['periods'][number]>[] {
 export function PeriodsView({ ledger }: { ledger: string }) {
   const closedPeriods = useLoaded<ClosedPeriods>(apiPath(['ledgers', ledger, 'periods']));
   const action = useIsAllowed('open') && (
-    <WithDialog label="Close a period" isPrimary>
-      {(close) => <CloseDialog ledger={ledger} close={close} />}
-    </WithDialog>
+    <>
+      <LedgerZoneSetting ledger={ledger} />
+      <WithDialog label="Close a period" isPrimary>
+        {(close) => <CloseDialog ledger={ledger} close={close} />}
+      </WithDialog>
+    </>
   );
   const emptyState = <Empty title="No period is closed">Once a period is closed, its reports never change.</Empty>;
   return (

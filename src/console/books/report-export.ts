@@ -6,7 +6,7 @@ import { csvLine, escapedRowsOf } from '../format/csv';
 import { sum } from '../format/money';
 import { decodeBase64 } from '../format/text';
 import { dayOf } from '../format/time';
-import { TIME_ZONE } from '../format/time-zone';
+import { shownZone } from '../format/time-zone';
 import { type Route } from '../shell/router';
 import { exactEndOf } from '../ui/range-end';
 import { TYPE_TITLES } from './account-types';
@@ -34,7 +34,7 @@ function periodOf(kind: string, query: Route['query']): { text: string; inFileNa
       ? `to ${endTime}`
       : `onwards, as recorded at ${endTime}`;
   return {
-    text: `From ${from || 'the beginning'} ${end}${from || query['to'] ? ` (${TIME_ZONE})` : ''}`,
+    text: `From ${from || 'the beginning'} ${end}${from || query['to'] ? ` (${shownZone()})` : ''}`,
     inFileName: `${from ? `${from}-to-` : ''}${query['to'] || dayOf(endMs - 1)}`,
   };
 }

@@ -15,7 +15,7 @@ import { Cells, TreeRows, TreeTable } from './name-tree';
 import { exportReport, TRIAL_BALANCE_FIELDS } from './report-export';
 import { summaryLines } from './report-summary';
 import { type Levels, type Tree, useLevels } from './tree-levels';
-import { TIME_ZONE, ZONE_PARAMETER } from '../format/time-zone';
+import { shownZone, zoneParameter } from '../format/time-zone';
 
 export const REPORT_TITLES = {
   'balance-sheet': 'Balance sheet',
@@ -56,8 +56,12 @@ function Period({ kind }: { kind: ReportKind }) {
           </button>
         ))}
       </div>
-      {!isPointInTime && <Filter label={`From date (${TIME_ZONE})`} name="from" type="date" />}
-      <Filter label={isPointInTime ? `At the end of (${TIME_ZONE})` : `To date (${TIME_ZONE})`} name="to" type="date" />
+      {!isPointInTime && <Filter label={`From date (${shownZone()})`} name="from" type="date" />}
+      <Filter
+        label={isPointInTime ? `At the end of (${shownZone()})` : `To date (${shownZone()})`}
+        name="to"
+        type="date"
+      />
       {isPointInTime && <Filter label="Fiscal year starts (MM-DD)" name="year_start" placeholder="01-01" />}
       <ExactEnd />
     </div>
@@ -106,7 +110,7 @@ function treeOf(kind: ReportKind, ledger: string, codes: readonly string[], quer
     parameters: {
       from,
       to: rangeEndOf(query),
-      ...ZONE_PARAMETER,
+      ...zoneParameter(),
       accept: query['accept'],
       fiscal_year_start: kind === 'balance-sheet' ? query['year_start'] : '',
     },

@@ -2,7 +2,7 @@
 import { type Parameters } from '../api/http';
 import { type Sums } from '../api/types';
 import { formatDay } from '../format/time';
-import { ZONE_PARAMETER } from '../format/time-zone';
+import { zoneParameter } from '../format/time-zone';
 import { type Route } from '../shell/router';
 import { labelParameters } from '../ui/fields';
 import { rangeEndOf } from '../ui/range-end';
@@ -20,7 +20,9 @@ export function keysOf({ period = 'month', labels = '' }: Route['query']): SumKe
   const keys = labels.split(',').flatMap((key) => (key.trim() === '' ? [] : key.trim()));
   // The prefix keeps a label that is called `day` from being taken for the period.
   const labelKeys = keys.map((key) => ({ title: key, name: `label.${key}` }));
-  return period === 'none' ? labelKeys : [{ title: period === 'day' ? 'Day' : 'Month', name: period }, ...labelKeys];
+  return period === 'none'
+    ? labelKeys
+    : [{ title: period.replace(/^./, (first) => first.toUpperCase()), name: period }, ...labelKeys];
 }
 
 export function parametersOf(ledger: string, query: Route['query']): Parameters {
@@ -32,7 +34,7 @@ export function parametersOf(ledger: string, query: Route['query']): Parameters 
     sum_by: keysOf(query).map(({ name }) => name),
     from,
     to: rangeEndOf(query),
-    ...ZONE_PARAMETER,
+    ...zoneParameter(),
     ...labelParameters(label),
   };
 }
@@ -41,6 +43,8 @@ export function valueText({ name }: SumKey, value: string | null): string {
   if (value === null) return '(no label)';
   if (value === '') return '(empty)';
   if (name === 'day') return formatDay(value);
+  if (name === 'week') return value.replace(/^(\d+)-W0?(\d+)$/, 'Week $2, $1');
+  if (name === 'quarter') return value.replace(/^(\d+)-(Q\d)$/, '$2 $1');
   return name === 'month' ? formatDay(`${value}-01`).replace(/^\S+ /, '') : value;
 }
 

@@ -1,9 +1,9 @@
-/** The sums by label, day and month. The chart and the table show one response. */
+/** The sums by label and by period. The chart and the table show one response. */
 import { apiPath } from '../api/http';
 import { type Sums } from '../api/types';
 import { useLoaded } from '../api/use-loaded';
 import { formatCount } from '../format/text';
-import { TIME_ZONE } from '../format/time-zone';
+import { shownZone } from '../format/time-zone';
 import { link, useRoute } from '../shell/router';
 import { Filter, SelectFilter } from '../ui/fields';
 import { Card, Facts } from '../ui/layout';
@@ -18,6 +18,9 @@ import { keysOf, parametersOf, rowTitle, type SumRow, valueText } from './sums-q
 const PERIODS = [
   ['', 'Month'],
   ['day', 'Day'],
+  ['week', 'Week'],
+  ['quarter', 'Quarter'],
+  ['year', 'Year'],
   ['none', 'Whole range'],
 ] as const;
 const SUBACCOUNTS = [
@@ -88,8 +91,8 @@ export function SumsView({ ledger }: { ledger: string }) {
         <SelectFilter label="Subaccounts" name="subaccounts" options={SUBACCOUNTS} />
         <Filter label="Sum by labels" name="labels" placeholder="product, region" />
         <SelectFilter label="Period" name="period" options={PERIODS} />
-        <Filter label={`From date (${TIME_ZONE})`} name="from" type="date" />
-        <Filter label={`To date (${TIME_ZONE})`} name="to" type="date" />
+        <Filter label={`From date (${shownZone()})`} name="from" type="date" />
+        <Filter label={`To date (${shownZone()})`} name="to" type="date" />
         <Filter label="Only with label" name="label" placeholder="key=value" />
         <ExactEnd />
       </div>

@@ -2,7 +2,7 @@ import { apiPath, CallError, write } from '../api/http';
 import { type Account } from '../api/types';
 import { useIsAllowed } from '../api/use-access';
 import { dayAfter, dayOf, formatDay, LAST_DAY } from '../format/time';
-import { TIME_ZONE } from '../format/time-zone';
+import { CHOSEN_ZONE_PARAMETER, zoneOfWrites } from '../format/time-zone';
 import { link } from '../shell/router';
 import { FormDialog, type FormValues, WithDialog } from '../ui/dialog';
 import { Field, parseLabels } from '../ui/fields';
@@ -23,7 +23,7 @@ async function openGrant(owner: Account, { name = '', day = '', priority = '', l
     name: `${owner.name}:${name.trim()}`,
     ledger: owner.ledger,
     labels: parseLabels(labels),
-    time_zone: TIME_ZONE,
+    ...CHOSEN_ZONE_PARAMETER,
     grant: { of: owner.name, priority: Number(priority), ...(day !== '' && { expires_at: dayAfter(day) }) },
   }).catch((error: unknown) => {
     if (!(error instanceof CallError) || error.code !== 'account_not_in_chart') throw error;
@@ -48,7 +48,7 @@ function GrantDialog({ owner, close }: { owner: Account; close: () => void }) {
       </p>
       <Field label="Name" name="name" placeholder="trial" hint={`It is appended to “${owner.name}:”.`} required />
       <Field
-        label={`Last day (${TIME_ZONE})`}
+        label={`Last day (${zoneOfWrites()})`}
         name="day"
         type="date"
         hint="The grant expires at the end of this day. Leave it empty if it never expires."

@@ -19,7 +19,7 @@ import { Chart } from '../ui/chart';
 import { Card, type Fact, Facts } from '../ui/layout';
 import { Empty, Loading, Notice } from '../ui/states';
 import { Amount } from '../ui/values';
-import { ZONE_PARAMETER } from '../format/time-zone';
+import { zoneParameter } from '../format/time-zone';
 
 const ACTIVITY_DAYS = 30;
 const MAX_LISTED_TRANSACTIONS = 8;
@@ -151,7 +151,7 @@ function LedgerHome({ ledger }: { ledger: string }) {
     LIST_REFRESH_MS,
   );
   const activity = useLoaded<Activity>(
-    apiPath(['ledgers', ledger, 'activity'], { from, ...ZONE_PARAMETER }),
+    apiPath(['ledgers', ledger, 'activity'], { from, ...zoneParameter() }),
     SUMS_REFRESH_MS,
   );
   const report = useLoaded<Report>(apiPath(['reports', 'trial-balance'], { ledger, depth: 1 }), SUMS_REFRESH_MS);

@@ -4,7 +4,7 @@ import { type Reconciliation } from '../api/types';
 import { formatBytes } from '../format/text';
 import { type FormValues } from '../ui/dialog';
 import { parseLabels } from '../ui/fields';
-import { ZONE_PARAMETER } from '../format/time-zone';
+import { CHOSEN_ZONE_PARAMETER } from '../format/time-zone';
 
 /**
  * Maximum size of a statement file. The node has the same limit. The size is also checked here, because a browser does
@@ -38,7 +38,7 @@ export async function readUpload(form: FormData): Promise<Upload> {
     ignore,
   } = values;
   // Stripe's exports have times in UTC, unless another zone was asked for.
-  const zone = profile === 'stripe' ? undefined : ZONE_PARAMETER.time_zone;
+  const zone = profile === 'stripe' ? undefined : CHOSEN_ZONE_PARAMETER.time_zone;
   const options = {
     'time-zone': zone,
     dates,

@@ -5,6 +5,7 @@ import { useAsync } from '../api/use-loaded';
 import { Page } from '../ui/layout';
 import { Empty, Loading } from '../ui/states';
 import { setQuery, useRoute } from './router';
+import { useZoneOfLedger } from './zone-choice';
 
 const LAST_LEDGER_KEY = 'ledger';
 
@@ -41,6 +42,7 @@ export function LedgerPage({ title, actions, children }: LedgerPageProps) {
   };
   const codes = ledgers.value ?? [];
   const ledger = ledgerInUrl ?? codes.find((code) => code === sessionStorage.getItem(LAST_LEDGER_KEY)) ?? codes[0];
+  useZoneOfLedger(ledger);
   const selectLedger = (code: string): void => {
     sessionStorage.setItem(LAST_LEDGER_KEY, code);
     setQuery({ ledger: code });

@@ -17,6 +17,7 @@ import { Refusal } from './refusal';
 import { Timeline } from './timeline';
 import { Totals } from './transaction-table';
 import { amountOf, distinct, KIND_NAMES, kindName, mainTransfers, requestLink } from './transfer-groups';
+import { useZoneOfLedger } from '../shell/zone-choice';
 
 const REFRESH_MS = 5_000;
 /**
@@ -132,6 +133,7 @@ function Balance({ payment }: { payment: Payment }) {
 
 function Details({ payment }: { payment: Payment }) {
   const { transfers, delays, isTransaction, result } = payment;
+  useZoneOfLedger(transfers[0]?.ledger ?? undefined);
   const main = mainTransfers(transfers);
   const hasMoved = transfers.some(isPayment) && result === 'ok';
   return (

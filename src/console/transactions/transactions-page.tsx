@@ -16,7 +16,7 @@ import { getPageWithRefusedLegs } from './refused-legs';
 import { TransactionTable } from './transaction-table';
 import { exportTransfers } from './transfer-export';
 import { distinct, KIND_NAMES } from './transfer-groups';
-import { TIME_ZONE, ZONE_PARAMETER } from '../format/time-zone';
+import { shownZone, zoneParameter } from '../format/time-zone';
 
 const PAGE_SIZE = 100;
 const EXPORT_PAGE_SIZE = 1_000;
@@ -29,7 +29,14 @@ export const OPEN_HOLDS_FILTER = 'open';
 /** Converts the filters in the page's URL to a request for transfers. */
 export function transfersPath(filters: Route['query'], pageSize: number): string {
   const { from, to = '', account, label, kind, result = 'any', min, max, ledger } = filters;
-  const range = { by: 'effective', newest_first: true, from, to: dayAfter(to), ...ZONE_PARAMETER, page_size: pageSize };
+  const range = {
+    by: 'effective',
+    newest_first: true,
+    from,
+    to: dayAfter(to),
+    ...zoneParameter(),
+    page_size: pageSize,
+  };
   return apiPath(['transfers'], {
     ...range,
     account,
@@ -102,8 +109,8 @@ function Filters() {
         name="kind"
         options={[['', 'All'], ...Object.entries(KIND_NAMES), [OPEN_HOLDS_FILTER, 'Open hold']]}
       />
-      <Filter label={`From date (${TIME_ZONE})`} name="from" type="date" />
-      <Filter label={`To date (${TIME_ZONE})`} name="to" type="date" />
+      <Filter label={`From date (${shownZone()})`} name="from" type="date" />
+      <Filter label={`To date (${shownZone()})`} name="to" type="date" />
       <Filter label="Account" name="account" placeholder="Name" isAccount />
       <Filter label="Label" name="label" placeholder="key=value" />
       <Filter label="Min. amount" name="min" />

@@ -3,7 +3,7 @@ import uPlot from 'uplot';
 import 'uplot/dist/uPlot.min.css';
 import { countWithNoun } from '../format/text';
 import { DAY_MS, formatClock, formatDate, formatDay, formatTime, utcDayOf } from '../format/time';
-import { TIME_ZONE } from '../format/time-zone';
+import { shownZone } from '../format/time-zone';
 
 export interface Series {
   readonly name: string;
@@ -64,7 +64,7 @@ function optionsOf(element: HTMLElement, { series, shape = 'line', height = 200 
     width: element.clientWidth,
     height,
     ms: 1,
-    tzDate: (ms) => uPlot.tzDate(new Date(ms), shape === 'bars' ? 'UTC' : TIME_ZONE),
+    tzDate: (ms) => uPlot.tzDate(new Date(ms), shape === 'bars' ? 'UTC' : shownZone()),
     padding: [10, 22, 0, 0],
     legend: { show: false },
     cursor: { y: false, drag: { x: false, y: false }, points: { show: false } },
@@ -175,7 +175,7 @@ export function Chart(props: ChartProps) {
           </span>
         ))}
         <span class="when">
-          {shape === 'bars' ? `${formatDay(utcDayOf(time))} (${TIME_ZONE})` : formatTime(time, shape === undefined)}
+          {shape === 'bars' ? `${formatDay(utcDayOf(time))} (${shownZone()})` : formatTime(time, shape === undefined)}
         </span>
       </figcaption>
       <div

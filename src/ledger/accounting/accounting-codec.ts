@@ -1,4 +1,4 @@
-/** The log format of `ledger.v1.SetChart`, `ClosePeriod` and `SealPeriod` (proto/ledger/v1/record.proto). */
+/** The log format of `ledger.v1.SetChart`, `ClosePeriod`, `SealPeriod` and `SetTimeZone` (proto/ledger/v1/record.proto). */
 import { ChartEntryField } from '../../proto/generated/fields-v1';
 import {
   balanceLimit,
@@ -14,8 +14,10 @@ import {
   texts,
   uint,
   optionalFlag,
+  validatedField,
 } from '../codecs/message-codec';
 import { spendingLimitsField } from '../spending/spending-codec';
+import { isZoneName } from '../spending/spending-limits';
 import { ACCOUNT_TYPES, type ChartEntry } from './chart';
 
 const TOTAL_PATTERN = /^-?\d{1,60}$/;
@@ -62,4 +64,14 @@ export const SEAL_PERIOD_CODEC = commandCodec('seal_period', {
     (totals) => totals.map(String),
     (totals) => (totals.every((total) => TOTAL_PATTERN.test(total)) ? totals.map(BigInt) : MALFORMED),
   ),
+});
+
+/** A name such as `Europe/Paris`, or an offset such as `+02:00`. */
+export function isLedgerZone(name: string): boolean {
+  return isZoneName(name) || /^[+-]\d\d:\d\d$/.test(name);
+}
+
+export const SET_TIME_ZONE_CODEC = commandCodec('set_time_zone', {
+  ledger: text,
+  timeZone: validatedField(text, isLedgerZone),
 });

@@ -44,4 +44,14 @@ export interface SealPeriodCommand extends Seal {
   readonly before: number;
 }
 
-export type AccountingCommand = SetChartCommand | ClosePeriodCommand | SealPeriodCommand;
+/**
+ * Stores the time zone of a ledger in partition 0, and requires rules version 10. The rules never resolve a day, so they
+ * need only the name, and nodes with different time zone data still agree.
+ */
+export interface SetTimeZoneCommand {
+  readonly kind: 'set_time_zone';
+  readonly ledger: string;
+  readonly timeZone: string;
+}
+
+export type AccountingCommand = SetChartCommand | ClosePeriodCommand | SealPeriodCommand | SetTimeZoneCommand;

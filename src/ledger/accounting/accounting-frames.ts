@@ -4,20 +4,22 @@
  * ```
  * a chart:          { 1 SetChart, 2 the limit rows of its entries, u32 each }
  * a closed period:  { 3 ClosePeriod, 4 closed at, 5 offset, 6 SealPeriod }
+ * a time zone:      { 7 SetTimeZone, 4 since }
  * ```
  * A period belongs to the chart before it, and the last chart is the current one.
  */
 import { MessageFields } from '../codecs/message-fields';
 import { WireWriter } from '../codecs/wire';
 import { SnapshotFormatError } from '../snapshot/snapshot-format';
-import { CLOSE_PERIOD_CODEC, SEAL_PERIOD_CODEC, SET_CHART_CODEC } from './accounting-codec';
-import { type AccountingTable, type ClosedPeriod, StoredChart } from './accounting-table';
+import { CLOSE_PERIOD_CODEC, SEAL_PERIOD_CODEC, SET_CHART_CODEC, SET_TIME_ZONE_CODEC } from './accounting-codec';
+import { type AccountingTable, type ClosedPeriod, StoredChart, type ZoneSetting } from './accounting-table';
 
 const LIMIT_ROW_NUMBER_BYTES = 4;
 
 export function encodeBooks(table: AccountingTable): Buffer[] {
   const frames: Buffer[] = [];
-  for (const [ledger, { chart: current, periods }] of table.all()) {
+  for (const [ledger, { chart: current, periods, zones }] of table.all()) {
+    for (const zone of zones) frames.push(encodeZone(ledger, zone));
     let lastWrittenChart: StoredChart | undefined;
     for (const period of [...periods, undefined]) {
       const chart = period ? period.chart : current;
@@ -47,13 +49,26 @@ function encodePeriod(ledger: string, { before, salt, closedAt, offset, seal }: 
   return out.finish();
 }
 
+function encodeZone(ledger: string, { name, since }: ZoneSetting): Buffer {
+  const out = new WireWriter();
+  out.uint(4, since);
+  out.message(7, SET_TIME_ZONE_CODEC.encode({ kind: 'set_time_zone', ledger, timeZone: name }));
+  return out.finish();
+}
+
 export function restoreBooks(table: AccountingTable, frame: Buffer): void {
   const message = new MessageFields();
-  const isWellFormed = message.read(frame, 0, frame.length, 'bbbnnb');
-  const restore = message.all(1).length > 0 ? restoreChart : restorePeriod;
+  const isWellFormed = message.read(frame, 0, frame.length, 'bbbnnbb');
+  const restore = message.all(1).length > 0 ? restoreChart : message.all(7).length > 0 ? restoreZone : restorePeriod;
   if (!isWellFormed || !restore(table, message)) {
-    throw new SnapshotFormatError('A chart or a closed period in the snapshot is corrupt.');
+    throw new SnapshotFormatError('A chart, a closed period or a time zone in the snapshot is corrupt.');
   }
+}
+
+function restoreZone(table: AccountingTable, message: MessageFields): boolean {
+  const command = SET_TIME_ZONE_CODEC.decode(message.bytes(7));
+  if (command) table.addZone(command.ledger, { name: command.timeZone, since: message.number(4) });
+  return command !== undefined;
 }
 
 function restoreChart(table: AccountingTable, message: MessageFields): boolean {

@@ -12,6 +12,7 @@ import {
   type ClosePeriodCommand,
   type SealPeriodCommand,
   type SetChartCommand,
+  type SetTimeZoneCommand,
 } from './accounting-commands';
 import { type ClosedPeriod, StoredChart } from './accounting-table';
 import { ACCOUNT_TYPES, isValidChart } from './chart';
@@ -24,7 +25,7 @@ const ROOT_BYTES = 32;
 /** The result of an accounting command. `replayed` means that the command would change nothing, as for a retry. */
 type Decision = ResultCode | 'replayed';
 
-/** Applies the commands for charts and closed periods. They have no ids, so a retry is recognised by its content. */
+/** Applies the commands for charts, closed periods and time zones. They have no ids, so a retry is recognised by its content. */
 export class AccountingRules {
   constructor(private readonly tables: Tables) {}
 
@@ -37,7 +38,16 @@ export class AccountingRules {
 
   private decide(command: AccountingCommand, ledger: LedgerEntry, context: ApplyContext): Decision {
     if (command.kind === 'set_chart') return this.setChart(command, ledger, context.time);
+    if (command.kind === 'set_time_zone') return this.setTimeZone(command, context.time);
     return command.kind === 'close_period' ? this.close(command, context) : this.seal(command);
+  }
+
+  private setTimeZone({ ledger, timeZone }: SetTimeZoneCommand, time: number): Decision {
+    const { accounting } = this.tables;
+    if (accounting.of(ledger).zones.at(-1)?.name === timeZone) return 'replayed';
+    // The records before this one in its batch have the same time, and were read in the earlier zone.
+    accounting.addZone(ledger, { name: timeZone, since: time + 1 });
+    return ResultCode.OK;
   }
 
   private setChart(command: SetChartCommand & Guarded, ledger: LedgerEntry, time: number): Decision {

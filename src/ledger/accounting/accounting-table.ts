@@ -1,3 +1,4 @@
+import { UTC } from '../spending/calendar';
 import { type LedgerEntry } from '../tables/ledger-table';
 import { type Seal } from './accounting-commands';
 import { Chart, type ChartDefinition } from './chart';
@@ -26,11 +27,27 @@ export interface ClosedPeriod {
   readonly seal: Seal | undefined;
 }
 
-/** The chart and the closed periods of one ledger. */
+export interface ZoneSetting {
+  readonly name: string;
+  /** When it was set, in microseconds since the Unix epoch. */
+  readonly since: number;
+}
+
+/** The chart, the closed periods and the time zones of one ledger. */
 export interface Books {
   readonly chart: StoredChart | undefined;
   /** Oldest first. */
   readonly periods: readonly ClosedPeriod[];
+  /** Oldest first, and only in partition 0. Earlier zones tell what the days of repeated requests meant. */
+  readonly zones: readonly ZoneSetting[];
+}
+
+/** The oldest zone of a ledger is forgotten when it gets more. */
+const MAX_KEPT_ZONES = 32;
+
+/** Returns the zone that a ledger has, or had at a time. It is UTC until one is set. */
+export function zoneOfBooks({ zones }: Books, time = Infinity): string {
+  return zones.findLast(({ since }) => since <= time)?.name ?? UTC.name;
 }
 
 /** How an account that does not exist yet would be opened. */
@@ -42,7 +59,7 @@ export interface OpeningPolicy {
   readonly limits: number;
 }
 
-const NO_BOOKS: Books = { chart: undefined, periods: [] };
+const NO_BOOKS: Books = { chart: undefined, periods: [], zones: [] };
 
 /**
  * Stores the books (chart and closed periods) of all ledgers. Each `Books` value is immutable, so a snapshot or a
@@ -59,7 +76,7 @@ export class AccountingTable {
     return this.byLedger.get(ledger) ?? NO_BOOKS;
   }
 
-  /** Returns the books of all ledgers, in the order of each ledger's first chart or closed period. */
+  /** Returns the books of all ledgers, in the order of each ledger's first chart, closed period or zone. */
   all(): readonly (readonly [ledger: string, books: Books])[] {
     return [...this.byLedger];
   }
@@ -68,6 +85,10 @@ export class AccountingTable {
     this.byLedger.set(ledger, { ...this.of(ledger), ...change });
     this.changes++;
     this.mayLimitSpending ||= change.chart?.entries.some(({ spendingLimits }) => spendingLimits) === true;
+  }
+
+  addZone(ledger: string, zone: ZoneSetting): void {
+    this.update(ledger, { zones: [...this.of(ledger).zones, zone].slice(-MAX_KEPT_ZONES) });
   }
 
   /**

@@ -39,6 +39,8 @@ export interface CreateLedgerCommand {
   /** Minor units; undefined means no limit. The usual minimum of 0 must be given explicitly. */
   readonly defaultMinBalance: bigint | undefined;
   readonly defaultMaxBalance: bigint | undefined;
+  /** See `SetTimeZoneCommand`. The copies in other partitions have none. */
+  readonly timeZone?: string | undefined;
 }
 
 /**

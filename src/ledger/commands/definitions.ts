@@ -3,7 +3,13 @@
  * exhaustive table, in ../command-rules.ts.
  */
 import { LogRecordField } from '../../proto/generated/fields-v1';
-import { CLOSE_PERIOD_CODEC, SEAL_PERIOD_CODEC, SET_CHART_CODEC } from '../accounting/accounting-codec';
+import {
+  CLOSE_PERIOD_CODEC,
+  isLedgerZone,
+  SEAL_PERIOD_CODEC,
+  SET_CHART_CODEC,
+  SET_TIME_ZONE_CODEC,
+} from '../accounting/accounting-codec';
 import { decodeLabelTransfer, encodeLabelTransfer } from '../labels/label-transfer-codec';
 import { METADATA_CODECS } from '../metadata/metadata-codecs';
 import { decodeSplit, writeSplit } from '../splits/split-codec';
@@ -16,6 +22,7 @@ import {
   balanceLimit,
   bool,
   commandCodec,
+  optional,
   optionalFlag,
   text,
   uint,
@@ -39,6 +46,7 @@ import {
   versionOfChart,
   versionOfDecision,
   versionOfLabelChange,
+  versionOfLedger,
   versionOfOpening,
   versionOfResolution,
   versionOfSettlement,
@@ -47,7 +55,7 @@ import {
   versionOfUpdate,
   versionOfWebhookUpdate,
 } from './field-versions';
-import { CHANGE_KEYS_VERSION } from './versions';
+import { LEDGER_ZONES_VERSION, CHANGE_KEYS_VERSION } from './versions';
 
 type Kind = Command['kind'];
 export type CommandOf<K extends Kind> = Extract<Command, { readonly kind: K }>;
@@ -160,9 +168,13 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
         rounding: uint,
         defaultMinBalance: balanceLimit,
         defaultMaxBalance: balanceLimit,
+        timeZone: optional(
+          validatedField(text, (name) => name === '' || isLedgerZone(name)),
+          '',
+        ),
       }),
     ),
-    1,
+    [1, versionOfLedger],
     'any',
   ),
   set_dedup_age: define(
@@ -176,6 +188,7 @@ const DEFINITIONS: { readonly [K in Kind]: Definition<CommandOf<K>> } = {
   set_chart: define(guarded(generic(SET_CHART_CODEC)), [4, versionOfChart], 'records', accessEverything),
   close_period: define(generic(CLOSE_PERIOD_CODEC), 4, 'records', accessEverything),
   seal_period: define(generic(SEAL_PERIOD_CODEC), 4, 'records'),
+  set_time_zone: define(guarded(generic(SET_TIME_ZONE_CODEC)), LEDGER_ZONES_VERSION, 'records'),
 
   claim_id: define(
     encoded(LogRecordField.CLAIM_ID, encodeClaim, decodeClaim),

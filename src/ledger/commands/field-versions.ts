@@ -6,6 +6,7 @@ import { type SetChartCommand } from '../accounting/accounting-commands';
 import { MAX_GRANTS } from '../grants/grant-terms';
 import { maxLegsOf } from '../splits/split';
 import {
+  type CreateLedgerCommand,
   type DecideCrossTransferCommand,
   type LabelTransferCommand,
   type OpenAccountCommand,
@@ -26,6 +27,7 @@ import {
   KEPT_CONTROLS_VERSION,
   KEPT_GRANTS_VERSION,
   KEPT_LISTS_VERSION,
+  LEDGER_ZONES_VERSION,
   LOCKED_SETTINGS_VERSION,
   MONEY_FLOWS_VERSION,
   NAMED_EXPIRY_VERSION,
@@ -79,6 +81,10 @@ function versionOfGrantSend({ sources }: Send): number {
 
 export function versionOfLabelChange({ group, seen }: LabelTransferCommand): number {
   return (group ?? seen) === undefined ? 0 : CONTROLS_VERSION;
+}
+
+export function versionOfLedger({ timeZone }: CreateLedgerCommand): number {
+  return timeZone === undefined ? 0 : LEDGER_ZONES_VERSION;
 }
 
 export function versionOfOpening({ grant, guard, spendingLimits, labels }: OpenAccountCommand): number {

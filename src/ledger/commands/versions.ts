@@ -125,3 +125,5 @@ export const EXCLUSIVE_IDS_VERSION = 10;
 export const NAMED_EXPIRY_VERSION = 10;
 /** The reversal of one transfer of a transaction releases the holds on the money that it returns. */
 export const SINGLE_REFUNDS_VERSION = 10;
+/** A ledger has a time zone. */
+export const LEDGER_ZONES_VERSION = 10;

@@ -18,6 +18,7 @@ const ROLES: Readonly<Partial<Record<string, Role>>> = {
   set_chart: 'request',
   close_period: 'request',
   seal_period: 'request',
+  set_time_zone: 'request',
   start_crossing: 'step',
   reserve_crossing: 'step',
   decide_crossing: 'step',

@@ -29,6 +29,7 @@ import {
   KEPT_GRANTS_VERSION,
   LOCKED_CLOSING_VERSION,
 } from '../commands/versions';
+import { zoneOfBooks } from '../accounting/accounting-table';
 
 export const METADATA_MAX_BYTES = 1024;
 
@@ -46,8 +47,8 @@ export class AccountRules {
   constructor(protected readonly tables: Tables) {}
 
   createLedger(command: CreateLedgerCommand, context: ApplyContext): void {
-    const { code, scale, autoOpen, rounding, defaultMinBalance: min, defaultMaxBalance: max } = command;
-    const { ledgers, limits } = this.tables;
+    const { code, scale, autoOpen, rounding, defaultMinBalance: min, defaultMaxBalance: max, timeZone } = command;
+    const { ledgers, limits, accounting } = this.tables;
     if (!isLedgerCode(code) || scale > MAX_SCALE || rounding > 1 || !isValidLimit(min, -1n) || !isValidLimit(max, 1n)) {
       context.write(ResultCode.MALFORMED_RECORD, 0, 0, 0, undefined);
       return;
@@ -55,7 +56,10 @@ export class AccountRules {
     const halfUp = rounding === 1;
     const existing = ledgers.find(code);
     if (existing !== undefined) {
-      const sameOptions = existing.autoOpen === autoOpen && existing.halfUp === halfUp;
+      // A program may create its ledgers at every start, also after an operator has changed the zone.
+      const books = accounting.of(code);
+      const hadZone = [undefined, zoneOfBooks(books, existing.createdAt), zoneOfBooks(books)].includes(timeZone);
+      const sameOptions = existing.autoOpen === autoOpen && existing.halfUp === halfUp && hadZone;
       const { defaultLimits } = existing;
       const sameLimits = limits.minimum(defaultLimits) === min && limits.maximum(defaultLimits) === max;
       if (existing.scale !== scale) context.write(ResultCode.EXISTS_WITH_DIFFERENT_SCALE, 0, 0, 0, existing);
@@ -70,6 +74,7 @@ export class AccountRules {
     const defaultLimits = limits.add(min, max);
     const { time: createdAt, offset } = context;
     const addedLedger = ledgers.add({ code, scale, autoOpen, halfUp, defaultLimits, createdAt, offset });
+    if (timeZone !== undefined) accounting.addZone(code, { name: timeZone, since: createdAt });
     context.write(ResultCode.OK, 0, 0, 0, addedLedger);
   }
 

@@ -2,7 +2,7 @@ import { type AccountingCommand, type ClosePeriodCommand } from '../../ledger/ac
 import { BatchKind } from '../../log/batch';
 import { add, type NewLedger } from './new-ledger';
 
-/** Replays the charts, closed periods and seals of the old partition 0 into the new partitions. */
+/** Replays the charts, closed periods, seals and time zones of the old partition 0 into the new partitions. */
 export class AccountingReplay {
   private revision = 0;
   private pendingPeriodCloses: { readonly command: ClosePeriodCommand; readonly subject: string }[] = [];
@@ -26,6 +26,8 @@ export class AccountingReplay {
     } else if (command.kind === 'close_period') {
       this.pendingPeriodCloses.push({ command, subject });
       if (!this.wasPartitioned) this.closePeriods(() => true);
+    } else if (command.kind === 'set_time_zone') {
+      add(ledger.at(0), command, subject);
     } else {
       this.closePeriods((close) => close.ledger === command.ledger && close.before <= command.before);
       add(ledger.at(0), command, subject);

@@ -267,8 +267,11 @@ export class LedgerReplay {
     const first = this.ledger.at(0);
     switch (command.kind) {
       case 'create_ledger':
+        this.ledgerCodes.add(command.code);
+        for (const partition of partitions)
+          add(partition, partition === first ? command : { ...command, timeZone: undefined }, subject);
+        break;
       case 'set_dedup_age':
-        if (command.kind === 'create_ledger') this.ledgerCodes.add(command.code);
         for (const partition of partitions) add(partition, command, subject);
         break;
       case 'use_placement_keys':
@@ -278,6 +281,7 @@ export class LedgerReplay {
       case 'set_chart':
       case 'close_period':
       case 'seal_period':
+      case 'set_time_zone':
         this.accounting.replay(command, subject);
         break;
       case 'commit_positions': {

@@ -109,8 +109,8 @@ function datedTotalsSql(offset: number): string {
   return `
     UPDATE ledger.dated_totals d SET debits = d.debits - u.debits, credits = d.credits - u.credits
       FROM (SELECT s.account, b.by_effective, level,
-                   CASE level WHEN 0 THEN b.moment WHEN 1 THEN date_trunc('hour', b.moment, 'UTC')
-                              ELSE date_trunc('day', b.moment, 'UTC') END AS at,
+                   CASE level WHEN 0 THEN b.moment WHEN 1 THEN date_trunc('hour', b.moment, 'UTC0')
+                              ELSE date_trunc('day', b.moment, 'UTC0') END AS at,
                    sum(s.debit) AS debits, sum(s.credit) AS credits
               FROM ledger.transfers t
              CROSS JOIN LATERAL (VALUES (t.debit_account, t.amount_moved, 0), (t.credit_account, 0, t.amount_moved))
@@ -167,6 +167,7 @@ function deleteSql(offset: number, time: string): string {
     DELETE FROM ledger.account_controls WHERE log_offset > ${offset};
     DELETE FROM ledger.label_changes WHERE log_offset > ${offset};
     DELETE FROM ledger.charts WHERE log_offset > ${offset};
+    DELETE FROM ledger.time_zones WHERE log_offset > ${offset};
     DELETE FROM ledger.malformed_records WHERE log_offset > ${offset};
     DELETE FROM ledger.batches WHERE last_offset > ${offset};
     DELETE FROM ledger.shifted_records WHERE last_offset > ${offset};

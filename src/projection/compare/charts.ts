@@ -1,5 +1,6 @@
 /**
- * Checks `ledger.charts`. Compares each row with the log, and compares the newest chart of each ledger with the state.
+ * Checks `ledger.charts` and `ledger.time_zones`. Compares each chart with the log, and the newest chart and zone of each
+ * ledger with the state.
  */
 import { SET_CHART_CODEC } from '../../ledger/accounting/accounting-codec';
 import { type ChartDefinition } from '../../ledger/accounting/chart';
@@ -40,6 +41,22 @@ export async function compareCurrentCharts(
   for (const { code } of reader.ledgers()) {
     if (definitionText(storedCharts.get(code)) === definitionText(reader.books(code).chart)) continue;
     differences.add(`Ledger "${code}" has another chart in the rows than in the state.`);
+  }
+}
+
+/** Only the newest zone of a ledger is ever read. */
+export async function compareTimeZones(
+  queries: Queries,
+  reader: LedgerReader,
+  differences: Differences,
+): Promise<void> {
+  const { rows } = await queries.table(
+    'SELECT DISTINCT ON (ledger) ledger, time_zone FROM ledger.time_zones ORDER BY ledger, log_offset DESC',
+  );
+  const storedZones = new Map(rows.map(([ledger, zone]) => [ledger, zone]));
+  for (const { code } of reader.ledgers()) {
+    if (storedZones.get(code) === reader.books(code).zones.at(-1)?.name) continue;
+    differences.add(`Ledger "${code}" has another time zone in the rows than in the state.`);
   }
 }
 

@@ -5,7 +5,7 @@
 import { type LedgerReader } from '../../ledger/reader';
 import { ResultCode, resultName } from '../../ledger/commands/result-codes';
 import { compareAccounts, compareLedgers, type LastChangeLookup } from './accounts';
-import { compareCurrentCharts } from './charts';
+import { compareCurrentCharts, compareTimeZones } from './charts';
 import { compareHolds } from './holds';
 import { compareCurrentLabels } from './labels';
 import { type Queries } from '../database';
@@ -56,6 +56,7 @@ export async function compareState(
   await compareHolds(queries, reader, differences);
   await compareCurrentLabels(queries, group, reader, differences);
   await compareCurrentCharts(queries, reader, differences);
+  await compareTimeZones(queries, reader, differences);
 }
 
 /**

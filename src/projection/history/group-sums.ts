@@ -82,7 +82,7 @@ function totalsBeforeSql(end: RangeEnd | undefined, groupNumbersSql: string, par
   const corrections = correctionsSql(end, 'first_postings, debits, credits');
   if (end.effective === undefined)
     return [storedTotalsSql(`span < ${spanSql}`), postingTotalsSql(spanCondition), ...corrections].join(' UNION ALL ');
-  const hourSql = `(SELECT date_trunc('hour', ${end.effective}, 'UTC'))`;
+  const hourSql = `(SELECT date_trunc('hour', ${end.effective}, 'UTC0'))`;
   return [
     storedTotalsSql(`CASE WHEN is_dated THEN hour < ${hourSql} ELSE span < ${spanSql} END`),
     postingTotalsSql(`${spanCondition} AND t.effective_time IS NULL`),

@@ -1,5 +1,11 @@
-/** Sums the transfers of some accounts by label, day and month. No totals are stored for that, so it reads each transfer. */
-import { type AsOf, type LabelSumsQuery, type LabelSumsResult, type SumKey } from '../../partitions/history';
+/** Sums the transfers of some accounts by label and by period. No totals are stored for that, so it reads each transfer. */
+import {
+  type AsOf,
+  type LabelSumsQuery,
+  type LabelSumsResult,
+  type SumKey,
+  type SumPeriod,
+} from '../../partitions/history';
 import { accountScanSql } from './account-scans';
 import { isSelectedNameSql, selectedAccountsSql } from './account-sums';
 import { type HistoryDatabase } from './history-database';
@@ -11,6 +17,15 @@ import { Parameters } from './sql-parameters';
 const MAX_LOOKED_UP_ACCOUNTS = 30_000;
 const OPEN_RANGE = { start: undefined, end: undefined };
 const COLUMNS = 't.log_offset, t.time, t.effective_time, t.amount_moved, t.labels, t.debit_account, t.unknown_debit';
+
+/** Weeks are those of ISO 8601, which begin on Monday, as do the weeks of spending limits. */
+const PERIOD_FORMATS: Readonly<Record<SumPeriod, string>> = {
+  day: 'YYYY-MM-DD',
+  week: 'IYYY-"W"IW',
+  month: 'YYYY-MM',
+  quarter: 'YYYY-"Q"Q',
+  year: 'YYYY',
+};
 
 /** The columns count, debits and credits over rows `t` of `groupedPostingsSql`. */
 export const SUMS_SQL = `count(*) FILTER (WHERE t.is_counted)::text AS count,
@@ -172,9 +187,13 @@ function labelsSql({ closes }: Question, { visible }: Scope, values: Parameters)
 
 function keySql(key: SumKey, timeSql: string, { zone }: Question, values: Parameters): string {
   if ('label' in key) return `t.labels_then ->> ${values.text(key.label)}`;
+  return `to_char(${localTimeSql(timeSql, zone, values)}, '${PERIOD_FORMATS[key.period]}')`;
+}
+
+/** Returns SQL for what the clocks of a zone show at a time. */
+export function localTimeSql(timeSql: string, zone: Question['zone'], values: Parameters): string {
   const offsetSql = `(${integersSql(zone.offsets, values)})[1 + width_bucket(${timeSql}, ${timesSql(zone.changes, values)})]`;
-  const localSql = `(${timeSql} AT TIME ZONE 'UTC') + ${offsetSql} * interval '1 microsecond'`;
-  return `to_char(${localSql}, '${key.period === 'day' ? 'YYYY-MM-DD' : 'YYYY-MM'}')`;
+  return `((${timeSql} AT TIME ZONE 'UTC0') + ${offsetSql} * interval '1 microsecond')`;
 }
 
 /** As subqueries, these two arrays are parsed once instead of for every row. */

@@ -15,7 +15,7 @@ const MAX_MERGED_ROWS = 250_000;
 const ROWS_PER_LOOKUP = 16;
 
 /** Reports read the transfers of the hour in which their range begins. */
-export const IS_DATED_LATER_SQL = `effective_time >= (SELECT date_trunc('hour', ledger.retired_before() - ${CLOSE_MARGIN_SQL}, 'UTC'))`;
+export const IS_DATED_LATER_SQL = `effective_time >= (SELECT date_trunc('hour', ledger.retired_before() - ${CLOSE_MARGIN_SQL}, 'UTC0'))`;
 
 /** Readers queue behind a waiting lock, so each attempt is short. */
 const LOCK_PARENT_SQL = `

@@ -13,6 +13,8 @@ import { mergeGroupTotals, sweep, SWEEPS_BEFORE_PARTS, sweepsAfterParts } from '
 export interface RetiredClose {
   readonly before: number;
   readonly closedAt: number;
+  /** The starts of the years before and after the close, if its ledger has another zone than UTC. */
+  readonly yearStarts?: readonly number[];
 }
 
 /** A transfer that has taken over the labels of the one that it refers to. */
@@ -94,7 +96,10 @@ export class Retirer {
     // A balance sheet at a close, or after the last one, reads the start of its year, even if no period ended there.
     const yearStart = (time: number): number =>
       Date.UTC(new Date(Math.floor(time / 1_000)).getUTCFullYear(), 0) * 1_000;
-    const times = new Set([yearStart(last), ...wanted.flatMap(({ before }) => [yearStart(before - 1), before])]);
+    const times = new Set([
+      yearStart(last),
+      ...wanted.flatMap(({ before, yearStarts = [] }) => [yearStart(before - 1), before, ...yearStarts]),
+    ]);
     const closes = [...times].filter((time) => time > this.horizon.before && time <= last).sort((a, b) => a - b);
     if (closes.length === 0) return false;
     await database.transaction(async (transaction) => {

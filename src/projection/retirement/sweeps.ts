@@ -32,8 +32,8 @@ export const SWEEPS_BEFORE_PARTS: Sweeps = {
 
 /** A balance by effective time needs the hours of its own day and the moments of its own hour, also for its last batch. */
 function isUnusedDetailSql(level: number, unit: string): string {
-  return `level = ${level} AND date_trunc('${unit}', at, 'UTC') NOT IN (
-    SELECT date_trunc('${unit}', moment, 'UTC') FROM (
+  return `level = ${level} AND date_trunc('${unit}', at, 'UTC0') NOT IN (
+    SELECT date_trunc('${unit}', moment, 'UTC0') FROM (
       SELECT unnest(ARRAY[before - 2 * ${CLOSE_MARGIN_SQL}, before]) FROM ledger.retired_closes()
       UNION ALL SELECT time FROM ledger.batches
        WHERE partition = (SELECT min(partition) FROM ledger.checkpoint) AND time < ledger.retired_before()) m (moment))`;
@@ -79,7 +79,7 @@ export async function* sweep(database: Database, sweeps: Sweeps): AsyncGenerator
 
 /** Merges the totals of the retired spans into the first span, because every report adds up all of them. */
 export function mergeGroupTotals(database: Database): Promise<void> {
-  const hourSql = `CASE WHEN is_dated AND hour >= date_trunc('hour', ${BEFORE}, 'UTC') THEN hour ELSE 'epoch' END`;
+  const hourSql = `CASE WHEN is_dated AND hour >= date_trunc('hour', ${BEFORE}, 'UTC0') THEN hour ELSE 'epoch' END`;
   return deleteRows(
     database,
     `WITH retired AS (DELETE FROM ledger.group_totals WHERE span < ${FIRST} / ${OFFSETS_PER_SPAN} RETURNING *)

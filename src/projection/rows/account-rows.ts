@@ -53,6 +53,15 @@ export class AccountRows {
     ledgers.numericOrNull(defaultMaxBalance, scale);
     ledgers.timestamptz(time);
     ledgers.int8(offset);
+    if (command.timeZone !== undefined) this.addTimeZone(code, command.timeZone, offset);
+  }
+
+  addTimeZone(code: string, name: string, offset: number): void {
+    const { timeZones } = this.rows;
+    timeZones.row();
+    timeZones.int8(offset);
+    timeZones.ascii(code);
+    timeZones.ascii(name);
   }
 
   /**

@@ -347,6 +347,9 @@ export class ChangeSet {
       case 'set_chart':
         if (succeeded) this.accountRows.addChart(command, context);
         break;
+      case 'set_time_zone':
+        if (succeeded) this.accountRows.addTimeZone(command.ledger, command.timeZone, context.offset);
+        break;
       case 'create_ledger':
         if (succeeded) this.accountRows.addLedger(command, outcome.ledgerNumber, context);
         break;

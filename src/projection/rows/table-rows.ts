@@ -148,6 +148,7 @@ export const COLUMNS = {
   rounds: ['log_offset', 'time', 'positions'],
   callers: ['partition', 'last_offset', 'first_offset', 'subject'],
   charts: ['log_offset', 'ledger', 'command'],
+  time_zones: ['log_offset', 'ledger', 'time_zone'],
   malformed_records: ['partition', 'log_offset', 'time', 'bytes'],
   crossings: [
     'partition',
@@ -220,6 +221,7 @@ export class NewRows {
   readonly rounds = rowsOf('rounds');
   readonly callers = rowsOf('callers');
   readonly charts = rowsOf('charts');
+  readonly timeZones = rowsOf('time_zones');
   readonly malformed = rowsOf('malformed_records');
   readonly crossings = rowsOf('crossings');
 
@@ -252,6 +254,7 @@ export class NewRows {
       tableOf('rounds', this.rounds),
       tableOf('callers', this.callers),
       tableOf('charts', this.charts),
+      tableOf('time_zones', this.timeZones),
       tableOf('malformed_records', this.malformed),
       tableOf('crossings', this.crossings),
     ];

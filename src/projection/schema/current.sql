@@ -224,6 +224,12 @@ CREATE TABLE ledger.shifted_records (
   batch_time timestamp with time zone NOT NULL
 );
 
+CREATE TABLE ledger.time_zones (
+  log_offset bigint NOT NULL,
+  ledger text COLLATE "C" NOT NULL,
+  time_zone text COLLATE "C" NOT NULL
+);
+
 CREATE TABLE ledger.transfers (
   log_offset bigint NOT NULL,
   debit_account bigint,
@@ -343,6 +349,8 @@ CREATE UNIQUE INDEX rounds_pkey ON ledger.rounds USING btree ("time", log_offset
 CREATE INDEX shifted_records_interval ON ledger.shifted_records USING gist (tstzrange(LEAST("time", batch_time), GREATEST("time", batch_time), '[]'::text));
 
 CREATE UNIQUE INDEX shifted_records_pkey ON ledger.shifted_records USING btree (partition, last_offset);
+
+CREATE UNIQUE INDEX time_zones_pkey ON ledger.time_zones USING btree (log_offset);
 
 CREATE VIEW ledger.account_balances AS
  SELECT a.name AS account,
@@ -1293,6 +1301,22 @@ BEGIN
 END
 $function$;
 
+CREATE OR REPLACE FUNCTION ledger.balance_before(account_name text, moment date)
+ RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT * FROM ledger.balance_before(account_name, ledger.time_of(account_name, to_char(moment::timestamp, 'YYYY-MM-DD')))
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.balance_before(account_name text, moment text)
+ RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT * FROM ledger.balance_before(account_name, ledger.time_of(account_name, moment))
+$function$;
+
 CREATE OR REPLACE FUNCTION ledger.balance_before(account_name text, moment timestamp with time zone)
  RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
  LANGUAGE plpgsql
@@ -1333,7 +1357,7 @@ BEGIN
 END
 $function$;
 
-CREATE OR REPLACE FUNCTION ledger.daily_balances(pattern text, from_day date, to_day date, time_zone text DEFAULT 'UTC'::text, by_time text DEFAULT 'posting'::text)
+CREATE OR REPLACE FUNCTION ledger.daily_balances(pattern text, from_day date, to_day date, time_zone text DEFAULT ''::text, by_time text DEFAULT 'posting'::text)
  RETURNS TABLE(day date, ledger text, posted numeric)
  LANGUAGE plpgsql
  STABLE PARALLEL SAFE STRICT
@@ -1361,6 +1385,8 @@ BEGIN
   -- Postgres counts an offset towards the west, and gives an abbreviation no summer time. The APIs do neither.
   IF fixed IS NOT NULL THEN
     zone := 'UTC' || translate(fixed[1], '+-', '-+') || fixed[2] || ':' || coalesce(fixed[3], '00');
+  ELSIF time_zone = '' THEN
+    zone := nullif(current_setting('ledger_node.time_zone', true), '');
   ELSIF zone IS NULL THEN
     RAISE EXCEPTION 'the time zone % is unknown or ambiguous', time_zone
       USING ERRCODE = 'invalid_parameter_value', HINT = 'Write a name such as Europe/Paris, or an offset such as UTC+2.';
@@ -1376,11 +1402,14 @@ BEGIN
   SELECT d.day, a.code, round(coalesce(sum(CASE WHEN by_time = 'effective' THEN ledger.effective_balance_before(a.name, d.ends_at)
                                                 ELSE (SELECT b.posted FROM ledger.balance_before(a.name, d.ends_at) b) END), 0), l.scale)
     -- Where clocks skip or repeat midnight, the next day begins at the earlier of these two moments.
-    FROM (SELECT from_day + n AS day,
-                 least((from_day + n + 1)::timestamp AT TIME ZONE zone,
-                       ((from_day + n + 1)::timestamp - interval '1 second') AT TIME ZONE zone + interval '1 second') AS ends_at
-            FROM generate_series(0, to_day - from_day - 1) n) d,
+    FROM (SELECT from_day + n AS day, z.code,
+                 least((from_day + n + 1)::timestamp AT TIME ZONE z.name,
+                       ((from_day + n + 1)::timestamp - interval '1 second') AT TIME ZONE z.name + interval '1 second') AS ends_at
+            FROM generate_series(0, to_day - from_day - 1) n,
+                 (SELECT c.code, coalesce(zone, CASE WHEN own ~ '^[+-]' THEN 'UTC' || translate(own, '+-', '-+') ELSE own END, 'UTC') AS name
+                    FROM (SELECT DISTINCT unnest(codes) AS code) c, ledger.time_zone_of(c.code) own) z) d,
          unnest(names, codes) a (name, code) JOIN ledger.ledgers l ON l.code = a.code
+   WHERE d.code = a.code
    GROUP BY 1, 2, l.scale ORDER BY 1, 2;
 END
 $function$;
@@ -1400,15 +1429,15 @@ CREATE OR REPLACE FUNCTION ledger.dated_totals_until(of_account bigint, effectiv
 AS $function$
   SELECT coalesce(sum(p.debits), 0), coalesce(sum(p.credits), 0) FROM (
     SELECT t.debits, t.credits FROM ledger.dated_totals t
-     WHERE t.account = of_account AND t.by_effective = effective AND t.level = 2 AND t.at < date_trunc('day', moment, 'UTC')
+     WHERE t.account = of_account AND t.by_effective = effective AND t.level = 2 AND t.at < date_trunc('day', moment, 'UTC0')
     UNION ALL
     SELECT t.debits, t.credits FROM ledger.dated_totals t
      WHERE t.account = of_account AND t.by_effective = effective AND t.level = 1
-       AND t.at >= date_trunc('day', moment, 'UTC') AND t.at < date_trunc('hour', moment, 'UTC')
+       AND t.at >= date_trunc('day', moment, 'UTC0') AND t.at < date_trunc('hour', moment, 'UTC0')
     UNION ALL
     SELECT t.debits, t.credits FROM ledger.dated_totals t
      WHERE t.account = of_account AND t.by_effective = effective AND t.level = 0
-       AND t.at >= date_trunc('hour', moment, 'UTC') AND t.at <= moment) p
+       AND t.at >= date_trunc('hour', moment, 'UTC0') AND t.at <= moment) p
 $function$;
 
 CREATE OR REPLACE FUNCTION ledger.effective_balance(account_name text, moment timestamp with time zone)
@@ -1418,6 +1447,22 @@ CREATE OR REPLACE FUNCTION ledger.effective_balance(account_name text, moment ti
 AS $function$
   SELECT b.credits_posted - b.debits_posted + ledger.dated_sum(a.handle, true, moment) - ledger.dated_sum(a.handle, false, moment)
     FROM ledger.accounts a, ledger.totals_at(a.handle, moment, 9007199254740991, ledger.offset_at(moment, 0), 9007199254740991, true) b WHERE a.name = account_name
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.effective_balance_before(account_name text, moment date)
+ RETURNS numeric
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT * FROM ledger.effective_balance_before(account_name, ledger.time_of(account_name, to_char(moment::timestamp, 'YYYY-MM-DD')))
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.effective_balance_before(account_name text, moment text)
+ RETURNS numeric
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT * FROM ledger.effective_balance_before(account_name, ledger.time_of(account_name, moment))
 $function$;
 
 CREATE OR REPLACE FUNCTION ledger.effective_balance_before(account_name text, moment timestamp with time zone)
@@ -1601,6 +1646,32 @@ BEGIN
     RETURN earlier;
   END IF;
   RETURN local_time AT TIME ZONE zone;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.time_of(account_name text, local_time text)
+ RETURNS timestamp with time zone
+ LANGUAGE plpgsql
+ STABLE PARALLEL SAFE STRICT
+AS $function$
+DECLARE
+  zone text;
+BEGIN
+  IF nullif(current_setting('ledger_node.time_zone', true), '') IS NULL
+     AND btrim(local_time) ~ '^[0-9]{4}[-/]?[0-9]{1,2}[-/]?[0-9]{1,2}([T ]+[0-9]{1,2}:[0-9]{2}(:[0-9]{2}([.][0-9]+)?)?)?$' THEN
+    SELECT ledger.time_zone_of(a.ledger) INTO zone FROM ledger.accounts a WHERE a.name = account_name COLLATE "C" LIMIT 1;
+  END IF;
+  RETURN CASE WHEN zone IS NULL THEN local_time::timestamptz ELSE ledger.time_in_zone(local_time::timestamp, zone) END;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.time_zone_of(ledger_code text)
+ RETURNS text
+ LANGUAGE plpgsql
+ STABLE PARALLEL SAFE STRICT
+AS $function$
+BEGIN
+  RETURN (SELECT z.time_zone FROM ledger.time_zones z WHERE z.ledger = ledger_code COLLATE "C" ORDER BY z.log_offset DESC LIMIT 1);
 END
 $function$;
 

@@ -26,6 +26,7 @@ const PRIVILEGES_SQL = {
   // grant, the migration would take the function away from its users. Both tables have only offsets and times.
   'ledger.shifted_records': copyReadersSql('ledger.shifted_records', 'ledger.batches'),
   // A role that runs `pg_dump` needs every table, but this one has names that a policy of `accounts` may hide.
+  'ledger.time_zones': copyReadersSql('ledger.time_zones', 'ledger.ledgers'),
   'ledger.grant_terms': `${copyReadersSql('ledger.grant_terms', 'ledger.accounts')};
     ${protectCopySql('ledger.grant_terms', ['ledger.accounts'])}`,
 };

@@ -63,6 +63,8 @@ const COPIED_FUNCTIONS = [
   'daily_balances',
   'time_in_zone',
   'require_whole_history',
+  'time_zone_of',
+  'time_of',
 ];
 
 /**
@@ -83,6 +85,7 @@ function ledgerOfAccountSql(side: 'debit' | 'credit'): string {
 const UNION_VIEWS = [
   'migrations',
   'ledgers',
+  'time_zones',
   'sagas',
   'kept_sagas',
   'events',
@@ -119,7 +122,8 @@ async function replaceUnion(transaction: Transaction, schemas: readonly string[]
   await run(`
       CREATE OR REPLACE VIEW ledger.migrations AS SELECT * FROM ledger_0.migrations;
       COMMENT ON VIEW ledger.migrations IS 'The migrations of each of the ${schemas.length} partitions.';
-      CREATE OR REPLACE VIEW ledger.ledgers AS SELECT * FROM ledger_0.ledgers;`);
+      CREATE OR REPLACE VIEW ledger.ledgers AS SELECT * FROM ledger_0.ledgers;
+      CREATE OR REPLACE VIEW ledger.time_zones AS SELECT * FROM ledger_0.time_zones;`);
   // The `sagas` view looks up holds by the offset of the transfer that created each hold.
   for (const schema of schemas) await run(`CREATE INDEX IF NOT EXISTS holds_made ON ${schema}.holds (log_offset)`);
   for (const [name, handles] of Object.entries(UNION_RELATIONS))
@@ -129,6 +133,7 @@ async function replaceUnion(transaction: Transaction, schemas: readonly string[]
   await run('GRANT EXECUTE ON FUNCTION ledger.require_whole_history(timestamptz, text) TO PUBLIC');
   await run(sagasViewSql(isWholeSql('sagas')) + keptViewsSql(sagasViewSql(IS_KEPT_SAGA_SQL)));
   await run(eventsViewsSql('a.partition'));
+  await run('GRANT EXECUTE ON FUNCTION ledger.time_zone_of(text), ledger.time_of(text, text) TO PUBLIC');
   await run(unionFunctionsSql(schemas));
 }
 
@@ -256,8 +261,10 @@ GRANT EXECUTE ON FUNCTION ledger.retired_before(), ledger.require_history(timest
 
 async function copiedFunctionsSql(transaction: Transaction): Promise<string> {
   const { rows } = await transaction.query(
+    // The overloads for days are checked against the functions that they call, so those come first.
     `SELECT pg_get_functiondef(oid) AS definition FROM pg_proc
-      WHERE pronamespace = 'ledger_0'::regnamespace AND proname IN (${COPIED_FUNCTIONS.map((name) => `'${name}'`).join(', ')})`,
+      WHERE pronamespace = 'ledger_0'::regnamespace AND proname IN (${COPIED_FUNCTIONS.map((name) => `'${name}'`).join(', ')})
+      ORDER BY oid`,
   );
   return rows.map(({ definition }) => `${(definition ?? '').replaceAll('ledger_0.', 'ledger.')};`).join('\n');
 }

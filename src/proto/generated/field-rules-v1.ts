@@ -15,6 +15,7 @@ export interface FieldRule {
 
 export const FIELD_RULES: readonly FieldRule[] = [
   {"message":"AccountUpdate","field":"unfreeze","version":10,"hasPresence":true},
+  {"message":"LedgerSpec","field":"time_zone","version":10,"hasPresence":false},
   {"message":"UpdateWebhookRequest","field":"clear_filter","version":10,"hasPresence":false},
   {"message":"UpdateWebhookRequest","field":"filter","version":10,"hasPresence":false},
 ];

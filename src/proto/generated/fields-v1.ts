@@ -79,6 +79,7 @@ export const LogRecordField = {
   SET_CHART: 60,
   CLOSE_PERIOD: 61,
   SEAL_PERIOD: 62,
+  SET_TIME_ZONE: 63,
   USE_PLACEMENT_KEYS: 70,
   SET_REPLICATION: 110,
   UPDATE_CONSUMER: 111,
@@ -96,6 +97,7 @@ export const CreateLedgerField = {
   ROUNDING: 4,
   DEFAULT_MIN_BALANCE: 5,
   DEFAULT_MAX_BALANCE: 6,
+  TIME_ZONE: 7,
 } as const;
 
 export const OpenAccountField = {
@@ -592,6 +594,11 @@ export const SealPeriodField = {
   TOTALS: 5,
 } as const;
 
+export const SetTimeZoneField = {
+  LEDGER: 1,
+  TIME_ZONE: 2,
+} as const;
+
 export const LockRowsField = {
   EPOCH: 1,
   SEQUENCE: 2,
@@ -676,6 +683,7 @@ export const COMMAND_FIELDS = {
   set_chart: [60, SetChartField],
   close_period: [61, ClosePeriodField],
   seal_period: [62, SealPeriodField],
+  set_time_zone: [63, SetTimeZoneField],
   claim_id: [36, ClaimIdField],
   check_crossing: [37, CheckCrossingField],
   split: [40, SplitField],
@@ -692,9 +700,9 @@ export const COMMAND_FIELDS = {
 export const WIRE_TYPES = {
   Transfer: 'bbbbbnnbnnnbnnbnnb---------------------bbnbnnn',
   Condition: 'bnbbbb',
-  LogRecord: 'bbbbbbbbbb----bb---bbbbbbbbbbbbbbbbbb--bb--------bbb-------bbb-------b---------------------------------------bb',
+  LogRecord: 'bbbbbbbbbb----bb---bbbbbbbbbbbbbbbbbb--bb--------bbb-------bbbb------b---------------------------------------bb',
   SeenOffset: 'nn',
-  CreateLedger: 'bnnnbb',
+  CreateLedger: 'bnnnbbb',
   OpenAccount: 'bbnnbbnbnbb----------------------------b',
   LoggedGrant: 'bnn',
   UpdateAccount: 'bnnnbbnnbnnn---------------------------b',
@@ -752,6 +760,7 @@ export const WIRE_TYPES = {
   ChartEntry: 'bnnbbbn',
   ClosePeriod: 'bnb',
   SealPeriod: 'bnbnb',
+  SetTimeZone: 'bb',
   LockRows: 'nnbb',
   CommitRound: 'nb',
   RoundDelivery: 'nnnb',

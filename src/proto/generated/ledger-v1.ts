@@ -682,6 +682,7 @@ export interface CreateLedger {
   rounding: number;
   default_min_balance: Buffer;
   default_max_balance: Buffer;
+  time_zone: string;
 }
 
 export interface CreateLedgerOut {
@@ -691,6 +692,7 @@ export interface CreateLedgerOut {
   rounding?: number;
   default_min_balance?: Buffer;
   default_max_balance?: Buffer;
+  time_zone?: string;
 }
 
 export interface CreateLedgersRequest {
@@ -1613,6 +1615,24 @@ export interface GetSumsResponseOut {
   position?: ReadPositionOut | null;
 }
 
+export interface GetTimeZonesRequest<N = string> {
+  subjects: ZoneSubject<N>[];
+  consistency: Consistency<N> | null;
+}
+
+export interface GetTimeZonesRequestOut {
+  subjects?: ZoneSubjectOut[];
+  consistency?: ConsistencyOut | null;
+}
+
+export interface GetTimeZonesResponse {
+  time_zones: string[];
+}
+
+export interface GetTimeZonesResponseOut {
+  time_zones?: string[];
+}
+
 export interface GetTotalsRequest<N = string> {
   ledger: string;
   pattern: string;
@@ -1923,6 +1943,7 @@ export interface LedgerInfo<N = string> {
   default_min_balance?: string;
   default_max_balance?: string;
   closed_before?: N;
+  time_zone: string;
 }
 
 export interface LedgerInfoOut {
@@ -1933,6 +1954,7 @@ export interface LedgerInfoOut {
   default_min_balance?: string;
   default_max_balance?: string;
   closed_before?: Int64;
+  time_zone?: string;
 }
 
 export interface LedgerSpec {
@@ -1943,6 +1965,7 @@ export interface LedgerSpec {
   default_min_balance?: string;
   default_no_min_balance: boolean;
   default_max_balance?: string;
+  time_zone: string;
 }
 
 export interface LedgerSpecOut {
@@ -1953,6 +1976,7 @@ export interface LedgerSpecOut {
   default_min_balance?: string;
   default_no_min_balance?: boolean;
   default_max_balance?: string;
+  time_zone?: string;
 }
 
 export interface ListAccountsRequest<N = string> {
@@ -2226,6 +2250,7 @@ export interface LogRecord<N = string> {
   set_chart?: SetChart<N> | null;
   close_period?: ClosePeriod<N> | null;
   seal_period?: SealPeriod<N> | null;
+  set_time_zone?: SetTimeZone | null;
   use_placement_keys?: UsePlacementKeys | null;
   set_replication?: SetReplication | null;
   update_consumer?: UpdateConsumer<N> | null;
@@ -2270,6 +2295,7 @@ export interface LogRecordOut {
   set_chart?: SetChartOut | null;
   close_period?: ClosePeriodOut | null;
   seal_period?: SealPeriodOut | null;
+  set_time_zone?: SetTimeZoneOut | null;
   use_placement_keys?: UsePlacementKeysOut | null;
   set_replication?: SetReplicationOut | null;
   update_consumer?: UpdateConsumerOut | null;
@@ -3043,6 +3069,38 @@ export interface SetReplicationOut {
   replicas?: number;
   cluster_id?: string;
   guard?: ChangeGuardOut | null;
+}
+
+export interface SetTimeZone {
+  ledger: string;
+  time_zone: string;
+  guard: ChangeGuard | null;
+}
+
+export interface SetTimeZoneOut {
+  ledger?: string;
+  time_zone?: string;
+  guard?: ChangeGuardOut | null;
+}
+
+export interface SetTimeZoneRequest {
+  ledger: string;
+  time_zone: string;
+}
+
+export interface SetTimeZoneRequestOut {
+  ledger?: string;
+  time_zone?: string;
+}
+
+export interface SetTimeZoneResponse<N = string> {
+  time_zone: string;
+  position: ReadPosition<N> | null;
+}
+
+export interface SetTimeZoneResponseOut {
+  time_zone?: string;
+  position?: ReadPositionOut | null;
 }
 
 export interface SettleCrossing<N = string> {
@@ -3951,6 +4009,24 @@ export interface WatchBalancesResponseOut {
   position?: ReadPositionOut | null;
 }
 
+export interface ZoneSubject<N = string> {
+  ledgers: string[];
+  accounts: string[];
+  handles: N[];
+  refers_to: string;
+  id: string;
+  opens: string;
+}
+
+export interface ZoneSubjectOut {
+  ledgers?: string[];
+  accounts?: string[];
+  handles?: Int64[];
+  refers_to?: string;
+  id?: string;
+  opens?: string;
+}
+
 export interface AccountingDefinition extends ServiceDefinition {
   ClosePeriod: MethodDefinition<ClosePeriodRequestOut, ClosePeriodResponse>;
   ExportJournal: MethodDefinition<ExportJournalRequestOut, JournalChunk>;
@@ -3961,12 +4037,14 @@ export interface AccountingDefinition extends ServiceDefinition {
   GetReport: MethodDefinition<GetReportRequestOut, GetReportResponse>;
   GetStatement: MethodDefinition<GetStatementRequestOut, GetStatementResponse>;
   GetSums: MethodDefinition<GetSumsRequestOut, GetSumsResponse>;
+  GetTimeZones: MethodDefinition<GetTimeZonesRequestOut, GetTimeZonesResponse>;
   GetTotals: MethodDefinition<GetTotalsRequestOut, GetTotalsResponse>;
   ImportTurn: MethodDefinition<ImportTurnRequestOut, ImportTurnResponse>;
   ListClosedPeriods: MethodDefinition<ListClosedPeriodsRequestOut, ListClosedPeriodsResponse>;
   ListLedgers: MethodDefinition<ListLedgersRequestOut, ListLedgersResponse>;
   Reconcile: MethodDefinition<ReconcileRequestOut, ReconcileResponse>;
   SetChart: MethodDefinition<SetChartRequestOut, ChartResponse>;
+  SetTimeZone: MethodDefinition<SetTimeZoneRequestOut, SetTimeZoneResponse>;
 }
 
 export interface EventsDefinition extends ServiceDefinition {
@@ -4098,6 +4176,8 @@ export interface Messages {
   'ledger.v1.GetStatementResponse': MessageTypeDefinition<GetStatementResponseOut, GetStatementResponse>;
   'ledger.v1.GetSumsRequest': MessageTypeDefinition<GetSumsRequestOut, GetSumsRequest>;
   'ledger.v1.GetSumsResponse': MessageTypeDefinition<GetSumsResponseOut, GetSumsResponse>;
+  'ledger.v1.GetTimeZonesRequest': MessageTypeDefinition<GetTimeZonesRequestOut, GetTimeZonesRequest>;
+  'ledger.v1.GetTimeZonesResponse': MessageTypeDefinition<GetTimeZonesResponseOut, GetTimeZonesResponse>;
   'ledger.v1.GetTotalsRequest': MessageTypeDefinition<GetTotalsRequestOut, GetTotalsRequest>;
   'ledger.v1.GetTotalsResponse': MessageTypeDefinition<GetTotalsResponseOut, GetTotalsResponse>;
   'ledger.v1.GetTransactionRequest': MessageTypeDefinition<GetTransactionRequestOut, GetTransactionRequest>;
@@ -4181,6 +4261,9 @@ export interface Messages {
   'ledger.v1.SetChartRequest': MessageTypeDefinition<SetChartRequestOut, SetChartRequest>;
   'ledger.v1.SetDedupAge': MessageTypeDefinition<SetDedupAgeOut, SetDedupAge>;
   'ledger.v1.SetReplication': MessageTypeDefinition<SetReplicationOut, SetReplication>;
+  'ledger.v1.SetTimeZone': MessageTypeDefinition<SetTimeZoneOut, SetTimeZone>;
+  'ledger.v1.SetTimeZoneRequest': MessageTypeDefinition<SetTimeZoneRequestOut, SetTimeZoneRequest>;
+  'ledger.v1.SetTimeZoneResponse': MessageTypeDefinition<SetTimeZoneResponseOut, SetTimeZoneResponse>;
   'ledger.v1.SettleCrossing': MessageTypeDefinition<SettleCrossingOut, SettleCrossing>;
   'ledger.v1.SettleRequest': MessageTypeDefinition<SettleRequestOut, SettleRequest>;
   'ledger.v1.SettleResponse': MessageTypeDefinition<SettleResponseOut, SettleResponse>;
@@ -4224,4 +4307,5 @@ export interface Messages {
   'ledger.v1.UsePlacementKeys': MessageTypeDefinition<UsePlacementKeysOut, UsePlacementKeys>;
   'ledger.v1.WatchBalancesRequest': MessageTypeDefinition<WatchBalancesRequestOut, WatchBalancesRequest>;
   'ledger.v1.WatchBalancesResponse': MessageTypeDefinition<WatchBalancesResponseOut, WatchBalancesResponse>;
+  'ledger.v1.ZoneSubject': MessageTypeDefinition<ZoneSubjectOut, ZoneSubject>;
 }

@@ -28,11 +28,13 @@ export interface UnaryMethods {
   GetReport: { request: ledger.GetReportRequest; complete: ledger.GetReportResponse<log.Int64>; partial: ledger.GetReportResponseOut };
   GetStatement: { request: ledger.GetStatementRequest; complete: ledger.GetStatementResponse<log.Int64>; partial: ledger.GetStatementResponseOut };
   GetSums: { request: ledger.GetSumsRequest; complete: ledger.GetSumsResponse<log.Int64>; partial: ledger.GetSumsResponseOut };
+  GetTimeZones: { request: ledger.GetTimeZonesRequest; complete: ledger.GetTimeZonesResponse; partial: ledger.GetTimeZonesResponseOut };
   GetTotals: { request: ledger.GetTotalsRequest; complete: ledger.GetTotalsResponse<log.Int64>; partial: ledger.GetTotalsResponseOut };
   ImportTurn: { request: ledger.ImportTurnRequest; complete: ledger.ImportTurnResponse; partial: ledger.ImportTurnResponseOut };
   ListClosedPeriods: { request: ledger.ListClosedPeriodsRequest; complete: ledger.ListClosedPeriodsResponse<log.Int64>; partial: ledger.ListClosedPeriodsResponseOut };
   ListLedgers: { request: ledger.ListLedgersRequest; complete: ledger.ListLedgersResponse<log.Int64>; partial: ledger.ListLedgersResponseOut };
   SetChart: { request: ledger.SetChartRequest; complete: ledger.ChartResponse<log.Int64>; partial: ledger.ChartResponseOut };
+  SetTimeZone: { request: ledger.SetTimeZoneRequest; complete: ledger.SetTimeZoneResponse<log.Int64>; partial: ledger.SetTimeZoneResponseOut };
   ListEvents: { request: ledger.EventsRequest; complete: ledger.EventsResponse<log.Int64>; partial: ledger.EventsResponseOut };
   CreateLedgers: { request: ledger.CreateLedgersRequest; complete: ledger.CreateLedgersResponse<log.Int64>; partial: ledger.CreateLedgersResponseOut };
   CreateTransfers: { request: ledger.CreateTransfersRequest; complete: ledger.CreateTransfersResponse<log.Int64>; partial: ledger.CreateTransfersResponseOut };

@@ -546,6 +546,7 @@ export const SCHEMA: object = {
                 default_min_balance: {"type":"string","id":5,"options":{"proto3_optional":true}},
                 default_no_min_balance: {"type":"bool","id":6},
                 default_max_balance: {"type":"string","id":7,"options":{"proto3_optional":true}},
+                time_zone: {"type":"string","id":8},
               },
             },
             CreateLedgersRequest: {
@@ -1727,7 +1728,7 @@ export const SCHEMA: object = {
             LogRecord: {
               oneofs: {
                 command: {
-                  oneof: ["create_ledger","open_account","transfer","undecodable","expire_hold","update_account","set_dedup_age","create_access_key","revoke_access_key","set_access_policy","create_stream","delete_stream","place_group","commit_positions","create_webhook","delete_webhook","report_webhook","rotate_webhook_secret","delete_consumer","update_webhook","start_crossing","reserve_crossing","decide_crossing","settle_crossing","finish_crossings","resolve_crossing","set_chart","close_period","seal_period","claim_id","check_crossing","split","label_transfer","lock_rows","commit_round","apply_round","use_placement_keys","set_replication","update_consumer"],
+                  oneof: ["create_ledger","open_account","transfer","undecodable","expire_hold","update_account","set_dedup_age","create_access_key","revoke_access_key","set_access_policy","create_stream","delete_stream","place_group","commit_positions","create_webhook","delete_webhook","report_webhook","rotate_webhook_secret","delete_consumer","update_webhook","start_crossing","reserve_crossing","decide_crossing","settle_crossing","finish_crossings","resolve_crossing","set_chart","close_period","seal_period","set_time_zone","claim_id","check_crossing","split","label_transfer","lock_rows","commit_round","apply_round","use_placement_keys","set_replication","update_consumer"],
                 },
               },
               fields: {
@@ -1760,6 +1761,7 @@ export const SCHEMA: object = {
                 set_chart: {"type":"SetChart","id":60},
                 close_period: {"type":"ClosePeriod","id":61},
                 seal_period: {"type":"SealPeriod","id":62},
+                set_time_zone: {"type":"SetTimeZone","id":63},
                 claim_id: {"type":"ClaimId","id":36},
                 check_crossing: {"type":"CheckCrossing","id":37},
                 split: {"type":"Split","id":40},
@@ -1788,6 +1790,7 @@ export const SCHEMA: object = {
                 rounding: {"type":"uint32","id":4},
                 default_min_balance: {"type":"bytes","id":5},
                 default_max_balance: {"type":"bytes","id":6},
+                time_zone: {"type":"string","id":7},
               },
             },
             OpenAccount: {
@@ -2427,6 +2430,13 @@ export const SCHEMA: object = {
                 totals: {"rule":"repeated","type":"string","id":5},
               },
             },
+            SetTimeZone: {
+              fields: {
+                ledger: {"type":"string","id":1},
+                time_zone: {"type":"string","id":2},
+                guard: {"type":"ChangeGuard","id":99},
+              },
+            },
             LockRows: {
               fields: {
                 epoch: {"type":"uint64","id":1},
@@ -2491,6 +2501,8 @@ export const SCHEMA: object = {
             Accounting: {
               methods: {
                 ListLedgers: {"requestType":"ListLedgersRequest","responseType":"ListLedgersResponse"},
+                SetTimeZone: {"requestType":"SetTimeZoneRequest","responseType":"SetTimeZoneResponse"},
+                GetTimeZones: {"requestType":"GetTimeZonesRequest","responseType":"GetTimeZonesResponse"},
                 SetChart: {"requestType":"SetChartRequest","responseType":"ChartResponse"},
                 GetChart: {"requestType":"GetChartRequest","responseType":"ChartResponse"},
                 GetTotals: {"requestType":"GetTotalsRequest","responseType":"GetTotalsResponse"},
@@ -2532,12 +2544,46 @@ export const SCHEMA: object = {
                 default_min_balance: {"type":"string","id":5,"options":{"proto3_optional":true}},
                 default_max_balance: {"type":"string","id":6,"options":{"proto3_optional":true}},
                 closed_before: {"type":"int64","id":7,"options":{"proto3_optional":true}},
+                time_zone: {"type":"string","id":8},
               },
             },
             ListLedgersResponse: {
               fields: {
                 ledgers: {"rule":"repeated","type":"LedgerInfo","id":1},
                 position: {"type":"ReadPosition","id":2},
+              },
+            },
+            SetTimeZoneRequest: {
+              fields: {
+                ledger: {"type":"string","id":1},
+                time_zone: {"type":"string","id":2},
+              },
+            },
+            SetTimeZoneResponse: {
+              fields: {
+                time_zone: {"type":"string","id":1},
+                position: {"type":"ReadPosition","id":2},
+              },
+            },
+            ZoneSubject: {
+              fields: {
+                ledgers: {"rule":"repeated","type":"string","id":1},
+                accounts: {"rule":"repeated","type":"string","id":2},
+                handles: {"rule":"repeated","type":"uint64","id":3},
+                refers_to: {"type":"string","id":4},
+                id: {"type":"string","id":5},
+                opens: {"type":"string","id":6},
+              },
+            },
+            GetTimeZonesRequest: {
+              fields: {
+                subjects: {"rule":"repeated","type":"ZoneSubject","id":1},
+                consistency: {"type":"Consistency","id":2},
+              },
+            },
+            GetTimeZonesResponse: {
+              fields: {
+                time_zones: {"rule":"repeated","type":"string","id":1},
               },
             },
             ChartEntrySpec: {
@@ -3857,6 +3903,11 @@ export const FILES = [
       "ListLedgersRequest",
       "LedgerInfo",
       "ListLedgersResponse",
+      "SetTimeZoneRequest",
+      "SetTimeZoneResponse",
+      "ZoneSubject",
+      "GetTimeZonesRequest",
+      "GetTimeZonesResponse",
       "ChartEntrySpec",
       "SetChartRequest",
       "GetChartRequest",
@@ -4051,6 +4102,7 @@ export const FILES = [
       "ChartEntry",
       "ClosePeriod",
       "SealPeriod",
+      "SetTimeZone",
       "LockRows",
       "CommitRound",
       "RoundDelivery",

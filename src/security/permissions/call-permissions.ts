@@ -118,6 +118,15 @@ export const CALL_PERMISSIONS: Readonly<Record<string, CallPermission>> = {
   'ledger.v1.Ledger/GetConsistencyProof': NEEDS_CREDENTIALS,
 
   'ledger.v1.Accounting/ListLedgers': READ_LIST,
+  'ledger.v1.Accounting/SetTimeZone': CREATE_LEDGERS,
+  'ledger.v1.Accounting/GetTimeZones': needsOnListedObjects(
+    'considers only the accounts and ledgers that the caller may use',
+    'read',
+    'transfer',
+    'open',
+    'consume',
+    'admin',
+  ),
   'ledger.v1.Accounting/SetChart': CREATE_LEDGERS,
   'ledger.v1.Accounting/GetChart': READ_ACCOUNTS,
   'ledger.v1.Accounting/GetTotals': READ_ACCOUNTS,

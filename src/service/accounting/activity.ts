@@ -11,13 +11,8 @@ import { canSeeAllTransfers } from '../ledger/foreign-results';
 import { readAt } from '../ledger/reads';
 import { existingLedger } from './ledger-lookup';
 import { authorizeNames } from './readable-names';
-import { systemClock } from '../../platform/environment';
-import { DAY_MICROS, midnightOf } from '../../text/calendar';
-import { invalid } from '../errors';
-import { checkedZone } from './calendar';
-
-/** The days of a time zone are computed for this long before and after today. */
-const ZONED_DAYS = 367;
+import { zoneOfBooks } from '../../ledger/accounting/accounting-table';
+import { zoneOffsets } from './sum-keys';
 
 export interface Activity {
   readonly days: readonly { readonly day: string; readonly transfers: number; readonly amount: string }[];
@@ -39,14 +34,17 @@ export async function readActivity(
 ): Promise<Activity> {
   authorizeNames(access, code, '');
   const {
-    value: { scale },
-  } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => existingLedger(reader, code));
+    value: { scale, ownZone },
+  } = await readAt(ledger, { level: 'LINEARIZABLE' }, budget, (reader) => ({
+    scale: existingLedger(reader, code).scale,
+    ownZone: zoneOfBooks(reader.books(code)),
+  }));
   const query = {
     kind: 'activity',
     ledger: code,
     from,
     caller: quotaOwner,
-    ...(timeZone && { days: daysIn(timeZone, from) }),
+    zone: await zoneOffsets(timeZone || ownZone, from),
   } as const;
   const partitionResults = await withTimeout(
     queryEveryPartition(ledger, query, remainingWorkMs(budget)),
@@ -78,16 +76,6 @@ export async function readActivity(
     holds: { count: countOf(holds), amount: amountOf(holds) },
     complete: partitionResults.every(({ isComplete }) => isComplete),
   };
-}
-
-/** Postgres is given the days instead of the zone, because it knows other names and reads offsets with the other sign. */
-function daysIn(timeZone: string, from: number): { first: string; starts: number[] } {
-  const zone = checkedZone(timeZone);
-  if (from < systemClock.wallMicros() - ZONED_DAYS * DAY_MICROS)
-    throw invalid('from', 'FILTER_INVALID', 'With a time zone, give a start within the last year.');
-  const midnight = midnightOf(zone.localTime(from));
-  const starts = Array.from({ length: 2 * ZONED_DAYS }, (_, i) => zone.timeAt(midnight + i * DAY_MICROS));
-  return { first: zone.dateAt(from), starts };
 }
 
 function sortedGroups<Row>(rows: readonly Row[], keyOf: (row: Row) => string): [string, Row[]][] {

@@ -9,7 +9,7 @@ import { type ApiError, invalid } from '../errors';
 /** A leader's clock may be ahead of this node's, and a transfer that it has just recorded must not count as future. */
 const CLOCK_TOLERANCE_MICROS = 5_000_000;
 
-/** Returns the time zone of a request. An empty name means UTC. */
+/** Validates a time zone. The name is empty only if the request has no day that needs one; see ledger-zones.ts. */
 export function checkedZone(name: string): Calendar {
   try {
     return calendarOf(name || '+00:00');

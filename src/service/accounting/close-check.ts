@@ -20,6 +20,8 @@ import { addSums, isInTransit, NO_SUMS } from './partition-sums';
 import { mayReadNames } from './readable-names';
 import { type TypedSums } from './report-rows';
 import { typeSums } from './type-sums';
+import { type Consistency } from '../../group/node-port';
+import { dayInLedgerZones, dayInUnknownZone } from './divided-days';
 
 export interface CloseRequest {
   readonly code: string;
@@ -35,6 +37,7 @@ const ADVICE: Readonly<Record<CloseCause, string>> = {
   uncovered_accounts:
     'Accounts outside the chart would stay outside the profit. Complete the chart; `ledger report trial-balance` shows them without a type.',
   unswept_grants: 'Expired grants would be booked in a later period. Run `ledger sweep`.',
+  divided_day: 'Use the time zone in which the transfers were dated.',
   closing_entries:
     'A closing entry empties the income accounts into equity, so the profit would be zero. Reverse it with the same effective time.',
 };
@@ -49,7 +52,7 @@ interface Finding {
   readonly advice?: string;
 }
 
-type Checks = Record<CloseCause, () => Finding | Promise<Finding>>;
+type Checks = Partial<Record<CloseCause, () => Finding | Promise<Finding>>>;
 
 export function checkedCauses(accept: readonly string[]): readonly string[] {
   if (accept.every((name) => CLOSE_CAUSES.some((cause) => cause === name))) return accept;
@@ -86,6 +89,12 @@ export async function requireCompleteBooks(
       if (!hasRows && projection !== 'starting') return { count: 1, advice: UNCHECKED_ENTRIES_ADVICE };
       await catchUp(ledger, own.budget);
       return closingFinding(ledger, scope, own);
+    },
+    divided_day: async () => {
+      if (!hasRows && projection !== 'starting') return { count: 0 };
+      const end = { code, time: before };
+      const day = await dayInLedgerZones(ledger, end, { level: 'LINEARIZABLE' }, own);
+      return dayFinding(day ?? (await dayInUnknownZone(ledger, end, own)));
     },
   };
   const frame = ['The period was not closed.', 'To close it as it is'] as const;
@@ -129,6 +138,30 @@ export async function requireCompleteReport(
   );
 }
 
+/**
+ * Rejects with BOOKS_INCOMPLETE if an end of a report divides a day that was given in another zone. Unlike the other
+ * causes, this also concerns a trial balance, and a range within closed periods.
+ */
+export async function requireWholeDays(
+  ledger: Ledger,
+  code: string,
+  { midnights, accept }: { readonly midnights: readonly number[]; readonly accept: readonly string[] },
+  consistency: Consistency,
+  context: CallContext,
+): Promise<void> {
+  const { periods } = ledger.reader.books(code);
+  for (const time of midnights.filter((end) => !periods.some(({ before }) => before === end))) {
+    const check = async (): Promise<Finding> =>
+      dayFinding(await dayInLedgerZones(ledger, { code, time }, consistency, context));
+    const frame = [`The report of ${code} would be wrong.`, 'To see the report as it is'] as const;
+    await requireNoCause({ divided_day: check }, accept, frame, true);
+  }
+}
+
+function dayFinding(problem: string | undefined): Finding {
+  return problem === undefined ? { count: 0 } : { count: 1, advice: `${problem} ${ADVICE.divided_day}` };
+}
+
 async function requireNoCause(
   checks: Checks,
   accept: readonly string[],
@@ -137,7 +170,7 @@ async function requireNoCause(
 ): Promise<void> {
   const problems = new Map<CloseCause, string>();
   for (const cause of CLOSE_CAUSES.filter((name) => !accept.includes(name))) {
-    const { count, examples = [], advice } = await checks[cause]();
+    const { count, examples = [], advice } = (await checks[cause]?.()) ?? { count: 0 };
     const named = examples.length > 0 ? `: ${examples.slice(0, MAX_NAMED_EXAMPLES).join(', ')}` : '';
     const details = showsDetails && advice === undefined ? ` (${count}${named})` : '';
     if (count > 0) problems.set(cause, `${cause}${details}: ${advice ?? ADVICE[cause]}`);

@@ -26,6 +26,8 @@ import {
   reportWithBranches,
 } from './reports';
 import { typeSums } from './type-sums';
+import { zoneOfRequest } from './ledger-zones';
+import { requireWholeDays } from './close-check';
 
 interface CoveredLedger {
   readonly code: string;
@@ -87,7 +89,9 @@ export async function readRatedLedgers(
   if (request.ledger !== '') throw conversionError('ledger', 'Give a ledger or a base currency, but not both.');
   const { base } = conversion;
   const rates = checkedRates(conversion);
-  const query = checkedQuery(request);
+  const query = await checkedQuery(request, () =>
+    zoneOfRequest(ledger, { ledgers: conversion.ledgers }, context, consistency),
+  );
   const { value, position } = await readAt(ledger, consistency, budget, (reader) => ({
     covered: coveredLedgers(reader, access, conversion, { prefix: query.prefix }),
     scale: existingLedger(reader, base).scale,
@@ -95,6 +99,8 @@ export async function readRatedLedgers(
     lastOffsets: lastOffsetsOf(reader),
   }));
   const steps = stepsOf(context);
+  for (const { code } of value.covered)
+    await requireWholeDays(ledger, code, query, consistency, { ...context, ...steps });
   const rated = value.covered.flatMap((each) => {
     const rate = rates.get(each.code);
     return rate === undefined ? [] : [{ ...each, ...chartOfRange(each.books, request.to), rate }];

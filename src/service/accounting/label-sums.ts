@@ -1,4 +1,4 @@
-/** Sums the transfers of the accounts that match a pattern, by label, day and month. */
+/** Sums the transfers of the accounts that match a pattern, by label and by period. */
 import { type Consistency } from '../../group/node-port';
 import { WILDCARD } from '../../ledger/accounting/name-pattern';
 import { formatMinor } from '../../ledger/commands/amounts';
@@ -24,9 +24,10 @@ import { MAX_REPORT_ROWS, mergeRows, type Report, type TypedSums } from './repor
 import { catchUpWithClose, chartOfRange, checkRange } from './reports';
 import { checkedSumKeys, compareValues, zoneOffsets } from './sum-keys';
 import { selectAccounts, type TotalsRequest } from './totals';
+import { zoneOfRequest } from './ledger-zones';
 
 export interface LabelSumsRequest extends Pick<TotalsRequest, 'ledger' | 'pattern' | 'subaccounts'> {
-  /** Keys of labels, and `day` or `month`. */
+  /** Keys of labels, and one of SUM_PERIODS. */
   readonly sumBy: readonly string[];
   /** Only transfers that have all these labels count. */
   readonly labels: Labels | undefined;
@@ -71,7 +72,9 @@ export async function readLabelSums(
   context: CallContext,
 ): Promise<Read<LabelSums>> {
   const { to, conversion } = request;
-  const question = await checkedQuestion(request);
+  const question = await checkedQuestion(request, () =>
+    zoneOfRequest(ledger, { ledgers: conversion?.ledgers ?? [request.ledger] }, context, consistency),
+  );
   if (conversion) return readConvertedSums(ledger, request, conversion, question, consistency, context);
   const { accounts, scale } = await selectAccounts(ledger, request, consistency, context);
   const code = accounts.ledger;
@@ -85,17 +88,15 @@ export async function readLabelSums(
   return { value: formatSums(code, groups, totalOf(groups), scale), position };
 }
 
-export async function checkedQuestion({
-  sumBy,
-  from,
-  to,
-  by,
-  labels,
-  timeZone,
-}: Omit<LabelSumsRequest, 'conversion'>): Promise<Question> {
+/** @param zoneOfLedgers is called only if the sums are by a period, and the request has no zone */
+export async function checkedQuestion(
+  { sumBy, from, to, by, labels, timeZone }: Omit<LabelSumsRequest, 'conversion'>,
+  zoneOfLedgers: () => Promise<string>,
+): Promise<Question> {
   const keys = checkedSumKeys(sumBy);
   checkRange(from, to);
-  return { keys, by, zone: await zoneOffsets(timeZone, from, to), ...definedFields({ from, to, labels }) };
+  const zone = timeZone || (keys.some((key) => 'period' in key) ? await zoneOfLedgers() : '');
+  return { keys, by, zone: await zoneOffsets(zone, from, to), ...definedFields({ from, to, labels }) };
 }
 
 async function readConvertedSums(

@@ -1,5 +1,6 @@
 import { type Consistency } from '../../group/node-port';
-import { type LedgerView } from '../../ledger/reader';
+import { zoneOfBooks } from '../../ledger/accounting/accounting-table';
+import { type LedgerReader, type LedgerView } from '../../ledger/reader';
 import { type Ledger } from '../../partitions/ledger';
 import { accountObject } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
@@ -8,6 +9,7 @@ import { type Read, readAt } from '../ledger/reads';
 export interface ListedLedger extends LedgerView {
   /** The end of the last closed period, in microseconds since the Unix epoch. Undefined if no period is closed. */
   readonly closedBefore: number | undefined;
+  readonly timeZone: string;
 }
 
 /** Lists the ledgers in which the caller is allowed to read at least some accounts. */
@@ -20,6 +22,11 @@ export function listLedgers(
     reader
       .ledgers()
       .filter(({ code }) => access.grants.allowsAnyWithPrefix('read', accountObject('read', code, '')))
-      .map((view) => ({ ...view, closedBefore: reader.books(view.code).periods.at(-1)?.before })),
+      .map((view) => withBooks(reader, view)),
   );
+}
+
+export function withBooks(reader: LedgerReader, view: LedgerView): ListedLedger {
+  const books = reader.books(view.code);
+  return { ...view, closedBefore: books.periods.at(-1)?.before, timeZone: zoneOfBooks(books) };
 }

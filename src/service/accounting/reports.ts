@@ -13,7 +13,7 @@ import { type Budget, remainingTimeoutMs, remainingWorkMs, withoutDeadline, with
 import { invalid } from '../errors';
 import { catchUp, type Read, readAt } from '../ledger/reads';
 import { checkedZone, endOfPresent, fiscalYearStart } from './calendar';
-import { checkedCauses, requireCompleteReport } from './close-check';
+import { checkedCauses, requireCompleteReport, requireWholeDays } from './close-check';
 import { existingLedger } from './ledger-lookup';
 import {
   addSums,
@@ -40,6 +40,8 @@ import {
 } from './report-rows';
 import { isIncomeOrExpense, RETAINED_EARNINGS } from './retained-earnings';
 import { typeSums } from './type-sums';
+import { zoneOfRequest } from './ledger-zones';
+import { midnightOf } from '../../text/calendar';
 
 export const MAX_REPORT_DEPTH = 64;
 /**
@@ -73,6 +75,8 @@ export interface ReportRequest {
 export interface ReportQuery extends Pick<ReportRequest, 'kind' | 'from' | 'to' | 'by' | 'depth' | 'prefix'> {
   readonly yearStart?: number;
   readonly expand: readonly string[];
+  /** The ends of the range that are the start of a day in the zone of the request, if it has one. */
+  readonly midnights: readonly number[];
   readonly accept: readonly string[];
   /** Selects only the account with this name. */
   readonly name?: string;
@@ -111,10 +115,11 @@ export async function readReportedLedger(
   ledger: Ledger,
   request: ReportRequest,
   consistency: Consistency,
-  { access, budget }: CallContext,
+  context: CallContext,
 ): Promise<Read<ReportSetup & ReportedLedger & { readonly closed: boolean }>> {
+  const { access, budget } = context;
   const code = request.ledger;
-  const query = checkedQuery(request);
+  const query = await checkedQuery(request, () => zoneOfRequest(ledger, { ledgers: [code] }, context, consistency));
   authorizeNames(access, code, query.prefix);
   const { value, position } = await readAt(ledger, consistency, budget, (reader) => ({
     scale: existingLedger(reader, code).scale,
@@ -122,6 +127,7 @@ export async function readReportedLedger(
     lastOffsets: lastOffsetsOf(reader),
   }));
   if (value.closed) await catchUpWithClose(ledger, consistency, budget);
+  await requireWholeDays(ledger, code, query, consistency, context);
   return { value: { ...value, code, query }, position };
 }
 
@@ -192,18 +198,28 @@ export async function readReportSums(
   return { sums, retained: closingOf(addSums(sumsOf('income'), sumsOf('expense'))), scale };
 }
 
-export function checkedQuery(request: ReportRequest): ReportQuery {
+/** @param zoneOfLedgers is called only if the report has a fiscal year, and the request has no zone */
+export async function checkedQuery(request: ReportRequest, zoneOfLedgers: () => Promise<string>): Promise<ReportQuery> {
   const { kind, by, depth } = request;
+  const hasYear = kind === 'balance-sheet' || Boolean(request.fiscalYearStart);
+  const timeZone = request.timeZone || (hasYear ? await zoneOfLedgers() : '');
   const expand = checkedBranchNames(request.expand ?? [], depth);
   return {
     kind,
     by,
     depth,
     expand,
+    midnights: midnightsOf(request),
     accept: checkedCauses(request.accept ?? []),
     prefix: checkedPrefix(request),
-    ...timesOf(request),
+    ...timesOf({ ...request, timeZone }),
   };
+}
+
+function midnightsOf({ from, to, by, timeZone }: ReportRequest): number[] {
+  if (!timeZone || by !== 'effective') return [];
+  const zone = checkedZone(timeZone);
+  return [from, to].flatMap((time) => (time && zone.timeAt(midnightOf(zone.localTime(time))) === time ? time : []));
 }
 
 /** Returns a report's range and, if the report has a fiscal year, the start of that year. */

@@ -3,6 +3,8 @@ import { type Ledger } from '../../partitions/ledger';
 import { horizonText } from '../../projection/retirement/horizon';
 import { type RetiredClose } from '../../projection/retirement/retirer';
 import { partitionSums } from './partition-sums';
+import { zoneOfBooks } from '../../ledger/accounting/accounting-table';
+import { calendarOf } from '../../text/calendar';
 
 const QUERY_TIMEOUT_MS = 60_000;
 
@@ -17,9 +19,17 @@ export interface RetirableCloses {
 export function sealedCloses({ reader }: Ledger, until: number): RetiredClose[] {
   return reader
     .ledgers()
-    .flatMap(({ code }) => reader.books(code).periods)
-    .filter(({ before, seal }) => seal !== undefined && before <= until)
-    .map(({ before, closedAt }) => ({ before, closedAt }))
+    .flatMap(({ code }) => {
+      const books = reader.books(code);
+      const zone = books.zones.length > 0 && calendarOf(zoneOfBooks(books));
+      return books.periods
+        .filter(({ before, seal }) => seal !== undefined && before <= until)
+        .map(({ before, closedAt }) => ({
+          before,
+          closedAt,
+          ...(zone && { yearStarts: [before - 1, before].map((time) => zone.yearStart(time, '01-01')) }),
+        }));
+    })
     .sort((a, b) => a.before - b.before);
 }
 

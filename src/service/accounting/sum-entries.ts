@@ -23,6 +23,7 @@ import {
 import { addSums, NO_SUMS } from './partition-sums';
 import { catchUpWithClose, chartOfRange } from './reports';
 import { selectAccounts } from './totals';
+import { zoneOfRequest } from './ledger-zones';
 
 export interface SumEntriesRequest extends Omit<LabelSumsRequest, 'conversion'> {
   /** The `values` of the row. */
@@ -47,7 +48,9 @@ export async function readSumEntries(
   context: CallContext,
 ): Promise<Read<SumEntries>> {
   const { budget } = context;
-  const question = await checkedQuestion(request);
+  const question = await checkedQuestion(request, () =>
+    zoneOfRequest(ledger, { ledgers: [request.ledger] }, context, consistency),
+  );
   if (request.values.length !== question.keys.length)
     throw invalid('values', 'FILTER_INVALID', 'Give one of "values" for each element of "sum_by", as a row has them.');
   const { accounts, scale, position } = await selectAccounts(ledger, request, consistency, context);

@@ -1,6 +1,6 @@
 /** Validates what sums are grouped by, and orders the groups. */
 import { isValidKey, isValidPair } from '../../ledger/labels/labels';
-import { type LabelSumsQuery, type SumKey } from '../../partitions/history';
+import { type LabelSumsQuery, SUM_PERIODS, type SumKey } from '../../partitions/history';
 import { compareText } from '../../platform/values';
 import { type Calendar } from '../../text/calendar';
 import { offsetChangesOf } from '../../text/time-zones';
@@ -8,23 +8,32 @@ import { type ApiError, invalid } from '../errors';
 import { checkedZone } from './calendar';
 
 const MAX_LABEL_KEYS = 3;
-/** Marks a key as that of a label, so that labels may be called `day` and `month` too. */
+/** Marks a key as that of a label, so that labels may be called `day` or `year` too. */
 const LABEL_PREFIX = 'label.';
+/** Whoever writes one of these means a period, and would get one row for all transfers that lack such a label. */
+const PERIOD_LIKE_PATTERN =
+  /^(?:(?:second|minute|hour|day|week|fortnight|month|quarter|year|decade)(?:s|ly)?|daily|annual(?:ly)?)$/i;
+const PERIODS_TEXT = 'day, week, month, quarter or year';
 const MICROS_PER_MS = 1_000;
 
 export function checkedSumKeys(sumBy: readonly string[]): SumKey[] {
-  if (sumBy.length === 0) throw keyError('Say what to sum by: up to three keys of labels, and day or month.');
+  if (sumBy.length === 0) throw keyError(`Say what to sum by: up to three keys of labels, and ${PERIODS_TEXT}.`);
   const keys = sumBy.slice(0, MAX_LABEL_KEYS + 2).map(keyOf);
   const labels = keys.flatMap((key) => ('label' in key ? [key.label] : []));
   if (labels.length > MAX_LABEL_KEYS)
     throw keyError(`Sum by at most ${MAX_LABEL_KEYS} labels. Filter by the values of the others.`);
-  if (keys.length - labels.length > 1) throw keyError('Sum by day or by month, but only by one of them.');
+  if (keys.length - labels.length > 1) throw keyError(`Sum by ${PERIODS_TEXT}, but only by one of them.`);
   if (new Set(labels).size < labels.length) throw keyError('Name each label only once.');
   return keys;
 }
 
 function keyOf(text: string): SumKey {
-  if (text === 'day' || text === 'month') return { period: text };
+  const period = SUM_PERIODS.find((name) => name === text);
+  if (period) return { period };
+  if (PERIOD_LIKE_PATTERN.test(text))
+    throw keyError(
+      `There are no sums by "${text}". Sum by ${PERIODS_TEXT}, or write ${LABEL_PREFIX}${text} for a label with this key.`,
+    );
   const label = text.startsWith(LABEL_PREFIX) ? text.slice(LABEL_PREFIX.length) : text;
   if (isValidKey(label) && isValidPair(label, '')) return { label };
   throw keyError(

@@ -15,6 +15,7 @@ import { readableAccount } from '../ledger/readable';
 import { type Read } from '../ledger/reads';
 import { checkedPageSize, decodePageToken, encodePageToken, withClusterTag, withoutClusterTag } from '../page-token';
 import { readHistory } from './history-reads';
+import { zoneOfRequest } from '../accounting/ledger-zones';
 
 const ANY_STATE: Consistency = { level: 'STALE', maxStalenessMs: 0 };
 
@@ -53,9 +54,12 @@ export async function readDailyBalances(
   limits: Limits,
   context: CallContext,
 ): Promise<Read<DailyBalances>> {
-  const { account, pattern, by = 'effective', from, to, timeZone, pageToken } = request;
+  const { account, pattern, by = 'effective', from, to, pageToken } = request;
   if ((account === '') === (pattern === '') || (account !== '' && request.ledger !== ''))
     throw invalid('account', 'FILTER_INVALID', 'Give either an account, or a ledger and a pattern.');
+  const timeZone =
+    request.timeZone ||
+    (await zoneOfRequest(ledger, { ledgers: [request.ledger], accounts: [account] }, context, consistency));
   const zone = checkedZone(timeZone);
   const first = checkedDay(from, 'from');
   const end = to === '' ? midnightOf(zone.localTime(systemClock.wallMicros())) + DAY_MICROS : checkedDay(to, 'to');

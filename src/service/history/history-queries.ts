@@ -14,7 +14,7 @@ import { type LedgerReader } from '../../ledger/reader';
 import { ResultCode, resultCodeByName, resultName } from '../../ledger/commands/result-codes';
 import { type Access } from '../../security/access';
 import { type ApiError, errorForResult, invalid, refusalInfo } from '../errors';
-import { type Limits } from '../../group/limits';
+import { DEFAULT_LIMITS, type Limits } from '../../group/limits';
 import { type Ledger } from '../../partitions/ledger';
 import { checkedPageSize } from '../page-token';
 import { mayListRefusedPayments } from './account-refusals';
@@ -253,3 +253,22 @@ export function pointBefore(point: HistoryPoint): HistoryPoint {
 function filterError(field: string, message: string): ApiError {
   return invalid(field, 'FILTER_INVALID', message);
 }
+
+/** The fields of a request of the node itself that selects everything. */
+export const NO_FILTER = {
+  account: '',
+  side: '',
+  ids: [],
+  ledger: '',
+  kinds: [],
+  results: [],
+  codes: [],
+  minAmount: '',
+  maxAmount: '',
+  newestFirst: false,
+  fromOffset: undefined,
+  toOffset: undefined,
+  fromTime: undefined,
+  toTime: undefined,
+  pageSize: DEFAULT_LIMITS.pageItems,
+};

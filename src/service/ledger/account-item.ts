@@ -21,6 +21,7 @@ import { type AccountSpec, type AccountUpdate, type LedgerSpec, LimitChange } fr
 import { ItemError, itemError, namedItemError } from './item-error';
 import { labelChangeOf, labelsOf } from './label-items';
 import { spendingSettingOf } from './spending-items';
+import { parseZone, usualZoneName, zoneProblem } from '../../text/zone-names';
 
 /** Valid values of `Rounding` in ledger.proto: reject and half up. */
 const ROUNDINGS = [0, 1];
@@ -191,6 +192,9 @@ export function createLedgerCommand(spec: LedgerSpec): CreateLedgerCommand | Ite
   const maxText = spec.default_max_balance;
   const max = maxText === undefined ? undefined : minorFromLimit(maxText, 'max', spec.scale);
   if (typeof max === 'string') return itemError(max, 'default_max_balance');
+  const { time_zone: zone } = spec;
+  if (zone && !parseZone(zone))
+    return namedItemError('time_invalid', 'time_zone', `The time zone ${zoneProblem(zone)}.`);
   return {
     kind: 'create_ledger',
     code: spec.code,
@@ -199,5 +203,6 @@ export function createLedgerCommand(spec: LedgerSpec): CreateLedgerCommand | Ite
     rounding: spec.rounding,
     defaultMinBalance: spec.default_no_min_balance ? undefined : min,
     defaultMaxBalance: max,
+    ...(zone && { timeZone: usualZoneName(zone) }),
   };
 }

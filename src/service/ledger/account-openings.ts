@@ -7,14 +7,15 @@ import { isAmbiguousZone } from '../../text/zone-names';
 import { type CallContext } from '../call-context';
 import { openAccountCommand } from './account-item';
 import { type ItemError } from './item-error';
-import { loadTimeZonesOf } from './spending-items';
+import { loadTimeZonesOf, withLedgerZones } from './spending-items';
 import { remainingWorkMs } from '../deadline';
 
 export async function accountOpeningItems(
   ledger: Ledger,
-  specs: readonly AccountSpec[],
-  { budget }: CallContext,
+  given: readonly AccountSpec[],
+  context: CallContext,
 ): Promise<(OpenAccountCommand | ItemError)[]> {
+  const specs = await withLedgerZones(ledger, given, (spec) => ({ ledgers: [spec.ledger], opens: spec.name }), context);
   await loadTimeZonesOf(specs);
   const itemsOf = (reader: LedgerReader): (OpenAccountCommand | ItemError)[] =>
     specs.map((spec) => openAccountCommand(spec, reader));
@@ -22,5 +23,5 @@ export async function accountOpeningItems(
   const readsAccounts = specs.some((spec) =>
     spec.spending_limits?.limits.some(({ time_zone }) => isAmbiguousZone(time_zone)),
   );
-  return readsAccounts ? ledger.lookUp(remainingWorkMs(budget), itemsOf) : itemsOf(ledger.reader);
+  return readsAccounts ? ledger.lookUp(remainingWorkMs(context.budget), itemsOf) : itemsOf(ledger.reader);
 }

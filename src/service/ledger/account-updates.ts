@@ -6,16 +6,22 @@ import { type CallContext } from '../call-context';
 import { updateAccountCommand } from './account-item';
 import { ItemError } from './item-error';
 import { confirmChange, withChangeKey } from './repeated-changes';
-import { loadTimeZonesOf } from './spending-items';
+import { loadTimeZonesOf, withLedgerZones } from './spending-items';
 import { readAt } from './reads';
 import { remainingWorkMs } from '../deadline';
 
 export async function accountUpdateItems(
   ledger: Ledger,
-  updates: readonly AccountUpdate[],
+  given: readonly AccountUpdate[],
   context: CallContext,
 ): Promise<(UpdateAccountCommand | ItemError)[]> {
   const { budget } = context;
+  const updates = await withLedgerZones(
+    ledger,
+    given,
+    ({ account, handle }) => (account === '' ? { handles: [Number(handle)] } : { accounts: [account] }),
+    context,
+  );
   await loadTimeZonesOf(updates);
   const { items, names } = await ledger.lookUp(remainingWorkMs(budget), (reader) => {
     const commands = updates.map((update) => updateAccountCommand(update, reader));

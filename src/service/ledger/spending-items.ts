@@ -16,6 +16,9 @@ import { loadTimeZone, timeZoneOf } from '../../text/time-zones';
 import { isAmbiguousZone, zoneProblem } from '../../text/zone-names';
 import { invalid } from '../errors';
 import { ItemError, namedItemError } from './item-error';
+import { type Ledger } from '../../partitions/ledger';
+import { requireZone, zonesOfRequests, type ZoneSubject } from '../accounting/ledger-zones';
+import { type CallContext } from '../call-context';
 
 export type SpendingLimitSpec = Pick<LimitMessage, 'amount' | 'count' | 'per' | 'time_zone'>;
 
@@ -38,6 +41,34 @@ export async function loadTimeZonesOf(
       `A call can name at most ${MAX_ZONES_PER_CALL} time zones, not ${names.size}.`,
     );
   for (const name of names) await loadTimeZone(name, Date.now());
+}
+
+/** Gives a ledger's zone to the limits with a period that name none. The limits keep it if the ledger's zone changes. */
+export function inLedgerZone<Spec extends SpendingLimitSpec>(specs: readonly Spec[], zone: string): Spec[] {
+  // The name of a limit's zone begins with a letter, and has no colon.
+  const name = zone.replace(/^([+-]\d\d):/, 'UTC$1');
+  return specs.map((spec) => (lacksZone(spec) ? { ...spec, time_zone: name } : spec));
+}
+
+function lacksZone({ per, time_zone }: SpendingLimitSpec): boolean {
+  return !time_zone && per !== 'transaction';
+}
+
+/** Applies `inLedgerZone` to the accounts or updates of a call. */
+export async function withLedgerZones<Item extends { readonly spending_limits?: SpendingLimits | null }>(
+  ledger: Ledger,
+  items: readonly Item[],
+  subjectOf: (item: Item) => ZoneSubject,
+  context: CallContext,
+): Promise<readonly Item[]> {
+  const lacking = items.filter((item) => item.spending_limits?.limits.some(lacksZone));
+  if (lacking.length === 0) return items;
+  const zones = await zonesOfRequests(ledger, lacking.map(subjectOf), context);
+  const zoneOfItem = new Map(lacking.map((item, i) => [item, requireZone(zones[i])]));
+  return items.map((item) => {
+    const [given, zone] = [item.spending_limits, zoneOfItem.get(item)];
+    return given && zone ? { ...item, spending_limits: { ...given, limits: inLedgerZone(given.limits, zone) } } : item;
+  });
 }
 
 /** Returns undefined if the request does not mention spending limits. */

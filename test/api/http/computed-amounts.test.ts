@@ -106,7 +106,7 @@ test("a grant appears in its account, in its owner's balance and in the balances
   ]);
   expect(await call('accounts/bank/balance?grants=true')).toMatchObject({ spendable: null, grants: [] });
   expect(await call('accounts/c7/balance?grants=false')).not.toHaveProperty('grants');
-  for (const query of ['grants=yes', 'grants=true&at=2026-01-01'])
+  for (const query of ['grants=yes', 'grants=true&before=2026-01-01'])
     expect(await call(`accounts/c7/balance?${query}`)).toMatchObject({ status: 400, code: 'query_invalid' });
 });
 

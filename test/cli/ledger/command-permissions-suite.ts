@@ -99,6 +99,7 @@ const WITH_PERMISSIONS: Readonly<Record<string, string>> = {
   reverse: 't1',
   'reverse-transaction': 't1',
   send: '1 --from Alice --to Bob',
+  'set-time-zone': 'USD UTC',
   settle: 't1 1',
   signup: 'bob --ledger USD',
   'saga list': '',

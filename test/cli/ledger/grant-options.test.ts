@@ -61,7 +61,7 @@ test.each([
   ['send 1 --from @ --grants bank --to used', '--grants: "bank" is not an account in --from'],
   ['send 1 --from @ --to used --up-to used', '--up-to: "used" has no amount'],
   ['send 1 --from @ --to used --max bank=1', '--max: "bank" is not an account in --to'],
-  ['balance @ --grants --at 2020-01-01', '--grants is only for the current balance'],
+  ['balance @ --grants --before 2020-01-01', '--grants is only for the current balance'],
 ])('%s is a usage error', async (words, message) => {
   expect(await run(words)).toMatchObject({ exitCode: 2, stderr: matching(message) });
 });

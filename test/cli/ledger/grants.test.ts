@@ -84,7 +84,7 @@ describe.each([
       `account open ${may} --grant-of ${owner} --expires-at 0`,
       `send 1 --from ${owner} --grants ${may} --to ${expired}`,
       `send 1 --from ${owner} --to ${expired} --up-to ${expired}`,
-      `balance ${owner} --grants --at 2020-01-01`,
+      `balance ${owner} --grants --before 2020-01-01`,
     ])
       expect([words, (await run(words)).exitCode]).toEqual([words, 2]);
   });

@@ -81,7 +81,7 @@ test('a plain date is a day of the given zone in the command, which also reads t
   const compare = async (point: string) =>
     (await run(`compare-balances - --only-listed ${point}`, { environment, stdin: 'account,balance\nsaver,1' }))
       .exitCode;
-  expect([await compare(`--at ${DAY}`), await compare(`--before ${DAY}`)]).toEqual([0, 1]);
+  expect([await compare(`--at ${DAY}T00:00`), await compare(`--before ${DAY}`)]).toEqual([0, 1]);
 });
 
 test('the activity of a ledger is counted by the days of a zone', async () => {

@@ -83,7 +83,12 @@ describe.each(ROWS)('$name', ({ timeZone, local, micros, shown, inUtc, ledger, a
     expect(salesIn(await accounting.trialBalance(ledger, { from: local, timeZone }))).toBe('20');
     expect(salesIn(await accounting.trialBalance(ledger, { to: local, timeZone }))).toBe('1');
     expect(await client.balance(account, { before, timeZone })).toMatchObject({ posted: '1' });
-    expect(await accounting.totals(ledger, account, { at: before, timeZone })).toMatchObject({ posted: '21' });
+    expect(
+      await accounting.totals(ledger, account, {
+        at: { ...before, time: local.includes(':') ? local : `${local} 00:00` },
+        timeZone,
+      }),
+    ).toMatchObject({ posted: '21' });
     expect((await accounting.statement(account, range)).rows).toMatchObject([{ change: '20' }]);
     expect((await client.listTransfers({ ...range, account })).transfers).toMatchObject([{ amount: '20' }]);
   });
@@ -164,10 +169,11 @@ describe('in Berlin', () => {
     expect(await run(`transfers --time-zone ${timeZone} --local-times --output csv`)).toMatchObject({ exitCode: 2 });
   });
 
-  test('local times need a zone, and are refused for JSON', async () => {
-    for (const flags of ['--output csv', `--output json --time-zone ${timeZone}`])
-      expect(await run(`statement ${account} --local-times ${flags}`)).toMatchObject({ exitCode: 2 });
-    for (const query of [{ format: 'csv' }, { time_zone: timeZone }] as Record<string, string>[])
-      expect((await request(`accounts/${account}/statement`, { ...query, local_times: 'true' })).status).toBe(400);
+  test('local times are refused for JSON', async () => {
+    const command = `statement ${account} --local-times --output json --time-zone ${timeZone}`;
+    expect(await run(command)).toMatchObject({ exitCode: 2 });
+    expect((await request(`accounts/${account}/statement`, { time_zone: timeZone, local_times: 'true' })).status).toBe(
+      400,
+    );
   });
 });

@@ -73,6 +73,10 @@ export class ControlHistory extends ComparedLedgers {
     for (const command of this.drawer.setup()) await this.do(() => [command]);
     for (let i = 0; i < FIRST_SETTINGS; i++) await this.changeSetting();
     for (let i = 0; i < steps; i++) await this.step();
+    for (const timeZone of ['Europe/Paris', 'Europe/Paris', '-05:00', 'UTC']) {
+      const command = { kind: 'set_time_zone', ledger: 'USD', timeZone, guard: this.fields.guard() } as const;
+      await this.do(() => [command]);
+    }
   }
 
   /** Everything that a lookup shows of the controls. */

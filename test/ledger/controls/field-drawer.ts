@@ -229,7 +229,8 @@ export class FieldDrawer {
     const { random } = this;
     const limits = { min: random.pick([undefined, -5n]), max: this.maybe(5n, 0.5) };
     const options = { scale: random.below(19), autoOpen: random.chance(0.5), rounding: random.below(2), ...limits };
-    return createLedger(`L${this.names++}`, options);
+    const timeZone = options.autoOpen ? 'Asia/Tokyo' : undefined;
+    return { ...createLedger(`L${this.names++}`, options), timeZone };
   }
 
   private limit(text: string): LimitSpec {

@@ -60,6 +60,11 @@ export function applyToBooks(facts: Facts, command: AccountingCommand, time: num
   const ledger = facts.ledgers.get(command.ledger);
   if (ledger === undefined) return 'ledger_not_found';
   if (command.kind === 'set_chart') return setChart(facts, ledger, command);
+  if (command.kind === 'set_time_zone') {
+    if (ledger.zone === command.timeZone) return 'replayed';
+    ledger.zone = command.timeZone;
+    return 'ok';
+  }
   const { before } = command;
   const known = ledger.closes.find((close) => close.before === before);
   if (command.kind === 'seal_period') {

@@ -39,6 +39,9 @@ export interface ModelLedger {
   chart: ChartDefinition | undefined;
   /** Oldest first. */
   closes: ModelClose[];
+  /** The zone that it was created with, and the last one that was set. */
+  firstZone: string | undefined;
+  zone: string | undefined;
   /** Whether rules version 6 is active. */
   hasRules6: boolean;
   hasRules7: boolean;

@@ -108,6 +108,7 @@ export class Model {
       case 'label_transfer':
         return this.label(command);
       case 'set_chart':
+      case 'set_time_zone':
       case 'close_period':
       case 'seal_period': {
         const result = applyToBooks(this.facts, command, this.time);
@@ -142,6 +143,8 @@ export class Model {
         time,
         chart: undefined,
         closes: [],
+        firstZone: command.timeZone,
+        zone: command.timeZone,
         hasRules6: this.rulesVersion >= 6,
         hasRules7: this.rulesVersion >= 7,
         hasRules9: this.rulesVersion >= 9,
@@ -151,6 +154,8 @@ export class Model {
     }
     if (old.scale !== scale) return this.answer('exists_with_different_scale');
     if (old.autoOpen !== autoOpen || old.halfUp !== halfUp) return this.answer('exists_with_different_options');
+    if (![undefined, old.firstZone ?? 'UTC', old.zone].includes(command.timeZone))
+      return this.answer('exists_with_different_options');
     if (old.min !== min || old.max !== max) return this.answer('exists_with_different_limits');
     return { ...this.answer('ok'), replayed: true, offset: old.offset, time: old.time };
   }
@@ -591,7 +596,9 @@ export class Model {
 
 function needsVersion4(command: Command): boolean {
   if (command.kind !== 'transfer' && command.kind !== 'refer')
-    return ['split', 'label_transfer', 'set_chart', 'close_period', 'seal_period'].includes(command.kind);
+    return ['split', 'label_transfer', 'set_chart', 'close_period', 'seal_period', 'set_time_zone'].includes(
+      command.kind,
+    );
   const { kind, keepRest, labels, conditions } = contentOf(command);
   return kind === 'adjust' || keepRest || labels.length + conditions.length > 0;
 }

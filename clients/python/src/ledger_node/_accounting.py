@@ -29,6 +29,7 @@ from ._values import (
     optional_decimal,
     time_of,
 )
+from ._zones import zone_of_read
 from .proto import accounting_pb2 as pb
 from .proto.ledger_pb2 import BY_EFFECT, BY_POSTING, Consistency
 
@@ -183,6 +184,11 @@ def _conversion(
     return pb.Conversion(base=base, rates=messages, ledgers=codes)
 
 
+def _covered(base: str, rates: Mapping[str, Amount] | None, ledgers: Iterable[str] | Omitted) -> Iterable[str]:
+    conversion = _conversion(base, rates, ledgers)
+    return [base] if conversion is None else conversion.ledgers
+
+
 def _report_request(
     ledger: str,
     kind: str,
@@ -244,6 +250,7 @@ class AccountingCalls:
 
         With `subaccounts`, the pattern is the name of an account, and the accounts below it count too.
         """
+        time_zone = await zone_of_read(self._caller, time_zone, [before], timeout, consistency, ledgers=[ledger])
         point = point_in_time(at, before, time_zone, by_effective_time)
         request = pb.GetTotalsRequest(
             ledger=ledger,
@@ -273,7 +280,12 @@ class AccountingCalls:
         consistency: Consistency | None = None,
         timeout: float | None = None,
     ) -> Sums:
-        """Sums the transfers of the accounts that match a pattern, by up to three labels and by "day" or "month"."""
+        """Sums the transfers of the accounts that match a pattern, by up to three labels and by one period.
+
+        The periods are "day", "week", "month", "quarter" and "year".
+        """
+        covered = _covered(ledger, rates, ledgers)
+        time_zone = await zone_of_read(self._caller, time_zone, [since, before], timeout, consistency, ledgers=covered)
         conversion = _conversion(ledger, rates, ledgers)
         request = pb.GetSumsRequest(
             ledger=ledger if conversion is None else None,
@@ -314,6 +326,9 @@ class AccountingCalls:
 
         With `subaccounts`, it also covers the accounts below `account`, in `ledger` or else in its own ledger.
         """
+        time_zone = await zone_of_read(
+            self._caller, time_zone, [since, before], timeout, consistency, ledgers=[ledger], account=account
+        )
         request = pb.GetStatementRequest(
             account=None if subaccounts else account,
             parent_account=account if subaccounts else None,
@@ -393,13 +408,15 @@ class AccountingCalls:
         consistency: Consistency | None = None,
         timeout: float | None = None,
     ) -> Report:
-        """Returns a report. A `date` means the start of that day in `time_zone`, which is UTC by default.
+        """Returns a report. A `date` means the start of that day in `time_zone`, or else in that of the ledger.
 
         With `rates`, such as {"JPY": "0.0061"}, it converts `ledgers` to the currency of `ledger`. By default, these
         are all that the caller may read. A last row "rounding" then has what the rounded rows lack.
 
         A report whose profit would be wrong fails with `BOOKS_INCOMPLETE`, unless you `accept` the causes.
         """
+        covered = _covered(ledger, rates, ledgers)
+        time_zone = await zone_of_read(self._caller, time_zone, [since, before], timeout, consistency, ledgers=covered)
         request = _report_request(
             ledger,
             kind,
@@ -441,6 +458,8 @@ class AccountingCalls:
 
         The file is complete only if the loop ends without an error. Its last row is then called "(end of N rows)".
         """
+        covered = _covered(ledger, rates, ledgers)
+        time_zone = await zone_of_read(self._caller, time_zone, [since, before], timeout, consistency, ledgers=covered)
         report = _report_request(
             ledger,
             "trial_balance",
@@ -476,6 +495,7 @@ class AccountingCalls:
         timeout: float | None = None,
     ) -> AsyncGenerator[str]:
         """Yields the text of a journal in pieces. It is complete only if the loop ends without an error."""
+        time_zone = await zone_of_read(self._caller, time_zone, [since, before], timeout, consistency, ledgers=[ledger])
         request = pb.ExportJournalRequest(
             ledger=ledger,
             format=format,

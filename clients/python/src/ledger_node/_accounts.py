@@ -21,9 +21,11 @@ from ._inputs import (
     point_in_time,
     spending_message,
 )
-from ._values import OMITTED, Amount, Omitted, Time, given, label_list, names, optional_amount
+from ._values import OMITTED, Amount, Omitted, Time, given, is_day, label_list, names, optional_amount
 from ._views import Account, Balance, account_of, balance_of, grant_balance_of
+from ._zones import zone_of_read, zones_of
 from .proto import ledger_pb2 as pb
+from .proto.accounting_pb2 import ZoneSubject
 
 
 @refuses_empty_arguments
@@ -40,9 +42,13 @@ class AccountCalls:
         rounding: Literal["reject", "half_up"] = "reject",
         default_min_balance: Limit = None,
         default_max_balance: Amount | None = None,
+        time_zone: str = "",
         timeout: float | None = None,
     ) -> None:
-        """Creates a ledger whose amounts have `scale` decimal places. It also succeeds if an identical one exists."""
+        """Creates a ledger whose amounts have `scale` decimal places. It also succeeds if an identical one exists.
+
+        `time_zone` is the zone of all days that are given without one. The default is UTC.
+        """
         spec = pb.LedgerSpec(
             code=code,
             scale=scale,
@@ -51,6 +57,7 @@ class AccountCalls:
             default_min_balance=limit_text(default_min_balance),
             default_no_min_balance=default_min_balance is UNLIMITED,
             default_max_balance=optional_amount(default_max_balance),
+            time_zone=time_zone,
         )
         request = pb.CreateLedgersRequest(ledgers=[spec])
         response = await self._caller.call(
@@ -75,7 +82,12 @@ class AccountCalls:
     ) -> None:
         """Opens each account unless an identical one exists. Raises the first refusal, but opens the other accounts."""
         request, spending = pb.OpenAccountsRequest(), spending_message(spending_limits)
-        for name in names(accounts):
+        opened_names = names(accounts)
+        zones = [""] * len(opened_names)
+        if opened_names and grant is not None and is_day(grant.expires_at) and not grant.time_zone:
+            subjects = [ZoneSubject(ledgers=[ledger], opens=name) for name in opened_names]
+            zones = await zones_of(self._caller, subjects, timeout)
+        for name, zone in zip(opened_names, zones, strict=True):
             request.accounts.add(
                 name=name,
                 ledger=ledger,
@@ -85,7 +97,7 @@ class AccountCalls:
                 labels=label_list(labels),
                 spending_limits=spending,
                 replace_limits=replace_limits,
-                grant=grant_message(grant),
+                grant=grant_message(grant, zone),
                 user_data=user_data,
                 metadata=metadata,
             )
@@ -218,6 +230,7 @@ class AccountCalls:
         `at` includes what happened at exactly that time, and `before` does not. `grants` adds the account's
         unexpired grants and `spendable` to the current balance.
         """
+        time_zone = await zone_of_read(self._caller, time_zone, [before], timeout, consistency, account=account)
         point = point_in_time(at, before, time_zone, by_effective_time)
         request = pb.GetBalanceRequest(account=account, at=point, consistency=consistency)
         if grants:

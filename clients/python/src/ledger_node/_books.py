@@ -11,12 +11,13 @@ from ._caller import ACCOUNTING, Caller
 from ._filters import refuses_empty_arguments
 from ._inputs import UNLIMITED, Limit, Period, SpendingLimit, spending_message
 from ._values import OMITTED, Omitted, Time, given, microseconds, names, optional_amount, optional_decimal, time_of
+from ._zones import zone_of_read, zones_of
 from .proto import accounting_pb2 as pb
 from .proto import record_pb2
 from .proto.ledger_pb2 import Consistency
 
 AccountType = Literal["asset", "liability", "equity", "income", "expense"]
-CloseCause = Literal["uncovered_accounts", "unswept_grants", "closing_entries"]
+CloseCause = Literal["uncovered_accounts", "unswept_grants", "closing_entries", "divided_day"]
 
 _NO_LIMIT = "none"
 
@@ -138,6 +139,16 @@ def _period_of(m: pb.ClosedPeriodInfo) -> ClosedPeriod:
 class BookCalls:
     _caller: Caller
 
+    async def set_time_zone(self, ledger: str, time_zone: str, *, timeout: float | None = None) -> None:
+        """Sets the zone of all days that are given without one. No stored time, close or spending limit changes."""
+        request = pb.SetTimeZoneRequest(ledger=ledger, time_zone=time_zone)
+        await self._caller.call(ACCOUNTING + "SetTimeZone", request, pb.SetTimeZoneResponse, "idempotent", timeout)
+
+    async def time_zone(self, ledger: str, *, timeout: float | None = None) -> str:
+        """Returns the zone of a ledger, which is "UTC" until one is set."""
+        [zone] = await zones_of(self._caller, [pb.ZoneSubject(ledgers=[ledger])], timeout)
+        return zone
+
     async def set_chart(
         self,
         ledger: str,
@@ -187,6 +198,7 @@ class BookCalls:
         unless you `accept` the causes. It is safe to repeat. If the seal takes longer than
         `timeout`, the call raises `OutcomeUnknown`, and the node goes on.
         """
+        time_zone = await zone_of_read(self._caller, time_zone, [before], timeout, ledgers=[ledger])
         request = pb.ClosePeriodRequest(ledger=ledger, before=microseconds(before, time_zone), accept=names(accept))
         m = await self._caller.call(ACCOUNTING + "ClosePeriod", request, pb.ClosePeriodResponse, "idempotent", timeout)
         return _period_of(m.period)
@@ -195,6 +207,7 @@ class BookCalls:
         self, ledger: str, before: Time, *, time_zone: str = "", timeout: float | None = None
     ) -> ClosePreview:
         """The dry run of `close_period`. It counts what the close would have to accept, and raises other refusals."""
+        time_zone = await zone_of_read(self._caller, time_zone, [before], timeout, ledgers=[ledger])
         request = pb.ClosePeriodRequest(ledger=ledger, dry_run_before=microseconds(before, time_zone))
         response = await self._caller.call(ACCOUNTING + "ClosePeriod", request, pb.ClosePeriodResponse, "read", timeout)
         m = response.preview

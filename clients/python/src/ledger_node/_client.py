@@ -135,6 +135,8 @@ class Client:
     statement = _iterating(AsyncClient.statement)
     daily_balances = _iterating(AsyncClient.daily_balances)
     report = _blocking(AsyncClient.report)
+    set_time_zone = _blocking(AsyncClient.set_time_zone)
+    time_zone = _blocking(AsyncClient.time_zone)
     set_chart = _blocking(AsyncClient.set_chart)
     chart = _blocking(AsyncClient.chart)
     close_period = _blocking(AsyncClient.close_period)

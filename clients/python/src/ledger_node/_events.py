@@ -13,6 +13,7 @@ from ._names import Result
 from ._streams import StreamCalls
 from ._values import Time, label_dict, microseconds, names, optional_decimal, time_of
 from ._views import ResultingBalance, resulting_balance_of
+from ._zones import zone_of_read
 from .proto import events_pb2 as pb
 from .proto.log_pb2 import RecordFilter
 
@@ -108,7 +109,6 @@ def _request(
 ) -> pb.EventsRequest:
     return pb.EventsRequest(
         after=after if isinstance(after, str) else None,
-        from_time=None if isinstance(after, str) else microseconds(after),
         types=names(types),
         accounts=names(accounts),
         ledgers=names(ledgers),
@@ -136,9 +136,8 @@ class EventCalls(StreamCalls):
         pattern, such as "wallets:*".
         """
         request = _request(after, types, accounts, ledgers)
-        request.MergeFrom(
-            pb.EventsRequest(page_size=page_size, newest_first=newest_first, from_time=microseconds(since))
-        )
+        request.MergeFrom(pb.EventsRequest(page_size=page_size, newest_first=newest_first))
+        await self._set_start(request, after if since is None else since, timeout)
         page = await self._caller.call(_EVENTS + "ListEvents", request, pb.EventsResponse, "read", timeout)
         return EventPage([_event_of(event) for event in page.events], page.next_cursor, page.has_more)
 
@@ -152,12 +151,18 @@ class EventCalls(StreamCalls):
     ) -> AsyncGenerator[Event]:
         """Yields the events of `list_events` without gaps or duplicates, and waits for more at the end."""
         request = _request(after, types, accounts, ledgers)
+        await self._set_start(request, after, None)
         async with aclosing(self._caller.follow(_EVENTS + "WatchEvents", request, pb.EventsResponse)) as pages:
             async for page in pages:
                 for event in page.events:
                     yield _event_of(event)
                 request.after = page.next_cursor
                 request.ClearField("from_time")
+
+    async def _set_start(self, request: pb.EventsRequest, start: str | Time, timeout: float | None) -> None:
+        if not isinstance(start, str):
+            zone = await zone_of_read(self._caller, "", [start], timeout, ledgers=request.ledgers)
+            request.MergeFrom(pb.EventsRequest(from_time=microseconds(start, zone)))
 
     async def join_events(
         self,

@@ -3,6 +3,7 @@
 
 FIELD_RULES: dict[str, tuple[int, str | None]] = {
     "ledger.v1.AccountUpdate.unfreeze": (10, None),
+    "ledger.v1.LedgerSpec.time_zone": (10, None),
 }
 
 # The values that need a later version than their field.

@@ -10,6 +10,7 @@ from ._ids import Id, id_text
 from ._inputs import time_basis
 from ._values import OMITTED, Amount, Omitted, Time, given, label_list, microseconds, names, optional_amount
 from ._views import PastTransaction, PastTransfer, transaction_of, transfer_of
+from ._zones import zone_of_read
 from .proto import ledger_pb2 as pb
 
 
@@ -117,6 +118,10 @@ class HistoryCalls:
 
         With `subaccounts`, the list also covers the accounts below `account`, in `ledger` or else in its own ledger.
         """
+        code, name = given(ledger, "ledger") or "", given(account, "account") or ""
+        time_zone = await zone_of_read(
+            self._caller, time_zone, [since, before], timeout, consistency, ledgers=[code], account=name
+        )
         request = pb.ListTransfersRequest(
             account=given(account, "account"),
             ledger=given(ledger, "ledger"),

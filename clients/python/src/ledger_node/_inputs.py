@@ -16,6 +16,7 @@ from ._values import (
     amount_text,
     given,
     given_amount,
+    is_day,
     label_list,
     microseconds,
     milliseconds,
@@ -59,6 +60,9 @@ def point_in_time(
 ) -> pb.PointInTime | None:
     if at is not None and before is not None:
         raise TypeError("Give at or before, but not both.")
+    if at is not None and is_day(at):
+        advice = f"For the end of that day, give before={at + timedelta(days=1)!r}."
+        raise ValueError(f"at: {at} is a whole day, not a moment. {advice}")
     if at is None and before is None and not by_effective_time:
         return None
     # The microsecond before the end means the same.
@@ -75,7 +79,7 @@ class SpendingLimit:
     amount: Amount | None = None
     count: int | None = None
     time_zone: str | None = None
-    """An IANA name, such as "Europe/Berlin". The default is UTC."""
+    """An IANA name, such as "Europe/Berlin". The default is the zone that the ledger has now."""
 
 
 def spending_message(limits: Sequence[SpendingLimit] | Literal["default"] | None) -> pb.SpendingLimits | None:
@@ -103,13 +107,13 @@ class Grant:
     priority: int | None = None
     """From 0 to 100. The lowest is spent first, and among equals the one that expires first. The default is 50."""
     time_zone: str = ""
-    """The zone in which a `date` in `expires_at` begins. The default is UTC."""
+    """The zone in which a `date` in `expires_at` begins. The default is that of the ledger."""
 
 
-def grant_message(grant: Grant | None) -> pb.GrantTerms | None:
+def grant_message(grant: Grant | None, ledger_zone: str = "") -> pb.GrantTerms | None:
     if grant is None:
         return None
-    expires_at = microseconds(grant.expires_at, grant.time_zone)
+    expires_at = microseconds(grant.expires_at, grant.time_zone or ledger_zone)
     if expires_at is not None and expires_at <= 0:  # In the request, zero means never.
         raise ValueError("The expiry of a grant must be after 1970-01-01. Leave it out if the grant never expires.")
     return pb.GrantTerms(of=grant.of, expires_at=expires_at, priority=grant.priority)
@@ -195,7 +199,7 @@ class Annotations(TypedDict, total=False):
     metadata: bytes
     effective_time: Time | None
     time_zone: str
-    """The zone in which a `date` in `effective_time` begins, such as "America/New_York". The default is UTC."""
+    """The zone in which a `date` in `effective_time` begins, such as "America/New_York". Default: the ledger's."""
     labels: Mapping[str, str]
     return_balances: bool
     """Asks for `Receipt.balances`."""
@@ -219,6 +223,12 @@ def add_details(message: pb.Transfer | pb.SendRequest | pb.FollowUpRequest, deta
     add_annotations(message, details)
 
 
+def day_of(details: Annotations) -> Time | None:
+    """Returns the effective time if it needs the zone of its ledger. `set_days` then corrects the message."""
+    time = details.get("effective_time")
+    return time if is_day(time) and not details.get("time_zone") else None
+
+
 def add_annotations(
     message: pb.Transfer | pb.SendRequest | pb.FollowUpRequest | pb.SettleRequest, details: Annotations
 ) -> None:
@@ -234,7 +244,7 @@ def add_annotations(
 class Transfer:
     """One transfer of a transaction. The arguments are those of `AsyncClient.transfer`."""
 
-    __slots__ = ("_amount", "_credit_account", "_debit_account", "_options")
+    __slots__ = ("_amount", "_credit_account", "_day", "_debit_account", "_options")
 
     def __init__(
         self,
@@ -253,6 +263,7 @@ class Transfer:
         if not (isinstance(debit_account, str) and isinstance(credit_account, str)) or isinstance(pending, str):
             raise TypeError("The accounts must be names, and pending must be a bool.")
         self._debit_account, self._credit_account, self._amount = debit_account, credit_account, amount_text(amount)
+        self._day = day_of(details) if details else None
         # Most transfers have no options, and save the cost of creating and copying a message.
         self._options: pb.Transfer | None = None
         if id is not None or ledger or pending or balancing or expires_in is not None or details:

@@ -18,11 +18,13 @@ from ._inputs import (
     Transfer,
     add_details,
     condition_message,
+    day_of,
     send_request,
     transfers_request,
 )
 from ._values import OMITTED, Amount, Omitted, amount_text, given, given_amount, label_dict, label_list, milliseconds
 from ._views import Receipt
+from ._zones import set_days
 from .proto import ledger_pb2 as pb
 
 
@@ -60,7 +62,10 @@ class MoneyCalls:
             **details,
         )
         id = id_or_new(id, self._caller.session.placement.of_account(debit_account))
-        return await self._create(transfers_request([transfer], [id], ""), id, timeout)
+        request = transfers_request([transfer], [id], "")
+        if transfer._day is not None:
+            await set_days(self._caller, [(request.transfers[0], transfer._day)], timeout)
+        return await self._create(request, id, timeout)
 
     async def hold(
         self,
@@ -192,6 +197,7 @@ class MoneyCalls:
             request.transfers[0].return_balances = return_balances
         if given(conditions, "conditions"):
             request.transfers[0].group_conditions.extend(map(condition_message, conditions))
+        await set_days(self._caller, zip(request.transfers, (member._day for member in members), strict=True), timeout)
         return await self._create(request, id, timeout)
 
     async def send(
@@ -300,6 +306,7 @@ class MoneyCalls:
     async def _single(self, transfer: pb.Transfer, id: Id | None, details: Details, timeout: float | None) -> Receipt:
         transfer.id = id = id_or_new(id, self._caller.session.placement.partition_of(transfer))
         add_details(transfer, details)
+        await set_days(self._caller, [(transfer, day_of(details))], timeout)
         return await self._create(pb.CreateTransfersRequest(transfers=[transfer]), id, timeout)
 
     async def _create(self, request: pb.CreateTransfersRequest, id: str, timeout: float | None) -> Receipt:
@@ -320,6 +327,7 @@ class MoneyCalls:
     ) -> Receipt:
         request.id = id = id_or_new(id, self._caller.session.placement.partition_of(request))
         add_details(request, details)
+        await set_days(self._caller, [(request, day_of(details))], timeout)
         response = await self._caller.call(LEDGER + name, request, pb.TransactionResponse, "idempotent", timeout, id)
         require_ok(response.result, id)
         return Receipt(id, response.result, response)

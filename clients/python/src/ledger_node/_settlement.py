@@ -9,9 +9,10 @@ from ._arguments import names_wrong_arguments
 from ._caller import LEDGER, Caller
 from ._errors import require_ok
 from ._ids import Id, id_text
-from ._inputs import Annotations, Destination, Source, add_annotations, send_request
+from ._inputs import Annotations, Destination, Source, add_annotations, day_of, send_request
 from ._values import Amount, amount_text
 from ._views import Receipt
+from ._zones import set_days
 from .proto import ledger_pb2 as pb
 
 
@@ -61,6 +62,7 @@ class SettlementCalls:
         request = pb.SettleRequest(reservation=id, cost=amount_text(cost), to=parties.to)
         getattr(request, "from").extend(getattr(parties, "from"))
         add_annotations(request, details)
+        await set_days(self._caller, [(request, day_of(details))], timeout)
         response = await self._caller.call(LEDGER + "Settle", request, pb.SettleResponse, "idempotent", timeout, id)
         require_ok(response.result, id, max(len(response.transactions) - 1, 0))
         receipts = [Receipt(transaction.id, transaction.result, transaction) for transaction in response.transactions]

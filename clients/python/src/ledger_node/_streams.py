@@ -18,6 +18,7 @@ from ._link import Link
 from ._member import Member
 from ._values import OMITTED, Omitted, Time, given, microseconds, milliseconds, to_bytes
 from ._views import Record, record_of
+from ._zones import zone_of_read
 from .proto import log_pb2 as pb
 
 _DEFAULT_PROCESSING_TIMEOUT_MS = 30_000
@@ -152,6 +153,8 @@ class StreamCalls:
         )
 
         async def session(link: Link, state: Attempts) -> AsyncGenerator[Record]:
+            if stream == "" and first.HasField("start_time") and not isinstance(start, str):
+                first.start_time = microseconds(start, await zone_of_read(self._caller, "", [start], None)) or 0
             member = Member(link, first)
             self._members.add(member)
             try:

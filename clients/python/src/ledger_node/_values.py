@@ -15,7 +15,7 @@ from .proto.record_pb2 import Label
 Amount = Decimal | int | str
 """An amount in the ledger's unit: `5` is five dollars, not five cents."""
 Time = datetime | date
-"""A `date` means the start of that day in the call's `time_zone`, or else in UTC.
+"""A `date` means the start of that day in the call's `time_zone`, or else in the zone of the ledger.
 
 A `datetime` needs a time zone, either its own or the call's.
 """
@@ -91,6 +91,10 @@ def given_amount(amount: Amount | Omitted, name: str = "amount") -> str | None:
 
 def optional_decimal(text: str) -> Decimal | None:
     return Decimal(text) if text else None
+
+
+def is_day(time: object) -> bool:
+    return isinstance(time, date) and not isinstance(time, datetime)
 
 
 def microseconds(time: Time | None, zone: str = "") -> int | None:

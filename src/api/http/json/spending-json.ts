@@ -15,7 +15,10 @@ const LimitBody = requestBody('SpendingLimitRequest', {
     .optional()
     .describe('The highest number of debits.'),
   per: field.oneOf(SPENDING_PERIODS),
-  time_zone: field.text('Europe/Berlin').default('UTC').describe('The IANA time zone in which periods begin.'),
+  time_zone: field
+    .text('Europe/Berlin')
+    .default('')
+    .describe('The IANA time zone in which periods begin. Default: the one that the ledger has now.'),
 });
 
 export const spendingLimitsField = field.listOf(LimitBody);

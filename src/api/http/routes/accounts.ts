@@ -102,7 +102,7 @@ const AccountRequest = requestBody(
     spending_limits: spendingLimitsField.optional().describe('At most 8. Those of the chart if omitted.'),
     replace_limits: field.flag.default(false).describe('Allows `spending_limits` to leave out a limit of the chart.'),
     time_zone: timeZoneField.describe(
-      'The zone of `imported_time` and `grant.expires_at`, if they have no offset. Default: UTC.',
+      'The zone of `imported_time` and `grant.expires_at`, if they have no offset. Default: that of the ledger.',
     ),
     grant: field.objectOf(GrantRequest, 'in grant').optional(),
   },

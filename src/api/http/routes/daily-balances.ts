@@ -35,7 +35,9 @@ export const DAILY_BALANCES_ROUTE = route('GET /api/v1/daily-balances', {
     pattern: optionalText('A name in which `*` stands for one segment. The balances of its accounts are summed.'),
     from: Text.meta({ description: 'The first day.', examples: ['2024-05-01'] }),
     to: optionalText('The day after the last one. By default, the last day is today.'),
-    time_zone: optionalText('The zone whose midnight ends each day, such as Europe/Paris. Default: UTC.'),
+    time_zone: optionalText(
+      'The zone whose midnight ends each day, such as Europe/Paris. Default: that of the ledger.',
+    ),
     by: POINT_IN_TIME_PARAMETERS.by,
     ...PAGE_PARAMETERS,
     ...CONSISTENCY_PARAMETERS,

@@ -43,6 +43,7 @@ export const EVENT_ROUTES = [
     query: {
       from: Integer.optional().describe('The first offset. If omitted, only new records are sent.'),
       from_time: optionalText('Instead of `from`: begin with the first record at or after this time.'),
+      time_zone: optionalText('The zone of `from_time`, if that has no offset. Default: that of the ledgers.'),
       stream: optionalText("The stream to read; the ledger's log if omitted."),
       partition: Integer.min(0).optional().describe('Required if the stream or the ledger has several partitions.'),
       type: optionalList('Only these types of record: 0 for values, 1 for ledger records.'),
@@ -151,7 +152,7 @@ async function startOffset(
   { query, budget }: HttpRequest,
   firstAttemptAt: number | undefined,
 ): Promise<number> {
-  const time = parseTime(query.get('from_time'), 'from_time');
+  const time = parseTime(query.get('from_time'), 'from_time', query.get('time_zone'));
   if (time !== undefined) {
     if (query.has('from')) throw invalid('from_time', 'START_INVALID', 'Give either "from" or "from_time".');
     return offsetAtTime(port, time, budget);

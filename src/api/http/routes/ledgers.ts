@@ -1,8 +1,9 @@
-/** `/api/v1/ledgers`: creates and lists ledgers. */
+/** `/api/v1/ledgers`: creates and lists ledgers, and sets their time zones. */
 import { z } from 'zod';
-import { listLedgers } from '../../../service/accounting/ledger-list';
+import { type ListedLedger, listLedgers, withBooks } from '../../../service/accounting/ledger-list';
+import { existingLedger } from '../../../service/accounting/ledger-lookup';
+import { setTimeZone } from '../../../service/accounting/ledger-zones';
 import { CONSISTENCY_PARAMETERS, consistencyOf } from '../query';
-import { type LedgerView } from '../../../ledger/reader';
 import { ResultCode, resultInfo } from '../../../ledger/commands/result-codes';
 import { type LedgerSpec } from '../../../proto/generated/ledger-v1';
 import { CREATE_LEDGERS, READ_LIST } from '../../../security/permissions/call-permissions';
@@ -21,6 +22,8 @@ import { Integer, Limit, Microseconds, limitMeta, namedSchema, POSITION_FIELDS, 
 /** Rounding modes, indexed by their number in ledger.proto. */
 const ROUNDINGS = ['reject', 'half_up'];
 
+const ZONE_DESCRIPTION = 'The zone of all days, and times without an offset, that are given without one.';
+
 const LedgerRequest = requestBody(
   'LedgerRequest',
   {
@@ -31,6 +34,7 @@ const LedgerRequest = requestBody(
     default_min_balance: field.text().nullish().meta(limitMeta('At most zero. 0 if omitted.')),
     default_no_min_balance: field.flag.default(false).describe('New accounts have no minimum.'),
     default_max_balance: field.text().nullish().describe('At least zero. No limit if null or omitted.'),
+    time_zone: field.text('America/New_York').default('').describe(`${ZONE_DESCRIPTION} Default: UTC.`),
   },
   {
     required: ['code', 'scale'],
@@ -38,7 +42,13 @@ const LedgerRequest = requestBody(
   },
 );
 
-const LEDGER_VIEW = view<LedgerView>()({
+const LedgerUpdate = requestBody(
+  'LedgerUpdate',
+  { time_zone: field.text('America/New_York').default('').describe(ZONE_DESCRIPTION) },
+  { required: ['time_zone'], example: { time_zone: 'UTC' } },
+);
+
+const LEDGER_VIEW = view<ListedLedger>()({
   code: [Text, (ledger) => ledger.code],
   scale: [Integer, (ledger) => ledger.scale],
   auto_open: [z.boolean(), (ledger) => ledger.autoOpen],
@@ -46,7 +56,10 @@ const LEDGER_VIEW = view<LedgerView>()({
   default_min_balance: [Limit, (ledger) => formatLimit(ledger.defaultMinBalance, ledger)],
   default_max_balance: [Limit, (ledger) => formatLimit(ledger.defaultMaxBalance, ledger)],
   created_at: [Microseconds, (ledger) => ledger.createdAt],
+  time_zone: [Text, (ledger) => ledger.timeZone],
 });
+
+const LedgerSchema = namedSchema('Ledger', z.object({ ...LEDGER_VIEW.shape, ...POSITION_FIELDS }));
 
 export const LedgersSchema = namedSchema(
   'Ledgers',
@@ -79,11 +92,12 @@ export const LEDGER_ROUTES = [
   }),
   route('POST /api/v1/ledgers', {
     id: 'createLedger',
-    summary: 'Create a ledger, which cannot be changed later; repeating the request returns the same ledger',
+    summary:
+      'Create a ledger, of which only the time zone can be changed later; repeating the request returns the same ledger',
     permission: CREATE_LEDGERS,
     body: LedgerRequest,
     responses: {
-      201: ['The ledger.', namedSchema('Ledger', z.object({ ...LEDGER_VIEW.shape, ...POSITION_FIELDS }))],
+      201: ['The ledger.', LedgerSchema],
       409: 'A ledger with this code exists with different settings.',
     },
     async handle(request, { node, limits }) {
@@ -93,9 +107,9 @@ export const LEDGER_ROUTES = [
       if (outcome.result !== ResultCode.OK) throw errorForResult(resultInfo(outcome.result));
       // The leader has applied the write; wait until this node has applied it too.
       const at = { level: 'AT_LEAST', token: position.token } as const;
-      const ledgerRead = await readAt(node.ledger, at, request.budget, (reader) => reader.ledger(command.code));
-      if (ledgerRead.value === undefined)
-        throw new Error(`The ledger ${command.code} was created but cannot be found.`);
+      const ledgerRead = await readAt(node.ledger, at, request.budget, (reader) =>
+        withBooks(reader, existingLedger(reader, command.code)),
+      );
       return ok(
         { ...LEDGER_VIEW.json(ledgerRead.value), ...ledgerRead.position },
         201,
@@ -103,11 +117,25 @@ export const LEDGER_ROUTES = [
       );
     },
   }),
+  route('PATCH /api/v1/ledgers/{code}', {
+    id: 'updateLedger',
+    isChange: true,
+    summary: 'Set the time zone of a ledger; no stored time, closed period or spending limit changes',
+    permission: CREATE_LEDGERS,
+    body: LedgerUpdate,
+    responses: { 200: ['The ledger.', LedgerSchema], 404: 'There is no such ledger.' },
+    async handle(request, { node }) {
+      const { code } = request.params;
+      const { position } = await setTimeZone(node, code, request.body.time_zone, request);
+      const { reader } = node.ledger;
+      return ok({ ...LEDGER_VIEW.json(withBooks(reader, existingLedger(reader, code))), ...position });
+    },
+  }),
 ];
 
 function specOf(body: BodyOf<typeof LedgerRequest>): LedgerSpec {
   const { scale, default_min_balance: min, default_max_balance: max, ...rest } = body;
-  // The scale has no default, because a ledger cannot be changed after it is created.
+  // The scale has no default, because it cannot be changed later.
   if (scale === undefined) throw errorForResult(refusalInfo('scale_invalid'), 'scale');
   return {
     ...rest,

@@ -77,9 +77,7 @@ export const OVERVIEW_ROUTES = [
     permission: READ_ACCOUNTS,
     query: {
       from: optionalText('Start of the range: a date or a time.'),
-      time_zone: optionalText(
-        'The zone of `from` and of the days. It needs a `from` within the last year. Default: UTC.',
-      ),
+      time_zone: optionalText('The zone of `from` and of the days. Default: that of the ledger.'),
     },
     responses: { 200: ['The activity.', ActivitySchema], 404: 'There is no such ledger.' },
     async handle(request, { node }) {

@@ -94,7 +94,7 @@ const ClosePeriodBody = requestBody(
     time_zone: field
       .text('Europe/Paris')
       .default('')
-      .describe('The zone of `before`, unless it has an offset. Default: UTC.'),
+      .describe('The zone of `before`, unless it has an offset. Default: that of the ledger.'),
     dry_run: field.flag.default(false).describe('Returns what would be sealed, and closes nothing.'),
     accept: z
       .array(field.oneOf(CLOSE_CAUSES), 'must be a list')
@@ -157,7 +157,7 @@ export const PERIOD_ROUTES = [
     permission: READ_ACCOUNTS,
     query: {
       close: optionalText('The time before which the period was closed. If omitted, the newest close.'),
-      time_zone: optionalText('The zone of `close`, if that has no offset. Default: UTC.'),
+      time_zone: optionalText('The zone of `close`, if that has no offset. Default: that of the ledger.'),
     },
     responses: {
       200: ['The proof.', BalanceProofSchema],

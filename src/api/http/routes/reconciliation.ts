@@ -179,7 +179,9 @@ export const RECONCILIATION_ROUTES = [
       fiscal_year_start: optionalText(
         'The month and day on which the fiscal year begins. Default: 01-01, unless the range is one year.',
       ),
-      time_zone: optionalText('The zone of dates, and of times without an offset, such as Europe/Paris. Default: UTC.'),
+      time_zone: optionalText(
+        'The zone of dates, and of times without an offset, such as Europe/Paris. Default: that of the ledger.',
+      ),
       ...CONSISTENCY_PARAMETERS,
     },
     responses: {

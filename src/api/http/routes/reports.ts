@@ -119,7 +119,9 @@ export const RANGE_PARAMETERS = {
   rates: optionalList('With `base`: what one unit of each other ledger is worth, such as `JPY:0.0061,USD:0.92`.'),
   ledgers: optionalList('With `base`: the ledgers to cover, such as `EUR,JPY`. Default: all that you may read.'),
   to: optionalText('End of the range, exclusive: a date or a time.'),
-  time_zone: optionalText('The zone of dates, and of times without an offset, such as Europe/Paris. Default: UTC.'),
+  time_zone: optionalText(
+    'The zone of dates, and of times without an offset, such as Europe/Paris. Default: that of the ledger.',
+  ),
   by: z.enum(['posting', 'effective']).default('effective').describe('Which time of a transfer counts.'),
   ...CONSISTENCY_PARAMETERS,
 };

@@ -55,7 +55,9 @@ const ResetRequest = requestBody(
     offset: field.wholeNumber.optional().describe('The next record to read.'),
     time: field.text('2024-05-31T12:00:00Z').optional().describe('Go to the first record at or after this time.'),
     partition: field.wholeNumber.optional().describe('All partitions if omitted.'),
-    time_zone: timeZoneField.describe('The zone of `time`, if that has no offset. Default: UTC.'),
+    time_zone: timeZoneField.describe(
+      'The zone of `time`, if that has no offset. Default: that of the ledgers for their log, and UTC for other streams.',
+    ),
   },
   { example: { to: 'earliest' } },
 );

@@ -1,4 +1,4 @@
-/** Sums by label, day and month. */
+/** Sums by label and by period. */
 import { z } from 'zod';
 import { READ_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { type LabelSumsRequest, readLabelSums } from '../../../service/accounting/label-sums';
@@ -72,7 +72,9 @@ export const SumEntryPageSchema = namedSchema(
 const SUMS_PARAMETERS = {
   ...PATTERN_PARAMETER,
   ...SUBACCOUNTS_PARAMETER,
-  sum_by: optionalList('Required: up to three keys of labels, and `day` or `month`, such as `product,day`.'),
+  sum_by: optionalList(
+    'Required: up to three keys of labels, and `day`, `week`, `month`, `quarter` or `year`, such as `product,day`.',
+  ),
   from: optionalText('Start of the range: a date or a time.'),
   ...RANGE_PARAMETERS,
   ...LABEL_FILTER,
@@ -101,7 +103,7 @@ function parseValues(text: string): (string | null)[] {
 export const SUM_ROUTES = [
   route('GET /api/v1/sums', {
     id: 'getSums',
-    summary: 'Sum the transfers of accounts by label, day and month',
+    summary: 'Sum the transfers of accounts by label and by period',
     permission: READ_ACCOUNTS,
     query: SUMS_PARAMETERS,
     responses: { 200: ['The sums.', SumsSchema], 404: 'There is no such ledger.' },

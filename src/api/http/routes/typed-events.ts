@@ -19,6 +19,7 @@ import { Text, namedSchema } from '../schemas';
 const EVENT_PARAMETERS = {
   after: optionalText('A cursor, or `latest` for new events only. If omitted, the oldest retained event comes first.'),
   from_time: optionalText('Instead of `after`: begin at this time.'),
+  time_zone: optionalText('The zone of `from_time`, if that has no offset. Default: that of the ledgers.'),
   type: optionalList('Only these types, such as `transfer.posted` or `transaction.*`.'),
   account: optionalList('Only events that concern one of these accounts, or patterns such as `wallets:*`.'),
   ledger: optionalList('Only events of these ledgers.'),
@@ -90,7 +91,7 @@ function eventQueryOf(query: URLSearchParams, limits: Limits): EventQuery {
   const criteria = { types: query.getAll('type'), accounts: query.getAll('account'), ledgers: query.getAll('ledger') };
   return {
     after: query.get('after') ?? '',
-    fromTime: parseTime(query.get('from_time'), 'from_time'),
+    fromTime: parseTime(query.get('from_time'), 'from_time', query.get('time_zone')),
     newestFirst: enumParameter(query, 'newest_first', ['true', 'false']) === 'true',
     filter: new EventFilter(criteria, { types: 'type', accounts: 'account', ledgers: 'ledger' }, limits),
     pageSize: checkedPageSize(wholeNumber(query, 'page_size'), limits),

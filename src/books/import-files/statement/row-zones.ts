@@ -54,7 +54,7 @@ export class UnusedZones {
     const { title } = this.column;
     const choices = {
       [mapOption('time_zone', title)]: 'if the times are in that zone',
-      [`--unused ${quoted(title)}`]: 'if they are in the zone of --time-zone, or else in UTC',
+      [`--unused ${quoted(title)}`]: 'if they are in the zone of --time-zone, or else of the ledger',
     };
     return [{ lines: [found.line], problem: `column ${title} says ${found.zone}`, choices, escapesBalances: true }];
   }

@@ -14,7 +14,7 @@ import { type ReconcileFlags } from '../run-reconcile';
 import { oneOf, type Session } from '../session';
 import { confirmOnTerminal } from '../questions';
 import { UsageError } from '../terminal';
-import { TIME_ZONE_OPTION, zonedRange, type ZonedRangeFlags, zonedTime } from '../zoned-times';
+import { TIME_ZONE_OPTION, withLedgerZone, zonedRange, type ZonedRangeFlags, zonedTime } from '../zoned-times';
 
 const MAX_SEAL_WAIT_MS = 6 * 3_600_000;
 
@@ -162,8 +162,18 @@ async function listLedgers(session: Session): Promise<void> {
     ledger.defaultMinBalance ?? 'none',
     ledger.defaultMaxBalance ?? 'none',
     ledger.closedBefore === undefined ? undefined : timeText(ledger.closedBefore),
+    ledger.timeZone,
   ]);
-  const columnNames = ['ledger', 'scale', 'auto open', 'rounding', 'min balance', 'max balance', 'closed before'];
+  const columnNames = [
+    'ledger',
+    'scale',
+    'auto open',
+    'rounding',
+    'min balance',
+    'max balance',
+    'closed before',
+    'time zone',
+  ];
   session.output.list({ ledgers }, columnNames, rows);
 }
 
@@ -239,10 +249,13 @@ async function untilSealed(close: () => Promise<ClosedPeriod>, signal: AbortSign
 }
 
 async function closePeriod(session: Session, flags: CloseFlags): Promise<void> {
-  const before = zonedTime('--before', flags.before, flags.timeZone);
+  // A mistake in the time is reported before any connection is made.
+  zonedTime('--before', flags.before, flags.timeZone);
   const ledger = flags.ledger ?? (await session.withClient((client) => chosenLedger(client, undefined))).code;
+  const { timeZone } = await withLedgerZone(session, flags, { ledger }, true);
+  const before = zonedTime('--before', flags.before, timeZone);
   const { accept = [] } = flags;
-  const zone = new Calendar(flags.timeZone);
+  const zone = new Calendar(timeZone);
   if (flags.dryRun) return previewClose(session, ledger, before, zone);
   const question = `Close ${ledger} before ${zone.textAt(before)}, with its present chart? This cannot be undone.`;
   if (!flags.yes) await confirmOnTerminal(session.terminal, question);

@@ -27,7 +27,7 @@ export function addDailyBalancesCommand(program: Command, session: () => Session
       .option('--to <day>', 'day after the last one (default: tomorrow)')
       .option(
         '--time-zone <name>',
-        'zone whose midnight ends each day, such as America/New_York (default: $LEDGER_TIME_ZONE, or UTC)',
+        'zone whose midnight ends each day, such as America/New_York (default: $LEDGER_TIME_ZONE, or that of the ledger)',
       )
       .option(
         '--by <basis>',

@@ -30,12 +30,13 @@ import {
   TRANSFER_EXPORT_COLUMNS,
   TRANSFER_LIST_COLUMNS,
 } from '../../../books/import-files/sources/export-columns';
+import { withLedgerZone } from '../zoned-times';
 
 const MAX_PAGE_SIZE = 1_000;
 const SIDES = ['debit', 'credit'] as const;
 
 const GROUPS = ['transfer', 'transaction'] as const;
-const LOCAL_TIMES_HELP = 'fail if no time zone is given, instead of showing times in UTC';
+const LOCAL_TIMES_HELP = 'fail if the times cannot be shown in one time zone, instead of showing them in UTC';
 
 interface StatementFlags extends RangeFlags, SubaccountFlags {
   readonly group: (typeof GROUPS)[number];
@@ -71,7 +72,11 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
   )
     .option('--group <transfer|transaction>', 'what each row stands for', oneOf('--group', GROUPS), 'transfer')
     .option('--local-times', LOCAL_TIMES_HELP, false)
-    .action((name: string, flags: StatementFlags) => runStatement(session(), name, withPoints(flags)));
+    .action(async (name: string, flags: StatementFlags) => {
+      const opened = session();
+      const zoned = await withLedgerZone(opened, flags, { ledger: flags.ledger, account: name });
+      return runStatement(opened, name, withPoints(zoned));
+    });
   addDailyBalancesCommand(program, session);
   addRangeOptions(program.command('transfers').description('list transfers that match the filters, one page at a time'))
     .option('--account <name>', 'only transfers from or to this account')
@@ -95,7 +100,10 @@ export function addHistoryCommands(program: Command, session: () => Session): vo
     )
     .option('--page-token <token>', 'continue after the page that printed this token')
     .option('--local-times', LOCAL_TIMES_HELP, false)
-    .action((flags: ListFlags) => transfers(session(), withPoints(flags)));
+    .action(async (flags: ListFlags) => {
+      const opened = session();
+      return transfers(opened, withPoints(await withLedgerZone(opened, flags, flags)));
+    });
 }
 
 /** Yields all pages of a query. Every page reflects the same ledger state as the first one. */
@@ -122,22 +130,33 @@ async function* pagesOf(
   session.progress.clear();
 }
 
-/** Returns the zone in which times are printed. */
-function shownZone(
-  { output }: Session,
-  { timeZone, localTimes }: Pick<ListOptions, 'timeZone' | 'localTimes'>,
-): Calendar {
+function checkLocalTimes({ output }: Session, { localTimes }: Pick<ListOptions, 'localTimes'>): void {
   if (localTimes && output.json)
     throw new UsageError('--local-times: JSON has times in microseconds, which have no zone');
-  if (localTimes && timeZone === undefined)
-    throw new UsageError('--local-times: give --time-zone or LEDGER_TIME_ZONE too');
-  return new Calendar(timeZone);
+}
+
+/** Returns the zone in which times are printed. That is UTC for a list of ledgers with different zones. */
+async function shownZone(
+  { output, timeoutMs }: Session,
+  { zones }: LedgerClient<'return'>,
+  { timeZone, localTimes }: Pick<ListOptions, 'timeZone' | 'localTimes'>,
+  { ledger = '', account = '', consistency }: ListTransfersOptions,
+): Promise<Calendar> {
+  if (timeZone !== undefined || output.json) return new Calendar(timeZone);
+  const [zone] = await zones.ask([{ ledgers: [ledger], accounts: [account] }], {
+    timeoutMs,
+    ...definedFields({ consistency }),
+  });
+  if (localTimes && !zone)
+    throw new UsageError('--local-times: the ledgers have different zones, so give --ledger or --time-zone');
+  return new Calendar(zone || 'UTC');
 }
 
 async function runStatement(session: Session, name: string, given: WithPoints<StatementFlags>): Promise<void> {
   const accounts = { account: name, ...subaccountsOf(given), consistency: consistencyOf(given) };
-  const zone = shownZone(session, given);
+  checkLocalTimes(session, given);
   await session.connected(async (client) => {
+    const zone = await shownZone(session, client, given, accounts);
     const options = await keptRangeOf(session, given, zone, () =>
       session.waiting('waiting for the first page', () =>
         client.listTransfers({ ...accounts, ...rangeOf(given), pageSize: 1 }),
@@ -299,7 +318,7 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
   const isCsv = output.format === 'csv';
   if (isCsv && options.localTimes)
     throw new UsageError('--local-times: an export of transfers is in UTC; use the table, or `ledger statement`');
-  const zone = shownZone(session, options);
+  checkLocalTimes(session, options);
   const columns = exportColumns(TRANSFER_EXPORT_COLUMNS, options.details);
   if (isCsv && options.limit === undefined) {
     return session.connected(async (client) => {
@@ -307,10 +326,11 @@ async function transfers(session: Session, options: ListOptions): Promise<void> 
       await output.longCsv(columns, exportRows(session, client, pages, options.details));
     });
   }
-  const [page, usages] = await session.withClient(async (client) => {
+  const [page, usages, zone] = await session.withClient(async (client) => {
     const listed = await client.listTransfers({ ...query, pageSize: options.limit ?? 100, withHoldEndings: isCsv });
     if (isCsv) await warnOfUnknownEndings(session, client, listed.transfers);
-    return [listed, await new ExportUsage(client).cellsOf(isCsv ? listed.transfers : [])] as const;
+    const cells = await new ExportUsage(client).cellsOf(isCsv ? listed.transfers : []);
+    return [listed, cells, await shownZone(session, client, options, query)] as const;
   });
   const { nextPageToken, position, retiredBefore } = page;
   rejectTimesParsedAsOffsets(options, position.offset);

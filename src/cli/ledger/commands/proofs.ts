@@ -31,7 +31,7 @@ import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '.
 import { timeText } from '../output';
 import { type Session } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
-import { TIME_ZONE_OPTION, zonedTime } from '../zoned-times';
+import { TIME_ZONE_OPTION, timeForClient } from '../zoned-times';
 
 /** Each ledger partition has its own log, kept by the Raft group with the same number. */
 const PARTITION_OPTION = [
@@ -66,7 +66,7 @@ export function addProofCommands(program: Command, session: () => Session): void
     .option('--close <time>', 'time before which the period was closed (default: the newest close)')
     .option(...TIME_ZONE_OPTION)
     .action((name: string, { close, timeZone }: { close?: string; timeZone?: string }) =>
-      proveBalance(session(), name, close === undefined ? undefined : zonedTime('--close', close, timeZone)),
+      proveBalance(session(), name, close === undefined ? undefined : timeForClient('--close', close, timeZone)),
     );
   proof
     .command('head')
@@ -125,7 +125,7 @@ async function prove(session: Session, id: string, flags: TransferFlags): Promis
   session.output.document(proofJson(await session.withClient((client) => client.proof(id, options))));
 }
 
-async function proveBalance(session: Session, name: string, before: number | undefined): Promise<void> {
+async function proveBalance(session: Session, name: string, before: number | string | undefined): Promise<void> {
   const options = before === undefined ? {} : { before };
   session.output.document(
     balanceProofJson(await session.withClient((client) => client.accounting.balanceProof(name, options))),

@@ -83,7 +83,11 @@ export function addReportCommands(program: Command, session: () => Session): voi
     .option(...BEFORE_OPTION)
     .option(...TIME_ZONE_OPTION)
     .option(BY_OPTION, 'which time of a transfer counts (default: effective)', parseTimeBasis)
-    .option('--sum-by <list>', 'sum transfers by up to three labels, and by day or month, such as product,day', append)
+    .option(
+      '--sum-by <list>',
+      'sum transfers by up to three labels, and by day, week, month, quarter or year, such as product,day',
+      append,
+    )
     .option('--from <time>', 'with --sum-by: start of the range')
     .option('--to <time>', 'with --sum-by: time before which the range ends')
     .option('--label <key=value>', 'with --sum-by: only transfers with this label; may be repeated', addLabel);

@@ -30,7 +30,7 @@ export function addSqlCommand(program: Command, session: () => Session): void {
     .option('--param <value>', 'the value of $1; repeat it for $2, …', collectRepeated)
     .option(
       '--time-zone <name>',
-      "zone in which dates and times are read and printed (default: $LEDGER_TIME_ZONE, or the database's)",
+      'zone in which dates and times are read and printed (default: $LEDGER_TIME_ZONE, or that of the ledgers)',
     )
     .option('--node <node>', 'name or address of the node (default: the first address in --addr)')
     .action((statement: string | undefined, options: SqlArguments) => sql(session(), statement ?? '-', options));

@@ -7,19 +7,19 @@ import {
   type ItemOutcome,
   type TransferInput,
   type TransferOutcome,
+  type PointInTime,
 } from '../../../client';
 import { type TimeBasis } from '../../../client/types';
 import { definedFields } from '../../../platform/values';
-import { type Point } from '../../../text/time-text';
 import { addUserDataOptions, userDataInput, type UserDataOptions, wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { runDryRun } from '../dry-run';
 import { type Cell, timeText } from '../output';
 import { oneOf, type Session, type WriteRequest } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
-import { BEFORE_OPTION, type PastPointFlags, pastPointOf, TIME_ZONE_OPTION, zonedTime } from '../zoned-times';
+import { BEFORE_OPTION, type PastPointFlags, pastPointOf, TIME_ZONE_OPTION, timeForClient } from '../zoned-times';
 import { balanceJson, balanceRows, expiryCell, printResultingBalances } from '../balance-output';
-import { TRANSFER_ATTRIBUTES, type AttributeKey, withAttributes } from '../../../ledger/commands/transfer-attributes';
+import { TRANSFER_ATTRIBUTES, type AttributeKey, attributesByKey } from '../../../ledger/commands/transfer-attributes';
 import { addCondition } from '../label-options';
 
 export const TIME_BASES = ['posting', 'effective'] as const;
@@ -107,10 +107,11 @@ export function commonInput(options: CommonOptions): FollowingInput {
     ...definedFields({ id, code, if: options.if, keepRest, force, returnBalances }),
     ...userDataInput(options),
   };
-  return withAttributes(input, ({ key, name }) => {
+  const times = attributesByKey(({ key, name }) => {
     const text = options[key];
-    return text === undefined ? undefined : zonedTime(flagOf(name), text, options.timeZone);
+    return (text !== undefined && timeForClient(flagOf(name), text, options.timeZone)) || undefined;
   });
+  return { ...input, ...definedFields(times) };
 }
 
 function flagOf(attribute: string): string {
@@ -212,8 +213,10 @@ async function printBalance(session: Session, name: string, options: BalanceOpti
  * Rejects `--by effective` without `--at <time>`. The current balance includes all transfers, even those with an
  * effective time in the future, so the option would have no effect.
  */
-function requireTimeForEffectiveBasis(at: Point | undefined, by: TimeBasis | undefined): void {
+function requireTimeForEffectiveBasis(at: PointInTime | undefined, by: TimeBasis | undefined): void {
   if (by !== 'effective' || (at !== undefined && 'time' in at)) return;
   const hint = at === undefined ? '' : '; an offset has no effective time';
-  throw new UsageError(`balance: --by effective needs the --at <time> option, such as 2024-05-31${hint}`);
+  throw new UsageError(
+    `balance: --by effective needs --at or --before with a time, such as --before 2024-06-01${hint}`,
+  );
 }

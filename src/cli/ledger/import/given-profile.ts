@@ -1,6 +1,6 @@
-import { type ProfileAndFlags } from '../../../books/import-files/import-input';
+import { type ProfileAndFlags, withDefaultZone } from '../../../books/import-files/import-input';
 import { type ImportOptions } from './import-options';
-import { type ImportProfile, PROFILE_SCHEMA, withFlags } from '../../../books/import-files/profiles/import-profile';
+import { type ImportProfile, PROFILE_SCHEMA } from '../../../books/import-files/profiles/import-profile';
 import { loadProfile } from './profile-files';
 import { type Terminal } from '../terminal';
 import { zoneOfEnvironment } from '../zoned-times';
@@ -21,10 +21,6 @@ export function profileFromOptions(options: Pick<ImportOptions, 'profile' | 'she
   };
 }
 
-/** Adds the zone of the environment, unless the options name a zone or a column of UTC times, as Stripe's profile does. */
-export function withEnvironmentZone({ baseProfile, flags }: ProfileAndFlags, terminal: Terminal): ProfileAndFlags {
-  const profile = withFlags(baseProfile, flags);
-  const [dateColumn = ''] = [profile.map?.['effective_time'] ?? []].flat();
-  const zone = profile['time-zone'] !== undefined || /utc/i.test(dateColumn) ? undefined : zoneOfEnvironment(terminal);
-  return { baseProfile, flags: zone === undefined ? flags : { ...flags, 'time-zone': zone } };
+export function withEnvironmentZone(given: ProfileAndFlags, terminal: Terminal): ProfileAndFlags {
+  return withDefaultZone(given, () => zoneOfEnvironment(terminal));
 }

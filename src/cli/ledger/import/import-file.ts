@@ -16,7 +16,7 @@ import { FilePasses } from '../../../books/import-files/file-passes';
 import { checkFile, rejectBookLate } from './check-file';
 import { profileFromOptions, withEnvironmentZone } from './given-profile';
 import { dryRunImport, printTally } from './import-dry-run';
-import { detectFileFormat, type InputText, openText } from '../../../books/import-files/import-input';
+import { detectFileFormat, type InputText, openText, takesDefaultZone } from '../../../books/import-files/import-input';
 import { type ImportOptions } from './import-options';
 import { type ImportProfile, withFlags } from '../../../books/import-files/profiles/import-profile';
 import { ImportProgressLine } from './import-progress';
@@ -35,6 +35,7 @@ import { isUsedIdList } from '../../../books/import-files/sources/used-ids';
 import { withUnchartedAccounts } from './uncharted-accounts';
 import { importUsedIds } from './used-id-import';
 import { type ImportReport, printReport } from './statement/statement-report';
+import { inLedgerZone } from './file-zone';
 
 const BULK_OPTIONS = { isBulk: true };
 
@@ -83,7 +84,7 @@ async function importFile(session: Session, program: Command, file: string, opti
       const failure = await withAllNeeds(error, argumentsOf(program), options, async (assumed) => {
         const input = { file, path, sheet, folder: await mkdtemp(join(folder, 'trial-')) };
         const text = await openText(path, profileOf(session, assumed).encoding, sheet !== undefined);
-        const checked = await checkInput(silent, input, text, { ...assumed, dryRun: true });
+        const checked = await checkInZone(silent, input, text, { ...assumed, dryRun: true });
         await silent.connected((client) => checked.prepare(client), BULK_OPTIONS);
       });
       // The advised command saves the complete profile, and would not overwrite this one.
@@ -129,7 +130,7 @@ async function importInput(
   }
   if (refusedPath === undefined && !options.dryRun)
     throw missingOption('an import from stdin needs a file for its refused rows', { '--refused NAME': '' });
-  const checked = await checkInput(session, input, text, options).catch((error: unknown) => {
+  const checked = await checkInZone(session, input, text, options).catch((error: unknown) => {
     const need = providerNeed(text.text, options.profile);
     // Whoever has described the columns may want other accounts or ids than the profile gives.
     const isDescribed = [options.profile, profile.map, profile.set].some((option) => option !== undefined);
@@ -156,6 +157,22 @@ async function importInput(
     await session.waiting('checking the accounts', () => checked.prepare(client));
     await dryRunImport(client, session, checked, { refused, isJson });
   }, BULK_OPTIONS);
+}
+
+/** Like `checkInput`, but a file without a zone is read in that of its ledgers. */
+async function checkInZone(
+  session: Session,
+  input: Input,
+  text: InputText,
+  options: ImportOptions,
+): Promise<CheckedFile> {
+  const checked = await checkInput(session, input, text, options);
+  const isExport = checked.passes.file.omissions !== undefined;
+  if (isExport || !takesDefaultZone(withEnvironmentZone(profileFromOptions(options), session.terminal))) return checked;
+  return inLedgerZone(session, checked, async (timeZone) => {
+    const folder = await mkdtemp(join(input.folder, 'zone-'));
+    return checkInput(session, { ...input, folder }, text, { ...options, timeZone });
+  });
 }
 
 /** Detects what the file is, and runs the checks that precede the comparison with the ledger. */

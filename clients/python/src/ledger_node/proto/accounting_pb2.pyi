@@ -25,7 +25,7 @@ class ListLedgersRequest(_message.Message):
     def __init__(self, consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ...) -> None: ...
 
 class LedgerInfo(_message.Message):
-    __slots__ = ("code", "scale", "auto_open", "rounding", "default_min_balance", "default_max_balance", "closed_before")
+    __slots__ = ("code", "scale", "auto_open", "rounding", "default_min_balance", "default_max_balance", "closed_before", "time_zone")
     CODE_FIELD_NUMBER: _ClassVar[int]
     SCALE_FIELD_NUMBER: _ClassVar[int]
     AUTO_OPEN_FIELD_NUMBER: _ClassVar[int]
@@ -33,6 +33,7 @@ class LedgerInfo(_message.Message):
     DEFAULT_MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
     DEFAULT_MAX_BALANCE_FIELD_NUMBER: _ClassVar[int]
     CLOSED_BEFORE_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
     code: str
     scale: int
     auto_open: bool
@@ -40,7 +41,8 @@ class LedgerInfo(_message.Message):
     default_min_balance: str
     default_max_balance: str
     closed_before: int
-    def __init__(self, code: _Optional[str] = ..., scale: _Optional[int] = ..., auto_open: _Optional[bool] = ..., rounding: _Optional[_Union[_ledger_pb2.Rounding, str]] = ..., default_min_balance: _Optional[str] = ..., default_max_balance: _Optional[str] = ..., closed_before: _Optional[int] = ...) -> None: ...
+    time_zone: str
+    def __init__(self, code: _Optional[str] = ..., scale: _Optional[int] = ..., auto_open: _Optional[bool] = ..., rounding: _Optional[_Union[_ledger_pb2.Rounding, str]] = ..., default_min_balance: _Optional[str] = ..., default_max_balance: _Optional[str] = ..., closed_before: _Optional[int] = ..., time_zone: _Optional[str] = ...) -> None: ...
 
 class ListLedgersResponse(_message.Message):
     __slots__ = ("ledgers", "position")
@@ -49,6 +51,52 @@ class ListLedgersResponse(_message.Message):
     ledgers: _containers.RepeatedCompositeFieldContainer[LedgerInfo]
     position: _ledger_pb2.ReadPosition
     def __init__(self, ledgers: _Optional[_Iterable[_Union[LedgerInfo, _Mapping]]] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
+
+class SetTimeZoneRequest(_message.Message):
+    __slots__ = ("ledger", "time_zone")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    time_zone: str
+    def __init__(self, ledger: _Optional[str] = ..., time_zone: _Optional[str] = ...) -> None: ...
+
+class SetTimeZoneResponse(_message.Message):
+    __slots__ = ("time_zone", "position")
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    POSITION_FIELD_NUMBER: _ClassVar[int]
+    time_zone: str
+    position: _ledger_pb2.ReadPosition
+    def __init__(self, time_zone: _Optional[str] = ..., position: _Optional[_Union[_ledger_pb2.ReadPosition, _Mapping]] = ...) -> None: ...
+
+class ZoneSubject(_message.Message):
+    __slots__ = ("ledgers", "accounts", "handles", "refers_to", "id", "opens")
+    LEDGERS_FIELD_NUMBER: _ClassVar[int]
+    ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
+    HANDLES_FIELD_NUMBER: _ClassVar[int]
+    REFERS_TO_FIELD_NUMBER: _ClassVar[int]
+    ID_FIELD_NUMBER: _ClassVar[int]
+    OPENS_FIELD_NUMBER: _ClassVar[int]
+    ledgers: _containers.RepeatedScalarFieldContainer[str]
+    accounts: _containers.RepeatedScalarFieldContainer[str]
+    handles: _containers.RepeatedScalarFieldContainer[int]
+    refers_to: str
+    id: str
+    opens: str
+    def __init__(self, ledgers: _Optional[_Iterable[str]] = ..., accounts: _Optional[_Iterable[str]] = ..., handles: _Optional[_Iterable[int]] = ..., refers_to: _Optional[str] = ..., id: _Optional[str] = ..., opens: _Optional[str] = ...) -> None: ...
+
+class GetTimeZonesRequest(_message.Message):
+    __slots__ = ("subjects", "consistency")
+    SUBJECTS_FIELD_NUMBER: _ClassVar[int]
+    CONSISTENCY_FIELD_NUMBER: _ClassVar[int]
+    subjects: _containers.RepeatedCompositeFieldContainer[ZoneSubject]
+    consistency: _ledger_pb2.Consistency
+    def __init__(self, subjects: _Optional[_Iterable[_Union[ZoneSubject, _Mapping]]] = ..., consistency: _Optional[_Union[_ledger_pb2.Consistency, _Mapping]] = ...) -> None: ...
+
+class GetTimeZonesResponse(_message.Message):
+    __slots__ = ("time_zones",)
+    TIME_ZONES_FIELD_NUMBER: _ClassVar[int]
+    time_zones: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, time_zones: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ChartEntrySpec(_message.Message):
     __slots__ = ("pattern", "type", "auto_open", "min_balance", "max_balance", "spending_limits", "locked")

@@ -96,7 +96,7 @@ class ReadPosition(_message.Message):
     def __init__(self, token: _Optional[str] = ..., offset: _Optional[int] = ...) -> None: ...
 
 class LedgerSpec(_message.Message):
-    __slots__ = ("code", "scale", "auto_open", "rounding", "default_min_balance", "default_no_min_balance", "default_max_balance")
+    __slots__ = ("code", "scale", "auto_open", "rounding", "default_min_balance", "default_no_min_balance", "default_max_balance", "time_zone")
     CODE_FIELD_NUMBER: _ClassVar[int]
     SCALE_FIELD_NUMBER: _ClassVar[int]
     AUTO_OPEN_FIELD_NUMBER: _ClassVar[int]
@@ -104,6 +104,7 @@ class LedgerSpec(_message.Message):
     DEFAULT_MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
     DEFAULT_NO_MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
     DEFAULT_MAX_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
     code: str
     scale: int
     auto_open: bool
@@ -111,7 +112,8 @@ class LedgerSpec(_message.Message):
     default_min_balance: str
     default_no_min_balance: bool
     default_max_balance: str
-    def __init__(self, code: _Optional[str] = ..., scale: _Optional[int] = ..., auto_open: _Optional[bool] = ..., rounding: _Optional[_Union[Rounding, str]] = ..., default_min_balance: _Optional[str] = ..., default_no_min_balance: _Optional[bool] = ..., default_max_balance: _Optional[str] = ...) -> None: ...
+    time_zone: str
+    def __init__(self, code: _Optional[str] = ..., scale: _Optional[int] = ..., auto_open: _Optional[bool] = ..., rounding: _Optional[_Union[Rounding, str]] = ..., default_min_balance: _Optional[str] = ..., default_no_min_balance: _Optional[bool] = ..., default_max_balance: _Optional[str] = ..., time_zone: _Optional[str] = ...) -> None: ...
 
 class CreateLedgersRequest(_message.Message):
     __slots__ = ("ledgers",)

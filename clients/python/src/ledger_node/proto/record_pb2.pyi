@@ -180,7 +180,7 @@ INCOME: AccountType
 EXPENSE: AccountType
 
 class LogRecord(_message.Message):
-    __slots__ = ("create_ledger", "open_account", "transfer", "undecodable", "expire_hold", "update_account", "set_dedup_age", "create_access_key", "revoke_access_key", "set_access_policy", "create_stream", "delete_stream", "place_group", "commit_positions", "create_webhook", "delete_webhook", "report_webhook", "rotate_webhook_secret", "delete_consumer", "update_webhook", "start_crossing", "reserve_crossing", "decide_crossing", "settle_crossing", "finish_crossings", "resolve_crossing", "set_chart", "close_period", "seal_period", "claim_id", "check_crossing", "split", "label_transfer", "lock_rows", "commit_round", "apply_round", "use_placement_keys", "set_replication", "update_consumer", "outcome", "seen")
+    __slots__ = ("create_ledger", "open_account", "transfer", "undecodable", "expire_hold", "update_account", "set_dedup_age", "create_access_key", "revoke_access_key", "set_access_policy", "create_stream", "delete_stream", "place_group", "commit_positions", "create_webhook", "delete_webhook", "report_webhook", "rotate_webhook_secret", "delete_consumer", "update_webhook", "start_crossing", "reserve_crossing", "decide_crossing", "settle_crossing", "finish_crossings", "resolve_crossing", "set_chart", "close_period", "seal_period", "set_time_zone", "claim_id", "check_crossing", "split", "label_transfer", "lock_rows", "commit_round", "apply_round", "use_placement_keys", "set_replication", "update_consumer", "outcome", "seen")
     CREATE_LEDGER_FIELD_NUMBER: _ClassVar[int]
     OPEN_ACCOUNT_FIELD_NUMBER: _ClassVar[int]
     TRANSFER_FIELD_NUMBER: _ClassVar[int]
@@ -210,6 +210,7 @@ class LogRecord(_message.Message):
     SET_CHART_FIELD_NUMBER: _ClassVar[int]
     CLOSE_PERIOD_FIELD_NUMBER: _ClassVar[int]
     SEAL_PERIOD_FIELD_NUMBER: _ClassVar[int]
+    SET_TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
     CLAIM_ID_FIELD_NUMBER: _ClassVar[int]
     CHECK_CROSSING_FIELD_NUMBER: _ClassVar[int]
     SPLIT_FIELD_NUMBER: _ClassVar[int]
@@ -251,6 +252,7 @@ class LogRecord(_message.Message):
     set_chart: SetChart
     close_period: ClosePeriod
     seal_period: SealPeriod
+    set_time_zone: SetTimeZone
     claim_id: ClaimId
     check_crossing: CheckCrossing
     split: Split
@@ -263,7 +265,7 @@ class LogRecord(_message.Message):
     update_consumer: UpdateConsumer
     outcome: Outcome
     seen: _containers.RepeatedCompositeFieldContainer[SeenOffset]
-    def __init__(self, create_ledger: _Optional[_Union[CreateLedger, _Mapping]] = ..., open_account: _Optional[_Union[OpenAccount, _Mapping]] = ..., transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., undecodable: _Optional[bytes] = ..., expire_hold: _Optional[_Union[ExpireHold, _Mapping]] = ..., update_account: _Optional[_Union[UpdateAccount, _Mapping]] = ..., set_dedup_age: _Optional[_Union[SetDedupAge, _Mapping]] = ..., create_access_key: _Optional[_Union[CreateAccessKey, _Mapping]] = ..., revoke_access_key: _Optional[_Union[RevokeAccessKey, _Mapping]] = ..., set_access_policy: _Optional[_Union[SetAccessPolicy, _Mapping]] = ..., create_stream: _Optional[_Union[CreateStream, _Mapping]] = ..., delete_stream: _Optional[_Union[DeleteStream, _Mapping]] = ..., place_group: _Optional[_Union[PlaceGroup, _Mapping]] = ..., commit_positions: _Optional[_Union[CommitPositions, _Mapping]] = ..., create_webhook: _Optional[_Union[CreateWebhook, _Mapping]] = ..., delete_webhook: _Optional[_Union[DeleteWebhook, _Mapping]] = ..., report_webhook: _Optional[_Union[ReportWebhook, _Mapping]] = ..., rotate_webhook_secret: _Optional[_Union[RotateWebhookSecret, _Mapping]] = ..., delete_consumer: _Optional[_Union[DeleteConsumer, _Mapping]] = ..., update_webhook: _Optional[_Union[UpdateWebhook, _Mapping]] = ..., start_crossing: _Optional[_Union[StartCrossing, _Mapping]] = ..., reserve_crossing: _Optional[_Union[ReserveCrossing, _Mapping]] = ..., decide_crossing: _Optional[_Union[DecideCrossing, _Mapping]] = ..., settle_crossing: _Optional[_Union[SettleCrossing, _Mapping]] = ..., finish_crossings: _Optional[_Union[FinishCrossings, _Mapping]] = ..., resolve_crossing: _Optional[_Union[ResolveCrossing, _Mapping]] = ..., set_chart: _Optional[_Union[SetChart, _Mapping]] = ..., close_period: _Optional[_Union[ClosePeriod, _Mapping]] = ..., seal_period: _Optional[_Union[SealPeriod, _Mapping]] = ..., claim_id: _Optional[_Union[ClaimId, _Mapping]] = ..., check_crossing: _Optional[_Union[CheckCrossing, _Mapping]] = ..., split: _Optional[_Union[Split, _Mapping]] = ..., label_transfer: _Optional[_Union[LabelTransfer, _Mapping]] = ..., lock_rows: _Optional[_Union[LockRows, _Mapping]] = ..., commit_round: _Optional[_Union[CommitRound, _Mapping]] = ..., apply_round: _Optional[_Union[ApplyRound, _Mapping]] = ..., use_placement_keys: _Optional[_Union[UsePlacementKeys, _Mapping]] = ..., set_replication: _Optional[_Union[SetReplication, _Mapping]] = ..., update_consumer: _Optional[_Union[UpdateConsumer, _Mapping]] = ..., outcome: _Optional[_Union[Outcome, _Mapping]] = ..., seen: _Optional[_Iterable[_Union[SeenOffset, _Mapping]]] = ...) -> None: ...
+    def __init__(self, create_ledger: _Optional[_Union[CreateLedger, _Mapping]] = ..., open_account: _Optional[_Union[OpenAccount, _Mapping]] = ..., transfer: _Optional[_Union[TransferCommand, _Mapping]] = ..., undecodable: _Optional[bytes] = ..., expire_hold: _Optional[_Union[ExpireHold, _Mapping]] = ..., update_account: _Optional[_Union[UpdateAccount, _Mapping]] = ..., set_dedup_age: _Optional[_Union[SetDedupAge, _Mapping]] = ..., create_access_key: _Optional[_Union[CreateAccessKey, _Mapping]] = ..., revoke_access_key: _Optional[_Union[RevokeAccessKey, _Mapping]] = ..., set_access_policy: _Optional[_Union[SetAccessPolicy, _Mapping]] = ..., create_stream: _Optional[_Union[CreateStream, _Mapping]] = ..., delete_stream: _Optional[_Union[DeleteStream, _Mapping]] = ..., place_group: _Optional[_Union[PlaceGroup, _Mapping]] = ..., commit_positions: _Optional[_Union[CommitPositions, _Mapping]] = ..., create_webhook: _Optional[_Union[CreateWebhook, _Mapping]] = ..., delete_webhook: _Optional[_Union[DeleteWebhook, _Mapping]] = ..., report_webhook: _Optional[_Union[ReportWebhook, _Mapping]] = ..., rotate_webhook_secret: _Optional[_Union[RotateWebhookSecret, _Mapping]] = ..., delete_consumer: _Optional[_Union[DeleteConsumer, _Mapping]] = ..., update_webhook: _Optional[_Union[UpdateWebhook, _Mapping]] = ..., start_crossing: _Optional[_Union[StartCrossing, _Mapping]] = ..., reserve_crossing: _Optional[_Union[ReserveCrossing, _Mapping]] = ..., decide_crossing: _Optional[_Union[DecideCrossing, _Mapping]] = ..., settle_crossing: _Optional[_Union[SettleCrossing, _Mapping]] = ..., finish_crossings: _Optional[_Union[FinishCrossings, _Mapping]] = ..., resolve_crossing: _Optional[_Union[ResolveCrossing, _Mapping]] = ..., set_chart: _Optional[_Union[SetChart, _Mapping]] = ..., close_period: _Optional[_Union[ClosePeriod, _Mapping]] = ..., seal_period: _Optional[_Union[SealPeriod, _Mapping]] = ..., set_time_zone: _Optional[_Union[SetTimeZone, _Mapping]] = ..., claim_id: _Optional[_Union[ClaimId, _Mapping]] = ..., check_crossing: _Optional[_Union[CheckCrossing, _Mapping]] = ..., split: _Optional[_Union[Split, _Mapping]] = ..., label_transfer: _Optional[_Union[LabelTransfer, _Mapping]] = ..., lock_rows: _Optional[_Union[LockRows, _Mapping]] = ..., commit_round: _Optional[_Union[CommitRound, _Mapping]] = ..., apply_round: _Optional[_Union[ApplyRound, _Mapping]] = ..., use_placement_keys: _Optional[_Union[UsePlacementKeys, _Mapping]] = ..., set_replication: _Optional[_Union[SetReplication, _Mapping]] = ..., update_consumer: _Optional[_Union[UpdateConsumer, _Mapping]] = ..., outcome: _Optional[_Union[Outcome, _Mapping]] = ..., seen: _Optional[_Iterable[_Union[SeenOffset, _Mapping]]] = ...) -> None: ...
 
 class SeenOffset(_message.Message):
     __slots__ = ("partition", "next_offset")
@@ -274,20 +276,22 @@ class SeenOffset(_message.Message):
     def __init__(self, partition: _Optional[int] = ..., next_offset: _Optional[int] = ...) -> None: ...
 
 class CreateLedger(_message.Message):
-    __slots__ = ("code", "scale", "auto_open", "rounding", "default_min_balance", "default_max_balance")
+    __slots__ = ("code", "scale", "auto_open", "rounding", "default_min_balance", "default_max_balance", "time_zone")
     CODE_FIELD_NUMBER: _ClassVar[int]
     SCALE_FIELD_NUMBER: _ClassVar[int]
     AUTO_OPEN_FIELD_NUMBER: _ClassVar[int]
     ROUNDING_FIELD_NUMBER: _ClassVar[int]
     DEFAULT_MIN_BALANCE_FIELD_NUMBER: _ClassVar[int]
     DEFAULT_MAX_BALANCE_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
     code: str
     scale: int
     auto_open: bool
     rounding: int
     default_min_balance: bytes
     default_max_balance: bytes
-    def __init__(self, code: _Optional[str] = ..., scale: _Optional[int] = ..., auto_open: _Optional[bool] = ..., rounding: _Optional[int] = ..., default_min_balance: _Optional[bytes] = ..., default_max_balance: _Optional[bytes] = ...) -> None: ...
+    time_zone: str
+    def __init__(self, code: _Optional[str] = ..., scale: _Optional[int] = ..., auto_open: _Optional[bool] = ..., rounding: _Optional[int] = ..., default_min_balance: _Optional[bytes] = ..., default_max_balance: _Optional[bytes] = ..., time_zone: _Optional[str] = ...) -> None: ...
 
 class OpenAccount(_message.Message):
     __slots__ = ("name", "ledger", "min_kind", "max_kind", "min_balance", "max_balance", "user_data", "metadata", "imported_time", "spending_limits", "grant", "labels", "guard")
@@ -1190,6 +1194,16 @@ class SealPeriod(_message.Message):
     accounts: int
     totals: _containers.RepeatedScalarFieldContainer[str]
     def __init__(self, ledger: _Optional[str] = ..., before: _Optional[int] = ..., root: _Optional[bytes] = ..., accounts: _Optional[int] = ..., totals: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class SetTimeZone(_message.Message):
+    __slots__ = ("ledger", "time_zone", "guard")
+    LEDGER_FIELD_NUMBER: _ClassVar[int]
+    TIME_ZONE_FIELD_NUMBER: _ClassVar[int]
+    GUARD_FIELD_NUMBER: _ClassVar[int]
+    ledger: str
+    time_zone: str
+    guard: ChangeGuard
+    def __init__(self, ledger: _Optional[str] = ..., time_zone: _Optional[str] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class LockRows(_message.Message):
     __slots__ = ("epoch", "sequence", "keys", "uses")

@@ -1,0 +1,103 @@
+import { AMBIGUOUS_ZONES_MIGRATION } from './ambiguous-zones';
+
+/** Names the zone that the caller of `ledger sql` has given, as Postgres writes it. It takes precedence over a ledger's. */
+export const GIVEN_ZONE_SETTING = 'ledger_node.time_zone';
+
+const GIVEN_ZONE_SQL = `nullif(current_setting('${GIVEN_ZONE_SETTING}', true), '')`;
+
+/** The readers of other tables need no privilege for the new one. */
+const DEFINER_OPTIONS =
+  'LANGUAGE plpgsql STABLE PARALLEL SAFE STRICT SECURITY DEFINER SET search_path = pg_catalog, pg_temp';
+
+/**
+ * Postgres 18 reads `UTC` as the abbreviation of the connection's zone if that is called `UTC-2`, so the functions set
+ * their own zone. Without a zone, each ledger's days are its own. Postgres counts an offset towards the west.
+ */
+export const DAILY_BALANCES_SQL = AMBIGUOUS_ZONES_MIGRATION.slice(
+  AMBIGUOUS_ZONES_MIGRATION.indexOf('CREATE OR REPLACE FUNCTION ledger.daily_balances'),
+)
+  .replace(`time_zone text DEFAULT 'UTC'`, `time_zone text DEFAULT ''`)
+  .replace('SET jit = off', `SET jit = off SET timezone = 'UTC'`)
+  .replace(
+    '  ELSIF zone IS NULL THEN',
+    () => `  ELSIF time_zone = '' THEN\n    zone := ${GIVEN_ZONE_SQL};\n  ELSIF zone IS NULL THEN`,
+  )
+  .replace('SELECT from_day + n AS day,', 'SELECT from_day + n AS day, z.code,')
+  .replaceAll('AT TIME ZONE zone', 'AT TIME ZONE z.name')
+  .replace(
+    '- 1) n) d,',
+    () => `- 1) n,
+                 (SELECT c.code, coalesce(zone, CASE WHEN own ~ '^[+-]' THEN 'UTC' || translate(own, '+-', '-+') ELSE own END, 'UTC') AS name
+                    FROM (SELECT DISTINCT unnest(codes) AS code) c, ledger.time_zone_of(c.code) own) z) d,`,
+  )
+  .replace('   GROUP BY 1, 2,', '   WHERE d.code = a.code\n   GROUP BY 1, 2,');
+
+/**
+ * Postgres casts a literal to `timestamptz` in the connection's zone, before a function sees it. It prefers a function
+ * that takes text, so these overloads get the day as it was written.
+ * @param name a function that takes an account's name and a moment
+ */
+export function dayOverloadsSql(name: string, returns: string): string {
+  const overloadSql = (type: string, textSql: string): string => `
+CREATE OR REPLACE FUNCTION ledger.${name}(account_name text, moment ${type}) RETURNS ${returns}
+LANGUAGE sql STABLE PARALLEL SAFE AS $function$
+  SELECT * FROM ledger.${name}(account_name, ledger.time_of(account_name, ${textSql}))
+$function$;
+COMMENT ON FUNCTION ledger.${name}(text, ${type}) IS 'Reads a day, or a time without an offset, in the zone of the account''s ledger.';
+GRANT EXECUTE ON FUNCTION ledger.${name}(text, ${type}) TO PUBLIC;`;
+  return overloadSql('text', 'moment') + overloadSql('date', `to_char(moment::timestamp, 'YYYY-MM-DD')`);
+}
+
+export const TOTALS_TYPE_SQL = `TABLE (debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric,
+  posted numeric, as_of_offset bigint)`;
+
+export const TIME_ZONES_MIGRATION = `
+CREATE TABLE ledger.time_zones (
+  log_offset bigint PRIMARY KEY,
+  ledger text COLLATE "C" NOT NULL,
+  time_zone text COLLATE "C" NOT NULL
+);
+COMMENT ON TABLE ledger.time_zones IS 'Each time zone that a ledger was given. The row with the highest offset applies.';
+
+CREATE OR REPLACE FUNCTION ledger.time_zone_of(ledger_code text) RETURNS text ${DEFINER_OPTIONS} AS $function$
+BEGIN
+  RETURN (SELECT z.time_zone FROM ledger.time_zones z WHERE z.ledger = ledger_code COLLATE "C" ORDER BY z.log_offset DESC LIMIT 1);
+END
+$function$;
+COMMENT ON FUNCTION ledger.time_zone_of(text) IS 'The time zone of a ledger, or NULL if none was set.';
+
+CREATE OR REPLACE FUNCTION ledger.time_of(account_name text, local_time text) RETURNS timestamptz ${DEFINER_OPTIONS} AS $function$
+DECLARE
+  zone text;
+BEGIN
+  IF ${GIVEN_ZONE_SQL} IS NULL
+     AND btrim(local_time) ~ '^[0-9]{4}[-/]?[0-9]{1,2}[-/]?[0-9]{1,2}([T ]+[0-9]{1,2}:[0-9]{2}(:[0-9]{2}([.][0-9]+)?)?)?$' THEN
+    SELECT ledger.time_zone_of(a.ledger) INTO zone FROM ledger.accounts a WHERE a.name = account_name COLLATE "C" LIMIT 1;
+  END IF;
+  RETURN CASE WHEN zone IS NULL THEN local_time::timestamptz ELSE ledger.time_in_zone(local_time::timestamp, zone) END;
+END
+$function$;
+COMMENT ON FUNCTION ledger.time_of(text, text) IS 'The moment that a day or a local time means in the ledger of an account.';
+GRANT EXECUTE ON FUNCTION ledger.time_zone_of(text), ledger.time_of(text, text) TO PUBLIC;
+${dayOverloadsSql('balance_before', TOTALS_TYPE_SQL)}
+${dayOverloadsSql('effective_balance_before', 'numeric')}
+
+ALTER FUNCTION ledger.time_in_zone(timestamp, text) SET timezone = 'UTC';
+
+-- A setting would keep this function from being inlined, so it names UTC in a way that is no abbreviation.
+CREATE OR REPLACE FUNCTION ledger.dated_totals_until(of_account bigint, effective boolean, moment timestamptz)
+RETURNS TABLE (debits numeric, credits numeric) LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
+  SELECT coalesce(sum(p.debits), 0), coalesce(sum(p.credits), 0) FROM (
+    SELECT t.debits, t.credits FROM ledger.dated_totals t
+     WHERE t.account = of_account AND t.by_effective = effective AND t.level = 2 AND t.at < date_trunc('day', moment, 'UTC0')
+    UNION ALL
+    SELECT t.debits, t.credits FROM ledger.dated_totals t
+     WHERE t.account = of_account AND t.by_effective = effective AND t.level = 1
+       AND t.at >= date_trunc('day', moment, 'UTC0') AND t.at < date_trunc('hour', moment, 'UTC0')
+    UNION ALL
+    SELECT t.debits, t.credits FROM ledger.dated_totals t
+     WHERE t.account = of_account AND t.by_effective = effective AND t.level = 0
+       AND t.at >= date_trunc('hour', moment, 'UTC0') AND t.at <= moment) p
+$function$;
+
+${DAILY_BALANCES_SQL}`;
