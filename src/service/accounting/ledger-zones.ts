@@ -90,7 +90,7 @@ export async function zonesOfRequests(
 ): Promise<(string | undefined)[]> {
   const names = subjects.flatMap((subject) => [...namesOf(subject), ...validNames([subject.opens ?? ''])]);
   const zonesIn = (reader: LedgerReader, readsIds: boolean): (string | undefined | typeof NEEDS_IDS)[] => {
-    const finder = new ZoneFinder(reader, access, readsIds);
+    const finder = new ZoneFinder(reader, access.grants, readsIds);
     return subjects.map((subject) => finder.zoneOf(subject));
   };
   // Most requests need only the settings, which involve fewer partitions than their ids.
@@ -123,7 +123,7 @@ class ZoneFinder {
 
   constructor(
     private readonly reader: LedgerReader,
-    private readonly access: Access,
+    private readonly grants: Access['grants'],
     private readonly readsIds: boolean,
   ) {}
 
@@ -185,14 +185,14 @@ class ZoneFinder {
   }
 
   private mayUse({ name, ledger }: Pick<AccountView, 'name' | 'ledger'>): boolean {
-    const { grants } = this.access;
+    const { grants } = this;
     return ACCOUNT_OPERATIONS.some((operation) =>
       grants.allows(actionOf(operation), accountObject(operation, ledger.code, name)),
     );
   }
 
   private mayUseLedger(code: string): boolean {
-    const { grants } = this.access;
+    const { grants } = this;
     return (
       grants.allows('open', ledgerObject(code)) ||
       grants.allows('consume', EVERYTHING) ||
