@@ -183,7 +183,9 @@ test('a label with an empty value selects only that value', async () => {
 });
 
 describe('the protos', () => {
-  const READS_AND_UPDATES = /^(Get|List|Export|Watch|Consume|Describe|Update|Set[A-Z]|Label|Reset|CreateWebhook)/;
+  // GetTimeZones only tells a client how to read its days, and selects nothing.
+  const READS_AND_UPDATES =
+    /^(Get(?!TimeZones)|List|Export|Watch|Consume|Describe|Update|Set[A-Z]|Label|Reset|CreateWebhook)/;
   const TEXTS = {
     account: 'a',
     name: 'a',
@@ -210,6 +212,7 @@ describe('the protos', () => {
     LabelTransferRequest: { labels: [{ key: 'k', value: 'v' }] },
     ListTransfersRequest: { account: 'a' },
     SetStreamRetentionRequest: { retention_ms: 60_000 },
+    SetTimeZoneRequest: { time_zone: 'UTC' },
     SpendingLimit: { count: 1 },
     UpdateWebhookRequest: { concurrency: 1 },
     WatchBalancesRequest: { accounts: ['a'] },
