@@ -82,7 +82,7 @@ const EXAMPLES: readonly [command: string, fields: object][] = [
     'split',
     {
       ...bytes('id'),
-      size: 2,
+      size: 1,
       request: { ...refund, share: undefined, in_order: undefined, recharge: undefined, single: true },
     },
   ],

@@ -72,6 +72,12 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     expect(await seller()).toBe('5/5/0');
   });
 
+  test('a refund that races with a payment for its id is compared with that payment', async () => {
+    const payment = { id: 'refund', debit_account: 'mint', credit_account: 'fees', amount: '1' };
+    const results = await Promise.all([shop.pay([payment]), shop.pay([refund()])]);
+    expect(results.toSorted()).toEqual(['exists_with_different_reverses', 'ok']);
+  });
+
   test('a dry run, a refused refund and the refund of the fee release nothing', async () => {
     const { transfers } = await shop.call('DryRun', { transfers: [refund()] });
     expect(resultsOf({ results: transfers })).toMatchObject([{ result: 'ok' }]);

@@ -12,14 +12,13 @@ import { SideBit, TransferFlag } from '../../ledger/codecs/transfer-fields';
 import { type LedgerReader, type TransferOutline } from '../../ledger/reader';
 import { MAX_TARGETS, type SplitRequest } from '../../ledger/splits/split';
 import { NO_PARTS } from '../../ledger/transfer-parts';
-import { type Ledger, type Outcome } from '../../partitions/ledger';
+import { type CommandResults, type Ledger, type Outcome } from '../../partitions/ledger';
 import { type Grants } from '../../security/permissions/permissions';
 import { type CallContext } from '../call-context';
 import { remainingWorkMs } from '../deadline';
 import { paymentsOf } from '../transactions/transaction-state';
 import { readAt } from './reads';
-import { splitRecords } from './transfer-batch';
-import { type TransferItem } from './transfer-item';
+import { splitRecords, type TransferItem } from './transfer-item';
 
 /** A payment or a hold of the transaction that a refund refers to. */
 interface Movement {
@@ -51,8 +50,33 @@ export class PlannedCall {
   readonly commands: readonly Command[];
 
   /** @param steps for each given command: the records to write, or its refusal */
-  constructor(private readonly steps: readonly (readonly Command[] | Outcome)[]) {
+  constructor(
+    private readonly given: readonly Command[],
+    private readonly steps: readonly (readonly Command[] | Outcome)[],
+  ) {
     this.commands = steps.flatMap((step) => (Array.isArray(step) ? (step as Command[]) : []));
+  }
+
+  /**
+   * A transfer may have taken the id of a refund since the plan was made. The refund is then sent as it was given, which
+   * moves no money, so that it is compared with that transfer.
+   * @param written the commands of the plan that have these results
+   */
+  async withLateRetries(
+    written: readonly Command[],
+    results: CommandResults,
+    submit: (commands: readonly Command[]) => Promise<CommandResults>,
+  ): Promise<CommandResults> {
+    const outcomes = [...results.outcomes];
+    const late = outcomes.flatMap((outcome, at) => {
+      if (!('result' in outcome) || outcome.result !== ResultCode.EXISTS_WITH_DIFFERENT_KIND) return [];
+      const refund = this.given[this.steps.findIndex((step) => 'length' in step && step[0] === written[at])];
+      return refund === undefined || refund === written[at] ? [] : [{ at, refund }];
+    });
+    if (late.length === 0) return results;
+    const retried = await submit(late.map(({ refund }) => refund));
+    for (const [i, { at }] of late.entries()) outcomes[at] = retried.outcomes[i] as Outcome;
+    return { ...results, outcomes };
   }
 
   /** Returns one outcome for each given command. */
@@ -119,7 +143,7 @@ export function withReleases(
       steps.fill(resultInfo(ResultCode.LINKED_TRANSFER_FAILED), first, first + group.size)[at] = refusal;
     isChanged ||= !group || refusal !== undefined;
   }
-  return isChanged ? new PlannedCall(steps) : undefined;
+  return isChanged ? new PlannedCall(commands, steps) : undefined;
 }
 
 /** A copied or imported refund is history, whose releases are transfers of their own. */

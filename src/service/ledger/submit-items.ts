@@ -118,9 +118,15 @@ export class ItemsPath implements WritePath<Results, Results> {
       if (commands instanceof Error) return Promise.reject(noteRefusal(context.budget, commands));
       const refusals = growth?.byCommand.slice(end, (end += commands.length));
       const admitted = refusals ? commands.filter((_, at) => !refusals[at]) : commands;
+      const plan = this.plans?.[i];
       const itemsOf = (results?: CommandResults): SubmittedItems =>
-        this.itemsOf(this.calls[i] as Items, this.plans?.[i], refusals, results);
-      return admitted.length === 0 ? Promise.resolve(itemsOf()) : writer.submit(admitted, options).then(itemsOf);
+        this.itemsOf(this.calls[i] as Items, plan, refusals, results);
+      if (admitted.length === 0) return Promise.resolve(itemsOf());
+      const written = writer.submit(admitted, options);
+      if (!plan) return written.then(itemsOf);
+      return written
+        .then((results) => plan.withLateRetries(admitted, results, (late) => writer.submit(late, options)))
+        .then(itemsOf);
     });
     return ledger.partitionCount === 1 || submitted.length === 1
       ? Promise.allSettled(submitted)

@@ -7,15 +7,13 @@ import { formatId, normaliseId, type TransferId } from '../../ledger/commands/id
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { type LedgerReader } from '../../ledger/reader';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
-import { maxLegsOf, payersOf, type SplitCommand, type SplitRequest } from '../../ledger/splits/split';
 import { type Transfer } from '../../proto/generated/ledger-v1';
 import { truncateEcho } from '../text/echoed-text';
 import { ItemError, itemError } from './item-error';
 import { asksForBalances } from './returned-balances';
-import { checkedId, transferCommand, type TransferItem } from './transfer-item';
+import { checkedId, homeOfDerivedIds, transferCommand, type TransferItem } from './transfer-item';
 import { conditionsOfMember } from '../../ledger/commands/conditions';
 import { conditionsOf, joinConditions } from './condition-items';
-import { likelyPartition, type PartitionHints } from '../../ledger/commands/id-placement';
 
 /** Consecutive transfers of a call that belong to the same transaction. */
 export interface TransactionSpan {
@@ -72,12 +70,6 @@ export function withDerivedIds(items: readonly Transfer[], reader: LedgerReader)
       if (item.id === '') result[first + index] = { ...item, id: formatId(derive(index)) };
   }
   return result;
-}
-
-/** Returns the partition that a request's derived ids belong to, or undefined if the ledger does not place ids. */
-export function homeOfDerivedIds(hints: PartitionHints, reader: LedgerReader): number | undefined {
-  const placement = 'placement' in reader && reader.placesIds() ? reader.placement : undefined;
-  return placement && likelyPartition(hints, placement);
 }
 
 function transactionSpans(items: readonly Transfer[]): ParsedSpan[] {
@@ -158,21 +150,4 @@ export function decidingMember(group: TransactionSpan, outcomes: readonly (Outco
     if (hasOwnError) return i;
   }
   return first + count - 1;
-}
-
-/** Returns the log records of a split: one record for each transfer that the split could make. */
-export function splitRecords(request: SplitRequest, reader: LedgerReader): readonly SplitCommand[] {
-  const size = maxLegsOf(request.order);
-  const records: SplitCommand[] = [];
-  const deriveLegId = idDeriver(request.id, homeOfDerivedIds({ payer: payersOf(request.order)[0] }, reader));
-  for (let index = 0; index < size; index++) {
-    records.push({
-      kind: 'split',
-      id: deriveLegId(index),
-      index,
-      size,
-      request: index === 0 ? request : undefined,
-    });
-  }
-  return records;
 }

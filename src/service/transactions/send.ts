@@ -15,7 +15,7 @@ import { type Access } from '../../security/access';
 import { type CallContext } from '../call-context';
 import { missingVersion } from '../ledger/require-rules';
 import { knownState } from '../ledger/submit-items';
-import { splitRecords } from '../ledger/transfer-batch';
+import { splitRecords } from '../ledger/transfer-item';
 import { coverableSourcesOf, coversOf } from './grant-covers';
 import { submitSplit } from './submit-split';
 import { type DecidedTransaction, type WriteServices } from './run-transaction';

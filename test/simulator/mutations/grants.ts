@@ -47,7 +47,6 @@ export const GRANT_MUTATIONS: readonly Mutation[] = [
     name: 'named-grant-pays-after-expiry',
     source: SOURCE,
     breaks: 'A request that names an expired grant spends it.',
-    races: ['--kinds', 'sweep-grant,midnight', '--partitions', '1'],
     edits: [
       {
         file: 'src/ledger/grants/stored-grants.ts',

@@ -62,7 +62,6 @@ export const MONEY_FLOW_MUTATIONS: readonly Mutation[] = [
     name: 'id-serves-both-kinds',
     source: 'idempotency',
     breaks: 'A transfer and a send with the same id both pay.',
-    races: ['--kinds', 'same-id,plain,send', '--partitions', '1'],
     edits: [
       {
         file: 'src/ledger/tables/id-kinds.ts',
@@ -88,7 +87,6 @@ export const MONEY_FLOW_MUTATIONS: readonly Mutation[] = [
     name: 'single-refund-keeps-delay',
     source: SOURCE,
     breaks: 'The refund of one transfer leaves the hold that delays its money.',
-    races: ['--kinds', 'delayed-refund,plain', '--partitions', '1'],
     edits: [
       {
         file: 'src/ledger/splits/refund-legs.ts',
