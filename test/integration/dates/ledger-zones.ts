@@ -222,8 +222,9 @@ describe('setting the zone later', () => {
     expect(await run('import --ledger LATE', journalOf('LATE'))).toMatchObject({ exitCode: 0 });
     expect(await importStatement('again.csv', lines)).toMatchObject({ exitCode: 0 });
     expect([await postedOf('LATE:rent'), await postedOf('LATE:giro')]).toEqual(['-400', '-6']);
-    expect(await importStatement('longer.csv', [...lines, '2025-06-03,Cake,-10'])).toMatchObject({ exitCode: 0 });
-    expect(await postedOf('LATE:giro')).toBe('-16');
+    // Read in New York, the rows that were booked in UTC seem to have moved, so the user has to decide about them.
+    expect((await importStatement('longer.csv', [...lines, '2025-06-03,Cake,-10'])).stderr).toContain('--overlap');
+    expect(await postedOf('LATE:giro')).toBe('-6');
   });
 
   test('refuses an unknown zone or ledger, and another zone for an existing ledger', async () => {
