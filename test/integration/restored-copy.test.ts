@@ -7,6 +7,7 @@ import { type LedgerClient } from '../../src/client';
 import { TIMEOUT_MS, withNode } from '../archive/restored-node';
 import { ledger } from '../cli/ledger/run-command';
 import { runOffline } from '../offline/run-offline';
+import { copyAsImage } from '../support/disk-image';
 import { HttpReceiver, type Received } from '../support/http-receiver';
 import { NodeInProcess } from '../support/node-in-process';
 import { start, type TestPostgres } from '../support/postgres';
@@ -153,6 +154,33 @@ test(
       } finally {
         await newcomer.stop();
       }
+    });
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'an image that sees its original archive posts nothing and leaves the database, until it replaces that original',
+  async () => {
+    const [copies, images] = [join(folder, 'copies'), join(folder, 'images')];
+    await copyAsImage(join(copies, 'live'), join(images, 'live'), { host: 'the container of the original' });
+    const projectionOf = async (client: LedgerClient<'return'>) => (await client.status())[0]?.status?.projection ?? '';
+    await withNode(copies, 'live', flags, async (original, originalNode) => {
+      await until('the projection', async () => (await projectionOf(original)) === 'running');
+      await withNode(images, 'live', flags, async (image, node) => {
+        await pay(image, 'imaged');
+        await until(
+          'the doubt',
+          async () => (await projectionOf(image)).includes('ledger-node confirm'),
+          undefined,
+          TIMEOUT_MS,
+        );
+        await originalNode.stop();
+        expect(pathsOf('imaged')).toEqual([]);
+        expect(await runOffline(['confirm', '--data-dir', node.dataDir])).toMatchObject({ code: 0 });
+        await until('the delivery', () => pathsOf('imaged').length > 0, undefined, TIMEOUT_MS);
+        expect(await projectionOf(image)).not.toContain('ledger-node confirm');
+      });
     });
   },
   TIMEOUT_MS,
