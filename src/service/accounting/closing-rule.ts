@@ -5,7 +5,7 @@
 import { type Sums } from './partition-sums';
 
 /** A closing entry is among the largest such transfers, and examining one takes up to three reports. */
-export const MAX_EXAMINED_FLOWS = 24;
+export const MAX_EXAMINED_FLOWS = 4;
 
 /** What has gone from income and from expenses to equity at one effective time, less what came back, in minor units. */
 export interface EquityFlow {
@@ -29,9 +29,10 @@ export async function closingEntriesAmong(
 ): Promise<EquityFlow[]> {
   const sizeOf = ({ income, expense }: EquityFlow): bigint => (income > expense ? income : expense);
   const largest = flows.filter((flow) => sizeOf(flow) > 0n).sort((a, b) => Number(sizeOf(b) - sizeOf(a)));
-  const entries: EquityFlow[] = [];
-  for (const flow of largest.slice(0, MAX_EXAMINED_FLOWS)) if (await isClosing(flow, sumsIn)) entries.push(flow);
-  return entries.sort((a, b) => a.time - b.time);
+  const examined = largest.slice(0, MAX_EXAMINED_FLOWS);
+  // Under load, each query first waits for the projection, so the flows share those waits.
+  const verdicts = await Promise.all(examined.map((flow) => isClosing(flow, sumsIn)));
+  return examined.filter((_, i) => verdicts[i]).sort((a, b) => a.time - b.time);
 }
 
 async function isClosing(
