@@ -35,6 +35,7 @@ test('creates a ledger that accepts accounts, and returns it', async () => {
       default_min_balance: '0',
       default_max_balance: null,
       created_at: expect.any(Number) as number,
+      time_zone: 'UTC',
       offset: 0,
       token: port.position().token,
     },

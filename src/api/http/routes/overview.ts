@@ -29,7 +29,7 @@ export const ActivitySchema = namedSchema(
   z.object({
     days: z
       .array(z.object({ day: Text, transfers: Integer, amount: Decimal }))
-      .describe('The money that moved on each day in UTC, by effective time.'),
+      .describe('The money that moved on each day, by effective time.'),
     refusals: z.array(z.object({ result: Text, transfers: Integer })).describe('The most frequent first.'),
     holds: z.object({ count: Integer, amount: Decimal }).describe('All open holds, however old.'),
     complete: z
