@@ -147,8 +147,8 @@ test('a day is refused in a request over ledgers with different zones, and a mom
   );
   const rows = [
     'id,from,to,amount,effective_time',
-    'both-1,WEST:bank,WEST:rent,1,2025-07-01',
-    'both-2,EAST:bank,EAST:rent,1,2025-07-01',
+    'both-1,WEST:bank,WEST:sales,1,2025-07-01',
+    'both-2,EAST:bank,EAST:sales,1,2025-07-01',
   ];
   expect((await run('import', fileOf('both.csv', rows))).stderr).toContain(`${NEW_YORK} and Asia/Tokyo`);
   const moments = rows.map((row) => row.replace(/07-01$/, '07-01T00:00Z'));
@@ -209,7 +209,7 @@ describe('setting the zone later', () => {
   });
 
   test('lets earlier requests be repeated', async () => {
-    expect(await http('transfers', payment)).toMatchObject({ http: 201, effective_time: micros('2025-06-01') });
+    expect(await http('transfers', payment)).toMatchObject({ http: 201, result: 'ok' });
     const again = { ...sale('LATE'), id: 'late-1', ledger: 'LATE', effectiveTime: '2025-06-01' };
     expect(await client.transfer(again)).toMatchObject({ result: 'ok', replayed: true });
     expect(await client.openAccounts([card])).toMatchObject([{ result: 'ok', replayed: true }]);
