@@ -471,15 +471,20 @@ test('rules version 8 settles nothing, and its reservations are settled after th
   await shop.finish();
 });
 
-test.each([1, 4])('if an old hold and send have one id, from decides which is settled (%i partitions)', async (count) => {
-  shop = await Shop.open({ partitions: count, hasKeys: count > 1 }, 9);
-  [owner, card, seller, platform, job] = ['{c}', '{card}', '{seller}', '{platform}', 'job'];
-  await shop.openAccounts([owner, card, seller, platform]);
-  await Promise.all([fund(owner, '500'), fund(card, '500')]);
-  await reserve('100');
-  await shop.pay([{ id: job, kind: TransferKind.PENDING, debit_account: card, credit_account: platform, amount: '7' }]);
-  shop.upgrade(10);
-  expect(await settle('100')).toBe('100 + 0');
-  expect(await shop.balances(card)).toEqual(['500/7/0']);
-  await shop.finish();
-});
+test.each([1, 4])(
+  'if an old hold and send have one id, from decides which is settled (%i partitions)',
+  async (count) => {
+    shop = await Shop.open({ partitions: count, hasKeys: count > 1 }, 9);
+    [owner, card, seller, platform, job] = ['{c}', '{card}', '{seller}', '{platform}', 'job'];
+    await shop.openAccounts([owner, card, seller, platform]);
+    await Promise.all([fund(owner, '500'), fund(card, '500')]);
+    await reserve('100');
+    await shop.pay([
+      { id: job, kind: TransferKind.PENDING, debit_account: card, credit_account: platform, amount: '7' },
+    ]);
+    shop.upgrade(10);
+    expect(await settle('100')).toBe('100 + 0');
+    expect(await shop.balances(card)).toEqual(['500/7/0']);
+    await shop.finish();
+  },
+);
