@@ -39,7 +39,7 @@ export interface ProjectionFigures {
   /** Latencies in milliseconds, using the node's own queries. */
   readonly atOffset: Percentiles;
   readonly atTime: Percentiles;
-  /** Latencies using the SQL function `ledger.balance_at`. */
+  /** Latencies using the SQL function `ledger.posting_balance_at`. */
   readonly inSql: Percentiles;
   readonly load: number;
 }
@@ -153,7 +153,7 @@ async function read(
     );
     const atTime = await timed(() => balanceAt({ time: randomTime(), by: 'posting' }));
     const inSql = await timed(async () => {
-      const sql = `SELECT * FROM ledger.balance_at($1, timestamptz 'epoch' + $2::text::bigint * interval '1 microsecond')`;
+      const sql = `SELECT * FROM ledger.posting_balance_at($1, timestamptz 'epoch' + $2::text::bigint * interval '1 microsecond')`;
       return (await database.query(sql, [accountName(account()), String(randomTime())])).rows[0];
     });
     return { atOffset, atTime, inSql };

@@ -103,7 +103,7 @@ test('the balances of all partitions sum to zero at every instant', async () => 
   const sums = await rowsOf(`
     SELECT DISTINCT sum(b.posted), sum(b.debits_pending - b.credits_pending), sum(ledger.effective_balance(a.name, t.time))
       FROM (SELECT DISTINCT time FROM ledger.transfers) t CROSS JOIN ledger.accounts a
-      LEFT JOIN LATERAL ledger.balance_at(a.name, t.time) b ON true
+      LEFT JOIN LATERAL ledger.posting_balance_at(a.name, t.time) b ON true
      WHERE NOT starts_with(a.name, 'in-transit:') GROUP BY t.time`);
   expect(sums).toEqual([['0', '0', '0']]);
 });

@@ -182,8 +182,9 @@ export class ProjectedNode {
     expect([...partitions.errors, ...grpc.unexpectedErrors.errors, ...http.unexpectedErrors.errors]).toEqual([]);
   }
 
-  private projectionReads(): Pick<Ledger, 'history' | 'readRows'> {
+  private projectionReads(): Pick<Ledger, 'history' | 'retiredBefore' | 'readRows'> {
     return {
+      retiredBefore: (partition) => this.projection.partitions[partition]!.projector.status?.retirement?.before ?? 0,
       history: async (partition, query, needs, timeoutMs) => {
         await this.catchUp();
         return this.projection.partitions[partition]!.history.execute(query, needs, timeoutMs).catch(

@@ -278,7 +278,13 @@ async function compareAllSql(): Promise<void> {
   for (const time of [someTime(), someTime(), someTime(), ...closes.map(({ before }) => before)]) {
     const moment = `'${horizonText(time)}'`;
     const isClose = time >= horizon() || closes.some(({ before }) => before === time);
-    for (const call of ['balance_before', 'effective_balance_before', 'balance_at', 'effective_balance'])
+    for (const call of [
+      'balance_before',
+      'posting_balance_before',
+      'balance_at',
+      'posting_balance_at',
+      'effective_balance',
+    ])
       await compareSql(
         `SELECT name, b::text FROM ledger.accounts, ledger.${call}(name, ${moment}) b ORDER BY 1`,
         isClose,

@@ -136,7 +136,7 @@ async function expectTotalsThen(database: Queries, { offset, time }: Event, then
   expect(Number(last?.['last'])).toBeGreaterThanOrEqual(offset);
   const before = await database.query(`SELECT ledger.offset_at(${moment})::text AS last`, [String(time - 1)]);
   expect(Number(before.rows[0]?.['last'])).toBeLessThan(offset);
-  const atTime = await database.query(of(`ledger.balance_at(a.name, ${moment})`), [String(time)]);
+  const atTime = await database.query(of(`ledger.posting_balance_at(a.name, ${moment})`), [String(time)]);
   const atLast = await database.query(of(`ledger.balance_at_offset(a.handle, $1::text::bigint)`), [
     last?.['last'] ?? '',
   ]);

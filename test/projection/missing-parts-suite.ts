@@ -41,7 +41,9 @@ async function startProjector(): Promise<void> {
 }
 
 async function balanceInSql(name: string): Promise<unknown> {
-  return (await database.query('SELECT posted::text FROM ledger.balance_at($1, now())', [name])).rows[0]?.['posted'];
+  return (await database.query('SELECT posted::text FROM ledger.posting_balance_at($1, now())', [name])).rows[0]?.[
+    'posted'
+  ];
 }
 
 async function expectRefusals(): Promise<void> {

@@ -190,7 +190,7 @@ describe('the rows of two partitions in one database', () => {
       expect(rows).toEqual(expected);
       const then = await query(
         `SELECT a.name, b.posted, t.posted AS now, ledger.effective_balance(a.name, now()) AS effective
-           FROM ledger.accounts a, ledger.balance_at_offset(a.handle, 5) b, ledger.balance_at(a.name, now()) t
+           FROM ledger.accounts a, ledger.balance_at_offset(a.handle, 5) b, ledger.posting_balance_at(a.name, now()) t
           WHERE a.name IN ('Alice', 'Bob') ORDER BY a.name`,
       );
       expect(then).toEqual([

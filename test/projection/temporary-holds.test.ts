@@ -142,7 +142,7 @@ describe.each(KINDS)('the balances of two partitions in SQL (%s)', (kind) => {
       { id: 'hold', change: '0.00', pending_change: '5.00' },
     ]);
     const past = await database.query(
-      `SELECT DISTINCT debits_pending = 0 AS is_zero FROM ledger_0.batches b, ledger.balance_at('Alice', b.time)
+      `SELECT DISTINCT debits_pending = 0 AS is_zero FROM ledger_0.batches b, ledger.posting_balance_at('Alice', b.time)
         WHERE b.time < (SELECT time FROM ledger.transfer_history WHERE id = 'hold')`,
     );
     expect(past.rows).toEqual([{ is_zero: 't' }]);

@@ -99,7 +99,9 @@ async function expectAgreement(account: string, by: string, time_zone: string): 
     const past = { by, time_zone, before: DAYS[i + 1]! };
     const oneDay = { by, time_zone, from: day, to: past.before };
     const sql =
-      by === 'posting' ? 'posted FROM ledger.balance_before($1, $2)' : 'ledger.effective_balance_before($1, $2)';
+      by === 'posting'
+        ? 'posted FROM ledger.posting_balance_before($1, $2)'
+        : 'ledger.effective_balance_before($1, $2)';
     const figures = [before(single).at(-1)?.balance ?? '0.00', before(grouped).at(-1)?.balance ?? '0.00'];
     if (isReadSingly(i, zone))
       figures.push(

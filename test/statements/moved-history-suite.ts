@@ -17,6 +17,7 @@ export function movedHistoryTests(): void {
   });
 
   describe('the kind of time', kindOfTime);
+  describe('ranges and SQL', rangesAndSql);
   describe('zones', zones);
 }
 
@@ -60,7 +61,9 @@ function kindOfTime(): void {
       channel.close();
     }
   });
+}
 
+function rangesAndSql(): void {
   test('the client uses the effective time for a range, and the order of the log without one', async () => {
     await runLine('send 1 --id older --ledger USD --from till --to tips --effective-time 2024-05-20');
     const ids = async (filter: object) =>
@@ -70,6 +73,19 @@ function kindOfTime(): void {
     expect(await ids({ fromTime: '2024-05-01' })).toEqual(['older', 'old']);
     expect(await ids({ fromTime: '2024-05-01', by: 'posting' })).toEqual(['old', 'older']);
     await expect(ids({ fromOffset: 0, toTime: '2024-06-02' })).rejects.toThrow('set by to posting');
+  });
+
+  test('SQL uses the effective time, unless a function or an argument names the posting time', async () => {
+    const { rows } = await node.client.sql(`SELECT
+      (SELECT b::text FROM balance_before('fees', '2024-06-02') b),
+      (SELECT posted FROM balance_at('fees', '2024-06-02T00:00Z')),
+      (SELECT posted FROM daily_balances('fees', '2024-06-01', '2024-06-02')),
+      (SELECT posted FROM posting_balance_before('fees', '2024-06-02')),
+      (SELECT posted FROM posting_balance_at('fees', '2200-01-01')),
+      (SELECT posted FROM daily_balances('fees', '2024-06-01', '2024-06-02', by_time => 'posting'))`);
+    expect(rows).toEqual([
+      [expect.stringMatching(/^\(0(\.00)?,9\.00,,,9\.00,\)$/), '9.00', '9.00', null, '9.00', '0.00'],
+    ]);
   });
 
   test('a page token does not continue a list by the other kind of time', async () => {

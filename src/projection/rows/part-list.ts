@@ -1,13 +1,7 @@
 /** Keeps the list of the parts of `ledger.transfers`, and notices parts that were detached or dropped by hand. */
 import { type Queries } from '../database';
 import { OFFSETS_PER_SPAN } from '../schema/migrations/name-groups';
-import {
-  IS_MISSING_SQL,
-  isAttachedSql,
-  type ListedPart,
-  MISSING_PART_ADVICE,
-  partListSql,
-} from '../schema/migrations/part-list';
+import { IS_MISSING_SQL, isAttachedSql, type ListedPart, partListSql } from '../schema/migrations/part-list';
 
 /** The size of the parts of the releases that kept no list. */
 const OFFSETS_PER_UNLISTED_PART = 2 ** 21;
@@ -93,6 +87,7 @@ function isCovered({ first, end }: ListedPart, attached: readonly ListedPart[]):
 
 function missingPartError({ name, first, end }: ListedPart): Error {
   return new Error(
-    `The part ${name} of the history, FROM (${first}) TO (${end}), was detached or dropped. ${MISSING_PART_ADVICE}`,
+    `The part ${name} of the history, FROM (${first}) TO (${end}), was detached or dropped. ` +
+      'Attach it again, or run "ledger-node rebuild-projection". See "A missing part" in docs/postgres.md.',
   );
 }

@@ -1259,9 +1259,11 @@ CREATE OR REPLACE FUNCTION ledger.balance_at(account_name text, moment timestamp
  LANGUAGE sql
  STABLE PARALLEL SAFE ROWS 1
 AS $function$
-  SELECT b.debits_posted, b.credits_posted, b.debits_pending, b.credits_pending, b.credits_posted - b.debits_posted, b.as_of_offset
-    FROM ledger.accounts a, ledger.totals_at(a.handle, moment, 9007199254740991, ledger.offset_at(moment, 0), 9007199254740991, false) b
-   WHERE a.name = account_name AND (a.opened_at <= moment OR b.debits_posted + b.credits_posted + b.debits_pending + b.credits_pending > 0)
+  SELECT t.debits, t.credits, NULL::numeric, NULL::numeric, t.credits - t.debits, NULL::bigint
+    FROM ledger.accounts a, ledger.totals_at(a.handle, moment, 9007199254740991, ledger.offset_at(moment, 0), 9007199254740991, true) b,
+         ledger.dated_totals_until(a.handle, true, moment) counted, ledger.dated_totals_until(a.handle, false, moment) recorded,
+         LATERAL (SELECT b.debits_posted + counted.debits - recorded.debits, b.credits_posted + counted.credits - recorded.credits) t (debits, credits)
+   WHERE a.name = account_name AND (a.opened_at <= moment OR t.debits + t.credits > 0)
 $function$;
 
 CREATE OR REPLACE FUNCTION ledger.balance_at_offset(of_account bigint, at_offset bigint)
@@ -1357,7 +1359,7 @@ BEGIN
 END
 $function$;
 
-CREATE OR REPLACE FUNCTION ledger.daily_balances(pattern text, from_day date, to_day date, time_zone text DEFAULT ''::text, by_time text DEFAULT 'posting'::text)
+CREATE OR REPLACE FUNCTION ledger.daily_balances(pattern text, from_day date, to_day date, time_zone text DEFAULT ''::text, by_time text DEFAULT 'effective'::text)
  RETURNS TABLE(day date, ledger text, posted numeric)
  LANGUAGE plpgsql
  STABLE PARALLEL SAFE STRICT
@@ -1400,7 +1402,7 @@ BEGIN
           cardinality(segments), '*' = ANY (segments) AND to_regnamespace('ledger_1') IS NOT NULL;
   RETURN QUERY
   SELECT d.day, a.code, round(coalesce(sum(CASE WHEN by_time = 'effective' THEN ledger.effective_balance_before(a.name, d.ends_at)
-                                                ELSE (SELECT b.posted FROM ledger.balance_before(a.name, d.ends_at) b) END), 0), l.scale)
+                                                ELSE (SELECT b.posted FROM ledger.posting_balance_before(a.name, d.ends_at) b) END), 0), l.scale)
     -- Where clocks skip or repeat midnight, the next day begins at the earlier of these two moments.
     FROM (SELECT from_day + n AS day, z.code,
                  least((from_day + n + 1)::timestamp AT TIME ZONE z.name,
@@ -1503,14 +1505,50 @@ AS $function$
    WHERE ledger.require_history(moment)
 $function$;
 
+CREATE OR REPLACE FUNCTION ledger.posting_balance_at(account_name text, moment timestamp with time zone)
+ RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
+ LANGUAGE sql
+ STABLE PARALLEL SAFE ROWS 1
+AS $function$
+  SELECT b.debits_posted, b.credits_posted, b.debits_pending, b.credits_pending, b.credits_posted - b.debits_posted, b.as_of_offset
+    FROM ledger.accounts a, ledger.totals_at(a.handle, moment, 9007199254740991, ledger.offset_at(moment, 0), 9007199254740991, false) b
+   WHERE a.name = account_name AND (a.opened_at <= moment OR b.debits_posted + b.credits_posted + b.debits_pending + b.credits_pending > 0)
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.posting_balance_before(account_name text, moment date)
+ RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT * FROM ledger.posting_balance_before(account_name, ledger.time_of(account_name, to_char(moment::timestamp, 'YYYY-MM-DD')))
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.posting_balance_before(account_name text, moment text)
+ RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT * FROM ledger.posting_balance_before(account_name, ledger.time_of(account_name, moment))
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.posting_balance_before(account_name text, moment timestamp with time zone)
+ RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
+ LANGUAGE plpgsql
+ STABLE PARALLEL SAFE ROWS 1
+AS $function$
+BEGIN
+  RETURN QUERY SELECT * FROM ledger.posting_balance_at(account_name, moment - interval '1 microsecond');
+END
+$function$;
+
 CREATE OR REPLACE FUNCTION ledger.refuse_retired()
  RETURNS boolean
  LANGUAGE plpgsql
  STABLE PARALLEL SAFE
 AS $function$
 BEGIN
-  RAISE EXCEPTION 'The history before % was retired from this database. Ask about a later time. Older history is in the log or its archive, from which a node without --history-retention fills an empty database. See "Retire closed periods" in docs/projection.md.',
-    to_char(ledger.retired_before() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"') USING ERRCODE = 'LN002';
+  RAISE EXCEPTION 'The history before % was retired from this database. Ask about a later time. Older history is in the log or its archive, from which a node without --history-retention fills an empty database. See "Retire closed periods" in docs/postgres.md.',
+    to_char(ledger.retired_before() AT TIME ZONE 'UTC0', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"') USING ERRCODE = 'LN002';
 END
 $function$;
 
@@ -1535,7 +1573,7 @@ CREATE OR REPLACE FUNCTION ledger.require_part(name text)
 AS $function$
 BEGIN
   IF NOT EXISTS (SELECT FROM pg_partition_ancestors(to_regclass('ledger.' || quote_ident(name))) ancestor WHERE ancestor = 'ledger.transfers'::regclass) THEN
-    RAISE EXCEPTION 'The part ledger.% of the history was detached or dropped. Attach it again, or run "ledger-node rebuild-projection". See "A missing part" in docs/projection.md.', name
+    RAISE EXCEPTION 'The part ledger.% of the history was detached or dropped. Attach it again, or run "ledger-node rebuild-projection". See "A missing part" in docs/postgres.md.', name
       USING ERRCODE = 'LN001';
   END IF;
   IF starts_with(name, 'transfers_kept_') THEN

@@ -36,6 +36,7 @@ import { STATEMENTS_MIGRATION } from './migrations/statements';
 import { WAITING_READERS_MIGRATION } from './migrations/waiting-readers';
 import { WAITS_IN_TRANSACTIONS_MIGRATION } from './migrations/waits-in-transactions';
 import { WAITS_ON_REPLICAS_MIGRATION } from './migrations/waits-on-replicas';
+import { EFFECTIVE_DEFAULT_MIGRATION } from './migrations/effective-default';
 import { TIME_ZONES_MIGRATION } from './migrations/time-zones';
 
 interface SchemaStep {
@@ -226,6 +227,7 @@ export function schemaSteps(persistence: Database['persistence']): readonly Sche
     { name: 'retired history', sql: RETIRED_HISTORY_MIGRATION },
     { name: 'views of the kept history', sql: KEPT_VIEWS_MIGRATION },
     { name: 'time zones of ledgers', sql: TIME_ZONES_MIGRATION },
+    { name: 'effective time by default', sql: EFFECTIVE_DEFAULT_MIGRATION },
   ];
   if (persistence === 'LOGGED') return steps;
   return steps.map(({ name, sql }) => ({ name, sql: withUnloggedTables(sql) }));

@@ -6,6 +6,7 @@
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
 import { appliedVersion, SCHEMA_LOCK_SQL } from './migrate';
 import { SCHEMA_VERSION } from './schema';
+import { effectiveTotalsSql } from './migrations/effective-default';
 import { balanceAtMomentSql, effectiveBalanceSql } from './migrations/shifted-records';
 import { eventsViewsSql, isWholeSql, KEPT_VIEW_PREFIX, keptViewsSql } from './migrations/kept-views';
 import { keepingAccessRules, runViewsAsCaller } from './access-rules';
@@ -60,6 +61,7 @@ const COPIED_FUNCTIONS = [
   'wait_for_offset',
   'balance_before',
   'effective_balance_before',
+  'posting_balance_before',
   'daily_balances',
   'time_in_zone',
   'require_whole_history',
@@ -285,8 +287,13 @@ LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
 $function$;
 CREATE OR REPLACE FUNCTION ledger.balance_at(account_name text, moment timestamptz) RETURNS ${totalsTableTypeSql}
 LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
+  ${joinPartitionSql(effectiveTotalsSql, '\n  UNION ALL ')}
+$function$;
+CREATE OR REPLACE FUNCTION ledger.posting_balance_at(account_name text, moment timestamptz) RETURNS ${totalsTableTypeSql}
+LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
   ${joinPartitionSql(balanceAtMomentSql, '\n  UNION ALL ')}
 $function$;
+GRANT EXECUTE ON FUNCTION ledger.posting_balance_at(text, timestamptz), ledger.posting_balance_before(text, timestamptz) TO PUBLIC;
 CREATE OR REPLACE FUNCTION ledger.effective_balance(account_name text, moment timestamptz) RETURNS numeric
 LANGUAGE sql STABLE PARALLEL SAFE AS $function$
   ${joinPartitionSql(effectiveBalanceSql, '\n  UNION ALL ')}

@@ -157,7 +157,7 @@ describe('shifted times', () => {
       const call = `($1, ${timestampSql('$2')})`;
       const sql =
         by === 'posting'
-          ? `SELECT posted FROM ledger.balance_at${call}`
+          ? `SELECT posted FROM ledger.posting_balance_at${call}`
           : `SELECT ledger.effective_balance${call} AS posted`;
       for (const name of [...names, ...names.map(() => 'bank')]) {
         const time = someTime(entriesOf(name));

@@ -10,7 +10,7 @@ import { accountNameSql, REQUESTED_AMOUNT_SQL } from './statements';
 /** The SQLSTATE of a statement that needs a missing part. */
 export const MISSING_PART_CODE = 'LN001';
 
-export const MISSING_PART_ADVICE =
+const MISSING_PART_ADVICE =
   'Attach it again, or run "ledger-node rebuild-projection". See "A missing part" in docs/projection.md.';
 
 /** A part with the offsets from `first` up to, but not including, `end`. */

@@ -46,7 +46,7 @@ const OFFSET_CHECK_SQL = `IF at_offset < ledger.first_kept_offset() - 1 THEN
   END IF;`;
 
 /** A query of the catalog uses the transaction's snapshot, whereas a query of the parent table finds the newest parts. */
-const SNAPSHOT_CHECK_SQL = `
+export const SNAPSHOT_CHECK_SQL = `
   IF starts_with(name, '${KEPT_PART_PREFIX}') THEN
     IF NOT EXISTS (SELECT FROM pg_class WHERE oid = to_regclass('ledger.' || quote_ident(name))) THEN
       RAISE EXCEPTION 'History was retired after this transaction began. Repeat the transaction.'
@@ -58,6 +58,13 @@ export function isShownSql(row: string): string {
   return `(greatest(${row}.time, ${row}.effective_time) < (SELECT ledger.retired_before())) IS NOT TRUE`;
 }
 
+export const REFUSE_RETIRED_SQL = `CREATE FUNCTION ledger.refuse_retired() RETURNS boolean LANGUAGE plpgsql STABLE PARALLEL SAFE AS $function$
+BEGIN
+  RAISE EXCEPTION 'The history before % was retired from this database. ${RETIRED_ADVICE}',
+    to_char(ledger.retired_before() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"') USING ERRCODE = '${RETIRED_CODE}';
+END
+$function$;`;
+
 export const RETIRED_HISTORY_MIGRATION = `
 ${NOTHING_RETIRED_SQL}
 COMMENT ON FUNCTION ledger.retired_before() IS 'The history before this time was retired. Null if nothing was.';
@@ -65,12 +72,7 @@ COMMENT ON FUNCTION ledger.swept_before() IS 'Equals retired_before() once the n
 COMMENT ON FUNCTION ledger.first_kept_offset() IS 'All rows from this offset on exist.';
 COMMENT ON FUNCTION ledger.retired_closes() IS 'The retired closes whose balances are kept, with the offsets of their moments.';
 
-CREATE FUNCTION ledger.refuse_retired() RETURNS boolean LANGUAGE plpgsql STABLE PARALLEL SAFE AS $function$
-BEGIN
-  RAISE EXCEPTION 'The history before % was retired from this database. ${RETIRED_ADVICE}',
-    to_char(ledger.retired_before() AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS.US"Z"') USING ERRCODE = '${RETIRED_CODE}';
-END
-$function$;
+${REFUSE_RETIRED_SQL}
 
 CREATE FUNCTION ledger.require_history(moment timestamptz) RETURNS boolean LANGUAGE plpgsql STABLE PARALLEL SAFE AS $function$
 BEGIN

@@ -44,7 +44,7 @@ export function effectiveBalanceSql(schema: string, partition: number): string {
     FROM ${schema}.accounts a, ${totalsAtMomentSql(schema, partition, true)} b WHERE a.name = account_name`;
 }
 
-function totalsAtMomentSql(schema: string, partition: number, onlyUndated: boolean): string {
+export function totalsAtMomentSql(schema: string, partition: number, onlyUndated: boolean): string {
   return `${schema}.totals_at(a.handle, moment, ${LAST_OFFSET}, ${schema}.offset_at(moment, ${partition}), ${LAST_OFFSET}, ${onlyUndated})`;
 }
 
