@@ -118,7 +118,7 @@ def test_a_report_in_a_base_currency(client: Client) -> None:
         client.report("EUR", rates={})
     with pytest.raises(TypeError, match=r"rates\['JPY'\]"):
         client.report("EUR", rates={"JPY": 0.0061})  # type: ignore[dict-item]
-    with pytest.raises(ValueError, match="at least one"):
+    with pytest.raises(ValueError, match="ledgers is empty"):
         client.report("EUR", ledgers=[])
 
 

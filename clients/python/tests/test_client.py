@@ -139,7 +139,7 @@ class ClientTest(unittest.TestCase):
             self.assertEqual(microseconds(day, zone), microseconds(datetime(2025, 6, 1, 4, tzinfo=UTC)))
         calls: list[Callable[[], object]] = [
             lambda: c.transfer("a", "b", 1, effective_time=day, time_zone="Mars"),
-            lambda: c.balance("a", at=day, time_zone="Mars"),
+            lambda: c.balance("a", before=day, time_zone="Mars"),
             lambda: c.totals("USD", "a", before=day, time_zone="Mars"),
             lambda: list(c.statement("a", since=day, time_zone="Mars")),
             lambda: list(c.transfers("a", before=day, time_zone="Mars")),
