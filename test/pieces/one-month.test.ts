@@ -187,7 +187,9 @@ const HTTP_READERS: Readers = {
 };
 
 async function valueOf(sql: string, ...parameters: string[]): Promise<string> {
-  return (await node.client.sql(`SELECT coalesce((${sql}), 0)`, { parameters })).rows[0]![0]!;
+  await node.catchUp();
+  const { rows } = await node.projection.reads.query(`SELECT coalesce((${sql}), 0)::text AS value`, parameters);
+  return rows[0]!['value']!;
 }
 
 const OTHER_READERS: Readers = {
