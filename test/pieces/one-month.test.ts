@@ -270,7 +270,8 @@ test(`after a retirement, they agree or fail with that reason (${REPEAT})`, asyn
   await bookMonth(3);
   await closeAndAsk(2);
   for (const books of BOOKS) {
-    const refused = await askForMonth(books, random.below(2));
+    // Both ends of this month are closes, whose balances are kept.
+    const refused = await askForMonth(books, 1);
     expect(refused).toContain('statement');
     for (const reader of ['balance', 'totals', 'report', 'close', 'sqlBalance']) expect(refused).not.toContain(reader);
   }
