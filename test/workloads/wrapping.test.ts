@@ -44,6 +44,7 @@ const NOT_OF_TRANSFERS = [
   'account_not_found',
   'limit_violated',
   'setting_locked',
+  'spending_limit_dropped',
   'grant_invalid',
   'too_many_grants',
   'source_unlimited',

@@ -32,11 +32,6 @@ export const IMPORT_REASONS = {
     'A `ledger shell` script stopped at its first failure, or ended inside a transaction.',
     'Correct the reported line. The commands before it were applied, except those in an uncommitted transaction.',
   ],
-  RESULT_TOO_LARGE: [
-    undefined,
-    'The result of an SQL statement does not fit in one response, so the CSV is incomplete.',
-    'Read the result in parts, or export it with `ledger transfers --output csv`.',
-  ],
   INTERRUPTED: [
     undefined,
     'An import or a long listing was interrupted before it finished.',

@@ -1,6 +1,6 @@
 import {
   type AccountChange,
-  type AccountInput,
+  type AccountInput, type AccountView,
   type BatchTransfer,
   ClientReason,
   type LedgerClient,
@@ -11,6 +11,7 @@ import {
 import { resultInfo } from '../../../ledger/commands/result-codes';
 import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
 import { UsageError } from '../terminal';
+import { lookUpAccounts } from './account-lookup';
 import { type RowUnit } from './input-chunks';
 import { PackableRows } from './packable-rows';
 import { type Call, PartitionOrder } from './partition-order';
@@ -118,8 +119,10 @@ export class RowSender implements RowSink {
 
   /** Sets the controls that the accounts of the successful rows still lack, and returns the final results. */
   private async setControls(results: RowResult[]): Promise<RowResult[]> {
+    const locked = results.flatMap(({ row: { account, controls } }) => (account && controls?.lock && controls.lock !== 'all' ? account.name : []));
+    const present = await lookUpAccounts(this.client, locked);
     const updates = results.flatMap(({ row, result }, at) =>
-      result === 'ok' ? this.controlChangesOf(row).map((change) => ({ at, row, change })) : [],
+      result === 'ok' ? this.controlChangesOf(row, present.get(row.account?.name ?? '')).map((change) => ({ at, row, change })) : [],
     );
     if (updates.length === 0) return results;
     const outcomes = await this.client.updateAccounts(updates.map(({ change }) => change));
@@ -130,7 +133,7 @@ export class RowSender implements RowSink {
     return results;
   }
 
-  private controlChangesOf({ account, controls: { lock, ...controls } = {} }: ImportRow): AccountChange[] {
+  private controlChangesOf({ account, controls: { lock, ...controls } = {} }: ImportRow, present: AccountView | undefined): AccountChange[] {
     if (!account) return [];
     const { name, spendingLimits } = account;
     const settings = {
@@ -138,10 +141,11 @@ export class RowSender implements RowSink {
       ...(this.setsOnlyControls && spendingLimits && { spendingLimits, replaceLimits: true }),
     };
     const changes: AccountChange[] = Object.keys(settings).length > 0 ? [{ account: name, ...settings }] : [];
-    // A change locks the settings that it names, or all if it names none.
+    // A change locks the settings that it names, or all if it names none. A lock must not lift what the row leaves out.
+    const ownLimits = present?.spendingLimitsFromChart ? undefined : present?.spendingLimits;
     const named = {
-      freeze: { frozen: controls.frozen ?? 'none' },
-      limits: { spendingLimits: spendingLimits ?? 'default' },
+      freeze: { frozen: controls.frozen ?? present?.frozen ?? 'none' },
+      limits: { spendingLimits: spendingLimits ?? ownLimits ?? 'default' },
       all: {},
     } as const;
     return lock ? [...changes, { account: name, ...named[lock], locked: true }] : changes;
