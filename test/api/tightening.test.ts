@@ -38,7 +38,8 @@ async function newBooks() {
     payment: (from, to, amount) => ({ debitAccount: full(from), creditAccount: full(to), amount, ledger: code }),
     chart: (entries, replaceLimits = false): Promise<string> => {
       const accounts = entries.map((entry) => ({ ...entry, pattern: full(entry.pattern), type: 'liability' }));
-      const refusal = (error: Error & { reason: string }) => (error.reason === 'CHART_INVALID' ? error.message : Promise.reject(error));
+      const refusal = (error: Error & { reason: string }) =>
+        error.reason === 'CHART_INVALID' ? error.message : Promise.reject(error);
       return client.accounting.setChart(code, { accounts, replaceLimits }).then(() => 'ok', refusal);
     },
   };

@@ -1,6 +1,7 @@
 import {
   type AccountChange,
-  type AccountInput, type AccountView,
+  type AccountInput,
+  type AccountView,
   type BatchTransfer,
   ClientReason,
   type LedgerClient,
@@ -119,10 +120,14 @@ export class RowSender implements RowSink {
 
   /** Sets the controls that the accounts of the successful rows still lack, and returns the final results. */
   private async setControls(results: RowResult[]): Promise<RowResult[]> {
-    const locked = results.flatMap(({ row: { account, controls } }) => (account && controls?.lock && controls.lock !== 'all' ? account.name : []));
+    const locked = results.flatMap(({ row: { account, controls } }) =>
+      account && controls?.lock && controls.lock !== 'all' ? account.name : [],
+    );
     const present = await lookUpAccounts(this.client, locked);
     const updates = results.flatMap(({ row, result }, at) =>
-      result === 'ok' ? this.controlChangesOf(row, present.get(row.account?.name ?? '')).map((change) => ({ at, row, change })) : [],
+      result === 'ok'
+        ? this.controlChangesOf(row, present.get(row.account?.name ?? '')).map((change) => ({ at, row, change }))
+        : [],
     );
     if (updates.length === 0) return results;
     const outcomes = await this.client.updateAccounts(updates.map(({ change }) => change));
@@ -133,7 +138,10 @@ export class RowSender implements RowSink {
     return results;
   }
 
-  private controlChangesOf({ account, controls: { lock, ...controls } = {} }: ImportRow, present: AccountView | undefined): AccountChange[] {
+  private controlChangesOf(
+    { account, controls: { lock, ...controls } = {} }: ImportRow,
+    present: AccountView | undefined,
+  ): AccountChange[] {
     if (!account) return [];
     const { name, spendingLimits } = account;
     const settings = {
