@@ -151,6 +151,21 @@ function strictChart(version: number): History {
   return historyOf('a strict chart', ledger);
 }
 
+function timeZones(version: number): History {
+  const ledger = new LedgerUnderTest(undefined, version);
+  ledger.time = START_TIME;
+  ledger.do(...new RequestDrawer(new SeededRandom(1), ledger.state).setup());
+  for (const [code, timeZone] of [
+    ['USD', 'Asia/Tokyo'],
+    ['USD', 'Asia/Tokyo'],
+    ['USD', 'UTC'],
+    ['USD', ''],
+    ['NONE', 'UTC'],
+  ] as const)
+    ledger.do({ kind: 'set_time_zone', ledger: code, timeZone });
+  return historyOf('time zones', ledger);
+}
+
 /** Forced posts of holds that ended before and after an upgrade from version 5, and of reserved names. */
 function forcedPosts(version: number): History {
   const [ledger, facts] = [new LedgerUnderTest(undefined, CONTROLS_VERSION), { isPartitioned: true }];
@@ -291,6 +306,6 @@ export async function historiesOf(version: number): Promise<History[]> {
     ...(hasPartitions ? [silentPayee(version), await races(version, seed), await races(version, seed + 1)] : []),
     ...(version >= GRANTS_VERSION ? await credits(version, seed) : []),
     ...(version >= WIDE_SENDS_VERSION ? [oversizedSend(version)] : []),
-    ...(version >= CONSUMER_SETTINGS_VERSION ? [consumers(version, seed)] : []),
+    ...(version >= CONSUMER_SETTINGS_VERSION ? [consumers(version, seed), timeZones(version)] : []),
   ];
 }

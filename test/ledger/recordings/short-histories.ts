@@ -513,6 +513,8 @@ const TENANT = { guard: { obeysLocks: true } };
 const MANY_NAMES = Array.from({ length: 1_001 }, (_, i) => `n${i}`);
 
 const LOCKS_AND_NOTES: ShortHistory[] = [
+  single(10, 'a second freeze', change({ frozen: 'debits' }), change({ frozen: 'credits', keptSide: 'debits' })),
+  single(10, 'limits that keep the others', change({ ...LIMITS, guard: { keepsLimits: true } })),
   single(9, 'the close of a locked account', change({ limitsLocked: true }), change({ closed: true, ...TENANT })),
   single(
     9,
