@@ -556,7 +556,7 @@ export const listOptions = optionsOf<ListOptions>({
   maxAvailable: filled(amount),
   order: oneOf('posted', '-posted', 'available', '-available'),
   grants: flag,
-  overdrawn: flag,
+  overdrawn: defined(flag),
   unswept: flag,
   withLateChanges: flag,
   labels: filled(labels),

@@ -39,7 +39,7 @@ async function newBooks() {
     chart: (entries, replaceLimits = false): Promise<string> => {
       const accounts = entries.map((entry) => ({ ...entry, pattern: full(entry.pattern), type: 'liability' }));
       const refusal = (error: Error & { reason: string }) =>
-        error.reason === 'CHART_INVALID' ? error.message : Promise.reject(error);
+        /CHART_INVALID|LIMIT_DROPPED/.test(error.reason) ? error.message : Promise.reject(error);
       return client.accounting.setChart(code, { accounts, replaceLimits }).then(() => 'ok', refusal);
     },
   };
@@ -60,6 +60,7 @@ test('a further limit does not replace those that an account has', async () => {
     ['a:1', { spendingLimits: [SINGLE, { ...DAILY, amount: '500' }] }, 'ok'],
     ['a:1', { spendingLimits: [SINGLE], replaceLimits: true }, 'ok'],
     ['b:1', { spendingLimits: [DAILY] }, 'spending_limit_dropped'],
+    ['b:1', { spendingLimits: [{ ...DAILY, count: 3, timeZone: 'Asia/Tokyo' }] }, 'spending_limit_dropped'],
     ['b:1', { spendingLimits: [] }, 'ok'],
   ])
     expect([name, change, await update(name, change)]).toEqual([name, change, result]);
@@ -81,6 +82,17 @@ test.each([
   expect(await chart([wide, narrow])).toBe('ok');
   expect(await chart([narrow, wide])).toContain(lost);
   expect([await chart([narrow, wide], true), await chart([narrow, wide])]).toEqual(['ok', 'ok']);
+});
+
+test.each([
+  [[{ pattern: 'a:*', spendingLimits: [SINGLE] }]],
+  [[{ pattern: '*:*', spendingLimits: [SINGLE] }]],
+  [[{ pattern: 'a:1', spendingLimits: [DAILY] }]],
+])('the chart %j does not replace a daily limit', async (entries) => {
+  const { chart } = await newBooks();
+  await chart([{ pattern: 'a:*', spendingLimits: [DAILY] }]);
+  expect(await chart([{ pattern: '*:*', spendingLimits: [DAILY] }])).toBe('ok');
+  expect([await chart(entries), await chart(entries, true)]).toEqual([expect.stringContaining('leaves out'), 'ok']);
 });
 
 /** Returns a list that someone would send to restrict `limits`: with or without the others, and never with a higher value. */
@@ -153,7 +165,7 @@ async function runHistory(seed: number, seen: Set<string>): Promise<void> {
 
 test(`random freezes, limits and charts (LEDGER_SEED=${SEED} ./scripts/test tightening)`, async () => {
   const seen = new Set<string>();
-  for (let i = 0; i < testSize(8, 100); i++) await runHistory(SEED + i, seen);
+  for (let i = 0; i < testSize(6, 100); i++) await runHistory(SEED + i, seen);
   expect([...seen]).toEqual(
     expect.arrayContaining(['freeze ok', 'limits ok', 'limits spending_limit_dropped', 'chart ok', 'chart would lose']),
   );

@@ -225,7 +225,10 @@ function accounts(): void {
       accounts: [{ pattern: wallet, type: 'liability', spending_limits: [{ count: 0, per: 'day' }] }],
     });
     const chart = await command('chart show --ledger EUR');
-    await client.accounting.setChart('EUR', { accounts: [] });
+    expect(await http('POST /ledgers/EUR/chart', { accounts: [{ pattern: wallet, type: 'liability' }] })).toMatchObject(
+      { code: 'spending_limit_dropped' },
+    );
+    await client.accounting.setChart('EUR', { accounts: [], replaceLimits: true });
     await command('chart set -', chart);
     expect(await http(`PATCH /accounts/${wallet}`, { spending_limits: [] })).toMatchObject({
       status: 422,

@@ -226,8 +226,8 @@ scenarios:
   does not undo a later freeze when it retries an update:
     - { call: update, account: $shop, frozen: debits }
     - event: responses are lost
-    - { call: update, account: $shop, frozen: credits, as: update }
-    - { until: { settings: $shop }, is: { frozen: credits } }
+    - { call: update, account: $shop, frozen: none, dailyLimit: '5', as: update }
+    - { until: { settings: $shop }, is: { spending_limits: { limits: [{ per: day }] } } }
     - freeze: $shop
     - event: connections are reset
     - finish: update

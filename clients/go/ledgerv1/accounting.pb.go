@@ -673,7 +673,7 @@ type SetChartRequest struct {
 	Strict bool `protobuf:"varint,2,opt,name=strict,proto3" json:"strict,omitempty"`
 	// At most 500. The first matching entry applies.
 	Accounts []*ChartEntrySpec `protobuf:"bytes,3,rep,name=accounts,proto3" json:"accounts,omitempty"`
-	// Allows an entry to take accounts away from another one without repeating its limits and its lock.
+	// Allows the chart to drop spending limits, and an entry to hide the limits or the lock of a later one.
 	ReplaceLimits bool `protobuf:"varint,4,opt,name=replace_limits,json=replaceLimits,proto3" json:"replace_limits,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

@@ -56,6 +56,8 @@ export function requestBody<Shape extends Record<string, z.ZodType>>(
     .meta({ ...(description !== undefined && { description }), ...(required && { required }) });
   const parse = (value: unknown, where = 'here'): z.output<typeof validator> => {
     const object = asObject(value);
+    if (object['dry_run'] === null && allowedFields.has('dry_run'))
+      throw invalidJson('dry_run must be true or false, not null. Nothing was done.');
     const result = validator.safeParse(withoutNulls(object, shape));
     if (!result.success) throw errorOfIssue(result.error.issues[0]!);
     const unknownName = Object.keys(object).find((field) => !allowedFields.has(field));

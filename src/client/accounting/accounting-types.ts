@@ -63,7 +63,7 @@ export interface ChartInput {
   readonly strict?: boolean;
   /** The chart's entries, at most 500. If several entries match an account, the first applies. */
   readonly accounts: readonly ChartEntryInput[];
-  /** Allows an entry to take accounts away from another one without repeating its limits and its lock. */
+  /** Allows the chart to drop spending limits, and an entry to hide the limits or the lock of a later one. */
   readonly replaceLimits?: boolean;
 }
 

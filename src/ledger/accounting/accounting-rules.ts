@@ -15,7 +15,7 @@ import {
   type SetTimeZoneCommand,
 } from './accounting-commands';
 import { type ClosedPeriod, StoredChart } from './accounting-table';
-import { ACCOUNT_TYPES, isValidChart } from './chart';
+import { ACCOUNT_TYPES, Chart, dropsChartLimit, isValidChart } from './chart';
 import { type Guarded } from '../commands/commands';
 
 export const MAX_CLOSED_PERIODS = 10_000;
@@ -62,6 +62,8 @@ export class AccountingRules {
     const isCopy = command.revision !== 0;
     if (chart && (isCopy ? command.revision <= chart.revision : isSameChart(command, chart))) return 'replayed';
     if (command.guard?.obeysLocks && this.breaksLock(command, chart)) return ResultCode.SETTING_LOCKED;
+    if (chart && !isCopy && command.guard?.keepsLimits && dropsChartLimit(chart, new Chart(command)))
+      return ResultCode.SPENDING_LIMIT_DROPPED;
     // Rows of the limit table are never freed, so reuse them where possible. A new entry reuses a row with equal limits
     // from the ledger's defaults or from the previous chart.
     const rows = new Set([ledger.defaultLimits, ...(chart?.limitRows ?? [])]);

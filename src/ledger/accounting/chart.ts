@@ -3,8 +3,8 @@
  * opened.
  */
 import { MAX_MINOR } from '../commands/amounts';
-import { type SpendingLimit } from '../spending/spending-limits';
-import { isNamePattern, PatternList } from './name-pattern';
+import { dropsSpendingLimit, type SpendingLimit } from '../spending/spending-limits';
+import { isNamePattern, mayOverlap, PatternList, SEPARATOR, sharedName } from './name-pattern';
 
 /** The account types, in the order of `ledger.v1.AccountType`, whose numbers start at 1. */
 export const ACCOUNT_TYPES = ['asset', 'liability', 'equity', 'income', 'expense'] as const;
@@ -55,6 +55,24 @@ export class Chart implements ChartDefinition {
   entryOf(name: string): ChartEntry | undefined {
     return this.entries[this.indexOf(name)];
   }
+}
+
+/** Whether some name would lose a spending limit if `next` replaced `present`. */
+export function dropsChartLimit(present: Chart, next: Chart): boolean {
+  const others = next.entries.map(({ pattern, spendingLimits = [] }) => ({
+    segments: pattern.split(SEPARATOR),
+    spendingLimits,
+  }));
+  return present.entries.some(({ pattern, spendingLimits: limits = [] }, index) => {
+    if (limits.length === 0) return false;
+    const own = pattern.split(SEPARATOR);
+    const losers = others.filter(
+      ({ segments, spendingLimits }) => mayOverlap(own, segments) && dropsSpendingLimit(limits, spendingLimits),
+    );
+    return [pattern, ...new Set(losers.map(({ segments }) => sharedName(own, segments)))].some(
+      (name) => present.indexOf(name) === index && dropsSpendingLimit(limits, next.entryOf(name)?.spendingLimits ?? []),
+    );
+  });
 }
 
 type DefaultLimits = Pick<ChartEntry, 'defaultMinBalance' | 'defaultMaxBalance'>;

@@ -23,6 +23,11 @@ export function mayOverlap(a: readonly string[], b: readonly string[]): boolean 
   );
 }
 
+/** Returns a name that stands for all that match both patterns, because only a `*` matches a `*`. The patterns must overlap. */
+export function sharedName(a: readonly string[], b: readonly string[]): string {
+  return a.map((segment, i) => (segment === WILDCARD ? b[i] : segment)).join(SEPARATOR);
+}
+
 const [SEPARATOR_BYTE, WILDCARD_BYTE] = [SEPARATOR.charCodeAt(0), WILDCARD.charCodeAt(0)];
 
 /** Matches a stored name without decoding it. Both the pattern and the name are in UTF-8. */

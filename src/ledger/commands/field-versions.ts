@@ -8,6 +8,7 @@ import { maxLegsOf } from '../splits/split';
 import {
   type CreateLedgerCommand,
   type DecideCrossTransferCommand,
+  type Guarded,
   type LabelTransferCommand,
   type OpenAccountCommand,
   type ReferringCommand,
@@ -101,7 +102,8 @@ export function versionOfUpdate(command: UpdateAccountCommand): number {
   return command.labels === undefined ? 0 : MONEY_FLOWS_VERSION;
 }
 
-export function versionOfChart({ entries }: SetChartCommand): number {
+export function versionOfChart({ entries, guard }: SetChartCommand & Guarded): number {
+  if (guard?.keepsLimits) return KEPT_CONTROLS_VERSION;
   if (entries.some(({ locked }) => locked)) return LOCKED_SETTINGS_VERSION;
   return entries.some(({ spendingLimits = [] }) => spendingLimits.length > 0) ? CONTROLS_VERSION : 0;
 }

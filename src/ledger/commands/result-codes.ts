@@ -309,7 +309,7 @@ const RESULT_DETAILS: Record<ResultCode, ResultDetails> = {
     'The freeze or the limits are locked, so only an administrator can change them, or close the account or its grants. Spending limits from the chart must be locked in the chart.',
   ),
   [ResultCode.SPENDING_LIMIT_DROPPED]: refusalDetails(
-    'The new spending limits leave out an amount or a count that now limits the account, perhaps through the chart. List all its limits, or set replace_limits (--replace-limits) to drop the others.',
+    'The request leaves out a spending limit of the account or the chart, or gives it another time zone. List all present limits with their zones, or set replace_limits (--replace-limits) to drop the others.',
   ),
   [ResultCode.EXISTS_WITH_DIFFERENT_CHANGE]: {
     ...conflictDetails(''),

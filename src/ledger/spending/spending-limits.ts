@@ -41,16 +41,17 @@ export function checkSpendingScale(setting: SpendingSetting | undefined, scale: 
 }
 
 /**
- * Whether `next` has no counterpart for an amount or a count of `present`. A counterpart has the same period, and may have
- * another value or time zone, because a request that states those has asked for the change.
+ * Whether `next` has no counterpart for an amount or a count of `present`. A counterpart may have another value, but not
+ * another time zone, in which today's payments could belong to another day.
  */
 export function dropsSpendingLimit(present: readonly SpendingLimit[], next: readonly SpendingLimit[]): boolean {
-  const zonesOf = (limits: readonly SpendingLimit[], per: SpendingPeriod, bound: 'amount' | 'count'): number => {
-    const found = limits.filter((limit) => limit.per === per && limit[bound] !== undefined);
-    return new Set(found.map(({ zone }) => (per === 'transaction' ? '' : zone.name.toLowerCase()))).size;
-  };
-  return present.some(({ per }) =>
-    (['amount', 'count'] as const).some((bound) => zonesOf(next, per, bound) < zonesOf(present, per, bound)),
+  const isSamePeriod = (a: SpendingLimit, b: SpendingLimit): boolean =>
+    a.per === b.per && (a.per === 'transaction' || a.zone.name.toLowerCase() === b.zone.name.toLowerCase());
+  return present.some((limit) =>
+    (['amount', 'count'] as const).some(
+      (bound) =>
+        limit[bound] !== undefined && !next.some((other) => other[bound] !== undefined && isSamePeriod(limit, other)),
+    ),
   );
 }
 

@@ -36,5 +36,6 @@ export async function writeAccounting(
 export function accountingRefusal(result: ResultCode): Error {
   const message = 'A later period is already closed. The time of a close only moves forward.';
   const info = resultInfo(result);
+  if (result === ResultCode.SPENDING_LIMIT_DROPPED) return errorForResult(info, 'accounts');
   return errorForResult(info, 'before', result === ResultCode.PERIOD_CLOSED ? message : info.message);
 }

@@ -21,7 +21,7 @@ import { mayReadNames } from './readable-names';
 import { type TypedSums } from './report-rows';
 import { typeSums } from './type-sums';
 import { type Consistency } from '../../group/node-port';
-import { dayInLedgerZones, dayInUnknownZone } from './divided-days';
+import { dividedDayOf } from './divided-days';
 
 export interface CloseRequest {
   readonly code: string;
@@ -92,9 +92,7 @@ export async function requireCompleteBooks(
     },
     divided_day: async () => {
       if (!hasRows && projection !== 'starting') return { count: 0 };
-      const end = { code, time: before };
-      const day = await dayInLedgerZones(ledger, end, { level: 'LINEARIZABLE' }, own);
-      return dayFinding(day ?? (await dayInUnknownZone(ledger, end, own)));
+      return dayFinding(await dividedDayOf(ledger, { code, time: before }, { level: 'LINEARIZABLE' }, own));
     },
   };
   const frame = ['The period was not closed.', 'To close it as it is'] as const;
@@ -152,7 +150,7 @@ export async function requireWholeDays(
   const { periods } = ledger.reader.books(code);
   for (const time of midnights.filter((end) => !periods.some(({ before }) => before === end))) {
     const check = async (): Promise<Finding> =>
-      dayFinding(await dayInLedgerZones(ledger, { code, time }, consistency, context));
+      dayFinding(await dividedDayOf(ledger, { code, time }, consistency, context));
     const frame = [`The report of ${code} would be wrong.`, 'To see the report as it is'] as const;
     await requireNoCause({ divided_day: check }, accept, frame, true);
   }

@@ -17,19 +17,27 @@ const HOUR_MICROS = 3_600_000_000;
 const OFFSET_STEP_MICROS = HOUR_MICROS / 4;
 /** An earlier moment could as well be the midnight of the day before, in a zone far to the east. */
 const MAX_SHIFT_MICROS = 10 * HOUR_MICROS;
-const SAMPLED_TRANSFERS = 100;
-const MIN_SAMPLED_DAYS = 2;
+const SAMPLED_TRANSFERS = 250;
 
 interface End {
   readonly code: string;
   readonly time: number;
 }
 
-/**
- * Looks for transfers at the midnight of a zone that the ledger has or had, shortly before an end. Resolves to the
- * explanation, or to undefined.
- */
-export async function dayInLedgerZones(
+/** Resolves to an explanation if the end divides a day. */
+export async function dividedDayOf(
+  ledger: Ledger,
+  end: End,
+  consistency: Consistency,
+  context: CallContext,
+): Promise<string | undefined> {
+  return (
+    (await dayInLedgerZones(ledger, end, consistency, context)) ?? dayInUnknownZone(ledger, end, consistency, context)
+  );
+}
+
+/** Looks for transfers at the midnight of a zone that the ledger has or had, shortly before an end. */
+async function dayInLedgerZones(
   ledger: Ledger,
   { code, time }: End,
   consistency: Consistency,
@@ -48,26 +56,31 @@ export async function dayInLedgerZones(
 }
 
 /**
- * Looks for the days of a zone that the ledger has never had. The newest dated transfers before the end then all have the
- * same time of day. That can be chance, so only a close, which cannot be undone, is stopped for it.
+ * Looks for the days of a zone that the ledger has never had. Most of the newest transfers that are dated at a round time then
+ * have the same time of day.
  */
-export async function dayInUnknownZone(
+async function dayInUnknownZone(
   ledger: Ledger,
   { code, time }: End,
+  consistency: Consistency,
   context: CallContext,
 ): Promise<string | undefined> {
   const fromTime = Math.max(1, time - 62 * DAY_MICROS, retiredBefore(ledger));
   if (time % OFFSET_STEP_MICROS !== 0 || fromTime >= time) return undefined;
   const range = { ledger: code, fromTime, toTime: time, newestFirst: true, pageSize: SAMPLED_TRANSFERS };
-  const times = [...new Set(await effectiveTimesOf(ledger, range, { level: 'LINEARIZABLE' }, context))];
-  const [last = 0] = times;
-  // Summer time moves midnight by an hour.
-  const isSameTimeOfDay = (other: number): boolean =>
-    [0, HOUR_MICROS, DAY_MICROS - HOUR_MICROS].includes((last - other) % DAY_MICROS);
-  const isMidnight =
-    last % OFFSET_STEP_MICROS === 0 && times.length >= MIN_SAMPLED_DAYS && times.every(isSameTimeOfDay);
-  if (!isMidnight || time - last > MAX_SHIFT_MICROS || last - times.at(-1)! < DAY_MICROS - HOUR_MICROS)
-    return undefined;
+  const sample = new Set(await effectiveTimesOf(ledger, range, consistency, context));
+  const times = [...sample].filter((one) => one % OFFSET_STEP_MICROS === 0);
+  const isMidnight = (candidate: number): boolean => {
+    // Summer time moves midnight by an hour.
+    const earlier = times.filter(
+      (other) =>
+        candidate - other > HOUR_MICROS &&
+        [0, HOUR_MICROS, DAY_MICROS - HOUR_MICROS].includes((candidate - other) % DAY_MICROS),
+    );
+    return earlier.length > 0 && 2 * (earlier.length + 1) > times.length;
+  };
+  const last = times.find((one) => time - one <= MAX_SHIFT_MICROS && isMidnight(one));
+  if (last === undefined) return undefined;
   // Programs that want a day to be the same in all zones write its noon in UTC.
   if (last % DAY_MICROS === DAY_MICROS / 2) return undefined;
   const clock = new Date(last / 1_000).toISOString().slice(11, 16);

@@ -151,6 +151,11 @@ test('a null amount in the spending limits of a chart or an update is refused', 
   expect(await update.text()).toContain('spending_limits[0].amount is null');
 });
 
+test('a null dry_run does not pay', async () => {
+  const send = { amount: '1', ledger: 'USD', from: [{ account: 'a' }], to: [{ account: 'b' }] };
+  expect((await post('/transactions', { id: 'trial', send, dry_run: null })).text).toContain('dry_run must be true or false');
+});
+
 test('null still means no minimum, no time and no timeout', async () => {
   expect(await post('/accounts', { name: 'c', ledger: 'USD', min_balance: null })).toMatchObject({ status: 201 });
   const hold = { ...PAYMENT, id: NEW, kind: 'pending', effective_time: null, timeout_ms: null };

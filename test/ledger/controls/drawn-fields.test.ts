@@ -26,7 +26,8 @@ const NEVER_DRAWN: Readonly<Record<string, RegExp>> = {
   'A deleted label has no value.': /\.deleted(\.value| has two \{value\})/,
   'A spending limit limits something.': /limits has two \{\}/,
   'Only an update returns to the limits of the chart.': /^open_account\.spending_limits\.from_chart/,
-  'Only the commands of an account have its limits.': /^(?!(open|update)_account).*guard\.keeps_limits$/,
+  'Only the commands of an account have its limits, and api/tightening tests charts.':
+    /^(?!(open|update)_account).*guard\.keeps_limits$/,
   'An entry of a chart has a type.': /type=0$/,
   'A destination has an amount, a share or a bound, and never both of the first two.':
     /destinations has two \{(amount, share.*)?\}/,

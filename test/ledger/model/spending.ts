@@ -38,17 +38,14 @@ export function limitsOf({ spendingLimits, ledger, name }: Payer): readonly Spen
 export function dropsLimit(payer: Payer, next: readonly SpendingLimit[]): boolean {
   if (next.length === 0 && limitsOf({ ...payer, spendingLimits: undefined }).length === 0) return false;
   const kindsOf = (limits: readonly SpendingLimit[]): string[] =>
-    [
-      ...new Set(
-        limits.flatMap(({ per, zone, amount, count }) =>
-          [amount !== undefined && 'amount', count !== undefined && 'count'].flatMap((bound) =>
-            bound ? `${per} ${bound} ${per === 'transaction' ? '' : zone.name}` : [],
-          ),
-        ),
-      ),
-    ].map((kind) => kind.split(' ', 2).join(' '));
-  const offered = kindsOf(next);
-  return kindsOf(limitsOf(payer)).some((kind) => !offered.includes(kind) || !offered.splice(offered.indexOf(kind), 1));
+    limits.flatMap(({ per, zone, amount, count }) => {
+      const period = per === 'transaction' ? per : `${per} ${zone.name}`;
+      return [
+        ...(amount === undefined ? [] : [`amount ${period}`]),
+        ...(count === undefined ? [] : [`count ${period}`]),
+      ];
+    });
+  return kindsOf(limitsOf(payer)).some((kind) => !kindsOf(next).includes(kind));
 }
 
 export function hasOwnLimits({ spendingLimits }: Payer, limits: readonly SpendingLimit[]): boolean {

@@ -161,7 +161,7 @@ class BookCalls:
         """Replaces the chart of accounts of a ledger. The first entry that matches an account applies.
 
         With `strict`, a new account must match an entry. Existing accounts keep their balance limits.
-        With `replace_limits`, an entry may take accounts away from another one without repeating its limits.
+        With `replace_limits`, the chart may drop spending limits, and an entry may hide the limits of a later one.
         """
         accounts = [_entry_message(each) for each in entries]
         request = pb.SetChartRequest(ledger=ledger, strict=strict, accounts=accounts, replace_limits=replace_limits)

@@ -36,7 +36,9 @@ const ChartRequest = requestBody(
     accounts: field.listOf(ChartEntryRequest).describe('At most 500. The first matching entry applies.'),
     replace_limits: field.flag
       .default(false)
-      .describe('Allows an entry to take accounts away from another one without repeating its limits and its lock.'),
+      .describe(
+        'Allows the chart to drop spending limits, and an entry to hide the limits or the lock of a later one.',
+      ),
   },
   { example: { strict: false, accounts: [{ pattern: 'sellers:*:payable', type: 'liability', auto_open: true }] } },
 );

@@ -47,7 +47,7 @@ export function addAccountingCommands(program: Command, session: () => Session):
     .option('--ledger <code>', 'ledger (default: the one that the file names, or the only one)')
     .option(
       '--replace-limits',
-      'let an entry take accounts away from another without repeating its limits and its lock',
+      'allow the chart to drop spending limits, and an entry to hide the limits of a later one',
     )
     .action((file: string, options: ChartFlags) => setChart(session(), file, options));
   chart
