@@ -1329,6 +1329,14 @@ BEGIN
 END
 $function$;
 
+CREATE OR REPLACE FUNCTION ledger.balance_before(account_name text, moment timestamp without time zone)
+ RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT * FROM ledger.balance_before(account_name, ledger.time_of(account_name, to_char(moment, 'YYYY-MM-DD HH24:MI:SS.US')))
+$function$;
+
 CREATE OR REPLACE FUNCTION ledger.corrections_before(moment timestamp with time zone, cut bigint, only_undated boolean)
  RETURNS TABLE(account bigint, debits numeric, credits numeric, first_postings integer, opened integer)
  LANGUAGE plpgsql
@@ -1477,6 +1485,14 @@ BEGIN
 END
 $function$;
 
+CREATE OR REPLACE FUNCTION ledger.effective_balance_before(account_name text, moment timestamp without time zone)
+ RETURNS numeric
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT * FROM ledger.effective_balance_before(account_name, ledger.time_of(account_name, to_char(moment, 'YYYY-MM-DD HH24:MI:SS.US')))
+$function$;
+
 CREATE OR REPLACE FUNCTION ledger.first_kept_offset()
  RETURNS bigint
  LANGUAGE sql
@@ -1539,6 +1555,14 @@ AS $function$
 BEGIN
   RETURN QUERY SELECT * FROM ledger.posting_balance_at(account_name, moment - interval '1 microsecond');
 END
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.posting_balance_before(account_name text, moment timestamp without time zone)
+ RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT * FROM ledger.posting_balance_before(account_name, ledger.time_of(account_name, to_char(moment, 'YYYY-MM-DD HH24:MI:SS.US')))
 $function$;
 
 CREATE OR REPLACE FUNCTION ledger.refuse_retired()

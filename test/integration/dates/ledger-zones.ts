@@ -105,6 +105,9 @@ describe.each([
       command: JSON.parse((await run(`balance ${account} --before 2025-06-01 --output json`)).stdout).posted,
       sqlText: await sql(`SELECT ledger.effective_balance_before('${account}', '2025-06-01')`),
       sqlDate: await sql(`SELECT ledger.effective_balance_before('${account}', date '2025-06-01')`),
+      sqlLocal: await sql(
+        `SELECT ledger.effective_balance_before('${account}', date '2025-05-01' + interval '1 month')`,
+      ),
       sqlDays: await sql(
         `SELECT posted FROM ledger.daily_balances('${account}', '2025-05-31', '2025-06-01', by_time => 'effective')`,
       ),
@@ -258,7 +261,9 @@ describe('the rent of 1 June', () => {
   test('stops a close in UTC if it was dated in Tokyo', async () => {
     await openBooks('EARLY');
     await run('import --ledger EARLY --time-zone Asia/Tokyo', journalOf('EARLY'));
+    await client.transfer({ ...sale('EARLY'), ledger: 'EARLY', effectiveTime: '2025-05-20T13:14:15Z' });
     await expect(client.accounting.closePeriod('EARLY', '2025-06-01')).rejects.toThrow('dated at 15:00 UTC');
+    await expect(client.accounting.incomeStatement('EARLY', { to: '2025-06-01' })).rejects.toThrow('at 15:00 UTC');
   });
 
   test('stays out of May if the ledger has a zone', async () => {

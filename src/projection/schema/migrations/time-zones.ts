@@ -45,7 +45,11 @@ LANGUAGE sql STABLE PARALLEL SAFE AS $function$
 $function$;
 COMMENT ON FUNCTION ledger.${name}(text, ${type}) IS 'Reads a day, or a time without an offset, in the zone of the account''s ledger.';
 GRANT EXECUTE ON FUNCTION ledger.${name}(text, ${type}) TO PUBLIC;`;
-  return overloadSql('text', 'moment') + overloadSql('date', `to_char(moment::timestamp, 'YYYY-MM-DD')`);
+  return [
+    overloadSql('text', 'moment'),
+    overloadSql('date', `to_char(moment::timestamp, 'YYYY-MM-DD')`),
+    overloadSql('timestamp', `to_char(moment, 'YYYY-MM-DD HH24:MI:SS.US')`),
+  ].join('');
 }
 
 export const TOTALS_TYPE_SQL = `TABLE (debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric,
