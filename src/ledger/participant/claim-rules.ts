@@ -69,8 +69,10 @@ export class ClaimRules {
     const { tables } = this;
     if (tables.rulesVersion < EXCLUSIVE_IDS_VERSION) return false;
     const { source, id } = idFieldsOf(claimed);
+    const claim = claimOfOtherKind(tables, id, isTransaction);
     return (
-      (claimOfOtherKind(tables, id, isTransaction)?.owner ?? to) !== to ||
+      // Even the owner does not see a use by the coordinator before its delivery arrives.
+      (claim !== undefined && (claim.owner !== to || claim.generation === USED_GENERATION)) ||
       isUsedByOtherKind(tables, source, id, isTransaction) ||
       this.reader.isInFlight(claimed, !isTransaction)
     );

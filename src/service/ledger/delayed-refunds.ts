@@ -318,8 +318,13 @@ function refusalInTransaction(held: HeldRefund, members: readonly Command[]): Ou
   const origins = originsOf(held);
   const delays = held.holds.filter(({ isOpen, payee }) => isOpen && origins.has(payee));
   const changed = new Set(members.flatMap((member) => (member.kind === 'refer' ? mapKeyOf(member.to) : [])));
-  if (delays[0] === undefined || delays.some(({ id }) => changed.has(mapKeyOf(id)))) return undefined;
-  const message = `The hold ${formatId(delays[0].id)} delays this money, and would block later payments. Refund the transfer by itself, which releases the hold, or void as much of the hold earlier in this transaction.`;
+  const left = delays.filter(({ id }) => !changed.has(mapKeyOf(id)));
+  // After a part of the money has gone back, only the caller knows which holds should stay.
+  const returnsAll =
+    held.refund.amount === undefined &&
+    held.sale.payments().filter(({ payee }) => payee === held.target.payee).length === 1;
+  if (left[0] === undefined || (left.length < delays.length && !returnsAll)) return undefined;
+  const message = `The hold ${formatId(left[0].id)} delays this money, and would block later payments. Refund the transfer by itself, which releases the hold, or void as much of the hold earlier in this transaction.`;
   return { ...VALIDATION_ERRORS.reverses_invalid, message };
 }
 
