@@ -1,6 +1,7 @@
 import { cp, realpath, rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { PlaceFiles } from '../node/copies/place';
+import { isUnconfirmed, recordOfPossibleCopy } from '../node/copies/copy-check';
+import { PlaceFiles, placeOf } from '../node/copies/place';
 import { interruptedCommand } from '../node/data/replacement-marks';
 import { isCopy } from '../platform/cluster-identity';
 import type { FileSystem } from '../platform/files';
@@ -34,6 +35,8 @@ interface RecoveryResult extends RestoreResult {
   /** The new path of the old directory. */
   readonly keptAs: string;
   readonly logs: readonly LogChoice[];
+  /** Whether the old directory was a possible copy, which the new one is too. */
+  readonly isPossibleCopy: boolean;
 }
 
 /**
@@ -61,7 +64,10 @@ export async function recover(options: RecoverOptions): Promise<RecoveryResult |
     if (!(await options.confirm(header, logs))) return undefined;
     const { nodeName, clusterId: oldClusterId } = header;
     const copy = isCopy(oldClusterId);
-    const mayReviveAccess = (): Promise<boolean> => new PlaceFiles(files, directory).hasRestoreMark();
+    const [placeFiles, place] = [new PlaceFiles(files, directory), await placeOf(directory)];
+    const recordOfCopy = await recordOfPossibleCopy(placeFiles, place);
+    const mayReviveAccess = async (): Promise<boolean> =>
+      (await placeFiles.hasRestoreMark()) && isUnconfirmed(placeFiles, place);
     const restored = await createVerifiedDirectory(
       {
         source,
@@ -76,9 +82,10 @@ export async function recover(options: RecoverOptions): Promise<RecoveryResult |
       },
       temporary,
     );
+    if (recordOfCopy) await new PlaceFiles(files, temporary).save(recordOfCopy);
     await copyProjection(files, directory, temporary);
     await swap.commit();
-    return { ...restored, oldClusterId, keptAs, logs };
+    return { ...restored, oldClusterId, keptAs, logs, isPossibleCopy: recordOfCopy !== undefined };
   });
 }
 

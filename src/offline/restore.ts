@@ -110,14 +110,14 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
     const keys = new RestoredKeys();
     let streamGroups: readonly NamedGroup[] = [];
     const { verified, wrongSeals } = await verifyOrThrow(directory, options, (reader) => {
-      deliveries.read(reader.catalog);
+      deliveries.read(reader);
       keys.read(reader);
       streamGroups = reader.catalog
         .groups()
         .flatMap(({ group, stream, partition }) => (stream === '' ? [] : [{ group, stream, partition }]));
     });
     options.check?.(verified, streamGroups);
-    await keys.readLater(options.laterCommands ?? []);
+    await keys.readLater(deliveries.readingLater(options.laterCommands ?? []));
     await appendSystemCommands({ dataDir: directory, files }, [...keys.commands(), ...deliveries.commands(verified)]);
     const needsConfirmation = keys.hasCredentials && (await options.mayReviveAccess?.()) === true;
     if (needsConfirmation) await new PlaceFiles(files, directory).markRestore();

@@ -1,10 +1,11 @@
 /** Prepares the webhooks and named consumers of a restored cluster for its first start. */
 import { type SafePosition } from '../archive/restore-moment';
 import { type Command } from '../ledger/commands/commands';
+import { versionOf } from '../ledger/commands/definitions';
 import { PAUSED_IN_COPY } from '../ledger/metadata/webhook-rules';
 import { type ConsumerPositions } from '../ledger/metadata/position-table';
 import { type Webhook, WebhookState } from '../ledger/metadata/webhook-table';
-import { type CatalogReader } from '../ledger/reader';
+import { type LedgerReader } from '../ledger/reader';
 import { redactUrl } from '../platform/redact';
 import type { VerifyReport } from './verify';
 
@@ -13,6 +14,8 @@ export interface RestoredWebhook {
   /** Without the parts that may be credentials. */
   readonly url: string;
   readonly isPaused: boolean;
+  /** What happened to it after the restore point. A change is `lost` if the rules of that point do not have it. */
+  readonly laterChange?: 'deleted' | 'kept' | 'lost';
 }
 
 /** Unlike the pause in a copy, this one is reported in the cluster's health until an operator ends it. */
@@ -28,6 +31,10 @@ interface DeliveryOptions {
 
 export class RestoredDeliveries {
   private storedWebhooks: readonly Webhook[] = [];
+  private rulesVersion = 0;
+  private readonly laterChanges: Command[] = [];
+  /** By name. */
+  private readonly changed = new Map<string, Pick<RestoredWebhook, 'url' | 'laterChange'>>();
   private consumers: readonly ConsumerPositions[] = [];
   /** The groups of the streams' partitions, keyed by stream name and partition. */
   private readonly groups = new Map<string, number>();
@@ -35,10 +42,38 @@ export class RestoredDeliveries {
   constructor(private readonly options: DeliveryOptions) {}
 
   /** Keeps what is needed of the catalog at the restore point. */
-  read(catalog: CatalogReader): void {
+  read(reader: Pick<LedgerReader, 'catalog' | 'rulesVersion'>): void {
+    const { catalog } = reader;
+    this.rulesVersion = reader.rulesVersion();
     this.storedWebhooks = catalog.webhooks();
     this.consumers = ['', ...catalog.streams().map(({ name }) => name)].flatMap((stream) => catalog.consumers(stream));
     for (const { group, stream, partition } of catalog.groups()) this.groups.set(`${stream}/${partition}`, group);
+  }
+
+  /**
+   * Passes on the system commands after the restore point, and keeps those that delete or change a restored webhook. An
+   * old URL or secret may belong to someone who must get no more payments. Later webhooks are left out, like later keys.
+   */
+  async *readingLater(commands: AsyncIterable<Command> | Iterable<Command>): AsyncGenerator<Command, void, undefined> {
+    for await (const command of commands) {
+      yield command;
+      const { kind } = command;
+      if (kind !== 'delete_webhook' && kind !== 'update_webhook' && kind !== 'rotate_webhook_secret') continue;
+      const { name } = command;
+      const stored = this.storedWebhooks.find((webhook) => webhook.name === name);
+      const before = this.changed.get(name);
+      if (!stored || before?.laterChange === 'deleted') continue;
+      const url = before?.url ?? redactUrl(stored.url);
+      if (kind === 'delete_webhook') {
+        this.laterChanges.push({ kind, name });
+        this.changed.set(name, { url, laterChange: 'deleted' });
+      } else if (versionOf(command) > this.rulesVersion) this.changed.set(name, { url, laterChange: 'lost' });
+      else {
+        this.laterChanges.push(command);
+        const newUrl = kind === 'update_webhook' && command.url !== undefined ? redactUrl(command.url) : url;
+        this.changed.set(name, { url: newUrl, laterChange: before?.laterChange ?? 'kept' });
+      }
+    }
   }
 
   get webhooks(): RestoredWebhook[] {
@@ -46,6 +81,7 @@ export class RestoredDeliveries {
       name,
       url: redactUrl(url),
       isPaused: this.pauseReason !== undefined || state === WebhookState.PAUSED,
+      ...this.changed.get(name),
     }));
   }
 
@@ -57,7 +93,8 @@ export class RestoredDeliveries {
         ? []
         : [{ kind: 'report_webhook', name, state: WebhookState.PAUSED, reason }],
     );
-    return [...pauses, ...this.rewinds(verified)];
+    // A deletion comes last, because it also deletes the webhook's position.
+    return [...pauses, ...this.rewinds(verified), ...this.laterChanges];
   }
 
   private get pauseReason(): string | undefined {

@@ -1,4 +1,4 @@
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 
 /**
@@ -14,4 +14,10 @@ export function makeDirectorySync(path: string): void {
   } catch (error) {
     if (!existsSync(`${directory}/`)) throw error;
   }
+}
+
+/** Tells a directory from its copies while the machine runs, whatever its path. Empty if the directory is missing. */
+export function directoryId(path: string): string {
+  const stats = statSync(path, { bigint: true, throwIfNoEntry: false });
+  return stats ? `${stats.dev}:${stats.ino}` : '';
 }

@@ -5,12 +5,14 @@ import { LedgerClient } from '../../src/client';
 import type { Command } from '../../src/ledger/commands/commands';
 import { RestoredKeys } from '../../src/offline/restored-keys';
 import { runOffline } from '../offline/run-offline';
+import { HttpReceiver } from '../support/http-receiver';
 import { eventually, until } from '../support/until';
 import { restoreInto, TIMEOUT_MS, withNode } from './restored-node';
 
 const folder = mkdtempSync(join(tmpdir(), 'ledger-revoked-'));
 const archive = join(folder, 'archive');
-const NO_ROWS = ['--database-url', 'off'];
+const NO_ROWS = ['--database-url', 'off', '--webhook-allow', '127.0.0.1'];
+const receiver = new HttpReceiver(() => 204);
 let root: string;
 let leaked: string;
 let badOffset: number;
@@ -34,6 +36,7 @@ const restore = (name: string) =>
 
 beforeAll(async () => {
   mkdirSync(archive);
+  await receiver.listen();
   const flags = ['--bootstrap', ...NO_ROWS, '--archive-url', archive, '--archive-interval', '1s'];
   await withNode(folder, 'live', flags, async (anonymous, { addresses }) => {
     root = await anonymous.createAccessKey('root');
@@ -49,8 +52,11 @@ beforeAll(async () => {
       expect(
         await runOffline(['backup', '--addr', addresses.rpc, '--access-token', root, '--to', backup]),
       ).toMatchObject({ code: 0 });
+      for (const name of ['former', 'moved', 'same']) await client.createWebhook(name, receiver.url());
       badOffset = await client.produce('the first record that is left out');
       await eventually('the record in the archive', async () => (await restore('early')).code === 0, TIMEOUT_MS);
+      await client.deleteWebhook('former');
+      await client.updateWebhook('moved', { url: `${receiver.url()}?new` });
       await client.revokeAccessKey('shop');
       await client.createAccessKey('shop');
       await client.createAccessKey('intruder');
@@ -61,16 +67,26 @@ beforeAll(async () => {
   });
 }, TIMEOUT_MS);
 
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+afterAll(() => {
+  receiver.close();
+  rmSync(folder, { recursive: true, force: true });
+});
 
 test(
-  'a key that was revoked after the restore point stays revoked, later keys are left out, and the newest policy is kept',
+  'a key that was revoked after the restore point stays revoked, later keys are left out, and the newest policy and webhooks are kept',
   async () => {
     const { stdout } = await restore('restored');
     expect(stdout).toMatch(/stay revoked.*: "shop"\n.*keys work.*: "root"\nthe newest policy/);
+    expect(stdout).toMatch(
+      /"same" to .*\n.*resume NAME.*\n.*"former" .* stays deleted\n.*"moved" .* keeps the changes/,
+    );
     const check: Parameters<typeof withNode>[3] = async (client, { addresses }) => {
       expect(await client.accessKeys()).toMatchObject([{ name: 'root' }]);
       expect(await client.accessPolicy()).toBe(NEWEST_POLICY);
+      expect(await client.webhooks()).toMatchObject([
+        { name: 'moved', url: expect.stringContaining('?'), state: 'paused' },
+        { name: 'same', url: receiver.url(), state: 'paused' },
+      ]);
       await expect(client.produce('withdrawn')).rejects.toMatchObject({ reason: 'NOT_PERMITTED' });
       const headers = { authorization: `Bearer ${leaked}` };
       expect((await fetch(`http://${addresses.http}/api/v1/ledgers`, { headers })).status).toBe(401);
@@ -112,6 +128,63 @@ test(
     expect((await runOffline([...restoreBackup, confirmed, '--confirm'])).stdout).not.toContain('only administration');
     expect((await runOffline(['confirm', '--data-dir', confirmed])).stdout).toContain('needs no confirmation');
     expect(await runOffline(['confirm', '--data-dir', join(folder, 'mistyped')])).toMatchObject({ code: 2 });
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'a repartitioned backup allows only administration too',
+  async () => {
+    const divide = (name: string, ...flags: string[]) =>
+      runOffline([
+        'repartition',
+        '--from',
+        backup,
+        '--partitions',
+        '1',
+        '--data-dir',
+        join(folder, name),
+        '--node-name',
+        name,
+        ...flags,
+      ]);
+    expect((await divide('divided')).stdout).toContain('only administration');
+    const check: Parameters<typeof withNode>[3] = async (client) => {
+      await expect(client.produce('too early')).rejects.toMatchObject({ reason: 'RESTORE_UNCONFIRMED' });
+      await runOffline(['confirm', '--data-dir', join(folder, 'divided')]);
+      await eventually('the confirmation', () => client.produce('at last').then(() => true));
+    };
+    await withNode(folder, 'divided', NO_ROWS, check, { accessToken: root });
+    expect(await divide('moved', '--confirm')).toMatchObject({
+      code: 0,
+      stdout: expect.not.stringContaining('only adm'),
+    });
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'a recovered copy stays a possible copy, unless it was confirmed',
+  async () => {
+    const copyOfLive = (name: string): string => {
+      cpSync(join(folder, 'live'), join(folder, name, 'live'), { recursive: true });
+      return join(folder, name, 'live');
+    };
+    const recover = async (dataDir: string) =>
+      (await runOffline(['recover', '--force-new-cluster', '--yes', '--data-dir', dataDir])).stdout;
+    const copy = copyOfLive('copies');
+    expect(await recover(copy)).toContain(`confirm --data-dir ${copy}`);
+    const check: Parameters<typeof withNode>[3] = async (client) => {
+      const waits = async () => (await client.health()).problems.some(({ cause }) => cause === 'node_unconfirmed');
+      expect(await waits()).toBe(true);
+      await runOffline(['confirm', '--data-dir', copy]);
+      await eventually('the confirmation', async () => !(await waits()));
+    };
+    await withNode(join(folder, 'copies'), 'live', NO_ROWS, check, { accessToken: root });
+    const moved = copyOfLive('moves');
+    await runOffline(['confirm', '--data-dir', moved]);
+    await recover(moved);
+    expect((await runOffline(['confirm', '--data-dir', moved])).stdout).toContain('needs no confirmation');
   },
   TIMEOUT_MS,
 );

@@ -196,6 +196,7 @@ test(
     cpSync(first, copy, { recursive: true });
     const recover = ['recover', '--force-new-cluster', '--yes', '--data-dir', copy, '--partitions-from', ...others];
     expect(await runOffline(recover)).toMatchObject({ code: 0 });
+    expect((await runOffline(['confirm', '--data-dir', copy])).stdout).toContain('is confirmed');
     await expectRestored('node-1', dirname(copy));
     await Promise.all(cluster.nodes.map((_, i) => cluster.restart(i)));
   },

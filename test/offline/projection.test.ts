@@ -155,6 +155,9 @@ describe('the rows of a stopped node', () => {
       const database = await PostgresDatabase.connect(server.url);
       await database.script(`CREATE DATABASE "of-${name}"`);
       await database.close();
+      const possibleCopy = { code: 2, stderr: expect.stringMatching(/may be a copy.*ledger-node confirm/) };
+      expect(await runOffline(rebuild, { env })).toMatchObject(possibleCopy);
+      expect(await runOffline(['confirm', ...verify.slice(2)])).toMatchObject({ code: 0 });
       expect(await runOffline(rebuild, { env })).toMatchObject({ code: 0, stderr: '' });
       expect(await runOffline(verify, { env })).toMatchObject({ code: 0, stdout: expect.stringContaining('equal') });
     },

@@ -86,9 +86,11 @@ test.each(['1', '4', '2'])(
     await backUpAndStop();
     expect(await repartition(count)).toMatchObject({
       code: 0,
-      stdout: expect.stringContaining('webhook "shop" will post'),
+      stdout: expect.stringMatching(/webhook "shop" to .* is paused\n.*ledger webhook resume/),
     });
     await startNewest();
+    expect(await client.webhooks()).toMatchObject([{ state: 'paused' }]);
+    await client.resumeWebhook('shop');
     await pay();
     await untilDelivered();
     expect([...received.values()].sort()).toEqual([...paid].sort());

@@ -17,7 +17,7 @@ test('a position beyond the restored end of its partition is moved back to that 
   });
   apply([{ kind: 'create_stream', name: 'orders', partitions: 2 }, commit('orders', [4, 30]), commit('', [0, 12, 7])]);
   const deliveries = new RestoredDeliveries({});
-  deliveries.read(catalog);
+  deliveries.read(ledger.state.reader);
   const groups = [1, 2, ...catalog.groups().map(({ group }) => group)].map((group) => ({
     group,
     replayed: { to: 1, nextOffset: 10 },
@@ -27,4 +27,20 @@ test('a position beyond the restored end of its partition is moved back to that 
     [4, 10],
     [0, 10, 7],
   ]);
+});
+
+test('a later change of a webhook that the rules of the restore point lack is named, and not appended', async () => {
+  const ledger = new LedgerUnderTest();
+  const settings = { name: 'shop', url: 'https://old.example/', filter: Buffer.alloc(0) };
+  const creation: Command = { kind: 'create_webhook', ...settings, secret: Buffer.alloc(32), from: 0, createdBy: '' };
+  ledger.apply(encodeValues(RecordType.Ledger, [encodeCommand(creation)]), 'system');
+  const deliveries = new RestoredDeliveries({});
+  deliveries.read({ catalog: ledger.state.reader.catalog, rulesVersion: () => 6 });
+  const later: Command[] = [
+    { kind: 'update_webhook', ...settings, url: 'https://new.example/', replacesFilter: false },
+    { kind: 'rotate_webhook_secret', name: 'shop', secret: Buffer.alloc(32, 1), overlapMs: 0 },
+  ];
+  expect(await Array.fromAsync(deliveries.readingLater(later))).toEqual(later);
+  expect(deliveries.webhooks).toMatchObject([{ url: settings.url, laterChange: 'lost' }]);
+  expect(deliveries.commands({} as VerifyReport)).toEqual([later[1]]);
 });

@@ -90,6 +90,16 @@ describe('the folder of the embedded Postgres', () => {
     (await EmbeddedFolder.open(dir)).release();
   });
 
+  test('a lock that was copied from another folder does not hold', async () => {
+    const folder = await EmbeddedFolder.open(dir);
+    const id = readFileSync(join(dir, 'lock'), 'utf8').split(' ')[2];
+    folder.release();
+    writeFileSync(join(dir, 'lock'), `${process.ppid}  ${id}`);
+    expect(await EmbeddedFolder.waitForRelease(dir, 0)).toBe(process.ppid);
+    writeFileSync(join(dir, 'lock'), `${process.ppid}  1${id}`);
+    (await EmbeddedFolder.open(dir)).release();
+  });
+
   test('a lock is stale if it is empty or its pid has been reused', async () => {
     const [stale, never] = [`${process.ppid} 1\n`, ''];
     for (const text of process.platform === 'linux' ? [stale, never] : [never]) {

@@ -14,7 +14,7 @@ import {
 import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { partitionName } from '../../ledger/metadata/partition-names';
 import { OptionError } from '../../node/config/units';
-import { restore, type RestoreResult } from '../../offline/restore';
+import { restore, type RestoreOptions, type RestoreResult } from '../../offline/restore';
 import { NodeFiles } from '../../platform/node-files';
 import { restoreHistory } from '../../projection/embedded/history-backup';
 import { type ByteQueue } from '../../raft/backup/backup-reader';
@@ -69,7 +69,6 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
     if (plan.historyWarning !== undefined)
       printer.print({ type: 'note', what: plan.historyWarning }, `note: ${plan.historyWarning}`);
     const source = new RestoreSource(plan);
-    let hasUnreadCommands = false;
     const history = await olderHistoryOf(plan);
     const restored = await restore({
       source,
@@ -77,13 +76,7 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
       copy: options.copy,
       pausesWebhooks: true,
       safePosition: plan.earlierPositions?.of,
-      laterCommands: laterSystemCommands(plan[0], ({ message }) => {
-        hasUnreadCommands = true;
-        const what = `${message} These entries may have revoked an access key, or changed the policy.`;
-        printer.print({ type: 'note', what }, `note: ${what}`);
-      }),
-      mayReviveAccess: async () =>
-        options.confirm !== true && (hasUnreadCommands || (await hasLaterCluster(archive, oldClusterId, plan[0].head))),
+      ...laterChangesOf(plan, options, printer),
       ...(history.bytes && { restoreHistory: (dir: string) => restoreHistory(history.bytes!, dir) }),
       keepsWrongSeals: true,
       expectedBytes: 0,
@@ -116,6 +109,25 @@ export function restoreFromArchive(options: ArchiveRestoreOptions, printer: Prin
       lines: [...lines, ...momentLines(plan, groups), ...history.lines],
     };
   });
+}
+
+/** What the archive knows of the changes after the end of `plan`. */
+export function laterChangesOf(
+  [first]: RestorePlan,
+  { confirm }: Pick<ArchiveRestoreOptions, 'confirm'>,
+  printer: Printer,
+): Pick<RestoreOptions, 'laterCommands' | 'mayReviveAccess'> {
+  const { archive, clusterId } = first.log;
+  let hasUnreadCommands = false;
+  return {
+    laterCommands: laterSystemCommands(first, ({ message }) => {
+      hasUnreadCommands = true;
+      const what = `${message} These entries may have revoked an access key, or changed the policy or a webhook.`;
+      printer.print({ type: 'note', what }, `note: ${what}`);
+    }),
+    mayReviveAccess: async () =>
+      confirm !== true && (hasUnreadCommands || (await hasLaterCluster(archive, clusterId, first.head))),
+  };
 }
 
 /** Returns the archived rows that replace the start of the ledger's log, or says why the restore lacks them. */

@@ -160,7 +160,12 @@ async function writeOut(stream: Writable, piece: Buffer): Promise<void> {
 
 /** Opens a backup, and calls `work` with the options for creating a data directory from it. */
 export async function withBackup(
-  { from, dataDir, nodeName }: { readonly from: string; readonly dataDir: string; readonly nodeName?: string },
+  {
+    from,
+    dataDir,
+    nodeName,
+    confirm,
+  }: { readonly from: string; readonly dataDir: string; readonly nodeName?: string; readonly confirm?: boolean },
   printer: Printer,
   work: (options: RestoreOptions, restoreHistory: NonNullable<RestoreOptions['restoreHistory']>) => Promise<void>,
 ): Promise<void> {
@@ -176,6 +181,8 @@ export async function withBackup(
         files: new NodeFiles(),
         nodeName: name,
         onProgress: printer.progress,
+        // Releases before 0.8.0 did not write this field, and their backups keep the procedure of their manuals.
+        mayReviveAccess: () => confirm !== true && source.header.isAccessChecked !== undefined,
       },
       (dir) => restoreHistory(source.bytes, dir),
     );

@@ -1,7 +1,11 @@
 import type { Command } from 'commander';
 import type { Archive } from '../../archive/archive';
 import { OptionError } from '../../node/config/units';
+import { isUnconfirmed } from '../../node/copies/copy-check';
+import { PlaceFiles, placeOf } from '../../node/copies/place';
+import { shellWord } from '../../node/data/confirmation-file';
 import { NodeFiles } from '../../platform/node-files';
+import { StartupError } from '../../platform/startup-error';
 import { withDirectoryLock } from '../../offline/locked-directory';
 import { addArchiveKeyOption, type ArchiveOptions, withArchive } from './archive-options';
 import { addDatabaseOption, databaseOf, requireDatabase } from './database-option';
@@ -37,6 +41,7 @@ async function run({ dataDir, databaseUrl, ...output }: RebuildOptions, archive?
   const { rebuildProjection } = await import('../../offline/projection.js');
   const startedAt = performance.now();
   const rebuildResult = await withDirectoryLock(dataDir, async () => {
+    if (database.kind === 'postgres') await requireOriginal(dataDir);
     await requireDatabase(database, dataDir, (folder) => `create the empty folder ${folder}, and repeat the command`);
     return rebuildProjection(
       {
@@ -56,5 +61,16 @@ async function run({ dataDir, databaseUrl, ...output }: RebuildOptions, archive?
     { type: 'summary', index, offset, records, seconds: Number(seconds.toFixed(3)) },
     `${records} records in ${seconds.toFixed(1)} s; the rows reflect entry ${index}, offset ${offset}` +
       (setAside === undefined ? '' : `\nthe old rows are in ${setAside}; delete it when you have checked the new ones`),
+  );
+}
+
+/** A copy has the id of its original's cluster, so the real database would take its rows. */
+async function requireOriginal(dataDir: string): Promise<void> {
+  if (!(await isUnconfirmed(new PlaceFiles(new NodeFiles(), dataDir), await placeOf(dataDir)))) return;
+  throw new StartupError(
+    `${dataDir} may be a copy, so nothing is written from it to a Postgres server. If it replaces the original for good, ` +
+      `run "ledger-node confirm --data-dir ${shellWord(dataDir)}", and repeat the command. ` +
+      'For a test system, use "ledger-node restore --copy" instead',
+    2,
   );
 }

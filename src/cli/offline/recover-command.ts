@@ -2,6 +2,7 @@ import { createInterface } from 'node:readline/promises';
 import type { Command } from 'commander';
 import { NodeFiles } from '../../platform/node-files';
 import { OptionError } from '../../node/config/units';
+import { shellWord } from '../../node/data/confirmation-file';
 import { StartupError } from '../../platform/startup-error';
 import type { LogChoice, SurvivingLog } from '../../offline/partition-directories';
 import { recover } from '../../offline/recover';
@@ -61,8 +62,16 @@ async function run(options: RecoverOptions): Promise<void> {
     { type: 'summary', dataDir, ...recoveryResult },
     [
       ...newClusterLines(recoveryResult, dataDir),
+      ...(recoveryResult.isPossibleCopy ? [possibleCopyLine(dataDir)] : []),
       `the old directory is kept as ${recoveryResult.keptAs}: remove it once you have checked the new cluster`,
     ].join('\n'),
+  );
+}
+
+function possibleCopyLine(dataDir: string): string {
+  return (
+    'it may be a copy, so it posts no webhooks, writes to no archive or Postgres server, and adds no members; ' +
+    `if it replaces the original for good, run: ledger-node confirm --data-dir ${shellWord(dataDir)}`
   );
 }
 

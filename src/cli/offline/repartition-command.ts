@@ -8,9 +8,10 @@ import { NodeFiles } from '../../platform/node-files';
 import { StartupError } from '../../platform/startup-error';
 import { repartition, type RepartitionResult } from '../../offline/repartition/repartition';
 import { addArchiveOptions, type ArchiveOptions, isArchive, withArchive } from './archive-options';
+import { laterChangesOf } from './archive-restore';
 import { STDIO_PATH, withBackup } from './backup-file';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
-import { describeWebhooks, newClusterLines } from './restore-command';
+import { CONFIRM_HELP, keyLines, newClusterLines, webhookLines } from './restore-command';
 
 interface RepartitionOptions extends OutputOptions, ArchiveOptions {
   readonly archiveUrl?: string;
@@ -19,6 +20,7 @@ interface RepartitionOptions extends OutputOptions, ArchiveOptions {
   readonly dataDir: string;
   readonly nodeName?: string;
   readonly placementKeys: boolean;
+  readonly confirm?: boolean;
 }
 
 const FULLER_WARNING =
@@ -38,7 +40,8 @@ export function addRepartitionCommand(program: Command): void {
       'place accounts by the part of their names in braces (default: as in the backup)',
       false,
     )
-    .option('--node-name <NAME>', 'name of the node (default: as in the backup)');
+    .option('--node-name <NAME>', 'name of the node (default: as in the backup)')
+    .option('--confirm', CONFIRM_HELP);
   addOutputOptions(addArchiveOptions(command)).action((options: RepartitionOptions) => run(options));
 }
 
@@ -50,10 +53,10 @@ async function run(options: RepartitionOptions): Promise<void> {
   }
   const printer = new Printer(options);
   await withSource(options, printer, async (backup) => {
-    const result = await repartition({ ...backup, partitions, placementKeys });
+    const result = await repartition({ ...backup, partitions, placementKeys, pausesWebhooks: true });
     printer.print(
       { type: 'summary', dataDir, oldClusterId: backup.source.header.clusterId, partitions, ...result },
-      [...reportLines(result, partitions), ...newClusterLines(result, dataDir)].join('\n'),
+      [...reportLines(result, partitions), ...keyLines(result), ...newClusterLines(result, dataDir)].join('\n'),
     );
   });
 }
@@ -85,6 +88,7 @@ async function withSource(
     }
     await work({
       source: withWholeLog(new RestoreSource(plan), archive),
+      ...laterChangesOf(plan, options, printer),
       dataDir,
       expectedBytes: 0,
       files: new NodeFiles(),
@@ -110,6 +114,6 @@ function reportLines(
     `rows of each partition: ${rows.join(', ')} (in the backup: ${oldRows.join(', ')})`,
     ...(partitions > oldRows.length && Math.max(...rows) > Math.max(...oldRows) ? [FULLER_WARNING] : []),
     ...(changedRefusals > 0 ? [refusalsNote] : []),
-    ...describeWebhooks(webhooks),
+    ...webhookLines(webhooks),
   ];
 }

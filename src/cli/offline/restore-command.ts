@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { partitionNames } from '../../ledger/metadata/partition-names';
 import { NEWEST_RULES_VERSION, OLDEST_SERVED_VERSION } from '../../ledger/rules-versions';
 import { restore, type RestoreResult } from '../../offline/restore';
+import type { RestoredWebhook } from '../../offline/restored-deliveries';
 import { OptionError } from '../../node/config/units';
 import { shellWord } from '../../node/data/confirmation-file';
 import { isCopy } from '../../platform/cluster-identity';
@@ -12,6 +13,8 @@ import { addOutputOptions, type OutputOptions, Printer } from './printer';
 
 type RestoreOptions = OutputOptions & ArchiveRestoreOptions;
 
+export const CONFIRM_HELP = 'confirm at once that no restored key or permission has been withdrawn since';
+
 export function addRestoreCommand(program: Command): void {
   const command = program
     .command('restore')
@@ -20,7 +23,7 @@ export function addRestoreCommand(program: Command): void {
     .requiredOption('--data-dir <DIR>', 'a new or empty directory')
     .option('--node-name <NAME>', 'name of the node (default: as in the backup)')
     .option('--copy', "make a test system: pause its webhooks, and never write to the original's archive or database")
-    .option('--confirm', 'confirm at once that no restored key or permission has been withdrawn since')
+    .option('--confirm', CONFIRM_HELP)
     .option(
       '--until <TIME|OFFSET>',
       'from an archive: restore what is before this time with a zone, @UNIX_SECONDS, offset or PARTITION:OFFSET, or each part to its "end" (default: the newest moment of all parts)',
@@ -68,8 +71,6 @@ async function restoreBackup(options: RestoreOptions): Promise<void> {
       restoreHistory,
       copy: options.copy,
       pausesWebhooks: true,
-      // Releases before 0.8.0 did not write this field, and their backups keep the procedure of their manuals.
-      mayReviveAccess: () => options.confirm !== true && backup.source.header.isAccessChecked !== undefined,
       keepsWrongSeals: true,
     });
     printer.print(
@@ -85,12 +86,13 @@ async function restoreBackup(options: RestoreOptions): Promise<void> {
   });
 }
 
-export function describeWebhooks(webhooks: RestoreResult['webhooks']): string[] {
-  return webhooks.map(({ name, url, isPaused }) =>
-    isPaused
-      ? `webhook "${name}" to ${url} is paused`
-      : `webhook "${name}" will post to ${url}, with the original's secret`,
-  );
+function describeWebhook({ name, url, laterChange }: RestoredWebhook): string {
+  if (laterChange === 'deleted') return `webhook "${name}" was deleted after the restore point, and stays deleted`;
+  const paused = `webhook "${name}" to ${url} is paused`;
+  if (laterChange === undefined) return paused;
+  return laterChange === 'kept'
+    ? `${paused}, and keeps the changes that were made after the restore point, so check that they were yours`
+    : `${paused}, and lacks changes that were made after the restore point, so repeat them before you resume it`;
 }
 
 /** An empty database cannot be filled from a trimmed log, and a copy may not use the original's database. */
@@ -108,20 +110,30 @@ function olderHistoryLines({ clusterId, verified, history }: RestoreResult): str
 
 /** Says what the new cluster will contact, so that an operator does not start a test system that acts as the original. */
 function contactLines({ clusterId, webhooks }: RestoreResult): string[] {
-  const webhookLines = describeWebhooks(webhooks);
   if (isCopy(clusterId))
-    return [...webhookLines, 'this is a copy: it does not write to the archive or the database of the original'];
+    return [
+      ...webhooks.map(describeWebhook),
+      'this is a copy: it does not write to the archive or the database of the original',
+    ];
   return [
-    ...webhookLines,
-    ...(webhooks.length > 0
-      ? ['if this cluster replaces the original, run "ledger webhook resume NAME" for each']
-      : []),
+    ...webhookLines(webhooks),
     "with the original's --database-url and --archive-url, it takes over that database and writes to that archive",
     'for a test system, restore with --copy instead',
   ];
 }
 
-function keyLines({ accessKeys, hasNewerPolicy, needsConfirmation }: RestoreResult): string[] {
+/** The advice follows only the webhooks that are safe to resume as they are. */
+export function webhookLines(webhooks: readonly RestoredWebhook[]): string[] {
+  const unchanged = webhooks.filter(({ laterChange }) => laterChange === undefined);
+  const advice = 'if this cluster replaces the original, run "ledger webhook resume NAME" for each';
+  return [
+    ...unchanged.map(describeWebhook),
+    ...(unchanged.length > 0 ? [advice] : []),
+    ...webhooks.filter(({ laterChange }) => laterChange !== undefined).map(describeWebhook),
+  ];
+}
+
+export function keyLines({ accessKeys, hasNewerPolicy, needsConfirmation }: RestoreResult): string[] {
   const line = (isRevoked: boolean, text: string): string[] => {
     const names = accessKeys.filter((key) => key.isRevoked === isRevoked).map(({ name }) => JSON.stringify(name));
     return names.length === 0 ? [] : [`${text}: ${names.join(', ')}`];

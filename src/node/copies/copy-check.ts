@@ -309,3 +309,17 @@ export async function awaitsConfirmation(files: PlaceFiles, place: Place): Promi
   if (typeof record !== 'object') return false;
   return record.doubt !== undefined || (await moveBetween(record.place, place)) !== undefined;
 }
+
+/** Whether an offline command must treat a directory like its node: it awaits a confirmation, and has got none. */
+export async function isUnconfirmed(files: PlaceFiles, place: Place): Promise<boolean> {
+  return (await awaitsConfirmation(files, place)) && !(await files.hasConfirmation(place));
+}
+
+/** Returns the record of an unconfirmed possible copy. A directory that is made from it must keep that record. */
+export async function recordOfPossibleCopy(files: PlaceFiles, place: Place): Promise<PlaceRecord | undefined> {
+  const record = (await files.record()) ?? (await files.recordOfOlderRelease());
+  if (typeof record !== 'object' || (await files.hasConfirmation(place))) return undefined;
+  // The doubt about a restore has its own mark.
+  const hasDoubt = record.doubt !== undefined && record.doubt.kind !== 'restore';
+  return hasDoubt || (await moveBetween(record.place, place)) ? record : undefined;
+}

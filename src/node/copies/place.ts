@@ -193,9 +193,15 @@ export class PlaceFiles {
 
   /** Deletes the confirmation, and resolves to whether there was one for this place. */
   async takeConfirmation(place: Place): Promise<boolean> {
+    if (!(await this.files.exists(join(this.dataDir, CONFIRMED_FILE)))) return false;
+    const isConfirmed = await this.hasConfirmation(place);
+    await this.delete(CONFIRMED_FILE);
+    return isConfirmed;
+  }
+
+  async hasConfirmation(place: Place): Promise<boolean> {
     const text = await this.read(CONFIRMED_FILE);
     if (text === undefined) return false;
-    await this.delete(CONFIRMED_FILE);
     const confirmed = PLACE_SCHEMA.safeParse(tryParseJson(text)).data;
     return confirmed !== undefined && (await moveBetween(confirmed, place)) === undefined;
   }

@@ -15,6 +15,7 @@ import { mkdir, readFile, realpath, rename, rm, writeFile } from 'node:fs/promis
 import { dirname, join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { undefinedIfMissing } from '../../platform/files';
+import { directoryId } from '../../platform/make-directory';
 import { DamagedDatabaseError } from '../database';
 import { announceUndoFile, CONVERTED_FOLDER, dataDirOf } from './checkpoint-copy';
 import { isShutDown, POSTGRES_VERSION, POSTGRES_VERSIONS, type PostgresVersion } from './embedded-backend';
@@ -49,7 +50,7 @@ const LOCK_POLL_MS = 50;
  * The directory of the embedded Postgres. PGlite neither locks it nor syncs any file, so this class does both.
  *
  * ```
- * lock                   process id and start time of the process that has the directory open
+ * lock                   id and start time of the process that has the directory open, and the directory's id
  * clean                  exists only while the directory is closed and every file in `data` is durable
  * data/                  the Postgres data directory, with an undo file while it is open
  * set-aside/             the last `data` that was replaced by rows from the log
@@ -305,7 +306,7 @@ async function lock(dir: string): Promise<void> {
   const path = join(dir, 'lock');
   for (let attempt = 1; attempt <= LOCK_ATTEMPTS; attempt++) {
     try {
-      await writeFile(path, `${process.pid} ${processStartTime(process.pid)}\n`, { flag: 'wx' });
+      await writeFile(path, `${process.pid} ${processStartTime(process.pid)} ${directoryId(dir)}\n`, { flag: 'wx' });
       return;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'EEXIST') throw error;
@@ -318,9 +319,10 @@ async function lock(dir: string): Promise<void> {
   throw new Error(`The lock of ${dir} could not be acquired: another process keeps acquiring and releasing it.`);
 }
 
-/** Returns the id of the other process that holds the lock, or undefined if the lock is missing or stale. */
+/** Returns the id of the other process that holds the lock, or undefined if the lock is missing, stale or copied. */
 async function lockOwner(dir: string): Promise<number | undefined> {
-  const [pid, start] = ((await readTextIfExists(join(dir, 'lock'))) ?? '').trim().split(' ');
+  const [pid, start, directory] = ((await readTextIfExists(join(dir, 'lock'))) ?? '').trim().split(' ');
+  if (directory !== undefined && directory !== directoryId(dir)) return undefined;
   return isAlive(Number(pid), start ?? '') ? Number(pid) : undefined;
 }
 

@@ -1,7 +1,7 @@
 import { linkSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { errorCode } from '../../platform/error-text';
-import { makeDirectorySync } from '../../platform/make-directory';
+import { directoryId, makeDirectorySync } from '../../platform/make-directory';
 import { tryParseJson } from '../../platform/values';
 import { systemProcesses, type ProcessTable } from './process-table';
 
@@ -11,6 +11,8 @@ const MAX_LOCK_ATTEMPTS = 5;
 interface LockHolder {
   readonly pid: number;
   readonly start: string | undefined;
+  /** Releases up to 0.8.0 do not record it. */
+  readonly directory: string | undefined;
 }
 
 /** Thrown if another process is using the data directory. */
@@ -30,7 +32,8 @@ export class DataDirInUseError extends Error {
 
 /**
  * Allows only one process at a time to use a data directory. The lock file identifies its holder by pid and start time,
- * so that a reused pid is not mistaken for the holder. The lock of a dead process is taken over.
+ * so that a reused pid is not mistaken for the holder. The lock of a dead process is taken over, and so is one that was
+ * copied from another directory, because its holder is the original's node.
  *
  * This lock exists to give a helpful error message. Real exclusion comes from the kernel's lock on the database in
  * `stable/`, which is more reliable. The kernel's lock also works when processes cannot see each other, as in
@@ -46,14 +49,19 @@ export class DataDirLock {
   static acquire(dataDir: string, processes: ProcessTable = systemProcesses): DataDirLock {
     makeDirectorySync(dataDir);
     const path = join(dataDir, LOCK_FILE);
-    const holder: LockHolder = { pid: processes.ownPid, start: processes.startOf(processes.ownPid) };
+    const directory = directoryId(dataDir);
+    const holder: LockHolder = { pid: processes.ownPid, start: processes.startOf(processes.ownPid), directory };
     const content = JSON.stringify(holder);
     for (let attempt = 0; attempt < MAX_LOCK_ATTEMPTS; attempt++) {
       if (createAtomically(path, content, processes.ownPid)) return new DataDirLock(path, content);
       const existingContent = readIfExists(path);
       if (existingContent === undefined) continue;
       const existingHolder = parseHolder(existingContent);
-      if (existingHolder && isHeldBy(existingHolder, processes))
+      if (
+        existingHolder &&
+        (existingHolder.directory ?? directory) === directory &&
+        isHeldBy(existingHolder, processes)
+      )
         throw new DataDirInUseError(dataDir, existingHolder.pid);
       removeStale(path, existingContent, processes.ownPid);
     }
@@ -116,9 +124,13 @@ function readIfExists(path: string): string | undefined {
  * content means that no process holds the lock.
  */
 function parseHolder(content: string): LockHolder | undefined {
-  const { pid, start } = (tryParseJson(content) ?? {}) as { pid?: unknown; start?: unknown };
+  const { pid, start, directory } = (tryParseJson(content) ?? {}) as Partial<Record<keyof LockHolder, unknown>>;
   if (typeof pid !== 'number' || !Number.isInteger(pid) || pid <= 0) return undefined;
-  return { pid, start: typeof start === 'string' ? start : undefined };
+  return {
+    pid,
+    start: typeof start === 'string' ? start : undefined,
+    directory: typeof directory === 'string' ? directory : undefined,
+  };
 }
 
 /** Whether the lock's holder is still running. If the system does not report start times, only the pid is checked. */

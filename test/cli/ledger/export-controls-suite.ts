@@ -132,8 +132,25 @@ describe('exports of controls', () => {
       expect(await run('accounts.csv')).toMatchObject({ exitCode: 0 });
       expect(await run('payments.csv', '--dry-run')).toMatchObject({ exitCode: 0 });
       expect(await stateOf(copy.client, 'a')).not.toMatchObject({ frozen: 'debits' });
+      // This leaves what an import leaves that is interrupted before the controls.
+      rmSync(join(files, 'accounts.csv'));
+      expect(await run('payments.csv')).toMatchObject({ exitCode: 0 });
+      expect(await stateOf(copy.client, 'a')).not.toMatchObject({ frozen: 'debits' });
+      writeFileSync(join(files, 'accounts.csv'), accounts);
       expect(await run('payments.csv')).toMatchObject({ exitCode: 0 });
       for (const name of NAMES) expect(await stateOf(copy.client, name)).toEqual(await stateOf(source, name));
+      const { handle } = (await copy.client.account('a')).account;
+      await copy.client.updateAccounts([
+        { handle, frozen: 'none' },
+        { account: 'b', spendingLimits: [{ amount: '0.10', per: 'day' }] },
+      ]);
+      const states = () => Promise.all(NAMES.map((name) => stateOf(copy.client, name)));
+      const changed = await states();
+      expect(await run('payments.csv')).toMatchObject({
+        exitCode: 0,
+        stderr: matching('stay as they are, in a and 1'),
+      });
+      expect(await states()).toEqual(changed);
       writeFileSync(join(files, 'accounts.csv'), accounts.replace(/^a,/m, 'not-open,'));
       expect(await run('payments.csv')).toMatchObject({
         exitCode: 1,

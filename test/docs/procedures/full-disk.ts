@@ -169,6 +169,7 @@ describeUnless(missingMount(), 'a node whose disk fills up', () => {
     shrinkToContents();
     cpSync(disk().path, operator.disk('larger'), { recursive: true });
     await operator.run(['ledger-node', 'recover', '--force-new-cluster', '--data-dir', 'data/larger']);
+    await operator.run(['ledger-node', 'confirm', '--data-dir', 'data/larger']);
     await operator.start('node-1', '--data-dir', 'data/larger');
   });
 });

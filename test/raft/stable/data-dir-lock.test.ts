@@ -1,5 +1,5 @@
 import { spawn, type ChildProcess } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DataDirInUseError, DataDirLock, systemProcesses, type ProcessTable } from '../../../src/raft/stable';
 import { scratchFolder } from './scratch-folder';
@@ -46,6 +46,15 @@ describe('the lock of a data directory', () => {
     await killed(child);
     const lock = DataDirLock.acquire(dataDir);
     expect(JSON.parse(readFileSync(join(dataDir, 'lock'), 'utf8'))).toMatchObject({ pid: process.pid });
+    lock.release();
+  });
+
+  test('of a running node does not hold in a copy of its directory', () => {
+    const [dataDir, copy] = [scratchFolder(), scratchFolder()];
+    const lock = DataDirLock.acquire(dataDir);
+    cpSync(dataDir, copy, { recursive: true });
+    DataDirLock.acquire(copy).release();
+    expect(() => DataDirLock.acquire(dataDir)).toThrow(DataDirInUseError);
     lock.release();
   });
 

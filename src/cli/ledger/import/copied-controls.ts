@@ -8,10 +8,16 @@ import { basename, dirname, join } from 'node:path';
 import { FilePasses } from '../../../books/import-files/file-passes';
 import { detectFileFormat, openText } from '../../../books/import-files/import-input';
 import { exportColumnsOf } from '../../../books/import-files/sources/export-reader';
+import { type ImportRow } from '../../../books/import-files/import-row';
 import { type LedgerClient } from '../../../client';
+import { MAX_SPENDING_COUNT } from '../../../ledger/spending/spending-limits';
+import { type UpdateAccount } from '../../../proto/generated/ledger-v1';
+import { publishedPackage } from '../../../proto/load';
 import { CommandRefusedError, UsageError } from '../terminal';
+import { lookUpAccounts, unlessDenied } from './account-lookup';
 import { type CheckContext } from './checked-file';
-import { chunksOf } from './input-chunks';
+import { hasRealLimits } from './copied-spending';
+import { chunksOf, type RowUnit } from './input-chunks';
 import { type RowResult, RowSender } from './row-sender';
 
 const ACCOUNTS_FILE = 'accounts.csv';
@@ -50,15 +56,102 @@ export async function controlsBeside({ file, folder, session }: CheckContext): P
   return passes;
 }
 
-/** Returns the number of accounts. One that is refused does not keep the others from getting their controls. */
-export async function setControls(client: LedgerClient<'return'>, passes: FilePasses): Promise<number> {
+type Control = 'frozen' | 'spendingLimits' | 'closed' | 'lock';
+
+/** The controls that were changed in this ledger after an export, whether by an earlier import or by hand. */
+class NewerControls {
+  /** The accounts that keep a control, although the export has it too. */
+  readonly kept = new Set<string>();
+  private readonly changed = new Map<string, Set<Control>>();
+  private isComplete: boolean | undefined;
+
+  /** @param since the time of the export's last request */
+  constructor(
+    private readonly client: LedgerClient<'return'>,
+    private readonly since: number,
+  ) {}
+
+  /** Returns the rows without these controls, and leaves out those that have no other. */
+  async leftOutOf(units: readonly RowUnit[]): Promise<RowUnit[]> {
+    if (units.length === 0) return [];
+    this.isComplete ??= (await unlessDenied(this.readLog())) === true;
+    if (!this.isComplete) {
+      // Without the log, an account still shows that it has got limits, because an import opens it without any.
+      const names = units.flatMap(({ rows }) =>
+        rows.flatMap(({ account }) => (account?.spendingLimits ? account.name : [])),
+      );
+      for (const [name, account] of await lookUpAccounts(this.client, names))
+        if (hasRealLimits(account) && !account.spendingLimitsFromChart) this.note(name, ['spendingLimits']);
+    }
+    return units
+      .map((unit) => ({ ...unit, rows: unit.rows.flatMap((row) => this.restOf(row)) }))
+      .filter(({ rows }) => rows.length > 0);
+  }
+
+  private restOf(row: ImportRow): ImportRow[] {
+    const { account } = row;
+    const changed = account && this.changed.get(account.name);
+    if (!changed) return [row];
+    const { spendingLimits, ...bare } = account;
+    const stated = Object.entries(row.controls ?? {});
+    const rest = stated.filter(([control]) => !changed.has(control as Control));
+    const keepsLimits = spendingLimits !== undefined && changed.has('spendingLimits');
+    if (keepsLimits || rest.length < stated.length) this.kept.add(account.name);
+    if (rest.length === 0 && (keepsLimits || spendingLimits === undefined)) return [];
+    return [{ ...row, account: keepsLimits ? bare : account, controls: Object.fromEntries(rest) }];
+  }
+
+  /** Resolves to whether the log still has all its records. */
+  private async readLog(): Promise<boolean> {
+    const { partitions } = await this.client.describeStream();
+    const filter = { commands: ['update_account'], results: ['ok'] } as const;
+    for (const { partition, firstOffset: from, nextOffset: until } of partitions) {
+      if (from === until) continue;
+      for await (const { timestamp, value } of this.client.stream().consume({ partition, from, until, filter })) {
+        const { update_account: update, outcome } = publishedPackage()['ledger.v1.LogRecord'].deserialize(value);
+        if (update && timestamp > this.since)
+          this.note(update.account || (outcome?.debit_account ?? ''), controlsOf(update));
+      }
+    }
+    return partitions.every(({ firstOffset }) => firstOffset === 0);
+  }
+
+  private note(account: string, controls: readonly Control[]): void {
+    for (const control of controls) this.changed.getOrInsertComputed(account, () => new Set()).add(control);
+  }
+}
+
+function controlsOf(update: UpdateAccount): Control[] {
+  const { frozen, closed, spending_limits: spending, freeze_locked, limits_locked } = update;
+  // The import of the transfers sets limits that refuse nothing, and then returns to those of the chart.
+  const isTemporary =
+    spending?.from_chart === true ||
+    spending?.limits.some(({ amount, count_plus_one }) => amount === '' && Number(count_plus_one) > MAX_SPENDING_COUNT);
+  return [
+    ...(frozen === 0 ? [] : (['frozen'] as const)),
+    ...(closed === 0 ? [] : (['closed'] as const)),
+    ...(spending && !isTemporary ? (['spendingLimits'] as const) : []),
+    ...(freeze_locked === 0 && limits_locked === 0 ? [] : (['lock'] as const)),
+  ];
+}
+
+/**
+ * Returns the notes for the report. An account that is refused does not keep the others from getting their controls.
+ * @param since the time of the export's last request. Controls that were changed here after it stay as they are.
+ */
+export async function setControls(
+  client: LedgerClient<'return'>,
+  passes: FilePasses,
+  since: number,
+): Promise<string[]> {
+  const newer = new NewerControls(client, since);
   const sender = new RowSender(client, true);
   const { stream } = passes.file.open();
   let [count, refusedCount] = [0, 0];
   let firstRefused: RowResult | undefined;
   try {
     for await (const { units } of chunksOf(stream, passes.reader)) {
-      const results = await sender.submit(units);
+      const results = await sender.submit(await newer.leftOutOf(units));
       const refused = results.filter(({ result }) => result !== 'ok');
       count += results.length;
       refusedCount += refused.length;
@@ -67,10 +160,20 @@ export async function setControls(client: LedgerClient<'return'>, passes: FilePa
   } finally {
     stream.destroy();
   }
-  if (!firstRefused) return count;
+  if (!firstRefused) return notesOf(count, newer.kept);
   throw new CommandRefusedError(
     firstRefused.result,
     `the transfers are imported, but ${refusedCount} accounts lack their controls, first that in line ${firstRefused.row.line} of ` +
       `${ACCOUNTS_FILE}: ${firstRefused.message} Remove that cause, and import ${ACCOUNTS_FILE} with --controls`,
   );
+}
+
+function notesOf(count: number, kept: ReadonlySet<string>): string[] {
+  const [first, ...others] = kept;
+  const names = others.length > 0 ? `${first} and ${others.length} more` : first;
+  const set = `the freezes, spending limits, locks and closings of ${count} accounts are set from ${ACCOUNTS_FILE}`;
+  const left =
+    `controls that were set or changed here after the export stay as they are, in ${names}; ` +
+    `to replace them, import ${ACCOUNTS_FILE} with --controls`;
+  return [...(count > 0 ? [set] : []), ...(kept.size > 0 ? [left] : [])];
 }

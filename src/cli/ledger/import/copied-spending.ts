@@ -118,7 +118,7 @@ export async function checkSpending(
   ];
 }
 
-function hasRealLimits({ spendingLimits: limits }: AccountView): boolean {
+export function hasRealLimits({ spendingLimits: limits }: AccountView): boolean {
   return limits !== undefined && (limits.length === 0 || !limits.every(isTemporary));
 }
 

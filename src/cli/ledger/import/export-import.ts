@@ -128,9 +128,8 @@ export async function checkedExport(
         if (usedIds) done.push(`the ${usedIdCount} ids of used-ids.csv are used up`);
       } finally {
         // An id is used up by a send from any account, which a freeze would refuse.
-        const count = controls ? await setControls(client, controls) : 0;
-        if (count > 0)
-          done.push(`the freezes, spending limits, locks and closings of ${count} accounts are set from accounts.csv`);
+        if (controls)
+          done.push(...(await setControls(client, controls, calendarMicros(omissions.lastRequestTime) ?? 0)));
       }
       return { notes: [...notes, ...done] };
     },
