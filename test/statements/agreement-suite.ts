@@ -149,6 +149,8 @@ async function expectPatternAgreement(by: string, time_zone: string): Promise<vo
       prefix: 'b:',
       by,
       time_zone,
+      // The same history is read in every zone.
+      accept: 'divided_day',
       to: DAYS[i + 1]!,
     });
     expect(report.total.closing).toBe(posted);
@@ -208,7 +210,10 @@ function refusalsAndCommand(): void {
       expect(refused.find(({ id }) => id === 'refused-post').amount).toBe('');
       const { rows } = await root.sql(`SELECT sum(amount) FROM ledger.transfer_history WHERE group_id = 'declined'`);
       expect(rows).toEqual([['49.90']]);
-      const { events } = await get('root', 'events', { type: 'transaction.refused' });
+      const events = [];
+      // On a busy machine, a page can end before its first event.
+      for (let page: any; page?.has_more !== false; events.push(...page.events))
+        page = await get('root', 'events', { type: 'transaction.refused', ...(page && { after: page.next_cursor }) });
       expect(JSON.stringify(events)).toMatch(/"requested":\{[^}]*"amount":"49.90"/);
     },
     MINUTES,
@@ -218,7 +223,7 @@ function refusalsAndCommand(): void {
     'the command reads May, which is empty only by posting time',
     async () => {
       const may = 'statement a:1 --from 2024-05-01 --to 2024-06-01';
-      expect((await run(may)).stdout).toContain('backdated');
+      expect((await run(may)).stdout).toMatch(/closing +-49.90/);
       expect(JSON.parse((await run(`${may} --by posting --output json`)).stdout).entries).toEqual([]);
       const csv = (await run(`${may} --group transaction --output csv`)).stdout;
       expect(csv).toContain(',backdated,plain,debit,b:seller; b:fees; b:tax,-49.90,0.00,-49.90,');
