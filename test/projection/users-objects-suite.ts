@@ -146,7 +146,7 @@ describe("users' objects", () => {
     await database.script('ALTER VIEW ledger.account_balances SET (security_barrier)');
     await migrate(database);
     const optionsSql = `SELECT reloptions FROM pg_class WHERE oid = 'ledger.account_balances'::regclass`;
-    expect(await valuesOf(optionsSql)).toEqual(['{security_barrier=true}']);
+    expect(await valuesOf(optionsSql)).toEqual(['{security_invoker=true,security_barrier=true}']);
   });
 
   test('an upgrade adds no column, which would stop a subscriber or change the result of SELECT *', async () => {
