@@ -557,7 +557,7 @@ export const listOptions = optionsOf<ListOptions>({
   order: oneOf('posted', '-posted', 'available', '-available'),
   grants: flag,
   overdrawn: defined(flag),
-  unswept: flag,
+  unswept: defined(flag),
   withLateChanges: flag,
   labels: filled(labels),
   pageSize: uint32,

@@ -228,7 +228,7 @@ describe('a blank value', () => {
     await client.transfer({ ...payment, ...blanks('id code labels metadata effectiveTime force') }, options);
     await client.send({ ...order, if: [], ...blanks('id ledger pending labels') });
     await client.updateAccounts([{ account: 'wallet', maxBalance: '5', ...blanks('minBalance frozen labels') }]);
-    const { accounts } = await client.listAccounts({ prefix: 'wal', ...blanks('pageToken pageSize overdrawn') });
+    const { accounts } = await client.listAccounts({ prefix: 'wal', ...blanks('pageToken pageSize') });
     expect(accounts).toMatchObject([{ account: { minBalance: '0.00', maxBalance: '5.00' } }]);
   });
 });

@@ -45,10 +45,9 @@ test('a webhook posts the records of all partitions, those of each in their orde
   const begins = await endsOf();
   await client.createWebhook('shop', receiver.url());
   for (let i = 0; i < PAYMENTS; i++) {
-    const pairs = [first, second, [first[0], second[0]]] as const;
-    await Promise.all(
-      pairs.map(([debitAccount, creditAccount]) => client.transfer({ debitAccount, creditAccount, amount: '1' })),
-    );
+    // In one batch they would need the coordinator, whose own records are not delivered.
+    for (const [debitAccount, creditAccount] of [first, second, [first[0], second[0]]] as const)
+      await client.transfer({ debitAccount, creditAccount, amount: '1' });
   }
   const end = performance.now() + 120_000;
   let [webhook] = await client.webhooks();

@@ -99,7 +99,13 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
   test('a transaction has to release the hold itself', async () => {
     expect(await shop.pay([refund({ amount: '81', force: true })], 'back')).toBe('reverses_invalid');
     const release = { kind: TransferKind.VOID, pending_id: 'week' };
-    expect(await shop.pay([release, refund({ force: true })], 'back')).toBe('reverses_invalid');
+    const transfers = [{ ...release, id: 'release' }, refund({ force: true })].map((one) => ({
+      ...one,
+      group: 'back',
+    }));
+    expect(resultsOf(await shop.call('CreateTransfers', { transfers }))[1]).toMatchObject({
+      result: 'reverses_invalid',
+    });
     expect(await shop.pay([release, refund({ amount: '81' })], 'back')).toBe('ok');
     expect(await seller()).toBe('9/9/0');
   });

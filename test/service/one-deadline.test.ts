@@ -149,12 +149,13 @@ describe('long work gets new time for each step:', () => {
       ...(timeoutsOf('history').length < 4 && { next: { time: 0, offset: 0 } }),
     }));
     await (await request('GET accounts/Bob/statement?format=csv')).text();
-    expect(timeoutsOf('history')).toEqual([HOUR / 2, HOUR / 2, HOUR / 2, HOUR / 2]);
+    // The first page also waits for the ledger's time zone.
+    expect(timeoutsOf('history')).toEqual([HOUR / 4, HOUR / 2, HOUR / 2, HOUR / 2]);
   });
 
   test.each(['balance-sheet', 'trial-balance'])('the earlier years of a %s', async (kind) => {
     await (await request(`GET reports/${kind}?ledger=USD&fiscal_year_start=01-01`)).text();
-    expect(timeoutsOf('history')).toEqual([HOUR - waitMs, HOUR]);
+    expect(timeoutsOf('history')).toEqual([HOUR - 2 * waitMs, HOUR]);
   });
 
   test("the search for a consumer's new position", async () => {

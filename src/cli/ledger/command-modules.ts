@@ -11,7 +11,7 @@ export const COMMAND_MODULES: Readonly<Record<string, () => Promise<AddCommands>
   stream: async () => (await import('./commands/streams.js')).addStreamCommands,
   relay: async () => (await import('./commands/relay.js')).addRelayCommand,
   signup: async () => (await import('./commands/signup.js')).addSignupCommand,
-  'create-ledger account': async () => (await import('./commands/accounts.js')).addAccountCommands,
+  'create-ledger set-time-zone account': async () => (await import('./commands/accounts.js')).addAccountCommands,
   'transfer hold post void adjust reverse label balance holds': async () =>
     (await import('./commands/kinds-of-transfers.js')).addTransferCommands,
   lookup: async () => (await import('./commands/lookup.js')).addLookupCommand,

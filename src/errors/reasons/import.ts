@@ -22,6 +22,11 @@ export const IMPORT_REASONS = {
     'Compare earlier dates with `--before` to find the first difference, and then read the statement of the account.',
   ],
   NAME_TAKEN: [undefined, 'Another user has already signed up with this name.', 'Choose another name.'],
+  CLUSTER_HAS_DATA: [
+    undefined,
+    '`ledger bench` was pointed at a cluster that has other data, and its payments would stay there.',
+    'Use a cluster of its own, or pass `--yes`.',
+  ],
   ROWS_REFUSED: [
     undefined,
     'The import finished, but some rows were refused (or, in a dry run, would be refused).',

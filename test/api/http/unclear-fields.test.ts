@@ -153,7 +153,9 @@ test('a null amount in the spending limits of a chart or an update is refused', 
 
 test('a null dry_run does not pay', async () => {
   const send = { amount: '1', ledger: 'USD', from: [{ account: 'a' }], to: [{ account: 'b' }] };
-  expect((await post('/transactions', { id: 'trial', send, dry_run: null })).text).toContain('dry_run must be true or false');
+  expect((await post('/transactions', { id: 'trial', send, dry_run: null })).text).toContain(
+    'dry_run must be true or false',
+  );
 });
 
 test('null still means no minimum, no time and no timeout', async () => {

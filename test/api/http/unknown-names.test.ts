@@ -99,7 +99,7 @@ test('a parameter may appear only once, unless it is documented as a list', asyn
       }
     }
   }
-  expect(lists).toBe(39);
+  expect(lists).toBe(42);
 });
 
 test('every operation refuses undocumented fields and lists the valid ones', async () => {

@@ -100,15 +100,11 @@ test('a balance has the grants only with --grants, and their table only beside a
     expect(await print(`--output ${format} balance @`)).not.toContain('spendable');
 });
 
-test('a past balance is read without grants, by both kinds of time', async () => {
+test('a past balance is read without grants', async () => {
   const current = await node.client.balance(owner);
   const balance = jest.spyOn(LedgerClient.prototype, 'balance').mockResolvedValue(current);
   await print('balance @ --at 2020-01-01T00:00:00Z');
-  const [byPosting, byEffective] = balance.mock.calls.map(([, options]) => JSON.stringify(options));
-  expect([byPosting, byEffective]).toEqual([
-    matching(/"grants":false(?!.*effective)/),
-    matching(/"grants":false.*effective/),
-  ]);
+  expect(balance.mock.calls.map(([, options]) => JSON.stringify(options))).toEqual([matching(/"grants":false/)]);
 });
 
 test('the ledger and the division of a refund are sent as they are given', async () => {

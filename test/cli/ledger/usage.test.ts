@@ -71,7 +71,7 @@ describe('wrong usage', () => {
     ['errors no_such_thing', 'no_such_thing'],
     ['balance A --at soon', '--at: "soon" is not a valid time'],
     ['balance A --at 5 --by chance', '--by: "chance"'],
-    ['balance A --by effective', '--by effective needs the --at <time>'],
+    ['balance A --by effective', '--by effective needs --at or --before with a time'],
     ['balance A --at 5 --by effective', 'an offset has no effective time'],
     ['watch A --max-staleness 1s', '--max-staleness goes with'],
     ['watch A --consistency stale --token t', '--token goes with'],

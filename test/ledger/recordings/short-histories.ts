@@ -532,6 +532,14 @@ const DELAYED_SALE = linked('order', pay('x'), pending({ id: 'delay', from: 'b',
 const [KNOWN_UUID, CLAIM] = [uuid(7), { kind: 'claim_id', from: 0, to: 1, generation: 0 } as const];
 const claim = (isTransaction: boolean, to = 1): Command => ({ ...CLAIM, id: idOf('order'), isTransaction, to });
 
+function inEntries(title: string, ...entries: Command[][]): ShortHistory {
+  const write = (log: ShortLog): void => {
+    for (const commands of entries)
+      log.addPayload(chunkOf(...commands), commands[0]!.kind === 'claim_id' ? 'system' : 'records');
+  };
+  return { version: 10, title, write };
+}
+
 const KINDS_AND_EXPIRIES: ShortHistory[] = [
   single(10, 'a transfer with the id of a transaction', ...PAYMENTS, pay('order')),
   single(10, 'a transaction with the id of a transfer', pay('order'), ...PAYMENTS),
@@ -544,9 +552,9 @@ const KINDS_AND_EXPIRIES: ShortHistory[] = [
         Buffer.concat([chunkOf(...linked(KNOWN_UUID, pay('x'))), encodeRows(encodePackedRows([packed(7, 1, 2, 5n)]))]),
       ),
   },
-  single(10, 'a transfer whose id was claimed for a transaction', claim(true), pay('order')),
-  single(10, 'claims of one id for both kinds', claim(true), claim(false, 2)),
-  single(10, 'a claim of the id of a transaction for a transfer', ...PAYMENTS, claim(false)),
+  inEntries('a transfer whose id was claimed for a transaction', [claim(true)], [pay('order')]),
+  inEntries('claims of one id for both kinds', [claim(true)], [claim(false, 2)], [pay('order')]),
+  inEntries('a claim of the id of a transaction for a transfer', PAYMENTS, [claim(false)]),
   withUpgrade(9, 10, 'retries of both kinds under one old id, and a new request', (log) => {
     log.add(pay('order'), ...PAYMENTS);
     log.upgrade();
