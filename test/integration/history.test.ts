@@ -108,8 +108,8 @@ describeUnless(MISSING, 'history in a cluster of three nodes with an external, a
       expect(await posted({ offset })).toBe('45.01');
       await client.transfer({ debitAccount: 'Alice', creditAccount: 'funding', amount: '0.01' });
       expect(await posted({ time: Date.now() * 1000 + HOUR })).toBe('45.00');
-      expect(await posted({ time: middle })).toBe('15.00');
-      expect(await posted({ time: middle - 1 })).toBe('10.00');
+      expect(await posted({ time: middle, by: TimeBasis.BY_POSTING })).toBe('15.00');
+      expect(await posted({ time: middle - 1, by: TimeBasis.BY_POSTING })).toBe('10.00');
       const { balance } = await balanceOf(node, { time: FEBRUARY, by: TimeBasis.BY_EFFECT });
       expect(balance).toMatchObject({ posted: '8.00', debits_pending: '' });
       expect(balance?.available).toBeUndefined();

@@ -314,7 +314,7 @@ describe('a ledger of two partitions on three nodes', () => {
     const { start, decision } = splitProof(both)!;
     expect(() => verifyProof(start, published)).toThrow('does not have its decision');
     expect(() => verifyProof(decision, published)).toThrow('is not the transfer');
-    const refused = { id: 'too much', debitAccount: payerB, creditAccount: shopA, amount: '1000000' };
+    const refused = { id: 'far too much', debitAccount: payerB, creditAccount: shopA, amount: '1000000' };
     await client.transfers([refused]);
     const refusal = await client.proof(refused.id);
     expect(verifyProof(refusal, published)).toMatchObject({ result: 'insufficient_funds', amount: '0.00' });

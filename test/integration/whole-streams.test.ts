@@ -97,7 +97,7 @@ test('the records of a filter by command have the amounts of whole requests', as
     return totals;
   }
   for (const accounts of [[], [payer], [payee], [payer, payee]]) {
-    const totals = await totalsOf({ commands: ['transfer', 'expire_hold'], accounts });
+    const totals = await totalsOf({ commands: ['transfer', 'expire_hold'], ...(accounts.length > 0 && { accounts }) });
     expect([accounts, totals]).toEqual([accounts, { onHold: 7, moved: 115 }]);
   }
 });

@@ -17,7 +17,7 @@ test('produces every result that a random history can produce', () => {
   // Results that these histories cannot produce: validation errors, malformed records, the deduplication window,
   // multiple partitions, and conflicts in fields that the histories do not vary.
   const others =
-    /malformed|under_way|unavailable|id_|precision|not_be_zero|too_large|in_future|options|scale|ledger_not_found|different_(user_data|metadata|ledger|effective|imported|timeout|reverses|pending)/;
+    /malformed|under_way|unavailable|id_|precision|not_be_zero|too_large|in_future|options|scale|ledger_not_found|different_(user_data|metadata|ledger|effective|imported|timeout|reverses|pending|kind)/;
   // Money flows, controls, credits and accounting have random histories of their own, in the folders of those names.
   const newer =
     /labels|condition_|source_|send_|record_unused|chart|period|frozen|spending|divisible|locked|different_change|grant|too_many_transfers/;
