@@ -181,9 +181,7 @@ const CALLS: Record<string, Call> = {
     c.getTransaction(r.id).then(({ posted, netTotals }) => ({ posted, netPosted: netTotals?.posted })),
   async accounts(c, r, emit) {
     for await (const { account } of c.iterateAccounts({
-      ...definedFields({ prefix: r.prefix }),
-      overdrawn: r.overdrawn,
-      unswept: r.unswept,
+      ...definedFields({ prefix: r.prefix, overdrawn: r.overdrawn, unswept: r.unswept }),
       pageSize: 2,
     }))
       emit(account.name);

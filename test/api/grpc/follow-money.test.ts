@@ -198,7 +198,6 @@ describe('ConsumeStream with a filter', () => {
   // Carol (refused: different ledger), 6 closes Carol, 7 Alice pays Carol (refused: closed), 8 Nobody pays Kenji
   // (refused: different ledger).
   test.each<[Partial<RecordFilter>, number[]]>([
-    [{}, [0, 1, 2, 3, 4, 5, 6, 7, 8]],
     [{ types: [0] }, [3]],
     [{ types: [1] }, [0, 1, 2, 4, 5, 6, 7, 8]],
     [{ types: [0, 1] }, [0, 1, 2, 3, 4, 5, 6, 7, 8]],
@@ -214,6 +213,10 @@ describe('ConsumeStream with a filter', () => {
     [{ ledgers: ['JPY'], commands: ['open_account'] }, [1]],
   ])('%j', async (filter, offsets) => {
     expect(await offsetsOf(filter)).toEqual(offsets);
+  });
+
+  test('refuses a filter without items', async () => {
+    expect(await filtered({}).ending()).toMatchObject({ reason: 'VALUE_EMPTY' });
   });
 
   test('follows an account that is opened while it waits', async () => {

@@ -166,7 +166,8 @@ test('a refused row can succeed on a second import only if its id was not burned
 });
 
 test('an import goes on if a refresh of the server list fails after it has connected', async () => {
-  const lists = [cluster.servers()];
+  // Its first connection only asks for the time zone.
+  const lists = [cluster.servers(), cluster.servers()];
   cluster.servers = () => lists.pop() ?? [];
   const path = file('two.csv', 'id,from,to,amount', 'a,Alice,Bob,1', 'b,Alice,Bob,2');
   expect(await run(`import ${path} --row-by-row`)).toMatchObject({ exitCode: 0 });
