@@ -64,7 +64,16 @@ export async function readDailyBalances(
   const first = checkedDay(from, 'from');
   const end = to === '' ? midnightOf(zone.localTime(systemClock.wallMicros())) + DAY_MICROS : checkedDay(to, 'to');
   if (to !== '' && end < first) throw invalid('to', 'MOMENT_INVALID', 'The range ends before it begins.');
-  const key = JSON.stringify([account, request.ledger, pattern, from, to, timeZone, by]);
+  // A token stays valid until the ledger gets another zone than UTC.
+  const key = JSON.stringify([
+    account,
+    request.ledger,
+    pattern,
+    from,
+    to,
+    timeZone === 'UTC' ? request.timeZone : timeZone,
+    by,
+  ]);
   const [skipped = 0, index, nextOffset = 0] = pageToken
     ? decodePageToken(withoutClusterTag(ledger, pageToken), 3, key, Number.isSafeInteger)
     : [];
