@@ -94,6 +94,10 @@ export function samplesFor({ name: call, fields, grpc }: WriteMethod, run: numbe
     { to: 'earliest' },
     { policy: `p, ${id}, *, admin` },
     { replicas: 3 },
+    { name: old, retention_ms: 86_400_000 },
+    { retention_ms: 86_400_000 },
+    { ledger, time_zone: 'UTC' },
+    { time_zone: 'UTC' },
     {},
   ];
   const targets = /\{(?!code)/.test(call) ? [old, ...earlier] : [''];

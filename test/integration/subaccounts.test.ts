@@ -179,7 +179,7 @@ describe.each([
   const QUERIES = ['', 'group=transaction', 'by=effective', `by=effective&group=transaction&${MAY}`, 'label=round=1'];
 
   test.each([...QUERIES, 'group=transaction&label=round=0', 'from=', 'to='])('the statement ?%s', async (query) => {
-    const range = query.endsWith('=') ? query + middle : query;
+    const range = query.endsWith('=') ? `by=posting&${query}${middle}` : query;
     for (const customer of CUSTOMERS) await expectSumOfSingles(customer, membersOf(customer), range);
   });
 

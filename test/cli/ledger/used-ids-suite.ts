@@ -181,7 +181,7 @@ describe('used ids', () => {
       );
       const transfers = join(mkdtempSync(join(folder, 'export-')), 'transfers.csv');
       writeFileSync(transfers, [TRANSFER_EXPORT_COLUMNS, ...rows].join('\n'));
-      const stop = { exitCode: 2, stderr: matching(/line 3: exists_with_different_kind/) };
+      const stop = { exitCode: 1, stderr: matching(/line 3: exists_with_different_kind/) };
       expect(await run(1, 'import', transfers, '--yes')).toMatchObject(stop);
       await expect(copy.getTransfer('twice')).rejects.toMatchObject({ code: 'NOT_FOUND' });
     });

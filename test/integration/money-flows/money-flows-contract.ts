@@ -492,7 +492,7 @@ function conditions(): void {
     expect((await client.send({ ...order, if: [{ account: cash, availableGte: '115' }] })).result).toBe('ok');
     const transfers = ['a', 'b'].map((name) => ({ request_id: `${id} ${name}`, from: cash, to: seller, amount: '10' }));
     const refused = await http('POST', '/transactions', {
-      id,
+      id: `${id} both`,
       transfers,
       if: [{ account: cash, available_gte: '100' }],
     });
