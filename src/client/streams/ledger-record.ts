@@ -95,6 +95,8 @@ const OMITTED_WHEN_EMPTY = new Set([
   'return_balances',
   'frozen',
   'kept_side',
+  'kept_lists',
+  'time_zone',
   'freeze_locked',
   'limits_locked',
   'share',
