@@ -123,7 +123,7 @@ const SITUATIONS: Record<string, Situation> = {
   'by a tenant, under a locked chart': all(charted({ locked: true, spending_limits: LOW_LIMITS }), byTenant),
   'by a tenant, under a chart that locks all names': all(charted({ pattern: '*:*', locked: true }), byTenant),
   'by a tenant, with locked accounts': all(updated('payer', LOCK), updated('payee', LOCK), byTenant),
-  'under the limits of a chart': charted({ spending_limits: LOW_LIMITS }),
+  'under the limits of a chart': charted({ spending_limits: [{ per: 'month', count: 1000, time_zone: '' }] }),
   'under a locked chart': charted({ locked: true }),
   'in a transaction': inTransaction,
   'in a transaction that fails later': all(inTransaction, updated('bank', { closed: true })),

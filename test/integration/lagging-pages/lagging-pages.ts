@@ -179,8 +179,9 @@ class LaggingPages {
       for (const page of [everything, PAGES.at(-1)!])
         await eventually('the projection', async () => (await this.read(node, page)).ok);
     // A node on standby learns only with its next look at the database which build of the rows it reads.
-    const hasTag = async (node: number): Promise<boolean> => (await this.read(node, PAGES[0]!)).headers.has('etag');
-    for (const node of NODES) await eventually('a tag', () => hasTag(node));
+    for (const node of NODES)
+      for (const page of PAGES.filter(({ account }) => account !== undefined))
+        await eventually('a tag', async () => (await this.read(node, page)).headers.has('etag'));
   }
 
   private scene(crosses: boolean): Scene {

@@ -64,7 +64,7 @@ class Ledger {
     if (this.scratch === undefined) (this.scratch = new build.ScratchLedger()).adoptSetup(this.state.reader);
     const accounts = ACCOUNTS.map((_, i) => ({ partition: 0, copy: build.copyAccount(tables, i + 1) }));
     const transfers = this.rowsOf(members).map((row) => ({ partition: 0, copy: build.copyTransfer(tables, row) }));
-    const request: Partial<Resolution> = { commands, accounts, transfers, changes: [], oldRefusals: [] };
+    const request: Partial<Resolution> = { commands, accounts, transfers, changes: [], oldRefusals: [], takenIds: [] };
     return this.scratch.evaluate([request as Resolution], this.time + 1, ({ outcomes }) => Buffer.from(outcomes));
   }
 

@@ -2,6 +2,7 @@
 import { type AccountingCommand, type SetChartCommand } from '../../../src/ledger/accounting/accounting-commands';
 import { type ChartEntry } from '../../../src/ledger/accounting/chart';
 import { type Facts, type ModelAccount, type ModelLedger, textOf } from './facts';
+import { dropsLimit } from './spending';
 import { type Guarded } from '../../../src/ledger/commands/commands';
 
 /** The totals of a seal are those of the five account types and of the accounts without a type. */
@@ -100,8 +101,25 @@ function setChart(
     account.spendingLimits === undefined &&
     limitsIn(ledger.chart, account.name) !== limitsIn({ strict, entries }, account.name);
   if (guard?.obeysLocks && ledger.hasRules7 && facts.accounts.some(isChanged)) return 'setting_locked';
+  if (guard?.keepsLimits && losesLimit(ledger, entries)) return 'spending_limit_dropped';
   ledger.chart = { strict, entries };
   return 'ok';
+}
+
+/** Tries one name for each pair of an old and a new pattern. */
+function losesLimit(ledger: ModelLedger, entries: readonly ChartEntry[]): boolean {
+  const old = ledger.chart?.entries ?? [];
+  const names = old.flatMap(({ pattern }) =>
+    [...entries, { pattern }].map((other) =>
+      pattern
+        .split(':')
+        .map((part, i) => (part === '*' ? (other.pattern.split(':')[i] ?? part) : part))
+        .join(':'),
+    ),
+  );
+  return names.some((name) =>
+    dropsLimit({ ledger, name }, entryOf({ chart: { strict: false, entries } }, name)?.spendingLimits ?? []),
+  );
 }
 
 function postingsIn({ transfers }: Facts, ledger: ModelLedger): Posting[] {

@@ -18,6 +18,8 @@ export class WarehouseCopy {
     const database = await PostgresDatabase.connect(this.url);
     let copied = 0;
     try {
+      // The node's connections fail instead of obeying a policy, and this reader has one.
+      await database.script('SET row_security = on');
       await database.script('BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY');
       for (const position of (await database.query(POSITIONS_SQL!)).rows) {
         const partition = position['partition']!;
