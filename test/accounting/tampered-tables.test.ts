@@ -278,12 +278,13 @@ test('a rebuild cures all tables, and the period can then be sealed', async () =
 });
 
 test('the command waits for a seal that takes longer than its timeout', async () => {
-  // Only the check of the history waits for this table.
+  // Without the search for a divided day, only the check of the history waits for this table.
   await sql.query('BEGIN; LOCK TABLE label_changes');
   const close = jest.spyOn(Object.getPrototypeOf(client.accounting), 'closePeriod');
-  const words = 'period close --ledger EUR --before 2025-02-01 --accept uncovered_accounts --yes --timeout=5s'.split(
-    ' ',
-  );
+  const words =
+    'period close --ledger EUR --before 2025-02-01 --accept uncovered_accounts --accept divided_day --yes --timeout=5s'.split(
+      ' ',
+    );
   const closing = ledger(['--addr', cluster.addresses.join(), ...words]);
   try {
     await eventually('a second call', async () => close.mock.calls.length > 1, TIMEOUT_MS / 4);

@@ -8,7 +8,7 @@ import { type Sums } from './partition-sums';
 export const MAX_EXAMINED_FLOWS = 4;
 
 /** A closing entry takes at least this many times as much as it leaves. */
-const MIN_CLOSED_RATIO = 10n;
+const MIN_CLOSED_RATIO = 100n;
 
 /** What has gone from income and from expenses to equity at one effective time, less what came back, in minor units. */
 export interface EquityFlow {
@@ -49,7 +49,7 @@ async function isClosing(
   const changeOf = (sums: ProfitSums, type: ProfitType): bigint =>
     onNormalSide(type, sums[type].credits - sums[type].debits);
   // The entry may share its moment with the last sales of the old year, or with the first ones of the new year.
-  // It may also have missed a small account or a late booking, or be dated before the sales of its own day.
+  // It may also have missed a small account or a late booking.
   const isEmptied = (earlier: (type: ProfitType) => bigint): boolean =>
     types.every((type) =>
       [earlier(type) + changeOf(atMoment, type), earlier(type) - taken(type)].some(

@@ -84,7 +84,9 @@ function parameterRows(path: string, operation: Operation): Row[] {
   const rows = (operation.parameters ?? []).map((parameter): Row => {
     const title = `${parameter.in} parameter ${parameter.name}`;
     if (parameter.in === 'header') return { title, url, headers: { [parameter.name]: long }, body, status: 400 };
-    return { title, url: urlOf(path, operation, [parameter, long]), body, status: 400, code: 'field_too_large' };
+    // The values of a row of sums may be longer than other parameters.
+    const value = parameter.name === 'values' ? '9'.repeat(13_001) : long;
+    return { title, url: urlOf(path, operation, [parameter, value]), body, status: 400, code: 'field_too_large' };
   });
   return [
     ...rows,

@@ -50,7 +50,8 @@ describe('dry runs', () => {
       const said = await run(`import ${path} --row-by-row --dry-run --refused ${at('dry')}`);
       expect(hash()).toBe(before);
       expect(cluster.api(0).writes).toBe(writes);
-      expect(cluster.api(0).reads).toBe(reads);
+      // The import asks only for the time zone.
+      expect(cluster.api(0).reads).toBe(reads + 1);
       const shown = said.stdout.split('\n');
       expect(shown.filter((line) => /^line \d+: /.test(line))).toHaveLength(100);
       expect(said.stdout).toMatch(/\nand \d+ more; --refused FILE writes all of them\n/);
