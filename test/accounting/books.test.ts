@@ -233,7 +233,7 @@ describe.each(SITES)('with $partitions partitions', (site) => {
     await site.node.until('the policy', 120_000, async () => (await statusOf('ledgers/EUR/chart')) === 403);
     const own = [
       'totals?ledger=EUR&pattern=sellers:1:*',
-      'reports/income?ledger=EUR&prefix=sellers:1:',
+      'reports/income?ledger=EUR&prefix=sellers:1:&accept=uncovered_accounts',
       'accounts/sellers:1:fees/balance/proof',
     ];
     for (const path of own) expect([path, await statusOf(path)]).toEqual([path, 200]);

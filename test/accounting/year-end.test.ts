@@ -273,7 +273,6 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
         ['asset:1', 'income:2', '30'],
       ],
     ],
-    ['a small rest', '2024-12-31', [['income:1', 'equity:1', '995']]],
   ])('a closing entry with %s stops the close and the reports until it is reversed', async (_, date, legs) => {
     await setChart();
     // The year before has no closing entry, and an owner's private cost is none either.

@@ -7,9 +7,6 @@ import { type Sums } from './partition-sums';
 /** A closing entry is among the largest such transfers, and examining one takes up to three reports. */
 export const MAX_EXAMINED_FLOWS = 4;
 
-/** A closing entry takes at least this many times as much as it leaves. */
-const MIN_CLOSED_RATIO = 100n;
-
 /** What has gone from income and from expenses to equity at one effective time, less what came back, in minor units. */
 export interface EquityFlow {
   readonly time: number;
@@ -23,7 +20,7 @@ export type ProfitType = 'income' | 'expense';
 export type ProfitSums = Readonly<Record<ProfitType, Omit<Sums, 'accounts'>>>;
 
 /**
- * Returns the flows that leave next to nothing of the income since the beginning, or of the last twelve months.
+ * Returns the flows that leave nothing of the income since the beginning, or of the last twelve months.
  * @param sumsIn sums all accounts of each type from one effective time up to, but not including, another
  */
 export async function closingEntriesAmong(
@@ -49,13 +46,8 @@ async function isClosing(
   const changeOf = (sums: ProfitSums, type: ProfitType): bigint =>
     onNormalSide(type, sums[type].credits - sums[type].debits);
   // The entry may share its moment with the last sales of the old year, or with the first ones of the new year.
-  // It may also have missed a small account or a late booking.
   const isEmptied = (earlier: (type: ProfitType) => bigint): boolean =>
-    types.every((type) =>
-      [earlier(type) + changeOf(atMoment, type), earlier(type) - taken(type)].some(
-        (rest) => (rest < 0n ? -rest : rest) * MIN_CLOSED_RATIO <= taken(type),
-      ),
-    );
+    types.every((type) => earlier(type) + changeOf(atMoment, type) === 0n || earlier(type) === taken(type));
   if (isEmptied((type) => onNormalSide(type, atMoment[type].opening))) return true;
   // Earlier years may have been imported without their closing entries.
   const start = yearBefore(time);
