@@ -10,7 +10,7 @@ import { checkedZone } from './calendar';
 const MAX_LABEL_KEYS = 3;
 /** Marks a key as that of a label, so that labels may be called `day` or `year` too. */
 const LABEL_PREFIX = 'label.';
-/** Whoever writes one of these means a period, and would get one row for all transfers that lack such a label. */
+/** These names of periods are refused, because as label keys they would put all transfers into one row. */
 const PERIOD_LIKE_PATTERN =
   /^(?:(?:second|minute|hour|day|week|fortnight|month|quarter|year|decade)(?:s|ly)?|daily|annual(?:ly)?)$/i;
 const PERIODS_TEXT = 'day, week, month, quarter or year';
