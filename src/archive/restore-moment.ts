@@ -67,9 +67,10 @@ export class ArchivedMoments {
     const mayLack = (end: MomentEnd): boolean =>
       (this.groups.get(end.group)?.head.completeUntil ?? Infinity) < limit + (end.lead ?? 0) &&
       (moment.time < limit || !this.reaches(end));
-    const lagging = new Set(
-      moment.ends.flatMap((end) => (end.group >= FIRST_STREAM_GROUP && mayLack(end) ? end.group : [])),
-    );
+    // Clocks are compared only roughly, and differ after each election, whereas an earlier moment is proof.
+    const missed = (await this.before(limit, []))?.ends.filter((end) => !this.reaches(end)) ?? [];
+    const groups = [...moment.ends.filter(mayLack), ...missed].map(({ group }) => group);
+    const lagging = new Set(groups.filter((group) => group >= FIRST_STREAM_GROUP));
     if (lagging.size === 0) return;
     const named = namedGroupsOf(this.first.head).filter(({ group }) => lagging.has(group));
     throw new ArchiveError(

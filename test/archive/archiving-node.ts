@@ -99,6 +99,7 @@ export class ArchivingNode {
     readonly clusterId = 'a'.repeat(32),
     hasRetention = false,
     partitions = 1,
+    parts: Pick<ConstructorParameters<typeof NodeArchiver>[0], 'moments' | 'historySource'> = {},
   ) {
     this.group = groups[0]!;
     this.archive = new Archive(store, 'memory/', undefined);
@@ -123,6 +124,7 @@ export class ArchivingNode {
     };
     this.archiver = new NodeArchiver({
       ...shared,
+      ...parts,
       guard,
       hasRetention,
       events: this.events,

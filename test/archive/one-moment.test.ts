@@ -25,8 +25,9 @@ type Client = LedgerClient<'return'>;
 
 const SEED = testSeed('LEDGER_SEED');
 const [COPIES, BACKUPS] = [testSize(4, 50), testSize(2, 6)];
-/** A restored cluster waits some seconds before it assigns partitions, so several run side by side. */
-const RESTORES_AT_ONCE = 12;
+const RESTORES_AT_ONCE = 4;
+/** Every restored worker repeats the backlog, which would grow without a limit on a busy machine. */
+const MAX_BACKLOG = 5;
 const MAX_SKEW_MICROS = 600_000;
 const NAMES = ['a', 'b', 'c'];
 const ACCOUNTS = Array.from({ length: 20 }, (_, i) => `account-${i}`);
@@ -40,17 +41,21 @@ const copies: string[] = [];
 const backups: string[] = [];
 let clusterId: string;
 let producedCount = 0;
+let handledCount = 0;
+/** A time of group 0 at which the outcomes had records that the copy "lagging" lacks. */
+let laggingTime: number;
 let midTime: number;
 
 const open = (path: string): Promise<Archive> =>
   Archive.open({ location: { kind: 'folder', path }, keyFile: undefined }, {});
 
-async function work(client: Client, signal: AbortSignal): Promise<void> {
+async function work(client: Client, signal: AbortSignal, onDone: (id: string) => void): Promise<void> {
   for await (const { value } of client.stream('commands').join('worker', { signal })) {
     const id = String(value);
     const { result } = await client.transfer({ id, debitAccount: PAYER, creditAccount: PAYEE, amount: '1' });
     expect(result).toBe('ok');
     await client.stream('outcomes').produce(id, { idempotencyKey: id });
+    onDone(id);
   }
 }
 
@@ -89,14 +94,33 @@ function skewClocks(): jest.SpyInstance {
   });
 }
 
-async function saveUnderLoad(nodes: NodesInProcess, client: Client): Promise<void> {
-  const archive = await open(live);
-  await eventually('a moment after the first command', async () => {
-    const plan = await planRestore(archive, clusterId, undefined);
-    return plan.momentTime !== undefined && plan.length === 5 && plan.at(-1)!.end.nextOffset > 0;
+/** The time at which a restore would end, and the numbers of records that it would have. */
+interface Point {
+  readonly time: number;
+  readonly commands: number;
+  readonly outcomes: number;
+}
+
+/** Waits until the newest moment that an archive has of all groups meets a condition. */
+function pointOf(path: string, what: string, condition: (point: Point) => boolean): Promise<Point> {
+  return eventually(what, async () => {
+    const plan = await planRestore(await open(path), clusterId, undefined);
+    const [commands = 0, outcomes = 0] = plan.slice(3).map(({ end }) => end.nextOffset);
+    const point = { time: plan.momentTime ?? 0, commands, outcomes };
+    return point.time > 0 && condition(point) ? point : undefined;
   });
+}
+
+async function saveUnderLoad(nodes: NodesInProcess, client: Client): Promise<void> {
+  await pointOf(live, 'the first outcome', ({ outcomes }) => outcomes > 0);
   for (let i = 0; i < COPIES; i++) {
     await setTimeout(random.below(testSize(700, 300)));
+    if (i === COPIES - 1) {
+      const first = await pointOf(copies[0]!, 'the first copy', () => true);
+      const isLater = ({ time, commands }: Point): boolean =>
+        commands > first.commands && time > first.time + 2 * MAX_SKEW_MICROS;
+      await pointOf(live, 'a later moment, although one stream is idle', isLater);
+    }
     copyFolder(live, copies[copies.push(join(scratch.folder, `copy-${i}`)) - 1]!);
     if (backups.length >= BACKUPS) continue;
     const file = backups[backups.push(join(scratch.folder, `backup-${i}`)) - 1]!;
@@ -105,16 +129,24 @@ async function saveUnderLoad(nodes: NodesInProcess, client: Client): Promise<voi
       onlineBackup(nodes.address(NAMES[i % NAMES.length]!), () => undefined),
     );
   }
-  midTime = (await planRestore(archive, clusterId, undefined)).momentTime! + 300_000;
-  // The copy "lagging" gets the later uploads of all groups but that of the outcomes.
-  const outcomes = join(clusterId, String((await client.describeStream('outcomes')).partitions[0]!.group));
-  copyFolder(join(live, outcomes), join(scratch.folder, 'old-outcomes'));
-  const [position, log] = [await positionOf(client), new ArchivedLog(archive, clusterId, 0)];
-  await until('a later position', async () => (await log.extent())!.moment!.positions[0]!.offsets[0]! > position + 2);
+  await saveLaggingArchive((await client.describeStream('outcomes')).partitions[0]!.group);
+}
+
+/** The copy "lagging" has the outcomes of the last copy, and the later uploads of all other groups. */
+async function saveLaggingArchive(outcomesGroup: number): Promise<void> {
+  const [old, outcomes] = [copies.at(-1)!, join(clusterId, String(outcomesGroup))];
+  const extentOf = async (path: string, group: number) =>
+    (await new ArchivedLog(await open(path), clusterId, group).extent())!;
+  const oldCount = (await extentOf(old, outcomesGroup)).last.nextOffset;
+  // More than the backlog, so that the ledger and the commands are certainly ahead too.
+  const point = await pointOf(live, 'later outcomes', (later) => later.outcomes > oldCount + MAX_BACKLOG + 2);
+  [laggingTime, midTime] = [point.time + 1, point.time + 300_000];
+  for (const group of [0, 1])
+    await until('the partitions', async () => (await extentOf(live, group)).completeUntil >= midTime);
   mkdirSync(join(scratch.folder, 'lagging', clusterId), { recursive: true });
   for (const name of readdirSync(join(live, clusterId), { withFileTypes: true })) {
     const path = join(clusterId, name.name);
-    const source = path === outcomes ? join(scratch.folder, 'old-outcomes') : join(live, path);
+    const source = join(path === outcomes ? old : live, path);
     (name.isDirectory() ? copyFolder : cpSync)(source, join(scratch.folder, 'lagging', path));
   }
 }
@@ -135,11 +167,15 @@ beforeAll(async () => {
     const stop = new AbortController();
     const produce = async (): Promise<void> => {
       for (; !stop.signal.aborted; await setTimeout(testSize(40, 80)))
-        await client.stream('commands').produce(`command-${producedCount++}`);
+        if (producedCount - handledCount < MAX_BACKLOG)
+          await client.stream('commands').produce(`command-${producedCount++}`);
     };
-    const load = Promise.all([produce(), work(client, stop.signal)]);
+    const countHandled = (id: string): void => void (handledCount = Number(id.split('-')[1]) + 1);
+    const load = Promise.all([produce(), work(client, stop.signal, countHandled)]);
     await Promise.race([load, saveUnderLoad(nodes, client)]).finally(() => stop.abort());
     await load;
+    // The last uploads of a stopping node have a time limit, so scripted-moments.test.ts covers them.
+    await pointOf(live, 'all commands', ({ commands }) => commands === producedCount);
     await client.close();
     await Promise.all(NAMES.map((name) => nodes.stop(name)));
   } finally {
@@ -173,10 +209,8 @@ async function restoreAndGoOn(from: string, ...flags: string[]): Promise<{ print
       // The worker takes these steps in this order, so at any one moment no step is ahead of the one before it.
       const steps = [await positionOf(client), outcomes.length, await paidCount(), commands.length];
       if (flags.length === 0) expect({ from, steps }).toEqual({ from, steps: steps.toSorted((a, b) => a - b) });
-      const working = work(client, stop.signal);
-      await Promise.race([working, until('the worker', async () => (await positionOf(client)) === commands.length)]);
-      stop.abort();
-      await working;
+      if (steps[0]! < commands.length)
+        await work(client, stop.signal, (id) => void (id === commands.at(-1) && stop.abort()));
       const [finalOutcomes, paid] = [await valuesOf(client, 'outcomes'), await paidCount()];
       // A cut by time is only as exact as the comparison of the clocks, so it may have the results of later commands.
       const end = flags.length === 0 ? Infinity : commands.length;
@@ -218,13 +252,10 @@ describe(`LEDGER_SEED=${SEED}`, () => {
     expect(moment.printed).toMatch(/leaves out [1-9]\d* later records of the ledger[^]*"--until end"/);
     expect(end.count).toBeGreaterThan(moment.count);
     for (const { printed } of [end, timed]) expect(printed).toContain('go back to their positions at');
-    // No moment can be taken while all nodes stop, and yet nothing is left out.
     expect(stopped.count).toBe(producedCount);
-    const heads = await Promise.all(
-      [0, 1].map(async (group) => new ArchivedLog(await open(lagging), clusterId, group).extent()),
+    await expect(planRestore(await open(lagging), clusterId, { time: laggingTime })).rejects.toThrow(
+      /may lack records.*"outcomes"/,
     );
-    const time = Math.min(...heads.map((head) => head!.completeUntil));
-    await expect(planRestore(await open(lagging), clusterId, { time })).rejects.toThrow(/may lack records.*"outcomes"/);
   }, 600_000);
 
   test.each(['2026-03-02T09:30:00', '2026-03-02 09:30', '2026-03-02', '20260302T0930'])(
