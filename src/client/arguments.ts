@@ -269,14 +269,14 @@ export const TRANSFER_FIELDS: Fields<TransferInput> = {
   code: uint32,
   userData: uint64,
   metadata: bytes,
-  kind: oneOf('plain', 'pending', 'post', 'void', 'adjust'),
+  kind: defined(oneOf('plain', 'pending', 'post', 'void', 'adjust')),
   pendingId: shortText,
   timeoutMs: wholeNumber,
   balancing: flag,
-  reverses: shortText,
+  reverses: defined(shortText),
   labels,
   if: conditions,
-  keepRest: flag,
+  keepRest: defined(flag),
   wholeTransaction: flag,
   force: flag,
   returnBalances: flag,
@@ -287,15 +287,17 @@ const TRANSFER_SHAPE_OPTIONS = {
   hints: TRANSFER_FIELD_HINTS,
   isReturned: isFieldOfReturnedTransfer,
   isNullMissing: true,
-  check: checkEmptyAmount,
+  check: checkEmptyTexts,
 };
 
 /**
- * An omitted amount can mean all of it, so an empty one, which comes from an empty form field, must not count as omitted.
- * In a transfer that the client returned, an empty amount is no mistake of the caller.
+ * An omitted amount can mean all of it, and a refund without `reverses` is a payment. So an empty text, which comes from an
+ * empty form field, must not count as omitted. It is no mistake in a transfer that the client returned, which has both references.
  */
-function checkEmptyAmount(transfer: Readonly<Record<string, unknown>>): ValidationError | undefined {
-  return transfer['amount'] === '' && !isReturnedTransfer(transfer) ? blankError('.amount', '') : undefined;
+function checkEmptyTexts(transfer: Readonly<Record<string, unknown>>): ValidationError | undefined {
+  const { amount: text, reverses, pendingId, kind = 'plain' } = transfer;
+  const field = text === '' ? '.amount' : reverses === '' && pendingId !== '' && kind === 'plain' && '.reverses';
+  return field && !isReturnedTransfer(transfer) ? blankError(field, '') : undefined;
 }
 
 export const transfer = objectOf<TransferInput>('a transfer', TRANSFER_FIELDS, TRANSFER_SHAPE_OPTIONS);
@@ -320,7 +322,7 @@ export const packableTransfers = listOf(
       ),
       code: uint32,
       userData: uint64 as unknown as Shape<bigint>,
-      pending: flag,
+      pending: defined(flag),
       balancing: flag,
     },
     { required: ['debitHandle', 'creditHandle', 'amountMinor'], hints: { amount: 'amountMinor' } },
@@ -507,8 +509,8 @@ export const getTransferOptions = optionsOf<GetTransferOptions>({
 export const proofOptions = optionsOf<ProofOptions>({ ...COMMON_OPTION_FIELDS, wholeBatch: flag });
 export const balanceOptions = optionsOf<BalanceOptions>({
   ...COMMON_OPTION_FIELDS,
-  at: pointInTime,
-  before: pointInTime,
+  at: defined(pointInTime),
+  before: defined(pointInTime),
   grants: flag,
   timeZone,
 });
@@ -681,6 +683,7 @@ export const eventJoinOptions = optionsOf<ReadOptions & EventJoinOptions>({
 const eventFilter = objectOf<EventFilter>('"records" or a filter of events', EVENT_FILTER_FIELDS);
 export const consumerUpdate = objectOf<ConsumerUpdate>('the settings of a consumer', {
   filter: (given) => (given === 'records' ? undefined : eventFilter(given)),
+  clearFilter: filled(listOf(oneOf('types', 'accounts', 'ledgers'))),
   maxAgeMs: plain(
     'a number of milliseconds or "default"',
     (given) => given === 'default' || offset(given) === undefined,

@@ -987,8 +987,10 @@ export interface ConsumerMemberView {
 
 /** A setting that is left out stays as it is. */
 export interface ConsumerUpdate {
-  /** Replaces the whole filter. Members with another one end with CONSUMER_FILTER_MISMATCH. */
+  /** Replaces the lists that it has, and keeps the others. Members with another filter end with CONSUMER_FILTER_MISMATCH. */
   readonly filter?: ConsumerFilter | undefined;
+  /** The lists to remove from the filter. */
+  readonly clearFilter?: readonly ('types' | 'accounts' | 'ledgers')[];
   /** The age of an unprocessed record above which health reports the consumer. 0 switches the report off. */
   readonly maxAgeMs?: number | 'default' | undefined;
 }

@@ -131,7 +131,8 @@ export function transferToWire(
   id: string,
   transfer: DryRunTransfer,
   group: string,
-): Required<Omit<wire.TransferOut, 'whole_transaction'>> {
+): Required<Omit<wire.TransferOut, 'amount' | 'whole_transaction'>> {
+  const amount = requestedAmount(transfer);
   return {
     id,
     group,
@@ -146,7 +147,7 @@ export function transferToWire(
     credit_account: transfer.creditAccount ?? '',
     debit_handle: String(transfer.debitHandle ?? 0),
     credit_handle: String(transfer.creditHandle ?? 0),
-    amount: requestedAmount(transfer),
+    ...(amount !== '' && { amount }),
     ledger: transfer.ledger ?? '',
     code: transfer.code ?? 0,
     user_data: String(transfer.userData ?? 0),

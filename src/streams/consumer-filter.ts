@@ -42,8 +42,9 @@ export function filterMismatchError(
   isStored: boolean,
 ): NodeError {
   const [old, own] = [shortened(filterFlags(expected)), shortened(filterFlags(given))];
+  const clear = given.events && LISTS.some(([list]) => expected[list].length > 0 && given[list].length === 0);
   const change = isStored
-    ? `change the filter with "ledger stream update-consumer ${consumer} ${own}", which ends the members with the old one`
+    ? `change the filter with "ledger stream update-consumer ${consumer} ${own}${clear ? ' --clear-filter' : ''}", which ends the members with the old one`
     : 'stop the other members first';
   return new NodeError(
     'CONSUMER_FILTER_MISMATCH',

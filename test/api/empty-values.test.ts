@@ -43,7 +43,6 @@ const PROTO_EXCEPTIONS: Readonly<Record<string, string>> = {
   policy: 'without a policy, nobody but root has a permission',
   'AccountUpdate.min_balance': 'it is read only with LIMIT_SET, which needs it',
   'AccountUpdate.max_balance': 'the same',
-  'Transfer.amount': 'the clients of 0.8.0 omit it for a whole refund, so the clients refuse an empty one',
 };
 
 /** A space is a valid id or key of a label, and selects only itself. */
@@ -176,6 +175,26 @@ test('a read accepts the headers of browsers and proxies, but no If-Match', asyn
   expect(await send('GET', 'accounts/a', undefined, { 'If-Match': '"1"' })).toMatchObject({ status: 400 });
 });
 
+test('null does not turn a refund or a hold into a payment', async () => {
+  const payment = { id: 'unclear', from: 'a', to: 'b', amount: '1' };
+  const order = { amount: '1', from: [{ account: 'a' }], to: [{ account: 'b' }] };
+  const { offset } = port.position();
+  for (const [path, body, code] of [
+    ['transfers', { ...payment, reverses: null }, 'reverses_invalid'],
+    ['transfers', { ...payment, kind: null }, 'flags_invalid'],
+    ['transactions', { id: 'unclear', transfers: [{ ...payment, reverses: null }] }, 'reverses_invalid'],
+    ['transactions', { id: 'unclear', send: order, kind: null }, 'flags_invalid'],
+    ['transactions/paid/post', { id: 'unclear', amount: '1', keep_rest: null }, 'keep_rest_invalid'],
+  ] as const)
+    expect([body, await send('POST', path, body)]).toMatchObject([body, { status: 400, code }]);
+  expect(await send('POST', 'transfer-batches', { transfers: [{ ...payment, reverses: null }] })).toMatchObject({
+    results: [{ result: 'reverses_invalid' }],
+  });
+  expect(port.position().offset).toBe(offset);
+  const repeated = { id: 'paid', transfers: [{ ...payment, id: 'paid', amount: '9', ledger: 'USD', reverses: null }] };
+  expect(await send('POST', 'transactions', repeated)).toMatchObject({ result: 'ok' });
+});
+
 test('a label with an empty value selects only that value', async () => {
   await must('PATCH', 'accounts/b', { labels: { customer: 'c7' } });
   for (const query of ['label=customer=', 'label.customer='])
@@ -214,6 +233,7 @@ describe('the protos', () => {
     SetStreamRetentionRequest: { retention_ms: 60_000 },
     SetTimeZoneRequest: { time_zone: 'UTC' },
     SpendingLimit: { count: 1 },
+    UpdateConsumerRequest: { max_age_ms: 0 },
     UpdateWebhookRequest: { concurrency: 1 },
     WatchBalancesRequest: { accounts: ['a'] },
   };
@@ -314,7 +334,36 @@ describe('the protos', () => {
     expect(accepted).toEqual([]);
   });
 
-  test.each(['ConsumeStream', 'CreateWebhook', 'UpdateWebhook'])(
+  test('a capture or a refund takes the whole amount only if it has none', async () => {
+    const hold = { id: 'hold', debitAccount: 'a', creditAccount: 'b', amount: '5' };
+    await client.transfers([
+      { ...hold, kind: 'pending' },
+      { ...hold, id: 'sale' },
+    ]);
+    const [Create, DryRun, Batches] = ['CreateTransfers', 'DryRun', 'SubmitBatches'].map(
+      (name) => clientDefinition('ledger.v1.Ledger')[name],
+    );
+    const connection = grpc.client('ledger.v1.Ledger');
+    const resultOf = ({ path, requestSerialize, responseDeserialize }, transfer: object) =>
+      new Promise((resolve, reject) => {
+        const stream = connection.makeBidiStreamRequest<object, any>(path, requestSerialize, responseDeserialize);
+        stream.on('data', ({ results, transfers }) => resolve((results ?? transfers)[0])).on('error', reject);
+        stream.end({ sequence: 1, transfers: [transfer] });
+      });
+    for (const transfer of [
+      { id: 'capture', kind: 'POST', pending_id: 'hold' },
+      { id: 'refund', reverses: 'sale' },
+    ]) {
+      for (const method of [Create, DryRun, Batches])
+        for (const amount of ['', ' '])
+          expect(await resultOf(method, { ...transfer, amount })).toMatchObject({
+            result: { result: 'amount_invalid' },
+          });
+      expect(await resultOf(Create, transfer)).toMatchObject({ amount_moved: '5.00' });
+    }
+  });
+
+  test.each(['ConsumeStream', 'CreateWebhook', 'UpdateWebhook', 'UpdateConsumer'])(
     '%s refuses a filter whose list is empty',
     async (name) => {
       const method = methods.find((each) => each.name === name);
@@ -375,6 +424,17 @@ describe('an update changes only what it names', () => {
     const listed = await (await fetch(url)).json();
     await server.close();
     expect(listed).toMatchObject({ webhooks: [{ filter: { accounts: ['a'], results: ['ok'] } }] });
+  });
+
+  test('a chart stays strict until it is told otherwise, and a late retry is recognized', async () => {
+    const accounts = [{ pattern: 'euro:*', type: 'asset' } as const];
+    await client.createLedgers([{ code: 'EUR', scale: 2 }]);
+    const set = () => must('POST', 'ledgers/EUR/chart', { accounts }, { 'Idempotency-Key': 'k' });
+    await client.accounting.setChart('EUR', { strict: true, accounts: [] });
+    expect(await set()).toMatchObject({ strict: true });
+    expect(await client.accounting.setChart('EUR', { accounts })).toMatchObject({ strict: true });
+    expect(await client.accounting.setChart('EUR', { strict: false, accounts })).toMatchObject({ strict: false });
+    expect(await set()).toMatchObject({ strict: false });
   });
 
   test('a stream keeps the other retention limit', async () => {

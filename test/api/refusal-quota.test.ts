@@ -129,7 +129,14 @@ describe('in the APIs', () => {
 
   test('retries, validation errors and refusals that do not burn the id are not counted', async () => {
     await create(poor('a'), poor('b'));
-    const free = { ...poor('x'), kind: 2, pending_id: 'nothing', debit_account: '', credit_account: '', amount: '' };
+    const free = {
+      ...poor('x'),
+      kind: 2,
+      pending_id: 'nothing',
+      debit_account: '',
+      credit_account: '',
+      amount: undefined,
+    };
     for (let i = 0; i < 5; i++) await create(poor('a'), { ...poor('c'), amount: '0' }, free);
     await create(poor('d'));
     expect(await failureOf(create(poor('e')))).toMatchObject({ reason: 'REFUSAL_QUOTA' });

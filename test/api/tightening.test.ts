@@ -67,18 +67,18 @@ test('a further limit does not replace those that an account has', async () => {
 });
 
 test.each([
-  ['a spending limit', { spendingLimits: [DAILY] }],
-  ['its max_balance', { maxBalance: '50' }],
-  ['its min_balance', { minBalance: '0' }],
-  ['its lock', { locked: true }],
-])('a new entry of the chart does not take %s from the accounts of another', async (lost, control) => {
+  [{ spendingLimits: [DAILY] }, 'spending limit'],
+  [{ maxBalance: '50' }, 'a:1 would lose its max_balance'],
+  [{ minBalance: '0' }, 'a:1 would lose its min_balance'],
+  [{ locked: true }, 'a:1 would lose its lock'],
+])('a new entry of the chart does not take %j from the accounts of another', async (control, lost) => {
   const { chart } = await newBooks();
   const [wide, narrow] = [
     { pattern: 'a:*', ...control },
     { pattern: '*:1', spendingLimits: [SINGLE] },
   ];
   await chart([wide]);
-  expect(await chart([narrow, wide])).toContain(`a:1 would lose ${lost}`);
+  expect(await chart([narrow, wide])).toContain(lost);
   expect(await chart([wide, narrow])).toBe('ok');
   expect(await chart([narrow, wide])).toContain(lost);
   expect([await chart([narrow, wide], true), await chart([narrow, wide])]).toEqual(['ok', 'ok']);
@@ -122,7 +122,7 @@ async function runHistory(seed: number, seen: Set<string>): Promise<void> {
   const setChart = async (next, replaces = false): Promise<string> => {
     const result = await chart(next, replaces);
     if (result === 'ok') entries = next;
-    return `chart ${result.match(/^ok|would lose/)?.[0]}`;
+    return `chart ${result.match(/^ok|spending limit/)?.[0]}`;
   };
   const restrict = async (name: string): Promise<string> => {
     if (random.chance(0.2))
@@ -167,6 +167,12 @@ test(`random freezes, limits and charts (LEDGER_SEED=${SEED} ./scripts/test tigh
   const seen = new Set<string>();
   for (let i = 0; i < testSize(6, 100); i++) await runHistory(SEED + i, seen);
   expect([...seen]).toEqual(
-    expect.arrayContaining(['freeze ok', 'limits ok', 'limits spending_limit_dropped', 'chart ok', 'chart would lose']),
+    expect.arrayContaining([
+      'freeze ok',
+      'limits ok',
+      'limits spending_limit_dropped',
+      'chart ok',
+      'chart spending limit',
+    ]),
   );
 }, 600_000);

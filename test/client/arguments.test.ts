@@ -162,7 +162,7 @@ describe('values that the client returns can be passed back', () => {
   });
 
   test('null counts as omitted, as in database rows', async () => {
-    const row = { ...pay, id: null, ledger: null, code: null, metadata: null, kind: null, pendingId: null };
+    const row = { ...pay, id: null, ledger: null, code: null, metadata: null, pendingId: null };
     expect(await client.transfer(row, { timeoutMs: null })).toMatchObject({ result: 'ok' });
     expect(await client.transaction({ transfers: [row] })).toMatchObject({ result: 'ok' });
   });

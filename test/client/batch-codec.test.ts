@@ -73,7 +73,7 @@ describe('the request of a batch of transfers', () => {
             id: one.id,
             debit_account: one.debitAccount,
             credit_account: one.creditAccount,
-            amount: one.kind === 'void' && one.reverses === '' && !one.keepRest ? '' : one.amount,
+            amount: one.kind === 'void' && one.reverses === '' && !one.keepRest ? undefined : one.amount || undefined,
             ledger: one.ledger,
             code: one.code,
             user_data: String(one.userData),

@@ -161,6 +161,19 @@ describe('a blank value', () => {
       [() => client.voidTransaction('held', { share: amount }), 'input.share'],
       [() => client.reverseTransaction('paid', { amount }), 'input.amount'],
       [() => client.transfer({ ...payment, if: amount }), 'transfer.if'],
+      [() => client.transfer({ ...payment, reverses: amount }), 'transfer.reverses'],
+      [() => client.batch([{ ...payment, id: 'x', reverses: amount }]), 'transfers[0].reverses'],
+      [() => client.transfer({ ...payment, kind: amount }), 'transfer.kind'],
+      [() => client.post('held', { amount: '1', keepRest: amount }), 'transfer.keepRest'],
+      [() => client.postTransaction('held', { amount: '1', keepRest: amount }), 'input.keepRest'],
+      [() => client.send({ ...order, pending: amount }), 'send.pending'],
+      [() => client.send({ ...order, dryRun: amount }), 'send.dryRun'],
+      [() => client.settle('held', { cost: '1', dryRun: amount }), 'input.dryRun'],
+      [() => client.accounting.balanceProof('a', { before: amount }), 'options.before'],
+      ...['at', 'before'].flatMap((field): [Call, string][] => [
+        [() => client.balance('a', { [field]: amount }), `options.${field}`],
+        [() => client.accounting.totals('USD', 'a', { [field]: amount }), `options.${field}`],
+      ]),
       [() => client.send({ ...order, if: amount }), 'send.if'],
       [() => client.batch([{ ...payment, id: 'x', transactionIf: amount }]), 'transfers[0].transactionIf'],
       [() => client.settle('held', { cost: '1', from: [{ account: 'a', max: amount }] }), 'input.from[0].max'],
@@ -226,7 +239,7 @@ describe('a blank value', () => {
     const blanks = (names: string): object => Object.fromEntries(names.split(' ').map((name) => [name, undefined]));
     const options = blanks('timeoutMs signal consistency');
     await client.transfer({ ...payment, ...blanks('id code labels metadata effectiveTime force') }, options);
-    await client.send({ ...order, if: [], ...blanks('id ledger pending labels') });
+    await client.send({ ...order, if: [], ...blanks('id ledger labels') });
     await client.updateAccounts([{ account: 'wallet', maxBalance: '5', ...blanks('minBalance frozen labels') }]);
     const { accounts } = await client.listAccounts({ prefix: 'wal', ...blanks('pageToken pageSize') });
     expect(accounts).toMatchObject([{ account: { minBalance: '0.00', maxBalance: '5.00' } }]);

@@ -117,6 +117,8 @@ function forcedFollowUps(): void {
       .until('the expiry', TIMEOUT_MS, async () => (await client.getTransfer('auth-3')).hold?.status === 'expired');
     await visit('transfers/auth-3');
     await activate(button('Capture late'));
+    const amount = field('Amount in EUR');
+    expect([await amount.inputValue(), await amount.getAttribute('required')]).toEqual(['5.00', '']);
     await activate(field(FORCE), 'Space');
     await reviewAndConfirm();
     await heading('5.00 EUR Captured');

@@ -100,7 +100,7 @@ const CALLS: Record<string, Call> = {
     ];
     return c.transaction({ id, transfers, force, returnBalances }).then(decided);
   },
-  send(c, { id, from, to, fee, amount, pending, keep, grants, backup, max, upTo, force, returnBalances }) {
+  send(c, { id, from, to, fee, amount, pending = false, keep, grants, backup, max, upTo, force, returnBalances }) {
     const shares = [
       { account: to, share: '90%', ...definedFields({ max, upTo }) },
       { account: fee, share: 'remaining' },

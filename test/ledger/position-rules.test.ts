@@ -126,6 +126,17 @@ describe('the settings of a consumer', () => {
     expect(settingsOf(ledger)).toEqual([about('zoë'), undefined]);
   });
 
+  test('keep the lists of a filter that an update names as kept', () => {
+    const ledger = new LedgerUnderTest();
+    const filter = { events: true, eventTypes: ['transfer.posted'], accounts: ['a'], ledgers: ['USD'] };
+    results(ledger, update({ filter, isAdoption: true }), update({ filter: about('b'), keptLists: 5 }));
+    expect(settingsOf(ledger)[0]).toEqual({ ...filter, accounts: ['b'] });
+    results(ledger, update({ filter: about(), keptLists: 6 }));
+    expect(settingsOf(ledger)[0]).toEqual({ ...filter, eventTypes: [], accounts: ['b'] });
+    results(ledger, update({ filter: RECORDS, keptLists: 7 }));
+    expect(settingsOf(ledger)[0]).toEqual(RECORDS);
+  });
+
   test('go with the consumer or its stream', () => {
     const ledger = new LedgerUnderTest();
     const settings = { filter: RECORDS, isAdoption: true, replacesMaxAge: true, maxAgeMs: 5_000 };

@@ -121,7 +121,8 @@ function publishedByName(
   if (command.kind === 'update_consumer') {
     const { consumer, stream, isAdoption: is_adoption, replacesMaxAge: replaces_max_age, maxAgeMs = -1 } = command;
     const filter = command.filter && { ...command.filter, event_types: command.filter.eventTypes };
-    return { update_consumer: { consumer, stream, filter, is_adoption, replaces_max_age, max_age_ms: maxAgeMs + 1 } };
+    const settings = { is_adoption, replaces_max_age, max_age_ms: maxAgeMs + 1, kept_lists: command.keptLists };
+    return { update_consumer: { consumer, stream, filter, ...settings } };
   }
   if (command.kind === 'update_webhook') {
     const { kind, replacesFilter: replaces_filter, batchSize: batch_size, keptLists: kept_lists, ...fields } = command;

@@ -57,6 +57,25 @@ test('it starts at a given offset in each ledger partition, and has a position f
   expect(results(ledger, { ...SHOP, name: 'other', others: Array<number>(64).fill(0) })).toEqual(['malformed_record']);
 });
 
+test.each([
+  [9, ['webhook.shop']],
+  [10, []],
+])('under rules %i, a late sender for a deleted webhook leaves the consumers %j', (version, left) => {
+  const ledger = new LedgerUnderTest(new Tables(0), version);
+  const name = { consumer: consumerOfWebhook('shop'), stream: '' };
+  const filter = { events: true, eventTypes: [], accounts: [], ledgers: [] };
+  results(ledger, SHOP, REMOVE, { kind: 'commit_positions', ...name, positions: [] });
+  results(ledger, {
+    kind: 'update_consumer',
+    ...name,
+    filter,
+    isAdoption: true,
+    replacesMaxAge: false,
+    maxAgeMs: undefined,
+  });
+  expect(ledger.state.reader.catalog.consumers('').map(({ consumer }) => consumer)).toEqual(left);
+});
+
 test('a late sender for a deleted webhook cannot move the position of its successor', () => {
   const ledger = new LedgerUnderTest();
   results(ledger, { ...SHOP, from: 0 });

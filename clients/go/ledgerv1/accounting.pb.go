@@ -669,8 +669,8 @@ func (x *ChartEntrySpec) GetLocked() bool {
 type SetChartRequest struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Ledger string                 `protobuf:"bytes,1,opt,name=ledger,proto3" json:"ledger,omitempty"`
-	// If set, a new name that matches no pattern is refused with account_not_in_chart.
-	Strict bool `protobuf:"varint,2,opt,name=strict,proto3" json:"strict,omitempty"`
+	// If true, a new name that matches no pattern is refused with account_not_in_chart. If not set, it stays as it is.
+	Strict *bool `protobuf:"varint,2,opt,name=strict,proto3,oneof" json:"strict,omitempty"`
 	// At most 500. The first matching entry applies.
 	Accounts []*ChartEntrySpec `protobuf:"bytes,3,rep,name=accounts,proto3" json:"accounts,omitempty"`
 	// Allows the chart to drop spending limits, and an entry to hide the limits or the lock of a later one.
@@ -717,8 +717,8 @@ func (x *SetChartRequest) GetLedger() string {
 }
 
 func (x *SetChartRequest) GetStrict() bool {
-	if x != nil {
-		return x.Strict
+	if x != nil && x.Strict != nil {
+		return *x.Strict
 	}
 	return false
 }
@@ -4760,12 +4760,13 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"_auto_openB\x0e\n" +
 	"\f_min_balanceB\x0e\n" +
 	"\f_max_balanceB\t\n" +
-	"\a_locked\"\x9f\x01\n" +
+	"\a_locked\"\xaf\x01\n" +
 	"\x0fSetChartRequest\x12\x16\n" +
-	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
-	"\x06strict\x18\x02 \x01(\bR\x06strict\x125\n" +
+	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x1b\n" +
+	"\x06strict\x18\x02 \x01(\bH\x00R\x06strict\x88\x01\x01\x125\n" +
 	"\baccounts\x18\x03 \x03(\v2\x19.ledger.v1.ChartEntrySpecR\baccounts\x12%\n" +
-	"\x0ereplace_limits\x18\x04 \x01(\bR\rreplaceLimits\"\x8e\x01\n" +
+	"\x0ereplace_limits\x18\x04 \x01(\bR\rreplaceLimitsB\t\n" +
+	"\a_strict\"\x8e\x01\n" +
 	"\x0fGetChartRequest\x12\x16\n" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x128\n" +
 	"\vconsistency\x18\x02 \x01(\v2\x16.ledger.v1.ConsistencyR\vconsistency\x12\x1d\n" +
@@ -5398,6 +5399,7 @@ func file_ledger_v1_accounting_proto_init() {
 	file_ledger_v1_record_proto_init()
 	file_ledger_v1_accounting_proto_msgTypes[1].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[8].OneofWrappers = []any{}
+	file_ledger_v1_accounting_proto_msgTypes[9].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[10].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[12].OneofWrappers = []any{}
 	file_ledger_v1_accounting_proto_msgTypes[13].OneofWrappers = []any{}

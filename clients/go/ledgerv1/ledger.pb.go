@@ -1580,8 +1580,8 @@ type Transfer struct {
 	DebitAccount string `protobuf:"bytes,2,opt,name=debit_account,json=debitAccount,proto3" json:"debit_account,omitempty"`
 	// Name of the payee's account. Set either this field or credit_handle, not both.
 	CreditAccount string `protobuf:"bytes,3,opt,name=credit_account,json=creditAccount,proto3" json:"credit_account,omitempty"`
-	// A plain decimal in the form digits[.digits]. A post or a reversal may leave it empty to use the full amount of the
-	// original transfer. A VOID has an amount only with keep_rest.
+	// A plain decimal in the form digits[.digits]. A post or a reversal may leave it out to use the full amount of the
+	// original transfer. An amount that is set but empty is refused. A VOID has an amount only with keep_rest.
 	Amount string `protobuf:"bytes,4,opt,name=amount,proto3" json:"amount,omitempty"`
 	// Code of the ledger. Required if this transfer is to open an account automatically, and optional otherwise.
 	Ledger   string `protobuf:"bytes,5,opt,name=ledger,proto3" json:"ledger,omitempty"`

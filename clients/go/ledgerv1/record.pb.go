@@ -2646,7 +2646,10 @@ type UpdateConsumer struct {
 	// If true, `max_age_ms` replaces the consumer's threshold, even if it is 0.
 	ReplacesMaxAge bool `protobuf:"varint,5,opt,name=replaces_max_age,json=replacesMaxAge,proto3" json:"replaces_max_age,omitempty"`
 	// The threshold for the age of the oldest unprocessed record, plus 1. So 0 is the default of the nodes, and 1 is none.
-	MaxAgeMs      uint64       `protobuf:"varint,6,opt,name=max_age_ms,json=maxAgeMs,proto3" json:"max_age_ms,omitempty"`
+	MaxAgeMs uint64 `protobuf:"varint,6,opt,name=max_age_ms,json=maxAgeMs,proto3" json:"max_age_ms,omitempty"`
+	// The lists of the stored filter that stay in place of those of `filter`: 1 for `event_types`, plus 2 for `accounts`,
+	// plus 4 for `ledgers`.
+	KeptLists     uint32       `protobuf:"varint,7,opt,name=kept_lists,json=keptLists,proto3" json:"kept_lists,omitempty"`
 	Guard         *ChangeGuard `protobuf:"bytes,99,opt,name=guard,proto3" json:"guard,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2720,6 +2723,13 @@ func (x *UpdateConsumer) GetReplacesMaxAge() bool {
 func (x *UpdateConsumer) GetMaxAgeMs() uint64 {
 	if x != nil {
 		return x.MaxAgeMs
+	}
+	return 0
+}
+
+func (x *UpdateConsumer) GetKeptLists() uint32 {
+	if x != nil {
+		return x.KeptLists
 	}
 	return 0
 }
@@ -7060,7 +7070,7 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"\x0eDeleteConsumer\x12\x1a\n" +
 	"\bconsumer\x18\x01 \x01(\tR\bconsumer\x12\x16\n" +
 	"\x06stream\x18\x02 \x01(\tR\x06stream\x12,\n" +
-	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\x8e\x02\n" +
+	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\xad\x02\n" +
 	"\x0eUpdateConsumer\x12\x1a\n" +
 	"\bconsumer\x18\x01 \x01(\tR\bconsumer\x12\x16\n" +
 	"\x06stream\x18\x02 \x01(\tR\x06stream\x121\n" +
@@ -7069,7 +7079,9 @@ const file_ledger_v1_record_proto_rawDesc = "" +
 	"isAdoption\x12(\n" +
 	"\x10replaces_max_age\x18\x05 \x01(\bR\x0ereplacesMaxAge\x12\x1c\n" +
 	"\n" +
-	"max_age_ms\x18\x06 \x01(\x04R\bmaxAgeMs\x12,\n" +
+	"max_age_ms\x18\x06 \x01(\x04R\bmaxAgeMs\x12\x1d\n" +
+	"\n" +
+	"kept_lists\x18\a \x01(\rR\tkeptLists\x12,\n" +
 	"\x05guard\x18c \x01(\v2\x16.ledger.v1.ChangeGuardR\x05guard\"\x7f\n" +
 	"\x0eConsumerFilter\x12\x16\n" +
 	"\x06events\x18\x01 \x01(\bR\x06events\x12\x1f\n" +

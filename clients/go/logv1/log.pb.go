@@ -2082,12 +2082,16 @@ type UpdateConsumerRequest struct {
 	Consumer string                 `protobuf:"bytes,1,opt,name=consumer,proto3" json:"consumer,omitempty"`
 	// Name of the stream, or empty for the default stream.
 	Stream string `protobuf:"bytes,2,opt,name=stream,proto3" json:"stream,omitempty"`
-	// Replaces the whole filter. It is as in JoinConsumerRequest, or empty for all records.
+	// A filter of events, as in JoinConsumerRequest. Each list that has items replaces that list, and the others stay.
 	Filter *RecordFilter `protobuf:"bytes,3,opt,name=filter,proto3" json:"filter,omitempty"`
 	// See Consumer. The range is one second to 365 days, and 0 switches the report off.
 	MaxAgeMs *uint64 `protobuf:"varint,4,opt,name=max_age_ms,json=maxAgeMs,proto3,oneof" json:"max_age_ms,omitempty"`
 	// Instead of `max_age_ms`: follow the default of the nodes again.
 	DefaultMaxAge bool `protobuf:"varint,5,opt,name=default_max_age,json=defaultMaxAge,proto3" json:"default_max_age,omitempty"`
+	// The lists to remove from the filter: `event_types`, `accounts` or `ledgers`.
+	ClearFilter []string `protobuf:"bytes,6,rep,name=clear_filter,json=clearFilter,proto3" json:"clear_filter,omitempty"`
+	// Instead of `filter`: the members read all records.
+	AllRecords    bool `protobuf:"varint,7,opt,name=all_records,json=allRecords,proto3" json:"all_records,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2153,6 +2157,20 @@ func (x *UpdateConsumerRequest) GetMaxAgeMs() uint64 {
 func (x *UpdateConsumerRequest) GetDefaultMaxAge() bool {
 	if x != nil {
 		return x.DefaultMaxAge
+	}
+	return false
+}
+
+func (x *UpdateConsumerRequest) GetClearFilter() []string {
+	if x != nil {
+		return x.ClearFilter
+	}
+	return nil
+}
+
+func (x *UpdateConsumerRequest) GetAllRecords() bool {
+	if x != nil {
+		return x.AllRecords
 	}
 	return false
 }
@@ -3316,14 +3334,17 @@ const file_log_v1_log_proto_rawDesc = "" +
 	"\a_offsetB\a\n" +
 	"\x05_time\"O\n" +
 	"\x15ResetConsumerResponse\x126\n" +
-	"\tpositions\x18\x01 \x03(\v2\x18.log.v1.ConsumerPositionR\tpositions\"\xd3\x01\n" +
+	"\tpositions\x18\x01 \x03(\v2\x18.log.v1.ConsumerPositionR\tpositions\"\x97\x02\n" +
 	"\x15UpdateConsumerRequest\x12\x1a\n" +
 	"\bconsumer\x18\x01 \x01(\tR\bconsumer\x12\x16\n" +
 	"\x06stream\x18\x02 \x01(\tR\x06stream\x12,\n" +
 	"\x06filter\x18\x03 \x01(\v2\x14.log.v1.RecordFilterR\x06filter\x12!\n" +
 	"\n" +
 	"max_age_ms\x18\x04 \x01(\x04H\x00R\bmaxAgeMs\x88\x01\x01\x12&\n" +
-	"\x0fdefault_max_age\x18\x05 \x01(\bR\rdefaultMaxAgeB\r\n" +
+	"\x0fdefault_max_age\x18\x05 \x01(\bR\rdefaultMaxAge\x12!\n" +
+	"\fclear_filter\x18\x06 \x03(\tR\vclearFilter\x12\x1f\n" +
+	"\vall_records\x18\a \x01(\bR\n" +
+	"allRecordsB\r\n" +
 	"\v_max_age_ms\"\x18\n" +
 	"\x16UpdateConsumerResponse\"K\n" +
 	"\x15DeleteConsumerRequest\x12\x1a\n" +

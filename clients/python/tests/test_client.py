@@ -106,6 +106,9 @@ class ClientTest(unittest.TestCase):
                     with self.assertRaisesRegex((ValueError, TypeError), f"The argument {name} is (empty|None)"):
                         list(cast(list[object], call(*args, **{name: value})))
         self.assertRaisesRegex(ValueError, "account is empty", list, c.transfers(""))
+        labels = cast(dict[str, str], {"note": None})
+        self.assertRaisesRegex(TypeError, "label 'note' is None", c.transfer, "a", "b", 1, labels=labels)
+        self.assertRaisesRegex(TypeError, "label 'note' is None", c.update_account, "a", labels=labels)
 
     def test_a_wrong_type_names_its_argument(self) -> None:
         c = self.client

@@ -21,7 +21,6 @@ import {
   describeConsumers,
   resetConsumer,
   updateConsumer,
-  updatedFilterOf,
 } from '../../service/streams/consumers';
 import {
   type ConsumerPosition,
@@ -62,13 +61,18 @@ export function streamCalls(api: GrpcApi): UntypedServiceImplementation {
       };
       return { positions: (await resetConsumer(node, partitions, reset, context)).map(positionToWire) };
     },
-    async UpdateConsumer({ consumer, stream, filter, max_age_ms, default_max_age }, context) {
+    async UpdateConsumer(
+      { consumer, stream, filter, all_records, clear_filter, max_age_ms, default_max_age },
+      context,
+    ) {
       const settings = {
-        filter: filter ? updatedFilterOf(filter, stream, api.limits) : undefined,
+        filter: filter ?? undefined,
+        allRecords: all_records,
+        clearFilter: clear_filter,
         maxAgeMs: max_age_ms === undefined ? undefined : Number(max_age_ms),
         defaultMaxAge: default_max_age,
       };
-      await updateConsumer(node, { consumer, stream, ...settings }, context);
+      await updateConsumer(node, { consumer, stream, ...settings }, api.limits, context);
       return {};
     },
     DeleteConsumer: (request, context) => deleteConsumer(node, request, context).then(() => ({})),

@@ -1,7 +1,8 @@
 /**
  * Refuses the values of a body that do not say what the caller meant. An absent amount often means all of it, and
  * `JSON.stringify` writes `NaN` as null, so a miscalculation could refund or capture everything. An ambiguous time zone
- * could date a payment in another month. Earlier releases accepted both, so the repeat of a stored request passes.
+ * could date a payment in another month, and a null could turn a hold or a refund into a payment. Earlier releases accepted
+ * all these, so the repeat of a stored request passes.
  */
 import { normaliseId } from '../../ledger/commands/identifiers';
 import { NO_PARTS } from '../../ledger/transfer-parts';
@@ -18,6 +19,12 @@ import { type JsonObject } from './body';
 /** The fields that decide how much moves or may be spent. In a balance limit, null has a meaning of its own. */
 const AMOUNT_FIELDS = new Set(['amount', 'share', 'max', 'keep', 'up_to', 'count']);
 const CONDITION_FIELD_PATTERN = /^(?:if|version|\w+_[gl]te)$/;
+/** Without one of these fields, a request does something else. The values are their refusals. */
+const KIND_FIELDS: ReadonlyMap<string, Parameters<typeof refusalInfo>[0]> = new Map([
+  ['kind', 'flags_invalid'],
+  ['reverses', 'reverses_invalid'],
+  ['keep_rest', 'keep_rest_invalid'],
+]);
 const NESTING_FIELDS = new Set(['transfers', 'send', 'from', 'to', 'if', 'accounts', 'spending_limits']);
 /** The lists in a body nest no deeper, but their items have not been validated yet. */
 const MAX_DEPTH = 2;
@@ -58,10 +65,17 @@ function nestedRefusal(value: object, name: string, path: string, depth: number)
 }
 
 function blankRefusal(name: string, value: null | '', field: string): ItemError | undefined {
-  const isAmount = AMOUNT_FIELDS.has(name);
-  if (!isAmount && !CONDITION_FIELD_PATTERN.test(name)) return undefined;
+  const result = blankResultOf(name, value);
+  if (result === undefined) return undefined;
   const message = `${field} is ${value === null ? 'null' : 'empty'}, so nothing was done. Give a value, or leave the field out.`;
-  return new ItemError({ ...refusalInfo(isAmount ? 'amount_invalid' : 'condition_invalid'), message }, field);
+  return new ItemError({ ...refusalInfo(result), message }, field);
+}
+
+function blankResultOf(name: string, value: null | ''): Parameters<typeof refusalInfo>[0] | undefined {
+  if (AMOUNT_FIELDS.has(name)) return 'amount_invalid';
+  if (CONDITION_FIELD_PATTERN.test(name)) return 'condition_invalid';
+  // The validation of these fields refuses empty text.
+  return value === null ? KIND_FIELDS.get(name) : undefined;
 }
 
 function zoneRefusalOf(zone: unknown, field: string): ItemError | undefined {

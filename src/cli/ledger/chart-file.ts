@@ -45,7 +45,7 @@ export function parseChart(
     );
     throw new UsageError(`${file}: ${problems.slice(0, 5).join('; ')}`);
   }
-  const { ledger, strict = false, accounts } = parsed.data;
+  const { ledger, strict, accounts } = parsed.data;
   const entries = accounts.map(({ pattern, type, auto_open, min_balance, max_balance, spending_limits, locked }) => ({
     pattern,
     type,
@@ -57,7 +57,7 @@ export function parseChart(
       locked,
     }),
   }));
-  return { ledger, chart: { strict, accounts: entries } };
+  return { ledger, chart: { ...(strict !== undefined && { strict }), accounts: entries } };
 }
 
 /**

@@ -213,7 +213,7 @@ function zoneOf({ time_zone: zone }: JsonObject): string | undefined {
 function fieldOf(name: string, value: unknown, location: string, zone?: string): Partial<TransferInput> {
   const invalidFieldError = (expected: string): UsageError =>
     new UsageError(`transaction: ${location}: ${name} must be ${expected}`);
-  if (value === null && (name === 'amount' || name === 'if'))
+  if (value === null && ['amount', 'if', 'kind', 'reverses', 'keep_rest'].includes(name))
     throw new UsageError(`transaction: ${location}: ${name} is null; give a value, or leave the field out`);
   if (value === null || name === 'time_zone') return {};
   if (Object.hasOwn(STRING_FIELDS, name)) {

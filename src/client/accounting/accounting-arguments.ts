@@ -17,7 +17,7 @@ import {
   uint32,
   spendingLimits,
 } from '../arguments';
-import { filled, listOf, objectOf, oneOf, plain } from '../shape';
+import { defined, filled, listOf, objectOf, oneOf, plain } from '../shape';
 import { type ReadOptions } from '../types';
 import {
   type AccountPattern,
@@ -63,8 +63,8 @@ export const chartOptions = optionsOf<ChartOptions>({ ...COMMON_OPTION_FIELDS, a
 export const totalsOptions = optionsOf<TotalsOptions>({
   ...COMMON_OPTION_FIELDS,
   subaccounts: flag,
-  at: pointInTime,
-  before: pointInTime,
+  at: defined(pointInTime),
+  before: defined(pointInTime),
   timeZone,
 });
 
@@ -135,7 +135,7 @@ export const sumsOptions = optionsOf<SumsOptions>({
 
 export const balanceProofOptions = optionsOf<BalanceProofOptions & ReadOptions>({
   ...COMMON_OPTION_FIELDS,
-  before: time,
+  before: defined(time),
   timeZone,
 });
 

@@ -59,7 +59,7 @@ export interface ChartEntryInput {
 }
 
 export interface ChartInput {
-  /** Whether a new name that matches no pattern is refused with `account_not_in_chart`. Default: false. */
+  /** Whether a new name that matches no pattern is refused with `account_not_in_chart`. By default, it stays as it is. */
   readonly strict?: boolean;
   /** The chart's entries, at most 500. If several entries match an account, the first applies. */
   readonly accounts: readonly ChartEntryInput[];

@@ -10,10 +10,11 @@ import {
   type SettleInput,
 } from './flow-types';
 
-const { id, code, userData, metadata, effectiveTime, timeZone, labels, timeoutMs, ledger } = TRANSFER_FIELDS;
+const { id, code, userData, metadata, effectiveTime, timeZone, labels, timeoutMs, ledger, keepRest } = TRANSFER_FIELDS;
+const dryRun = defined(flag);
 
 const DETAIL_FIELDS = { code, userData, metadata, effectiveTime, timeZone, labels, returnBalances: flag };
-const FLOW_FIELDS: Fields<FlowInput> = { ...DETAIL_FIELDS, id, if: TRANSFER_FIELDS.if, dryRun: flag, force: flag };
+const FLOW_FIELDS: Fields<FlowInput> = { ...DETAIL_FIELDS, id, if: TRANSFER_FIELDS.if, dryRun, force: flag };
 
 const bound = defined(amount);
 const share = defined(name);
@@ -33,7 +34,7 @@ const to = listOf(
 
 export const sendInput = objectOf<SendInput>(
   'a send',
-  { ...FLOW_FIELDS, amount, from, to, pending: flag, timeoutMs, ledger },
+  { ...FLOW_FIELDS, amount, from, to, pending: defined(flag), timeoutMs, ledger },
   { required: ['amount', 'from', 'to'], hints },
 );
 
@@ -45,13 +46,13 @@ export const followUpInput = objectOf<FollowUpInput>(
     ledger: name,
     share,
     divide: oneOf('proportional', 'in_order', 'per_payee'),
-    keepRest: flag,
+    keepRest,
   },
   { hints: { ...hints, currency: 'ledger' } },
 );
 
 export const settleInput = objectOf<SettleInput>(
   'a settlement',
-  { ...DETAIL_FIELDS, cost: amount, from, to, dryRun: flag },
+  { ...DETAIL_FIELDS, cost: amount, from, to, dryRun },
   { required: ['cost'], hints: { amount: 'cost', id: "The id is derived from the reservation's id." } },
 );

@@ -178,12 +178,13 @@ export class LogStream {
    * await client.stream('orders').updateConsumer('billing', { maxAgeMs: 26 * 3_600_000 });
    */
   async updateConsumer(consumer: string, update: ConsumerUpdate, options: CallOptions = {}): Promise<void> {
-    const { filter, maxAgeMs } = checked(args.consumerUpdate, update, 'update');
+    const { filter, clearFilter = [], maxAgeMs } = checked(args.consumerUpdate, update, 'update');
     const plan = { ...this.client.timed(args.callOptions, options), target: 'leader', kind: 'idempotent' } as const;
     const request = {
       consumer: checked(args.name, consumer, 'consumer'),
       stream: this.name,
-      ...(filter !== undefined && { filter: filterMessage(filter) }),
+      ...(filter === 'records' ? { all_records: true } : filter && { filter: filterMessage(filter) }),
+      clear_filter: clearFilter.map((list) => (list === 'types' ? 'event_types' : list)),
       ...(maxAgeMs === 'default' ? { default_max_age: true } : maxAgeMs !== undefined && { max_age_ms: maxAgeMs }),
     };
     await this.client.caller.unary(plan, LOG_SERVICE.UpdateConsumer, request);

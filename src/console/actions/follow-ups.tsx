@@ -6,7 +6,7 @@ import { useAccess, useIsAllowed } from '../api/use-access';
 import { useAsync } from '../api/use-loaded';
 import { isPositive } from '../format/money';
 import { isOpenHold, isPayment } from '../transactions/delays';
-import { delayEvents, ledgerTotals, type Payment, paymentTotals } from '../transactions/payment';
+import { delayEvents, expiredTotal, ledgerTotals, type Payment, paymentTotals } from '../transactions/payment';
 import { distinct } from '../transactions/transfer-groups';
 import { type FormValues, WithDialog } from '../ui/dialog';
 import { Field, SelectField } from '../ui/fields';
@@ -107,7 +107,9 @@ function LateCapture({ payment }: { payment: Payment }) {
     <WithDialog label="Capture late">
       {(close) => (
         <MoneyDialog {...dialogProps(payment, 'post', 'Capture the expired hold', close)}>
-          {ledger && <Field label={`Amount in ${ledger}`} name="amount" placeholder="All that expired" isAmount />}
+          {ledger && (
+            <Field label={`Amount in ${ledger}`} name="amount" initial={expiredTotal(payment)} isAmount required />
+          )}
           <ForceField required />
         </MoneyDialog>
       )}
@@ -179,16 +181,13 @@ interface RefundProps {
 }
 
 function Refund({ payment, payments, isPrimary }: RefundProps) {
-  const delayNote = payment.isTransaction
-    ? 'The refund comes out of the delayed funds first.'
-    : 'This refund releases no delayed funds. To refund from those, open the whole transaction.';
   return (
     <WithDialog label="Refund" isPrimary={isPrimary}>
       {(close) => (
         <MoneyDialog {...dialogProps(payment, 'reverse', 'Refund', close)}>
           <AmountFields payment={payment} of="refundable" />
           {payments.length > 1 && <p class="muted">The review shows what each payee gives back.</p>}
-          {payment.delays.some(isOpenHold) && <p class="muted">{delayNote}</p>}
+          {payment.delays.some(isOpenHold) && <p class="muted">The refund comes out of the delayed funds first.</p>}
           <OrderField payment={payment} action="reverse" />
           <Field label="Reason" name="reason" hint="It becomes the label “reason” of the refund." />
           <ForceField />

@@ -252,6 +252,14 @@ export function paymentTotals(payment: Payment): PaymentTotals | undefined {
   return { ledger, held, delayed, paid, refunded, refundable: sum([paid, negate(refunded)]) };
 }
 
+/** Returns what the net payers had on hold in the expired holds of a payment in one ledger. */
+export function expiredTotal(payment: Payment): string {
+  const holds = ordinaryHolds(payment);
+  const zeroAmount = zeroLike(payment.transfers[0]!.amount);
+  const expiredOf = ({ hold }: Transfer): string => (hold?.status === 'expired' ? hold.amount : zeroAmount);
+  return sum([zeroAmount, netPaidBy(netPayersOf(holds, amountOf), holds, expiredOf)]);
+}
+
 /** Returns the totals of each ledger of a payment. */
 export function ledgerTotals(payment: Payment): PaymentTotals[] {
   return distinct(payment.transfers.map(({ ledger }) => ledger)).flatMap((ledger) => {

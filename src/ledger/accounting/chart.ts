@@ -57,22 +57,35 @@ export class Chart implements ChartDefinition {
   }
 }
 
+/**
+ * Finds accounts that would lose something if `next` replaced `present`. `names` is a pattern that stands for them.
+ * @param lossOf says what an account loses if it leaves the entry `from` for the entry of `next` with the index `to`, or
+ * for none with -1
+ */
+export function findLoss<Loss>(
+  present: Chart,
+  next: Chart,
+  lossOf: (from: ChartEntry, to: number) => Loss | false | undefined,
+): { readonly names: string; readonly from: ChartEntry; readonly to: number; readonly loss: Loss } | undefined {
+  const others = next.entries.map(({ pattern }) => pattern.split(SEPARATOR));
+  for (const [index, from] of present.entries.entries()) {
+    const own = from.pattern.split(SEPARATOR);
+    const losers = others.filter((segments, to) => mayOverlap(own, segments) && lossOf(from, to));
+    for (const names of new Set([from.pattern, ...losers.map((segments) => sharedName(own, segments))])) {
+      if (present.indexOf(names) !== index) continue;
+      const to = next.indexOf(names);
+      const loss = lossOf(from, to);
+      if (loss) return { names, from, to, loss };
+    }
+  }
+  return undefined;
+}
+
 /** Whether some name would lose a spending limit if `next` replaced `present`. */
 export function dropsChartLimit(present: Chart, next: Chart): boolean {
-  const others = next.entries.map(({ pattern, spendingLimits = [] }) => ({
-    segments: pattern.split(SEPARATOR),
-    spendingLimits,
-  }));
-  return present.entries.some(({ pattern, spendingLimits: limits = [] }, index) => {
-    if (limits.length === 0) return false;
-    const own = pattern.split(SEPARATOR);
-    const losers = others.filter(
-      ({ segments, spendingLimits }) => mayOverlap(own, segments) && dropsSpendingLimit(limits, spendingLimits),
-    );
-    return [pattern, ...new Set(losers.map(({ segments }) => sharedName(own, segments)))].some(
-      (name) => present.indexOf(name) === index && dropsSpendingLimit(limits, next.entryOf(name)?.spendingLimits ?? []),
-    );
-  });
+  const drops = (from: ChartEntry, to: number): boolean =>
+    dropsSpendingLimit(from.spendingLimits ?? [], next.entries[to]?.spendingLimits ?? []);
+  return findLoss(present, next, drops) !== undefined;
 }
 
 type DefaultLimits = Pick<ChartEntry, 'defaultMinBalance' | 'defaultMaxBalance'>;

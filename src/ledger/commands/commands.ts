@@ -300,6 +300,8 @@ export interface UpdateConsumerCommand extends Guarded {
   readonly stream: string;
   /** Undefined to keep the filter. */
   readonly filter: ConsumerFilter | undefined;
+  /** The lists of the stored filter that stay in place of those of `filter`, as bits in the order of `CONSUMER_LISTS`. */
+  readonly keptLists?: number | undefined;
   /** True if a member has brought the filter. It then creates the consumer if necessary, and replaces no other filter. */
   readonly isAdoption: boolean;
   /** Whether `maxAgeMs` replaces the threshold, even if it is undefined. */

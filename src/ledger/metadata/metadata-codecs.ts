@@ -89,6 +89,7 @@ export const METADATA_CODECS = {
     isAdoption: bool,
     replacesMaxAge: bool,
     maxAgeMs: plusOne(safeUint),
+    keptLists: optional(uint, 0),
   }),
   delete_consumer: commandCodec('delete_consumer', { consumer: text, stream: text }),
   set_replication: commandCodec('set_replication', { replicas: uint, clusterId: optional(text, '') }),

@@ -1,14 +1,17 @@
 import {
   type CommitPositionsCommand,
+  type ConsumerFilter,
   type DeleteConsumerCommand,
   type PartitionPosition,
   type UpdateConsumerCommand,
 } from '../commands/commands';
 import { isStreamName } from '../commands/identifiers';
 import { type ResultCode } from '../commands/result-codes';
+import { CONSUMER_SETTINGS_VERSION } from '../commands/versions';
 import { type Tables } from '../tables/tables';
 import { type MetadataDecision, MetadataResult } from './metadata-result';
 import { sizeOfFilter } from './position-table';
+import { webhookOfConsumer } from './webhook-table';
 
 /** Maximum number of stored positions (one per consumer and partition), across all streams. */
 export const MAX_POSITIONS = 100_000;
@@ -19,6 +22,7 @@ export const MAX_POSITIONS = 100_000;
 export const MAX_LEDGER_PARTITIONS = 64;
 /** Maximum size of the filters of all consumers together, as `sizeOfFilter` counts it. */
 export const MAX_FILTER_SIZE = 32 << 20;
+export const CONSUMER_LISTS = ['eventTypes', 'accounts', 'ledgers'] as const;
 const MAX_EPOCH = 0xffff_ffff;
 
 /**
@@ -27,11 +31,14 @@ const MAX_EPOCH = 0xffff_ffff;
  */
 export function commitPositions(
   { consumer, stream, positions }: CommitPositionsCommand,
-  { catalog, positions: table }: Tables,
+  { catalog, positions: table, rulesVersion, webhooks }: Tables,
 ): MetadataDecision {
   const partitions = stream === '' ? ledgerPartitionCount(positions) : catalog.partitionsOf(stream);
   if (!isStreamName(consumer)) return MetadataResult.MALFORMED;
   if (partitions === undefined) return MetadataResult.UNKNOWN_NAME;
+  // A delivery can outlast its webhook for a moment, and must not bring back the consumer.
+  const webhook = stream === '' && rulesVersion >= CONSUMER_SETTINGS_VERSION ? webhookOfConsumer(consumer) : undefined;
+  if (webhook !== undefined && !webhooks.find(webhook)) return MetadataResult.UNKNOWN_NAME;
   const isValid = ({ partition, epoch, nextOffset }: PartitionPosition): boolean =>
     partition < partitions && epoch <= MAX_EPOCH && Number.isSafeInteger(nextOffset);
   if (!positions.every(isValid)) return MetadataResult.MALFORMED;
@@ -54,7 +61,7 @@ export function updateConsumer(command: UpdateConsumerCommand, tables: Tables): 
   const { positions: table } = tables;
   const existing = table.find(consumer, stream);
   if (!existing && !isAdoption) return MetadataResult.UNKNOWN_NAME;
-  const filter = isAdoption ? (existing?.filter ?? command.filter) : (command.filter ?? existing?.filter);
+  const filter = isAdoption ? (existing?.filter ?? command.filter) : updatedFilter(existing?.filter, command);
   if (table.filterSize + sizeOfFilter(filter) - sizeOfFilter(existing?.filter) > MAX_FILTER_SIZE)
     return MetadataResult.TOO_MANY;
   if (!existing) {
@@ -64,6 +71,16 @@ export function updateConsumer(command: UpdateConsumerCommand, tables: Tables): 
   const maxAgeMs = command.replacesMaxAge ? command.maxAgeMs : existing?.maxAgeMs;
   table.restore({ ...table.find(consumer, stream)!, filter, maxAgeMs });
   return MetadataResult.OK;
+}
+
+/** The rules merge the lists, so that concurrent updates of different ones do not undo each other. */
+export function updatedFilter(
+  stored: ConsumerFilter | undefined,
+  { filter, keptLists = 0 }: Pick<UpdateConsumerCommand, 'filter' | 'keptLists'>,
+): ConsumerFilter | undefined {
+  if (!filter?.events || !stored) return filter ?? stored;
+  const kept = CONSUMER_LISTS.filter((_, bit) => (keptLists >>> bit) & 1);
+  return { ...filter, ...Object.fromEntries(kept.map((list) => [list, stored[list]])) };
 }
 
 export function deleteConsumer({ consumer, stream }: DeleteConsumerCommand, { positions }: Tables): MetadataDecision {

@@ -8,7 +8,7 @@ import {
 } from '../commands/commands';
 import { isStreamName } from '../commands/identifiers';
 import { type Tables } from '../tables/tables';
-import { type Webhook, WebhookState } from './webhook-table';
+import { CONSUMER_PREFIX, type Webhook, WebhookState } from './webhook-table';
 import { MAX_LEDGER_PARTITIONS, MAX_POSITIONS } from './position-rules';
 import { type MetadataDecision, MetadataResult } from './metadata-result';
 
@@ -29,7 +29,6 @@ export const MAX_SECRET_OVERLAP_MS = 30 * 86_400_000;
  */
 export const MAX_OLD_SECRETS = 10;
 export const PAUSED_IN_COPY = 'This cluster was restored with --copy. Change the URL before you resume the webhook.';
-const CONSUMER_PREFIX = 'webhook.';
 const MICROS_PER_MS = 1_000;
 const MICROS_PER_SECOND = 1_000_000;
 const STATES: ReadonlySet<number> = new Set(Object.values(WebhookState));

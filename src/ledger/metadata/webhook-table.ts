@@ -54,3 +54,10 @@ export class WebhookTable {
     this.byName.delete(name);
   }
 }
+
+export const CONSUMER_PREFIX = 'webhook.';
+
+/** Returns the name of the webhook whose position a consumer stores, or undefined for any other consumer. */
+export function webhookOfConsumer(consumer: string): string | undefined {
+  return consumer.startsWith(CONSUMER_PREFIX) ? consumer.slice(CONSUMER_PREFIX.length) : undefined;
+}

@@ -234,6 +234,7 @@ export const UpdateConsumerField = {
   IS_ADOPTION: 4,
   REPLACES_MAX_AGE: 5,
   MAX_AGE_MS: 6,
+  KEPT_LISTS: 7,
 } as const;
 
 export const ConsumerFilterField = {
@@ -723,7 +724,7 @@ export const WIRE_TYPES = {
   CommitPositions: 'bbb',
   ConsumerPosition: 'nnn',
   DeleteConsumer: 'bb',
-  UpdateConsumer: 'bbbnnn',
+  UpdateConsumer: 'bbbnnnn',
   ConsumerFilter: 'nbbb',
   CreateWebhook: 'bbbbnbb',
   UpdateWebhook: 'bbnbnnn',

@@ -3039,7 +3039,7 @@ export interface SetChartOut {
 
 export interface SetChartRequest<N = string> {
   ledger: string;
-  strict: boolean;
+  strict?: boolean;
   accounts: ChartEntrySpec<N>[];
   replace_limits: boolean;
 }
@@ -3645,7 +3645,7 @@ export interface Transfer<N = string> {
   id: string;
   debit_account: string;
   credit_account: string;
-  amount: string;
+  amount?: string;
   ledger: string;
   code: number;
   user_data: N;
@@ -3946,6 +3946,7 @@ export interface UpdateConsumer<N = string> {
   is_adoption: boolean;
   replaces_max_age: boolean;
   max_age_ms: N;
+  kept_lists: number;
   guard: ChangeGuard | null;
 }
 
@@ -3956,6 +3957,7 @@ export interface UpdateConsumerOut {
   is_adoption?: boolean;
   replaces_max_age?: boolean;
   max_age_ms?: Int64;
+  kept_lists?: number;
   guard?: ChangeGuardOut | null;
 }
 

@@ -523,6 +523,8 @@ export interface UpdateConsumerRequest<N = string> {
   filter: RecordFilter<N> | null;
   max_age_ms?: N;
   default_max_age: boolean;
+  clear_filter: string[];
+  all_records: boolean;
 }
 
 export interface UpdateConsumerRequestOut {
@@ -531,6 +533,8 @@ export interface UpdateConsumerRequestOut {
   filter?: RecordFilterOut | null;
   max_age_ms?: Int64;
   default_max_age?: boolean;
+  clear_filter?: string[];
+  all_records?: boolean;
 }
 
 export type UpdateConsumerResponse = object;

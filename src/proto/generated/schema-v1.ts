@@ -310,6 +310,8 @@ export const SCHEMA: object = {
                 filter: {"type":"RecordFilter","id":3},
                 max_age_ms: {"type":"uint64","id":4,"options":{"proto3_optional":true}},
                 default_max_age: {"type":"bool","id":5},
+                clear_filter: {"rule":"repeated","type":"string","id":6},
+                all_records: {"type":"bool","id":7},
               },
             },
             UpdateConsumerResponse: {
@@ -722,6 +724,9 @@ export const SCHEMA: object = {
             },
             Transfer: {
               oneofs: {
+                _amount: {
+                  oneof: ["amount"],
+                },
                 _whole_transaction: {
                   oneof: ["whole_transaction"],
                 },
@@ -730,7 +735,7 @@ export const SCHEMA: object = {
                 id: {"type":"string","id":1},
                 debit_account: {"type":"string","id":2},
                 credit_account: {"type":"string","id":3},
-                amount: {"type":"string","id":4},
+                amount: {"type":"string","id":4,"options":{"proto3_optional":true}},
                 ledger: {"type":"string","id":5},
                 code: {"type":"uint32","id":6},
                 user_data: {"type":"uint64","id":7},
@@ -1963,6 +1968,7 @@ export const SCHEMA: object = {
                 is_adoption: {"type":"bool","id":4},
                 replaces_max_age: {"type":"bool","id":5},
                 max_age_ms: {"type":"uint64","id":6},
+                kept_lists: {"type":"uint32","id":7},
                 guard: {"type":"ChangeGuard","id":99},
               },
             },
@@ -2612,9 +2618,14 @@ export const SCHEMA: object = {
               },
             },
             SetChartRequest: {
+              oneofs: {
+                _strict: {
+                  oneof: ["strict"],
+                },
+              },
               fields: {
                 ledger: {"type":"string","id":1},
-                strict: {"type":"bool","id":2},
+                strict: {"type":"bool","id":2,"options":{"proto3_optional":true}},
                 accounts: {"rule":"repeated","type":"ChartEntrySpec","id":3},
                 replace_limits: {"type":"bool","id":4},
               },

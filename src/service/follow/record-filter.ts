@@ -31,7 +31,7 @@ export interface FilterRequest {
 /** The lists of a filter, in the order of their field numbers in log.v1.RecordFilter, which begin with 1. */
 export const FILTER_LISTS = ['types', 'commands', 'ledgers', 'accounts', 'handles', 'results', 'event_types'] as const;
 
-export function hasNoItems(filter: FilterRequest): boolean {
+function hasNoItems(filter: FilterRequest): boolean {
   return FILTER_LISTS.every((list) => !filter[list]?.length);
 }
 

@@ -68,6 +68,19 @@ test('a consumer shows its members and settings, and an update changes only what
   ] as const)
     expect(await consumers('PATCH', '/mailer', body)).toMatchObject([400, { code }]);
   expect(await consumers('GET')).toMatchObject([200, { consumers: [updated] }]);
+  const filterAfter = async (...changes: object[]) => {
+    const answers = await Promise.all(changes.map((change) => consumers('PATCH', '/mailer', change)));
+    expect(answers).toEqual(changes.map(() => [200, { updated: 'mailer' }]));
+    return (await consumers('GET'))[1].consumers[0].filter;
+  };
+  const lists = [{ types: ['transfer.held'] }, { ledgers: ['USD'] }];
+  const narrowed = { ...updated.filter, ...lists[0], ...lists[1] };
+  expect(await filterAfter(...lists.map((list) => ({ filter: { format: 'events', ...list } })))).toEqual(narrowed);
+  expect(await filterAfter({ clear_filter: ['types'] })).toEqual({ ...narrowed, types: [] });
+  const refused = [400, { code: 'consumer_update_invalid' }];
+  expect(await consumers('PATCH', '/mailer', { filter, clear_filter: ['accounts'] })).toMatchObject(refused);
+  expect(await filterAfter({ filter: { format: 'records' } })).toMatchObject({ format: 'records' });
+  expect(await consumers('PATCH', '/mailer', { clear_filter: ['accounts'] })).toMatchObject(refused);
   await ask('POST', '', { name: 'orders' });
   expect(await ask('PATCH', '/orders/consumers/mailer', { filter })).toMatchObject([400, { code: 'filter_invalid' }]);
   expect(await consumers('PATCH', '/webhook.shop', { filter })).toMatchObject([400, { code: 'consumer_name_invalid' }]);

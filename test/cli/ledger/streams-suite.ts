@@ -126,6 +126,15 @@ describe('streams', () => {
         new RegExp(` ${shown} +none +events; types transfer.posted; accounts wallets:`),
       );
     }
+    const filterAfter = async (flags: string) => {
+      expect(await run(`stream update-consumer billing --events ${flags}`)).toMatchObject({ exitCode: 0 });
+      return /events; .*/.exec((await run('stream describe')).stdout)?.[0];
+    };
+    expect(await filterAfter('--type transfer.held')).toBe('events; types transfer.held; accounts wallets:*');
+    expect((await run('events --group billing --ledger USD')).stderr).toContain(
+      '--events --ledger USD --clear-filter"',
+    );
+    expect(await filterAfter('--ledger USD --clear-filter')).toBe('events; ledgers USD');
     await run('stream update-consumer billing --records');
     await run('produce b');
     expect((await run('consume --group billing')).stdout).toBe('b\n');

@@ -202,7 +202,7 @@ export class Apis {
     return transfers.map((said) => ({
       id: this.draw.spelled(said.id),
       group: this.draw.spelled(group),
-      amount: this.draw.padded(said.amount),
+      amount: this.draw.padded(said.amount) || undefined,
       debit_account: this.draw.named(said.from),
       credit_account: this.draw.named(said.to),
       ledger: said.ledger,

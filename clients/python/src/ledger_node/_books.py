@@ -154,13 +154,14 @@ class BookCalls:
         ledger: str,
         entries: Iterable[ChartEntry],
         *,
-        strict: bool = False,
+        strict: bool | None = None,
         replace_limits: bool = False,
         timeout: float | None = None,
     ) -> Chart:
         """Replaces the chart of accounts of a ledger. The first entry that matches an account applies.
 
-        With `strict`, a new account must match an entry. Existing accounts keep their balance limits.
+        With `strict`, a new account must match an entry. If that argument is left out, the setting stays as it is.
+        Existing accounts keep their balance limits.
         With `replace_limits`, the chart may drop spending limits, and an entry may hide the limits of a later one.
         """
         accounts = [_entry_message(each) for each in entries]

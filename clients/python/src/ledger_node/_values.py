@@ -166,6 +166,11 @@ def milliseconds(duration: timedelta | None) -> int | None:
 def label_list(labels: Mapping[str, str] | Omitted | None) -> list[Label] | None:
     if not labels or isinstance(labels, Omitted):
         return None
+    # protobuf would take None for an empty text.
+    if blank := [key for key, value in labels.items() if value is None]:
+        raise BlankArgumentError(
+            f"The label {blank[0]!r} is None. Give a text, or leave it out. To delete a label, use delete_labels."
+        )
     return [Label(key=key, value=value) for key, value in labels.items()]
 
 

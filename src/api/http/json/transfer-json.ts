@@ -120,7 +120,7 @@ export function transferOf(body: TransferBody): Transfer {
     request_id,
     from,
     to,
-    amount = '',
+    amount,
     ledger = '',
     kind,
     pending_id,
@@ -139,7 +139,8 @@ export function transferOf(body: TransferBody): Transfer {
     credit_account: to,
     debit_handle: '0',
     credit_handle: '0',
-    amount,
+    // Only the repeat of a stored request gets here with an empty amount; see unclear-fields.ts.
+    ...(amount && { amount }),
     ledger,
     kind: KINDS[kind],
     pending_id: pending_id ?? '',

@@ -32,7 +32,9 @@ const ChartEntryRequest = requestBody('ChartEntryRequest', {
 const ChartRequest = requestBody(
   'ChartRequest',
   {
-    strict: field.flag.default(false).describe('Refuses a new name that matches no pattern.'),
+    strict: field.flag
+      .optional()
+      .describe('Refuses a new name that matches no pattern. If omitted, it stays as it is.'),
     accounts: field.listOf(ChartEntryRequest).describe('At most 500. The first matching entry applies.'),
     replace_limits: field.flag
       .default(false)

@@ -9,7 +9,6 @@ import {
   describeConsumers,
   resetConsumer,
   updateConsumer,
-  updatedFilterOf,
 } from '../../../service/streams/consumers';
 import {
   type ConsumerPosition,
@@ -81,7 +80,11 @@ const UpdateRequest = requestBody(
     filter: field
       .objectOf(FilterBody, 'in filter')
       .optional()
-      .describe('Replaces the whole filter. Members with another one are ended.'),
+      .describe('Replaces the format and the lists that it has. Members with another filter are ended.'),
+    clear_filter: z
+      .array(field.oneOf(['types', 'accounts', 'ledgers']), 'must be a list')
+      .optional()
+      .describe('The lists to remove from the filter.'),
     max_age_ms: field.wholeNumber
       .optional()
       .describe('Health reports an unprocessed record that is older: one second to 365 days, or 0 for never.'),
@@ -275,8 +278,11 @@ function consumerRoutes(
       async handle(request, { node, limits }) {
         const name = consumerAndStreamOf(request.params);
         const { filter: given, max_age_ms: maxAgeMs, default_max_age: defaultMaxAge } = request.body;
-        const filter = given && updatedFilterOf(filterRequestOf(given), name.stream, limits);
-        await updateConsumer(node, { ...name, filter, maxAgeMs, defaultMaxAge }, request);
+        const filter = given && filterRequestOf(given);
+        const allRecords = given?.format === 'records';
+        const clearFilter = (request.body.clear_filter ?? []).map((list) => (list === 'types' ? 'event_types' : list));
+        const change = { filter: allRecords ? undefined : filter, allRecords, clearFilter };
+        await updateConsumer(node, { ...name, ...change, maxAgeMs, defaultMaxAge }, limits, request);
         return ok({ updated: name.consumer });
       },
     }),

@@ -264,7 +264,7 @@ async function readPayment(
   const { ledger: code } = item;
   if (from === '') throw errorForResult(refusalInfo('from_required'), 'from');
   const ledger = isLedgerCode(code) ? await findLedger(node, code, budget) : undefined;
-  const amount = minorFromHttpText(item.amount, ledger?.scale ?? MAX_SCALE, ledger?.rounding ?? 'half_up');
+  const amount = minorFromHttpText(item.amount ?? '', ledger?.scale ?? MAX_SCALE, ledger?.rounding ?? 'half_up');
   if ('error' in amount) throw amountError(amount.error, ledger);
   if (to === '') throw errorForResult(refusalInfo('to_required'), 'to');
   const debit = normaliseName(from);

@@ -38,6 +38,7 @@ interface ResetFlags extends ConsumerFlags {
 interface UpdateFlags extends ConsumerFlags {
   readonly records: boolean;
   readonly events: boolean;
+  readonly clearFilter: boolean;
   readonly type?: readonly EventTypePattern[];
   readonly account?: readonly string[];
   readonly ledger?: readonly string[];
@@ -104,11 +105,12 @@ function addConsumerCommands(stream: Command, session: () => Session): void {
     .option('--partition <number>', 'only in this partition', wholeNumberParser('--partition', 0, 2 ** 32 - 1))
     .action((consumer: string, flags: ResetFlags) => resetConsumer(session(), consumer, flags));
   consumerCommand('update-consumer', 'change the filter of a consumer, or how long its records may wait')
-    .option('--records', 'replace the filter: the members read all records, as consume --group does', false)
-    .option('--events', 'replace the filter: the members read events; those with another filter are ended', false)
+    .option('--records', 'the members read all records, as consume --group does', false)
+    .option('--events', 'the members read events; those with another filter are ended', false)
     .option('--type <type>', 'with --events: only this type, such as transfer.posted; can be repeated', collectRepeated)
     .option('--account <name>', 'with --events: only this account or pattern; can be repeated', collectRepeated)
     .option('--ledger <code>', 'with --events: only this ledger; can be repeated', collectRepeated)
+    .option('--clear-filter', 'with --events: remove the filters that this command does not give', false)
     .option(
       '--max-age <duration>',
       'health reports the consumer once a record has waited for this long: such as 26h, off or default',
@@ -167,16 +169,21 @@ function maxAgeOf(value: string): UpdateFlags['maxAge'] {
   return value === 'off' ? 0 : durationMs('--max-age', value, Infinity);
 }
 
-function filterOf({ records, events, type, account, ledger }: UpdateFlags): ConsumerFilter | undefined {
+function filterOf({ records, events, type, account, ledger, clearFilter }: UpdateFlags): ConsumerFilter | undefined {
   if (records && events) throw new UsageError('give either --records or --events');
   if (events) return definedFields({ types: type, accounts: account, ledgers: ledger });
-  if (type ?? account ?? ledger)
-    throw new UsageError('--type, --account and --ledger replace the whole filter of events: add --events');
+  if (type ?? account ?? ledger ?? clearFilter)
+    throw new UsageError('--type, --account, --ledger and --clear-filter change a filter of events: add --events');
   return records ? 'records' : undefined;
 }
 
 async function updateConsumer(session: Session, consumer: string, flags: UpdateFlags): Promise<void> {
-  const update = { filter: filterOf(flags), maxAgeMs: flags.maxAge };
+  const filter = filterOf(flags);
+  const lists =
+    flags.clearFilter && typeof filter === 'object'
+      ? (['types', 'accounts', 'ledgers'] as const).filter((list) => !filter[list])
+      : [];
+  const update = { filter, maxAgeMs: flags.maxAge, ...(lists.length > 0 && { clearFilter: lists }) };
   if ((update.filter ?? update.maxAgeMs) === undefined) throw new UsageError('give --records, --events or --max-age');
   await session.withClient((client) => client.stream(flags.stream).updateConsumer(consumer, update));
   session.output.record({ updated: consumer }, [['updated', consumer]]);

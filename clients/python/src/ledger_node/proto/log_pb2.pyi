@@ -345,18 +345,22 @@ class ResetConsumerResponse(_message.Message):
     def __init__(self, positions: _Optional[_Iterable[_Union[ConsumerPosition, _Mapping]]] = ...) -> None: ...
 
 class UpdateConsumerRequest(_message.Message):
-    __slots__ = ("consumer", "stream", "filter", "max_age_ms", "default_max_age")
+    __slots__ = ("consumer", "stream", "filter", "max_age_ms", "default_max_age", "clear_filter", "all_records")
     CONSUMER_FIELD_NUMBER: _ClassVar[int]
     STREAM_FIELD_NUMBER: _ClassVar[int]
     FILTER_FIELD_NUMBER: _ClassVar[int]
     MAX_AGE_MS_FIELD_NUMBER: _ClassVar[int]
     DEFAULT_MAX_AGE_FIELD_NUMBER: _ClassVar[int]
+    CLEAR_FILTER_FIELD_NUMBER: _ClassVar[int]
+    ALL_RECORDS_FIELD_NUMBER: _ClassVar[int]
     consumer: str
     stream: str
     filter: RecordFilter
     max_age_ms: int
     default_max_age: bool
-    def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., max_age_ms: _Optional[int] = ..., default_max_age: _Optional[bool] = ...) -> None: ...
+    clear_filter: _containers.RepeatedScalarFieldContainer[str]
+    all_records: bool
+    def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ..., filter: _Optional[_Union[RecordFilter, _Mapping]] = ..., max_age_ms: _Optional[int] = ..., default_max_age: _Optional[bool] = ..., clear_filter: _Optional[_Iterable[str]] = ..., all_records: _Optional[bool] = ...) -> None: ...
 
 class UpdateConsumerResponse(_message.Message):
     __slots__ = ()

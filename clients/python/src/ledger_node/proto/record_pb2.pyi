@@ -528,13 +528,14 @@ class DeleteConsumer(_message.Message):
     def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class UpdateConsumer(_message.Message):
-    __slots__ = ("consumer", "stream", "filter", "is_adoption", "replaces_max_age", "max_age_ms", "guard")
+    __slots__ = ("consumer", "stream", "filter", "is_adoption", "replaces_max_age", "max_age_ms", "kept_lists", "guard")
     CONSUMER_FIELD_NUMBER: _ClassVar[int]
     STREAM_FIELD_NUMBER: _ClassVar[int]
     FILTER_FIELD_NUMBER: _ClassVar[int]
     IS_ADOPTION_FIELD_NUMBER: _ClassVar[int]
     REPLACES_MAX_AGE_FIELD_NUMBER: _ClassVar[int]
     MAX_AGE_MS_FIELD_NUMBER: _ClassVar[int]
+    KEPT_LISTS_FIELD_NUMBER: _ClassVar[int]
     GUARD_FIELD_NUMBER: _ClassVar[int]
     consumer: str
     stream: str
@@ -542,8 +543,9 @@ class UpdateConsumer(_message.Message):
     is_adoption: bool
     replaces_max_age: bool
     max_age_ms: int
+    kept_lists: int
     guard: ChangeGuard
-    def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ..., filter: _Optional[_Union[ConsumerFilter, _Mapping]] = ..., is_adoption: _Optional[bool] = ..., replaces_max_age: _Optional[bool] = ..., max_age_ms: _Optional[int] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
+    def __init__(self, consumer: _Optional[str] = ..., stream: _Optional[str] = ..., filter: _Optional[_Union[ConsumerFilter, _Mapping]] = ..., is_adoption: _Optional[bool] = ..., replaces_max_age: _Optional[bool] = ..., max_age_ms: _Optional[int] = ..., kept_lists: _Optional[int] = ..., guard: _Optional[_Union[ChangeGuard, _Mapping]] = ...) -> None: ...
 
 class ConsumerFilter(_message.Message):
     __slots__ = ("events", "event_types", "accounts", "ledgers")
