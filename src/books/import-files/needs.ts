@@ -1,5 +1,6 @@
 /** What a file leaves open, and the options that settle it. `ledger import` collects these into one message. */
 import { CommandRefusedError, UsageError } from '../../errors/command-errors';
+import { printable } from '../../text/printable';
 
 export interface Need {
   readonly problem: string;
@@ -16,7 +17,8 @@ export interface Need {
 
 export function describeNeed({ problem, line, choices, remark }: Need): string {
   const advice = Object.entries(choices).map(([options, condition]) => `${options} ${condition}`.trim());
-  return `${line === undefined ? '' : `line ${line}: `}${problem}; add ${advice.join(', or ')}${remark ? `; ${remark}` : ''}`;
+  const place = line === undefined ? '' : `line ${line}: `;
+  return printable(`${place}${problem}; add ${advice.join(', or ')}${remark ? `; ${remark}` : ''}`);
 }
 
 /** Thrown before anything is sent, if the file cannot be read correctly without further options. */

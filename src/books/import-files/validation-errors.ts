@@ -1,3 +1,4 @@
+import { printable } from '../../text/printable';
 import { describeNeed, FileMistakes, type Need } from './needs';
 
 const MAX_KEPT_ERRORS = 1000;
@@ -42,7 +43,7 @@ export class ValidationErrors {
     if (this.count === 0) return;
     const advice =
       this.firstMismatch === undefined ? this.advice : 'The file does not add up; --ignore-balances imports it anyway';
-    const message = `${this.list(MAX_SHOWN_ERRORS)}\nNothing was done and no id was used. ${advice}${this.hint && `; ${this.hint}`}`;
+    const message = `${this.list(MAX_SHOWN_ERRORS)}\nNothing was done and no id was used. ${advice}${this.hint && `; ${printable(this.hint)}`}`;
     const others = this.keptErrors.filter(({ need }) => !need);
     throw new FileMistakes(message, this.needs(), listOf(others, others.length, MAX_SHOWN_ERRORS));
   }
@@ -67,6 +68,6 @@ function listOf(mistakes: Mistake[], count: number, maxShown: number): string {
   const shown = mistakes
     .sort((a, b) => a.line - b.line)
     .slice(0, maxShown)
-    .map(({ line, message }) => `\n  line ${line}: ${message}`);
+    .map(({ line, message }) => `\n  line ${line}: ${printable(message)}`);
   return shown.join('') + (count > maxShown ? `\n  and ${count - maxShown} more` : '');
 }

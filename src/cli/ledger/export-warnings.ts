@@ -1,7 +1,7 @@
 /** Names the transactions of an export that a copy may treat differently from the source. */
 import { type LedgerClient, type ListedTransfer } from '../../client';
 import { lookUp } from './import/known-ids';
-import { printable } from './printable';
+import { printable } from '../../text/printable';
 import { type Session } from './session';
 
 /** Rules before version 7 did not record how a hold was ended, and an expired hold may keep them for forced posts. */

@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { styleText } from 'node:util';
 import Table from 'cli-table3';
 import { csvRow, type CsvValue } from '../../text/csv-cell';
-import { printable } from './printable';
+import { printable } from '../../text/printable';
 import { type Terminal } from './terminal';
 
 export type Cell = CsvValue;

@@ -1,5 +1,6 @@
 import { Command, CommanderError } from 'commander';
 import { programVersion } from '../../platform/program-version';
+import { printable } from '../../text/printable';
 import { refuseEmptyValues } from '../empty-values';
 import { ExitCode, failureOf, redactUsage } from '../failure';
 import { useGroupedHelp } from '../grouped-help';
@@ -25,7 +26,7 @@ export async function runLedger(args: readonly string[], terminal: Terminal): Pr
   } catch (error) {
     if (error instanceof CommanderError) return reportParserError(error, terminal);
     const { line, exitCode } = failureOf(error);
-    terminal.stderr.write(`ledger: ${line}\n`);
+    terminal.stderr.write(`ledger: ${line.split('\n').map(printable).join('\n')}\n`);
     return exitCode;
   }
 }
@@ -61,6 +62,6 @@ async function addCommands(program: Command, args: readonly string[], terminal: 
 function reportParserError(error: CommanderError, terminal: Terminal): number {
   if (error.exitCode === 0) return ExitCode.DONE;
   const problem = error.code === 'commander.help' ? 'name a command' : error.message.replace(/^error: /, '');
-  terminal.stderr.write(`ledger: ${redactUsage(problem).replaceAll('\n', ' ')}; see ledger --help\n`);
+  terminal.stderr.write(`ledger: ${printable(redactUsage(problem).replaceAll('\n', ' '))}; see ledger --help\n`);
   return ExitCode.USAGE;
 }

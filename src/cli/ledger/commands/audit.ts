@@ -1,7 +1,7 @@
 /** The `audit` command. */
 import { type Command } from 'commander';
 import { type AuditProgress, type AuditResult } from '../../../client';
-import { printable } from '../printable';
+import { printable } from '../../../text/printable';
 import { type Session } from '../session';
 import { CommandRefusedError } from '../terminal';
 

@@ -1,7 +1,7 @@
 /** The `health` command. */
 import { type Command } from 'commander';
 import { HEALTH_CHECKS } from '../../../service/cluster/health';
-import { printable } from '../printable';
+import { printable } from '../../../text/printable';
 import { type Session } from '../session';
 import { CommandRefusedError } from '../terminal';
 

@@ -6,7 +6,7 @@ import { mergedToken } from '../../../client/merged-token';
 import { failureOf, redactUsage } from '../../failure';
 import { wordsOf } from '../command-line';
 import { completionsOf } from '../completion';
-import { printable } from '../printable';
+import { printable } from '../../../text/printable';
 import { HistoryFile, MAX_HISTORY_LINES } from '../shell/history-file';
 import { Interpreter, type StepResult } from '../shell/interpreter';
 import { StatementReader } from '../shell/statement-reader';

@@ -3,7 +3,7 @@ import { type Command } from 'commander';
 import { type LedgerClient, newKsuid } from '../../../client';
 import { LEDGER_OPTION, ledgerToOpenIn } from '../ledger-choice';
 import { linesOf } from '../line-splitter';
-import { printable } from '../printable';
+import { printable } from '../../../text/printable';
 import { type Session } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
 

@@ -14,7 +14,7 @@ import {
   type SweptPart,
 } from '../grant-sweeper';
 import { timeText } from '../output';
-import { printable } from '../printable';
+import { printable } from '../../../text/printable';
 import { type Session } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
 

@@ -4,7 +4,7 @@ import { type BalanceChanges } from '../../../client';
 import { wholeNumberParser } from '../arguments';
 import { addConsistencyOptions, type ConsistencyOptions, consistencyOf } from '../consistency';
 import { type Output } from '../output';
-import { printable } from '../printable';
+import { printable } from '../../../text/printable';
 import { type Session } from '../session';
 import { balanceJson } from '../balance-output';
 

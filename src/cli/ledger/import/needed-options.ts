@@ -4,7 +4,7 @@
  */
 import { Command } from 'commander';
 import { describeNeed, FileMistakes, MissingOptions, type Need } from '../../../books/import-files/needs';
-import { quoted } from '../../../books/import-files/option-text';
+import { printedWord } from '../../../books/import-files/option-text';
 import { LedgerError } from '../../../client';
 import { REDACTED } from '../../../platform/redact';
 import { wordsOf } from '../command-line';
@@ -142,5 +142,5 @@ function commandOf(args: readonly string[], added: readonly string[]): string {
     .map((arg, i) => (args[i - 1] === '--access-token' ? REDACTED : arg))
     .filter((_, i) => !isReplaced(i) && !isReplaced(i - 1));
   const gaps = added.some((word) => GAP_PATTERN.test(word)) ? 'Replace each <…> with your choice, and run' : 'Run';
-  return `${gaps}:\n  ledger ${[...given, ...added].map(quoted).join(' ')}`;
+  return `${gaps}:\n  ledger ${[...given, ...added].map(printedWord).join(' ')}`;
 }
