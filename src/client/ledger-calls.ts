@@ -100,7 +100,7 @@ import {
   type TransactionView,
 } from './flows/flow-types';
 import { labelChangeToWire, labelsToWire } from './flows/label-messages';
-import { printable } from '../../text/printable';
+import { printable } from './printable';
 
 const LEDGER_SERVICE = clientDefinition('ledger.v1.Ledger');
 

@@ -35,7 +35,7 @@ import {
 } from './types';
 import { attributesByKey, attributesByName } from '../ledger/commands/transfer-attributes';
 import { conditionsToWire, labelChangeToWire, labelsFromWire, labelsToWire } from './flows/label-messages';
-import { printable } from '../../text/printable';
+import { printable } from './printable';
 import { bareDayProblem } from '../text/time-text';
 
 export type OutgoingConsistency = Partial<wire.Consistency<Int64>>;

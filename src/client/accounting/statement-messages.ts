@@ -1,7 +1,7 @@
 /** Converts the messages of statements and daily balances. */
 import type * as wire from '../../proto/generated/ledger-v1';
 import { labelsFromWire } from '../flows/label-messages';
-import { printable } from '../../../text/printable';
+import { printable } from '../printable';
 import { balanceView, entryView, positionOf } from '../wire-views';
 import { type DailyBalancePage, type StatementPage, type StatementRow } from './accounting-types';
 

@@ -15,7 +15,7 @@ import {
   type TransactionView,
 } from './flow-types';
 import { conditionsToWire, labelsFromWire, labelsToWire } from './label-messages';
-import { printable } from '../../../text/printable';
+import { printable } from '../printable';
 import { definedFields } from '../../platform/values';
 
 const NO_METADATA = Buffer.alloc(0);
