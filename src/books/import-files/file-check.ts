@@ -51,8 +51,6 @@ export class FileCheck {
   isRefusedRowsFile = false;
   /** The highest line number that has a transfer. */
   lastLine = 0;
-  /** An example of a transfer whose id is derived from its content. */
-  contentIdSample: NamedTransfer | undefined;
 
   constructor(
     private readonly options: ReaderOptions,
@@ -135,7 +133,7 @@ export class FileCheck {
   }
 
   private check(row: ImportRow): void {
-    const { record, line, transfer, fee, transaction, origin } = row;
+    const { record, line, transfer, fee, transaction } = row;
     if (record.bytes.includes(0)) this.errors.add(record.line, 'the row contains a NUL character');
     // An exact duplicate is not an error: it is sent again, and the ledger replays the original result.
     if (transfer && this.checkId(row, transfer.id) === 'repeated') {
@@ -145,7 +143,6 @@ export class FileCheck {
     this.checkTransaction(record.line, transaction);
     if (!transfer) return;
     this.lastLine = Math.max(this.lastLine, line);
-    if (origin?.hasContentId) this.contentIdSample ??= transfer;
     this.noteAccounts(record.line, transfer);
     if (fee) this.noteAccounts(record.line, fee);
   }

@@ -6,7 +6,7 @@ import { type InputRecord } from './input-records';
 import { type ReaderOptions, RowReader } from './row-reader';
 import { recordsOf } from './sources/record-source';
 
-type Defaults = Pick<ReaderOptions, 'kind' | 'ledger' | 'namespace' | 'earlier'>;
+type Defaults = Pick<ReaderOptions, 'kind' | 'ledger' | 'namespace'>;
 
 export interface PassControl {
   readonly signal: AbortSignal;
@@ -29,8 +29,8 @@ export class FilePasses {
     this.reader = { ...defaults, format, hasExactIds, records, zone, ...(table ? { table } : {}) };
   }
 
-  with(file: ImportFile, earlier?: Defaults['earlier']): FilePasses {
-    return new FilePasses(this.control, file, earlier ? { ...this.defaults, earlier } : this.defaults);
+  with(file: ImportFile): FilePasses {
+    return new FilePasses(this.control, file, this.defaults);
   }
 
   async *records(): AsyncGenerator<readonly InputRecord[]> {

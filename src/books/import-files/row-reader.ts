@@ -14,7 +14,7 @@ import { type RowFate, RowFates } from './row-fates';
 import { ledgerOf } from './row-ledger';
 import { RowError } from './row-values';
 import { exportColumnsOf } from './sources/export-reader';
-import { type EarlierMatcher, type StatementObserver, StatementReader } from './statement/statement-reader';
+import { type StatementObserver, StatementReader } from './statement/statement-reader';
 import { type TableOptions } from './formats/table-options';
 import { hasTotalLabel, type TotalRow } from './formats/table-totals';
 import { zoneOfTitle } from './formats/title-zone';
@@ -40,8 +40,6 @@ export interface ReaderOptions {
   readonly zone?: Calendar | undefined;
   /** Table options, for CSV input only. */
   readonly table?: TableOptions;
-  /** Rows of the statement that an earlier import sent with ids derived from their line numbers. */
-  readonly earlier?: { matcher(): EarlierMatcher };
 }
 
 /** Observers for the parts of the file that are not imported, such as balances and totals. */
@@ -173,14 +171,14 @@ export class RowReader {
   }
 
   private readHeader(names: readonly string[], text: string): HeaderMapping {
-    const { table, ledger, namespace, earlier } = this.options;
+    const { table, ledger, namespace } = this.options;
     const { kind, header } = headerOf(names, this.options);
     this.detectedKind = kind;
     this.headerBytes = Buffer.from(text, 'utf8');
     if (table) table.dates.title = zoneOfTitle(header);
     if (table?.statement && kind === 'transfers') {
       const observer = this.observers.statement;
-      const options = { table, rules: table.statement, ledger, namespace, observer, earlier: earlier?.matcher() };
+      const options = { table, rules: table.statement, ledger, namespace, observer };
       this.statement = new StatementReader(header, options);
       for (const { cells, line } of this.titles) this.statement.title(cells, line);
     }

@@ -5,6 +5,7 @@ import { LedgerClient } from '../../client';
 import { retryAdvice } from '../failure';
 import { durationMs } from './arguments';
 import { type ClientSettings } from '../../client/settings';
+import { REDACTED } from '../../platform/redact';
 import { ProgressBar } from '../offline/progress-bar';
 import { addConnectOptions, type ConnectOptions, settingsOf } from './connect';
 import { Output, type OutputFormat } from './output';
@@ -45,6 +46,14 @@ export class Session {
   /** The cluster addresses and the credentials. */
   get settings(): ClientSettings {
     return settingsOf(this.options, this.terminal.environment);
+  }
+
+  /** The options that select the cluster, as a printed command must repeat them. An access token is left out of it. */
+  get connectionArguments(): string[] {
+    const { context, addr, ca, cert, key, accessToken, accessTokenFile } = this.options;
+    const tokens = { 'access-token': accessToken && REDACTED, 'access-token-file': accessTokenFile };
+    const given = Object.entries({ context, addr, ca, cert, key, ...tokens });
+    return given.flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));
   }
 
   /**

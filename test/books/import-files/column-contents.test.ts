@@ -1,6 +1,6 @@
 /** What the readers make of the cells of one column, for generated values and in any order. */
 import { rowsOfOtherParties } from '../../../src/cli/ledger/import/statement/other-parties';
-import { type FileRow } from '../../../src/cli/ledger/import/statement/overlap';
+import { type StatementRow } from '../../../src/cli/ledger/import/statement/statement-rows';
 import { type TransferView } from '../../../src/client';
 import { RowError } from '../../../src/books/import-files/row-values';
 import { JSON_COLUMNS } from '../../../src/books/import-files/row-columns';
@@ -62,7 +62,7 @@ test('of equal payments, as many are new as the history lacks for their parties'
       (party, i) => ({ id: contentId('key', i + 1), labels: { party } }) as unknown as TransferView,
     );
     const rows = listed.map(
-      (party, i) => ({ contentKey: 'key', isPaid: i < paid.length, labels: { party } }) as unknown as FileRow,
+      (party, i) => ({ contentKey: 'key', isPaid: i < paid.length, labels: { party } }) as unknown as StatementRow,
     );
     const countIn = (list: string[], party: string): number => list.filter((one) => one === party).length;
     const lacking = ['a', 'b', 'c'].reduce(

@@ -67,16 +67,6 @@ export interface StatementReaderOptions {
   readonly ledger: string | undefined;
   readonly namespace: string | undefined;
   readonly observer: StatementObserver | undefined;
-  readonly earlier: EarlierMatcher | undefined;
-}
-
-export interface EarlierMatcher {
-  /**
-   * Returns the id under which the row was imported, or undefined if the row was not imported.
-   * @param requiresSameLine whether the line number must match too. This is needed for a file of refused rows, because
-   *   such a file lacks the other identical rows of the original.
-   */
-  idOf(transfer: Partial<NamedTransfer>, line: number, requiresSameLine: boolean): string | undefined;
 }
 
 export class StatementReader {
@@ -314,7 +304,7 @@ export class StatementReader {
     cells: readonly string[],
     line: number,
   ): { readonly id: string; readonly occurrence?: number; readonly key?: string; readonly hasContentId?: boolean } {
-    const { table, rules, namespace, earlier } = this.options;
+    const { table, rules, namespace } = this.options;
     const date = texts.get('effective_time');
     if (date === undefined && balance === undefined && this.header.has('effective_time') && table.dates.hasDates) {
       throw new RowError("the row has no date: give it one, or add --skip 'effective_time=' if it is not a payment");
@@ -336,9 +326,7 @@ export class StatementReader {
       amount: gross.toFixed(),
       text,
     };
-    const { id: contentId, occurrence, key } = this.ids.next(content, this.header.occurrenceIn(cells));
-    const id = earlier?.idOf(transfer, line, this.header.isRefusedRowsFile);
-    return { id: id ?? contentId, occurrence, key, hasContentId: id === undefined };
+    return { ...this.ids.next(content, this.header.occurrenceIn(cells)), hasContentId: true };
   }
 }
 

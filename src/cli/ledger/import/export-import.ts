@@ -13,7 +13,7 @@ import { CopiedExpiries } from './copied-expiries';
 import { CopiedHolds } from './copied-holds';
 import { CopiedRows } from './copied-rows';
 import { checkSpending, CopiedSpending } from './copied-spending';
-import { checkWithDryRun, LIMIT_RESULT } from './dry-run-check';
+import { checkWithDryRun, LIMIT_RESULT } from './dry-run';
 import { requireNoConflicts } from './id-conflicts';
 import { type RowResult, type RowSink } from './row-sender';
 import { countUsedIds, usedIdsBeside, useUpAll } from './used-id-import';

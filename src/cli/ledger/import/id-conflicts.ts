@@ -9,8 +9,8 @@ import { parseExact } from '../../../books/import-files/statement/exact';
 import { isDerivedId } from '../../../books/import-files/statement/money-in';
 import { ValidationErrors } from '../../../books/import-files/validation-errors';
 import { type LedgerClient, whyUnsendable } from '../../../client';
-import { UsageError } from '../terminal';
-import { checkWithDryRun } from './dry-run-check';
+import { CommandRefusedError, UsageError } from '../terminal';
+import { checkWithDryRun, LIMIT_RESULT } from './dry-run';
 import { isDryRunUnavailable, knownIds, lookUp } from './known-ids';
 import { type ImportOptions } from './import-options';
 import { answerAt } from './overlap-answers';
@@ -23,16 +23,47 @@ const MAX_VACATED_LINES = 200_000;
 
 export const SHIFTED_ADVICE =
   'With --derive-ids, the id of a row comes from its line, so an imported row must keep its line and its content. ' +
-  'Restore those lines and add new rows at the end, or import only the new rows with another namespace';
+  'Restore those lines, add new rows at the end and pass --overlap skip, or import only the new rows with another namespace';
 
 const CONFLICT_ADVICE =
   'The other rows may have been paid under other ids too. Remove the rows that were paid, and give the others ids ' +
   'that are not used. If all other rows are right, --row-by-row imports them';
 
+/**
+ * Ids from lines cannot tell a file that has grown from another one that begins alike, such as next month's payroll. Only
+ * a file with exactly the rows that were imported is certainly a retry.
+ */
+export class ReusedNamespace {
+  private knownLine: number | undefined;
+  private newLine: number | undefined;
+  private isRefusedFile = false;
+
+  /** Notes the result that a dry run has for a row with such an id. */
+  add({ row: { line, record }, result, replayed }: RowResult): void {
+    this.isRefusedFile ||= line !== record.line;
+    if (replayed && result === 'ok') this.knownLine ??= line;
+    else if (!replayed && (result === 'ok' || LIMIT_RESULT.test(result))) this.newLine ??= line;
+  }
+
+  /** @param lacksRows whether the namespace has paid lines that have no row in the file */
+  throwIfAny({ overlap, resume }: CheckedTransfers['options'], lacksRows = false): void {
+    const { knownLine, newLine } = this;
+    if (knownLine === undefined || (newLine === undefined && !lacksRows)) return;
+    if (resume || this.isRefusedFile || overlap?.rest === 'skip') return;
+    const difference = newLine === undefined ? 'the earlier file had further rows' : `line ${newLine} is new`;
+    throw new CommandRefusedError(
+      'file_has_mistakes',
+      `line ${knownLine} was already imported with this namespace, but ${difference}. Nothing was done and no id was used. ` +
+        'If this is another file, such as that of the next month, give it its own --derive-ids. If it is the same file, ' +
+        'and the imported rows must not be paid again, add --overlap skip',
+    );
+  }
+}
+
 export interface CheckedTransfers {
   readonly passes: FilePasses;
   readonly lastLine: number;
-  readonly options: Pick<ImportOptions, 'overlap' | 'rowByRow'>;
+  readonly options: Pick<ImportOptions, 'overlap' | 'rowByRow' | 'resume'>;
   readonly wrap: (sink: RowSink) => RowSink;
   /** Receives the other results of the dry run. */
   readonly onResult?: (result: RowResult) => void;
@@ -48,14 +79,16 @@ export async function requireNoConflicts(
   const { overlap, rowByRow } = file.options;
   const { namespace } = passes.reader;
   if (file.lastLine === 0 || (rowByRow && namespace === undefined)) return;
-  if (overlap?.rest === 'skip' || [...(overlap?.lines?.values() ?? [])].includes('skip'))
-    throw new UsageError(`import: --overlap skip is for journals and statements. ${SHIFTED_ADVICE}`);
+  if ([...(overlap?.lines?.values() ?? [])].includes('skip'))
+    throw new UsageError(`import: --overlap skip takes lines only for journals and statements. ${SHIFTED_ADVICE}`);
+  const reused = new ReusedNamespace();
   const [shifted, conflicts] = [new ValidationErrors(SHIFTED_ADVICE), new ValidationErrors(CONFLICT_ADVICE)];
   const vacated = namespace === undefined ? undefined : await vacatedLines(client, file, namespace);
   const check = (one: RowResult): void => {
     const { row, result, message, replayed } = one;
     const { line, record, transfer } = row;
     const hasLineId = namespace !== undefined && isDerivedId(transfer?.id ?? '');
+    if (hasLineId) reused.add(one);
     if (!transfer || replayed || (rowByRow && !hasLineId)) return;
     if (result.startsWith('exists')) return (hasLineId ? shifted : conflicts).add(record.line, `${result}: ${message}`);
     file.onResult?.(one);
@@ -70,6 +103,7 @@ export async function requireNoConflicts(
   const note = await checkWithDryRun(client, passes, signal, check, file.wrap);
   shifted.throwIfAny();
   conflicts.throwIfAny();
+  reused.throwIfAny(file.options, Boolean(vacated?.size));
   if (note === undefined || (namespace !== undefined && overlap?.rest === 'take')) return;
   const advice =
     namespace === undefined
@@ -102,7 +136,7 @@ async function vacatedLines(
       if (isDryRunUnavailable(error)) return undefined;
       throw error;
     });
-    const ids = [...(known?.keys() ?? [])];
+    const ids = [...(known ?? [])];
     for (const [i, view] of (await lookUp(client, ids)).entries())
       if (view?.result === 'ok') vacated.set(keyOf(view), lineById.get(ids[i]!)!);
     if (vacated.size > MAX_VACATED_LINES)

@@ -15,7 +15,7 @@ import { providerNeed } from '../../../books/import-files/profiles/provider-prof
 import { FilePasses } from '../../../books/import-files/file-passes';
 import { checkFile, rejectBookLate } from './check-file';
 import { profileFromOptions, withEnvironmentZone } from './given-profile';
-import { dryRunImport, printTally } from './import-dry-run';
+import { ShownDryRun } from './dry-run';
 import { detectFileFormat, type InputText, openText, takesDefaultZone } from '../../../books/import-files/import-input';
 import { type ImportOptions } from './import-options';
 import { type ImportProfile, withFlags } from '../../../books/import-files/profiles/import-profile';
@@ -34,7 +34,7 @@ import { type WrittenSheet } from '../../../books/import-files/sources/workbook/
 import { isUsedIdList } from '../../../books/import-files/sources/used-ids';
 import { withUnchartedAccounts } from './uncharted-accounts';
 import { importUsedIds } from './used-id-import';
-import { type ImportReport, printReport } from './statement/statement-report';
+import { printReport } from './statement/statement-report';
 import { inLedgerZone } from './file-zone';
 
 const BULK_OPTIONS = { isBulk: true };
@@ -89,7 +89,7 @@ async function importFile(session: Session, program: Command, file: string, opti
       });
       // The advised command saves the complete profile, and would not overwrite this one.
       if (failure !== error && options.saveProfile !== undefined) await rm(options.saveProfile);
-      throw !options.dryRun && stateOf(file, options)?.exists ? afterInterruption(failure) : failure;
+      throw stateOf(file, options)?.exists ? afterInterruption(failure) : failure;
     }
   });
 }
@@ -141,22 +141,14 @@ async function importInput(
   const { format, table } = checked.passes.file;
   const refused =
     refusedPath === undefined ? undefined : new RefusedRows(refusedPath, format, table, profile.encoding !== undefined);
-  if (refused && !options.dryRun) {
-    const reading = serializeReadOptions(checked.passes.reader, profile);
-    return send(session, file, options, { checked, refused, reading }).catch(async (error: unknown) => {
-      const state = stateOf(file, options);
-      if (!(error instanceof TurnLost) || !state) throw error;
-      session.output.printError('the import lost its turn, and compares the file with the ledger again');
-      const folder = await mkdtemp(join(input.folder, 'turn-'));
-      return importInput(session, { ...input, folder }, { ...options, resume: state.exists }, refusedPath);
-    });
-  }
-  refused?.begin();
-  const isJson = options.json || session.output.json;
-  await session.connected(async (client) => {
-    await session.waiting('checking the accounts', () => checked.prepare(client));
-    await dryRunImport(client, session, checked, { refused, isJson });
-  }, BULK_OPTIONS);
+  const reading = serializeReadOptions(checked.passes.reader, profile);
+  return send(session, file, options, { checked, refused, reading }).catch(async (error: unknown) => {
+    const state = stateOf(file, options);
+    if (!(error instanceof TurnLost) || !state) throw error;
+    session.output.printError('the import lost its turn, and compares the file with the ledger again');
+    const folder = await mkdtemp(join(input.folder, 'turn-'));
+    return importInput(session, { ...input, folder }, { ...options, resume: state.exists }, refusedPath);
+  });
 }
 
 /** Like `checkInput`, but a file without a zone is read in that of its ledgers. */
@@ -234,11 +226,12 @@ function checkSheet({ name, otherSheets, hiddenRows: { count, first } }: Written
 
 interface PreparedImport {
   readonly checked: CheckedFile;
-  readonly refused: RefusedRows;
+  readonly refused: RefusedRows | undefined;
   /** The serialized options that determine how rows are parsed. */
   readonly reading: string;
 }
 
+/** With `--dry-run`, the rows take the same way, and only their receiver differs. */
 async function send(session: Session, file: string, options: ImportOptions, prepared: PreparedImport): Promise<void> {
   const { checked, refused, reading } = prepared;
   const isJson = options.json || session.output.json;
@@ -249,14 +242,16 @@ async function send(session: Session, file: string, options: ImportOptions, prep
     const { clusterId } = client;
     if (savedProgress && savedProgress.clusterId !== clusterId)
       throw new UsageError('import: the earlier import went to another cluster');
-    if (savedProgress) await refused.resume(savedProgress);
-    else refused.begin();
+    if (savedProgress) await refused?.resume(savedProgress);
+    else refused?.begin();
     await session.waiting('checking the accounts', () => checked.prepare(client, savedProgress?.decisions));
     const { stream, bytes } = checked.passes.file.open();
     const lines = isJson ? terminal.stdout : terminal.stderr;
     const progressLine = new ImportProgressLine(terminal.stderr, lines, { isJson, isQuiet: session.isQuiet }, bytes);
+    using dryRun = options.dryRun ? new ShownDryRun(client) : undefined;
     const run = new ImportRun({
-      sink: checked.wrapSink(client, withUnchartedAccounts(client, new RowSender(client, options.controls))),
+      sink: checked.wrapSink(client, withUnchartedAccounts(client, dryRun ?? new RowSender(client, options.controls))),
+      onResult: (result) => dryRun?.add(result),
       reader: checked.passes.reader,
       skipped: checked.skipped,
       refused,
@@ -269,18 +264,36 @@ async function send(session: Session, file: string, options: ImportOptions, prep
     try {
       const isDone = await run.run(stream);
       progressLine.end();
-      const importEnd = { isDone, isJson, refusedFile: refused.path, canResume: state?.exists === true };
-      const report = { ...(isDone && run.fileRowsOf(checked.passes.file)), ...(await checked.report(client, isDone)) };
-      reportResult(session, run.tally, report, importEnd);
+      const fileRows = isDone && run.fileRowsOf(checked.passes.file);
+      const report = { ...fileRows, ...(await checked.report(client, isDone && !dryRun)) };
+      const { tally } = run;
+      const { output } = session;
+      const { calendar } = checked.passes;
+      const refusedFile = tally.refused === 0 ? null : refused?.path;
+      if (dryRun && !isDone)
+        throw new CommandRefusedError('interrupted', `stopped after ${tally.rows} rows; nothing was done`);
+      if (!isJson) {
+        printTally(session, tally);
+        await dryRun?.printTables(output, tally.refused, calendar);
+        printReport(output, report, options.dryRun);
+      } else if (dryRun) await dryRun.printJson(output, { ...tally, ...report }, calendar);
+      else output.document({ ...tally, done: isDone, refusedFile, ...report });
+      if (!isDone) {
+        const advice = state?.exists ? '; go on with --resume' : '';
+        throw new CommandRefusedError('interrupted', `stopped after ${tally.rows} rows${advice}`);
+      }
+      const fate = dryRun ? ' would be refused' : `, in ${refusedFile}`;
+      if (tally.refused > 0)
+        throw new CommandRefusedError('rows_refused', `${tally.refused} of ${tally.rows} rows${fate}`);
     } catch (error) {
       throw error instanceof LedgerError && state?.exists === true ? withResumeAdvice(error, run.tally) : error;
     } finally {
       progressLine.end();
-      refused.close();
+      refused?.close();
     }
   };
   const { turn } = checked;
-  await (turn ? inTurn(session, turn, checkAndSend) : session.connected(checkAndSend, BULK_OPTIONS));
+  await (turn && !options.dryRun ? inTurn(session, turn, checkAndSend) : session.connected(checkAndSend, BULK_OPTIONS));
 }
 
 /** The result has no id, because the command would then advise `--id`, which an import does not take. */
@@ -300,27 +313,10 @@ function serializeReadOptions({ format, kind, ledger, namespace }: ReaderOptions
   return JSON.stringify([format, kind ?? '', ledger ?? '', namespace ?? '', ...extraOptions]);
 }
 
-interface ImportEnd {
-  readonly isDone: boolean;
-  readonly isJson: boolean;
-  readonly refusedFile: string;
-  readonly canResume: boolean;
-}
-
-function reportResult(session: Session, tally: ImportTally, report: ImportReport, importEnd: ImportEnd): void {
-  const { isDone, isJson, refusedFile, canResume } = importEnd;
-  const file = tally.refused === 0 ? undefined : refusedFile;
-  if (isJson) session.output.document({ ...tally, done: isDone, refusedFile: file ?? null, ...report });
-  else {
-    printTally(session, tally);
-    printReport(session.output, report);
-  }
-  if (!isDone) {
-    const advice = canResume ? '; go on with --resume' : '';
-    throw new CommandRefusedError('interrupted', `stopped after ${tally.rows} rows${advice}`);
-  }
-  if (file !== undefined)
-    throw new CommandRefusedError('rows_refused', `${tally.refused} of ${tally.rows} rows, in ${file}`);
+function printTally({ output }: Session, { results, repeats, rows, skipped }: ImportTally): void {
+  output.list({}, ['result', 'rows'], [...Object.entries(results), ['all', rows]]);
+  if (repeats > 0) output.note(`${repeats} of them had already been processed`);
+  if (skipped > 0) output.note(`${skipped} more rows were skipped or move no money`);
 }
 
 function checkJournalOptions({ trialBalance, accept }: ImportOptions, isJournal: boolean): void {
@@ -335,7 +331,8 @@ function rejectResumeOptions({ resume, state }: ImportOptions): void {
 }
 
 /** Returns the state file of the import. An import from stdin saves its progress only if `--state` is given. */
-function stateOf(file: string, { state, resume }: ImportOptions): ImportState | undefined {
+function stateOf(file: string, { state, resume, dryRun }: ImportOptions): ImportState | undefined {
+  if (dryRun) return undefined;
   if (state !== undefined) return new ImportState(state);
   if (file !== '-') return new ImportState(`${file}.import-state`);
   if (resume) throw new UsageError('import: name a file with --state when importing from stdin');

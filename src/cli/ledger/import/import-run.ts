@@ -7,7 +7,7 @@ import { type RefusedRows } from './refused-rows';
 import { type ImportFile } from '../../../books/import-files/import-input';
 import { fateOfResult, type RowCounts } from '../../../books/import-files/row-fates';
 import { RowReader, type ReaderOptions } from '../../../books/import-files/row-reader';
-import { type RowSink } from './row-sender';
+import { type RowResult, type RowSink } from './row-sender';
 
 /** Row counts of an import, by result. */
 export interface ImportTally {
@@ -25,7 +25,8 @@ export interface ImportRunOptions {
   readonly reader: ReaderOptions;
   /** Number of rows in the whole file that produce no transfer. */
   readonly skipped: number;
-  readonly refused: Pick<RefusedRows, 'add' | 'progress'>;
+  readonly refused: RefusedRows | undefined;
+  readonly onResult: (result: RowResult) => void;
   /** Where progress is saved. If undefined, an interrupted run cannot be resumed. */
   readonly state: ImportState | undefined;
   readonly progress: Omit<ImportProgress, 'place' | 'results' | 'repeats' | 'refusedBytes'>;
@@ -103,7 +104,7 @@ export class ImportRun {
   }
 
   private async processChunk(chunk: Chunk): Promise<void> {
-    const { sink, from, refused, onProgress } = this.options;
+    const { sink, from, refused, onResult, onProgress } = this.options;
     // Save this run's decisions before any row can be applied, but only after the first chunk was read successfully.
     if (!this.hasSaved) this.save(from?.place ?? START_POSITION);
     const outcomes = await sink.submit(chunk.units, chunk.isWholeInput);
@@ -113,8 +114,9 @@ export class ImportRun {
       if (row.record.raw.length > 0) this.reader.fates.add(fateOfResult(outcome));
       this.results.set(result, (this.results.get(result) ?? 0) + 1);
       if (replayed) this.repeats++;
+      onResult(outcome);
     }
-    refused.add(
+    refused?.add(
       outcomes.filter(({ result }) => result !== 'ok'),
       this.reader.headerBytes,
     );
@@ -134,7 +136,7 @@ export class ImportRun {
   private save(place: InputPosition): void {
     const { progress, refused, state } = this.options;
     const { results, repeats } = this.tally;
-    state?.write({ ...progress, place, results, repeats, ...refused.progress });
+    state?.write({ ...progress, place, results, repeats, refusedBytes: 0, ...refused?.progress });
     this.hasSaved = true;
   }
 }

@@ -2,30 +2,11 @@
 import { type Decimal } from 'decimal.js';
 import { transfersOf } from '../../../books/import-files/import-row';
 import { ZERO } from '../../../books/import-files/statement/exact';
-import { type BalanceView, type LedgerClient } from '../../../client';
+import { type LedgerClient } from '../../../client';
 import { CommandRefusedError } from '../terminal';
-import { balancesOf } from './account-lookup';
+import { balancesOf, ifReadable } from './account-lookup';
 import { type Decisions } from './import-state';
 import { type RowResult } from './row-sender';
-import { ifReadable } from './statement/account-history';
-
-export class OwnTurnover {
-  private readonly sums = new Map<string, Decimal>();
-
-  /** Counts a row of a dry run if the ledger has already booked it. */
-  add({ row, result, replayed }: RowResult): void {
-    if (result !== 'ok' || !replayed) return;
-    for (const { debitAccount = '', creditAccount = '', amount = '0' } of transfersOf(row))
-      for (const name of [debitAccount.normalize('NFC'), creditAccount.normalize('NFC')])
-        this.sums.set(name, (this.sums.get(name) ?? ZERO).plus(amount));
-  }
-
-  /** Whether the counted rows are all that was ever posted to the account. */
-  explains(name: string, { debitsPosted, creditsPosted }: BalanceView): boolean {
-    const turnover = ZERO.plus(debitsPosted || 0).plus(creditsPosted || 0);
-    return turnover.equals(this.sums.get(name.normalize('NFC')) ?? 0);
-  }
-}
 
 /**
  * The sum of the debits and credits that the accounts will have after the import. Sending its rows does not change

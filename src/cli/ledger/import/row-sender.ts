@@ -1,6 +1,5 @@
 import {
   type AccountChange,
-  type AccountInput,
   type AccountView,
   type BatchTransfer,
   ClientReason,
@@ -62,9 +61,7 @@ export class RowSender implements RowSink {
     for (const part of partsOf(units.filter(({ rows }) => rows.every(({ parseError }) => parseError === undefined))))
       for (const call of await this.order.callsOf(part))
         for (const result of await this.send(call)) answered.set(result.row, result);
-    const unsent = (row: ImportRow): RowResult =>
-      row.parseError === undefined ? linkedFailureResult(row) : malformedResult(row);
-    return units.flatMap(({ rows }) => rows.map((row) => answered.get(row) ?? unsent(row)));
+    return units.flatMap(({ rows }) => rows.flatMap((row) => answered.get(row) ?? malformedResults([row])));
   }
 
   private async send(call: Call): Promise<RowResult[]> {
@@ -74,7 +71,7 @@ export class RowSender implements RowSink {
     const rows = units.flatMap((unit) => unit.rows);
     const accounts = rows.flatMap(({ account }) => (account ? [account] : []));
     if (this.setsOnlyControls) return this.setControls(rows.map(okResult));
-    if (accounts.length > 0) return this.setControls(await this.openAccounts(rows, accounts));
+    if (accounts.length > 0) return this.setControls(resultsByRow(rows, await this.client.openAccounts(accounts)));
     const transfers = rows.flatMap((row) => withTimeLeft(row).transfer ?? []);
     const packed = coordinated.size === 0 ? await this.rowPacker.pack(transfers) : undefined;
     if (packed) return packedResults(rows, await this.client.submitRows(packTransfers(packed)));
@@ -106,16 +103,6 @@ export class RowSender implements RowSink {
       const first = await this.send({ ...call, units: units.slice(0, middle) });
       return first.concat(await this.send({ ...call, units: units.slice(middle) }));
     }
-  }
-
-  private async openAccounts(rows: readonly ImportRow[], accounts: readonly AccountInput[]): Promise<RowResult[]> {
-    const outcomes = await this.client.openAccounts(accounts);
-    return outcomes.map(({ result, message, replayed }, i) => ({
-      row: rows[i] as ImportRow,
-      result,
-      message,
-      replayed,
-    }));
   }
 
   /** Sets the controls that the accounts of the successful rows still lack, and returns the final results. */
@@ -161,13 +148,12 @@ export class RowSender implements RowSink {
 
   private async sendMessages(rows: readonly ImportRow[], transfers: readonly NamedTransfer[]): Promise<RowResult[]> {
     const outcomes = await Promise.allSettled(transfers.map((transfer) => this.client.transfer(transfer)));
-    return outcomes.map((settled, i) => {
-      const row = rows[i] as ImportRow;
-      if (settled.status === 'fulfilled') {
-        const { result, message, replayed } = settled.value;
-        return { row, result, message, replayed };
-      }
-      return refusedByClient(row, settled.reason);
+    return outcomes.flatMap((settled, i) => {
+      if (settled.status === 'fulfilled') return resultsByRow([rows[i]!], [settled.value]);
+      // Only the client's own rejection of a row leaves no doubt about its outcome.
+      const error: unknown = settled.reason;
+      if (!(error instanceof LedgerError) || error.reason !== ClientReason.INVALID_ARGUMENT) throw error;
+      return malformedResults([rows[i]!], error.message);
     });
   }
 
@@ -180,8 +166,7 @@ export class RowSender implements RowSink {
       return resultsByRow(rows, outcome.transfers);
     } catch (error) {
       if (!(error instanceof LedgerError) || error.code !== 'INVALID_ARGUMENT') throw error;
-      const { message } = error;
-      return rows.map((row) => ({ row, result: 'malformed_row', message, replayed: false }));
+      return malformedResults(rows, error.message);
     }
   }
 }
@@ -268,21 +253,11 @@ function packedResults(rows: readonly ImportRow[], outcome: RowsOutcome): RowRes
   return results;
 }
 
-export function malformedResult(row: ImportRow): RowResult {
-  return { row, result: 'malformed_row', message: row.parseError ?? '', replayed: false };
-}
-
-export function linkedFailureResult(row: ImportRow): RowResult {
-  const message = 'A row of its transaction cannot be read.';
-  return { row, result: 'linked_transfer_failed', message, replayed: false };
-}
-
-/**
- * Returns the result for a row that the client rejected as invalid before sending it. Any other error is rethrown and
- * aborts the import.
- */
-function refusedByClient(row: ImportRow, error: unknown): RowResult {
-  const isRowError = error instanceof LedgerError && error.reason === ClientReason.INVALID_ARGUMENT;
-  if (!isRowError) throw error;
-  return { row, result: 'malformed_row', message: error.message, replayed: false };
+/** @param reason why the rows were rejected, unless one of them cannot be read */
+export function malformedResults(rows: readonly ImportRow[], reason?: string): RowResult[] {
+  return rows.map((row) => {
+    const message = reason ?? row.parseError;
+    const result = message === undefined ? 'linked_transfer_failed' : 'malformed_row';
+    return { row, result, message: message ?? 'A row of its transaction cannot be read.', replayed: false };
+  });
 }

@@ -2,9 +2,8 @@
 import { type ImportRow, transfersOf } from '../../../books/import-files/import-row';
 import { type LedgerClient } from '../../../client';
 import { PatternList } from '../../../ledger/accounting/name-pattern';
-import { existingNames } from './account-lookup';
+import { existingNames, ifReadable } from './account-lookup';
 import { type RowResult, type RowSink } from './row-sender';
-import { ifReadable } from './statement/account-history';
 
 export function withUnchartedAccounts(client: LedgerClient<'return'>, next: RowSink): RowSink {
   const isUncharted = ({ result }: RowResult): boolean => result === 'account_not_in_chart';

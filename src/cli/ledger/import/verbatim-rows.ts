@@ -21,7 +21,7 @@ export class VerbatimRows implements RowSink {
     const probes = rows.flatMap(({ transfer, verbatim }) =>
       transfer && verbatim?.id !== undefined ? [{ ...transfer, id: verbatim.id }] : [],
     );
-    const existingIds = new Set((await knownIds(this.client, probes)).keys());
+    const existingIds = await knownIds(this.client, probes);
     const references = [...new Set(rows.flatMap(({ verbatim }) => verbatim?.pendingId ?? verbatim?.reverses ?? []))];
     for (const [i, view] of (await lookUp(this.client, references)).entries())
       if (view) existingIds.add(references[i] ?? '');

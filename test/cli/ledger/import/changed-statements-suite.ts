@@ -368,6 +368,9 @@ describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions
   test('an account keeps the side of its imports when the chart changes', async () => {
     await play('old:a', 1, [plain('01-04,Shop,-80'), -80]);
     await play('bank:new', -1, [plain('01-04,Shop,-80'), -80]);
+    await expect(setChart('old:*')).rejects.toThrow(/old:a .*negative asset/);
+    // An earlier release did not record a side that the chart had decided.
+    expect(await run('account', 'label', 'old:a', '--delete', 'statement:money-in')).toMatchObject({ exitCode: 0 });
     await setChart('old:*');
     for (const [own, sign] of [
       ['old:a', 1],

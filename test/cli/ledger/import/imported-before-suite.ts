@@ -66,36 +66,21 @@ describe('a statement that was imported with line-based ids', () => {
     }
   }
 
-  test('is not paid again, nor are its rows in a later export', async () => {
+  test('stops at each of its rows, also in a later export, and pays only the new ones', async () => {
     const own = node.newName();
-    await importByLines(own, COFFEE, COFFEE, RENT, WAGES);
-    const before = node.offset;
-    expect(await node.bank(own, statement(COFFEE, COFFEE, RENT, WAGES))).toMatchObject({ exitCode: 0 });
+    await importByLines(own, COFFEE, RENT, WAGES);
+    const [later, before] = [statement('2025-02-05,Shop,-7.00', COFFEE, RENT, WAGES), node.offset];
+    expect((await node.bank(own, later, UNCHANGED)).stderr).toMatch(/line 3: [^]*line 4: [^]*line 5: /);
     expect(node.offset).toBe(before);
-    await node.bank(own, statement('2025-02-05,Shop,-7.00', COFFEE, COFFEE, COFFEE, RENT), UNCHANGED);
-    await node.bank(own, statement(WAGES));
-    expect(node.posted(own)).toBe('584.00');
+    await node.bank(own, later, UNCHANGED, '--overlap=skip=3,4,5', '--overlap=take');
+    expect(node.posted(own)).toBe('590.00');
   });
-
-  test.each([-37, -36, 0, 36, 37])(
-    'a different row %i hours away conflicts only by a close time or the same amount',
-    async (hours) => {
-      for (const amount of ['-400.00', '-7.00']) {
-        const [own, time] = [node.newName(), new Date(Date.parse('2025-01-20') + hours * 3_600_000).toISOString()];
-        await importByLines(own, WAGES, RENT);
-        await node.bank(own, statement(WAGES, `${time},Shop,${amount}`), '--overlap', 'take=3', UNCHANGED);
-        expect(node.posted(own)).toBe(Math.abs(hours) > 36 && amount === '-7.00' ? '593.00' : '600.00');
-      }
-    },
-  );
 
   test('stops where a row was paid in the wrong direction', async () => {
     const own = node.newName();
     await importByLines(own, WAGES, RENT.replace(',-', ','));
-    const file = `Date,Description,Amount,Type\n${WAGES},credit\n${RENT.replace(',-', ',')},debit\n`;
-    expect((await node.bank(own, file, UNCHANGED)).stderr).toMatch(/line 3: exists_with_different_debit_account/);
-    await node.bank(own, file, '--row-by-row', UNCHANGED);
-    expect(node.posted(own)).toBe('1400.00');
+    const { exitCode } = await node.bank(own, statement(WAGES, RENT), '--closing-balance=600', '--overlap=skip');
+    expect([exitCode, node.posted(own)]).toEqual([1, '1400.00']);
   });
 });
 

@@ -1,8 +1,7 @@
 /** What an import can tell from ids and balances alone. */
-import { RowDryRunner } from '../../../../src/cli/ledger/import/row-dry-runner';
 import { TurnLost } from '../../../../src/cli/ledger/import/import-turn';
 import { RowSender } from '../../../../src/cli/ledger/import/row-sender';
-import { type LedgerClient, LedgerError } from '../../../../src/client';
+import { LedgerClient, LedgerError } from '../../../../src/client';
 import { type CommandResult, matching } from '../run-command';
 import { StatementNode } from './statement-node';
 
@@ -76,7 +75,7 @@ test('a journal that the caller cannot dry-run as a whole is checked in parts', 
   const own = node.newName();
   const rows = (...entries: string[]): string => entries.join('\n').replaceAll('|', '\n').replaceAll('@', own);
   await journal(own, rows(entry(1, 1)), []);
-  const submit = jest.spyOn(RowDryRunner.prototype, 'submit').mockRejectedValueOnce(refusal);
+  const submit = jest.spyOn(LedgerClient.prototype, 'dryRun').mockRejectedValueOnce(refusal);
   try {
     expect(await journal(own, rows(entry(1, 2), entry(2, 3)), [])).toMatchObject({
       stderr: matching('line 2: changed'),

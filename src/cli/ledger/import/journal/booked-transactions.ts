@@ -12,9 +12,8 @@ import {
   type TransferView,
 } from '../../../../client';
 import { DAY_MICROS } from '../../../../text/calendar';
-import { inGroups, lookUp } from '../known-ids';
-import { ifReadable } from '../statement/account-history';
-import { reversalsInForce } from '../statement/undone-rows';
+import { ifReadable, inGroups } from '../account-lookup';
+import { lookUp, reversalsInForce } from '../known-ids';
 import { type Booked, type BookedTransaction } from './compare';
 import { type FileTransactions, prefixOf, seriesOf } from './file-transactions';
 import { type Effect, type Fingerprints, NO_EFFECT } from './fingerprints';

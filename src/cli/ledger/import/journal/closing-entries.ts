@@ -11,9 +11,8 @@ import {
   type ProfitType,
 } from '../../../../service/accounting/closing-rule';
 import { CommandRefusedError } from '../../terminal';
-import { balancesOf } from '../account-lookup';
+import { balancesOf, ifReadable } from '../account-lookup';
 import { type RowResult, type RowSink } from '../row-sender';
-import { ifReadable } from '../statement/account-history';
 
 interface PlannedProfit {
   readonly typeOf: (account: string) => string | undefined;

@@ -1,5 +1,5 @@
-/** Compares the transactions of a journal with those of the ledger. It reads and writes nothing. */
-import { DAY_MICROS } from '../../../../text/calendar';
+/** Compares the transactions of a journal, or the rows of a statement, with the ledger. It reads and writes nothing. */
+import { DAY_MICROS, midnightOf } from '../../../../text/calendar';
 import { dateText } from '../../../../text/time-text';
 import { type FileTransactions, prefixOf } from './file-transactions';
 import { type Effect, mirrored } from './fingerprints';
@@ -8,6 +8,17 @@ import { type Effect, mirrored } from './fingerprints';
 const MAX_OUTSIDE = 20;
 /** The id that the manual gives to the opening balances, in any namespace and edition. */
 const OPENING_PATTERN = /(?:^|:)opening(?:~\d+)?$/i;
+/** A bank may book a payment a few days before or after the day that the ledger has for it. */
+export const MAX_SHIFT_DAYS = 4;
+/** A card payment stays pending for up to a month, and usually gets another text when it is booked. */
+const MAX_PENDING_DAYS = 35;
+/** Where a statement's row looks for its transfer, most likely first. `placesOf` says where a transfer is found. */
+const PLACES_OF_ROWS: readonly ((time: number) => string | number)[] = [
+  (time) => `at ${time}`,
+  // Two different times of day mean two payments, whereas midnight stands for the whole day.
+  (time) => (time === midnightOf(time) ? time / DAY_MICROS : `at ${midnightOf(time)}`),
+  ...[0, -1, 1, -2, 2, -3, 3, -4, 4].map((days) => (time: number) => `near ${Math.floor(time / DAY_MICROS) + days}`),
+];
 
 export interface BookedTransaction extends Readonly<Effect> {
   readonly id: string;
@@ -32,6 +43,10 @@ export interface BookedTransaction extends Readonly<Effect> {
   readonly reversals: readonly string[];
   /** The first day of its ledger that is not closed. */
   readonly openDay: number;
+  /** For a statement: the transfer's description and transaction, and whether the statement of its other account made it. */
+  readonly text?: string;
+  readonly transaction?: string;
+  readonly isMove?: boolean;
 }
 
 export interface Booked {
@@ -44,8 +59,12 @@ export interface Booked {
   readonly hasAllDays: boolean;
 }
 
+/** Only a statement has these findings. docs/internals/imports.md explains them. */
+export type RowFinding = 'redated' | 'identical' | 'renamed' | 'retaken' | 'surplus' | 'unproven';
+
 /** docs/bulk-import.md explains each. */
 export type Finding =
+  | RowFinding
   | 'new'
   | 'same'
   | 'late'
@@ -80,6 +99,18 @@ export interface CompareOptions {
   readonly isResumed?: boolean;
   /** Whether the user has said that the transaction in a line is not the one that it resembles. */
   readonly isAnother: (line: number) => boolean;
+  readonly statement?: Statement;
+}
+
+/** A bank rewords its rows, gives them other days, and starts and ends an export at any time of day. */
+interface Statement {
+  readonly rows: readonly {
+    readonly id: string;
+    readonly time: number;
+    readonly text: string;
+    readonly isEvent: boolean;
+  }[];
+  readonly hasBalance: boolean;
 }
 
 export function compare(file: FileTransactions, booked: Booked, options: CompareOptions): Comparison {
@@ -116,8 +147,10 @@ class Matching {
     if (file.hasIds) for (const one of unclaimed) if (one.index !== undefined) this.compareById(one.index, one);
     // The opening balances stand for the time before the journal, so not even an export of all days has them.
     for (const one of unclaimed) if (OPENING_PATTERN.test(one.id) && one.day < file.firstDay) unclaimed.delete(one);
-    const lacking = this.lacking();
-    if (file.hasIds) this.findSimilar(lacking);
+    const { statement } = this.options;
+    const lacking = statement ? this.lackingRows(statement) : this.lacking();
+    if (statement) this.findRedated(statement);
+    else if (file.hasIds) this.findSimilar(lacking);
     return { same: this.same, differences: [...this.ofRows.values(), ...lacking] };
   }
 
@@ -144,12 +177,14 @@ class Matching {
   /** Gives open transactions of the file one of the candidates each, with the same first day, accounts and amounts. */
   private pair(candidates: readonly BookedTransaction[], found: (index: number, one: BookedTransaction) => void): void {
     if (candidates.length === 0) return;
-    const byKey = new Map<string, BookedTransaction[]>();
+    const { file, options } = this;
+    const [byKey, amounts] = [new Map<string, BookedTransaction[]>(), new Set<number>()];
     // Each list is used from its end, so that the transactions of these books come first.
     for (const one of candidates.toSorted((a, b) => +(a.origin === 'books') - +(b.origin === 'books')))
-      for (const day of new Set([one.day, one.otherDay]))
-        for (const sums of one.mayBeMirrored ? [one.sums, mirrored(one.sums)] : [one.sums])
-          byKey.getOrInsert(`${day} ${sums}`, []).push(one);
+      for (const sums of one.mayBeMirrored ? [one.sums, mirrored(one.sums)] : [one.sums]) {
+        amounts.add(sums);
+        for (const place of this.placesOf(one)) byKey.getOrInsert(`${place} ${sums}`, []).push(one);
+      }
     const used = new Set<BookedTransaction>();
     const take = (key: string): BookedTransaction | undefined => {
       const list = byKey.get(key) ?? [];
@@ -157,16 +192,28 @@ class Matching {
       return list.pop();
     };
     // A transaction that the user has called another payment must not take the place of one that is not.
-    for (const isAnother of [false, true])
-      for (let index = 0; index < this.file.count; index++) {
-        if (!this.isOpen(index)) continue;
-        const { line, day, otherDay, sums } = this.file.at(index);
-        if (this.options.isAnother(line) !== isAnother) continue;
-        const one = take(`${day} ${sums}`) ?? take(`${otherDay} ${sums}`);
+    const open = [...this.same.keys().filter((index) => this.isOpen(index) && amounts.has(file.at(index).sums))];
+    open.sort((a, b) => +options.isAnother(file.at(a).line) - +options.isAnother(file.at(b).line));
+    for (const placeOf of options.statement ? PLACES_OF_ROWS : [undefined])
+      for (const index of open.filter((each) => this.isOpen(each))) {
+        const { day, otherDay, sums } = file.at(index);
+        const one = placeOf
+          ? take(`${placeOf(options.statement!.rows[index]!.time)} ${sums}`)
+          : (take(`${day} ${sums}`) ?? take(`${otherDay} ${sums}`));
         if (!one) continue;
         used.add(one);
         found(index, one);
       }
+  }
+
+  private placesOf(one: BookedTransaction): Iterable<string | number> {
+    if (!this.options.statement) return new Set([one.day, one.otherDay]);
+    return [`at ${one.time}`, one.day, ...(one.isMove || this.isInside(one) ? [`near ${one.day}`] : [])];
+  }
+
+  /** Whether the file must have all of the transaction's day. */
+  private isInside({ day }: BookedTransaction): boolean {
+    return day > this.file.firstDay && day < this.file.lastDay;
   }
 
   /** A transaction that was reversed in full is gone, unless the file has the reversal too. */
@@ -234,6 +281,57 @@ class Matching {
     }
   }
 
+  /** Finds the new rows that the bank may have moved from days that the file lacks. */
+  private findRedated({ rows, hasBalance }: Statement): void {
+    const { file } = this;
+    const candidates = this.unclaimedOfBooks().filter((one) => !this.isInside(one));
+    const isNear = ({ day }: BookedTransaction, first: number, last = first): boolean =>
+      day >= first - MAX_PENDING_DAYS && day <= last + MAX_PENDING_DAYS;
+    const near = Map.groupBy(candidates, (one) => isNear(one, file.firstDay, file.lastDay) && one.sums);
+    const byText = Map.groupBy(candidates, ({ sums, text }) => `${sums} ${text}`);
+    for (const [index, { text, isEvent }] of rows.entries()) {
+      if (isEvent || !this.isOpen(index)) continue;
+      const { day, sums } = file.at(index);
+      // Another time of the same day means another payment, unless the balance is wrong.
+      const isMoved = (one: BookedTransaction): boolean => hasBalance || one.day !== day;
+      const booked =
+        near.get(sums)?.findLast((one) => isMoved(one) && isNear(one, day)) ??
+        byText.get(`${sums} ${text}`)?.findLast(isMoved);
+      if (booked || !this.booked.hasAllDays)
+        this.ofRows.set(index, { finding: 'redated', index, ...(booked && { booked }) });
+    }
+  }
+
+  /** Finds the imported rows that the bank has changed, moved or deleted, and says if the file cannot show them all. */
+  private lackingRows({ rows }: Statement): Difference[] {
+    const { file, ofRows, options } = this;
+    const fresh = [...rows.keys()].filter(
+      (index) => this.isOpen(index) || (ofRows.has(index) && options.isAnother(file.at(index).line)),
+    );
+    // The file may have only a part of its first and last day, so there it takes a row that could be the replacement.
+    const overlaps = fresh.length < rows.length && !options.isResumed;
+    const signsOf = (text: string, time: number, sums: number): unknown[] => {
+      if (text === '') return overlaps ? [`day ${midnightOf(time)}`, sums] : [];
+      return [overlaps ? `text ${text}` : `${time} ${text}`];
+    };
+    const signs = new Set(
+      fresh.flatMap((index) =>
+        [rows[index]!.text, ''].flatMap((text) => signsOf(text, rows[index]!.time, file.at(index).sums)),
+      ),
+    );
+    // The fee of a payment that a row stands for is a transfer of its own.
+    const claimed = new Set(ofRows.values().flatMap(({ index, booked }) => [rows[index!]!.id, booked!.id]));
+    const ofBooks = this.unclaimedOfBooks().filter(({ transaction = '' }) => !claimed.has(transaction));
+    const missing = ofBooks
+      .filter((one) => this.sideOf(one) === 'within' && !one.isMove)
+      .filter((one) => this.isInside(one) || signsOf(one.text!, one.time, one.sums).some((sign) => signs.has(sign)))
+      .map((booked): Difference => ({ finding: 'missing', booked }));
+    const hasOtherRows = !this.booked.hasAllDays || ofBooks.length > 0;
+    return hasOtherRows && fresh.some((index) => !rows[index]!.isEvent)
+      ? [...missing, { finding: 'partial' }]
+      : missing;
+  }
+
   private get areBooksKnown(): boolean {
     return this.same.includes(1) || this.booked.transactions.some(({ origin }) => origin === 'books');
   }
@@ -253,8 +351,7 @@ class Matching {
     const answered = new Set([...this.ofRows.values()].map((difference) => difference.booked));
     const differences: Difference[] = [];
     for (const one of ofBooks.filter((each) => this.sideOf(each) === 'within')) {
-      const isOnEdge = one.day === file.firstDay || one.day === file.lastDay;
-      if (!isOnEdge || !mayBeBatch) differences.push({ finding: 'missing', booked: one });
+      if (this.isInside(one) || !mayBeBatch) differences.push({ finding: 'missing', booked: one });
       else if (repeats > 0 || (one.time >= file.firstTime && one.time <= file.lastTime && !answered.has(one)))
         differences.push({ finding: 'divided', booked: one });
     }

@@ -8,8 +8,7 @@ import { type BalanceView, type LedgerClient } from '../../../../client';
 import { type AccountType } from '../../../../ledger/accounting/chart';
 import { PatternList } from '../../../../ledger/accounting/name-pattern';
 import { type Calendar } from '../../../../text/calendar';
-import { inGroups } from '../known-ids';
-import { ifReadable } from '../statement/account-history';
+import { ifReadable, inGroups } from '../account-lookup';
 import { lateTransfers } from './late-entries';
 
 /** Each of these accounts takes a query of the history for each month that is tried. */

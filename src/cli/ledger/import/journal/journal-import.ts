@@ -9,9 +9,10 @@ import { type LedgerClient } from '../../../../client';
 import { CommandRefusedError } from '../../terminal';
 import { checkFile } from '../check-file';
 import { type CheckContext, type CheckedFile, type TurnScope } from '../checked-file';
-import { checkWithDryRun, LIMIT_RESULT } from '../dry-run-check';
+import { checkWithDryRun, LIMIT_RESULT } from '../dry-run';
 import { type RowUnit } from '../input-chunks';
-import { canonicalId, inGroups } from '../known-ids';
+import { inGroups } from '../account-lookup';
+import { canonicalId } from '../known-ids';
 import { scalesOfLedgers } from '../ledger-scales';
 import { type Decisions } from '../import-state';
 import { DoubtfulRows } from '../needed-options';
@@ -104,7 +105,7 @@ class CheckedJournal implements CheckedFile {
     };
     const steps = this.plan?.steps ?? [];
     const describe = (listed: readonly Step[]): Promise<string> =>
-      describeStops(client, listed, passes.calendar, planner.gap, trialBalance !== undefined);
+      describeStops(client, context.session, listed, passes.calendar, planner.gap, trialBalance !== undefined);
     const stops = steps.filter(({ action }) => action === 'stop');
     if (stops.some(({ finding }) => ['similar', 'partial', 'unseen'].includes(finding)))
       throw new DoubtfulRows(await describe(stops), ['--trial-balance', '<FILE>']);
@@ -132,7 +133,7 @@ class CheckedJournal implements CheckedFile {
 
   report(): Promise<ImportReport> {
     const { fates, rowCount, columns, chequeNote } = this.paired;
-    const plan = this.plan && summaryOf(this.plan);
+    const plan = this.plan && summaryOf(this.plan.allSteps());
     // That a file has only some days is the rule once the trial balance has settled it, and no row is skipped for it.
     const isShown = ({ finding, lines }: PlanEntry): boolean =>
       this.context.options.dryRun ||

@@ -2,9 +2,9 @@
 import { type ImportRow, type NamedTransfer } from '../../../../books/import-files/import-row';
 import { type LedgerClient, type LedgerInfo, type TransferFilter, type TransferView } from '../../../../client';
 import { type RowUnit } from '../input-chunks';
-import { inGroups, lookUp } from '../known-ids';
+import { ifReadable, inGroups } from '../account-lookup';
+import { lookUp } from '../known-ids';
 import { type RowResult, type RowSink } from '../row-sender';
-import { ifReadable, listHistory } from '../statement/account-history';
 
 export const BOOK_LATE_HINT = '--book-late books them at the start of the open period';
 
@@ -20,6 +20,22 @@ export interface LateTransfer {
 /** Returns the time that a transfer has in the books from which it was imported, or zero if it has none. */
 export function sourceTimeOf({ labels, effectiveTime = 0 }: Pick<NamedTransfer, 'labels' | 'effectiveTime'>): number {
   return Date.parse(labels?.[ORIGINAL_TIME_LABEL] ?? '') * 1000 || effectiveTime;
+}
+
+/** Lists transfers by effective time. Returns undefined if they cannot be read, or if there are more than `limit`. */
+export async function listHistory(
+  client: LedgerClient<'return'>,
+  filter: TransferFilter,
+  limit: number,
+): Promise<TransferView[] | undefined> {
+  const transfers: TransferView[] = [];
+  let pageToken = '';
+  do {
+    const page = await ifReadable(client.listTransfers({ ...filter, by: 'effective', pageSize: 1000, pageToken }));
+    if (!page || transfers.push(...page.transfers) > limit) return undefined;
+    pageToken = page.nextPageToken;
+  } while (pageToken !== '');
+  return transfers;
 }
 
 /**

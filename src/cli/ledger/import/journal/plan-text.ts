@@ -1,11 +1,13 @@
 /** Tells the user what a plan does, and what settles the findings that stop it. */
 import { type LedgerClient, type TransferView } from '../../../../client';
 import { type Calendar } from '../../../../text/calendar';
+import { printable } from '../../../../text/printable';
+import { type Session } from '../../session';
 import { UndoCommands } from '../undo-command';
 import { transfersWithId } from './booked-transactions';
-import { type Finding } from './compare';
+import { type Finding, type RowFinding } from './compare';
 import { sourceTimeOf } from './late-entries';
-import { type Action, type Plan, type Step } from './plan';
+import { type Action, type Step } from './plan';
 
 const MAX_LISTED = 20;
 const MAX_ANSWERED = 1000;
@@ -22,7 +24,9 @@ const CHANGED =
   '--time-zone. If the journal was renumbered and these are other transactions, choose a new --derive-ids';
 
 /** In `problem`, `@` stands for the transaction of the ledger. In `advice`, `#` stands for the lines. */
-const TEXTS: Readonly<Record<Exclude<Finding, 'new' | 'same' | 'late'>, { problem: string; advice: string }>> = {
+const TEXTS: Readonly<
+  Record<Exclude<Finding, 'new' | 'same' | 'late' | RowFinding>, { problem: string; advice: string }>
+> = {
   duplicate: {
     problem: 'the ledger has the same day, accounts and amounts as @',
     advice:
@@ -69,9 +73,9 @@ export interface PlanEntry {
   readonly ids: string[];
 }
 
-export function summaryOf(plan: Plan): PlanEntry[] {
+export function summaryOf(steps: Iterable<Step>): PlanEntry[] {
   const entries = new Map<string, PlanEntry>();
-  for (const { finding, action, line, booked } of plan.allSteps()) {
+  for (const { finding, action, line, booked } of steps) {
     const entry = entries.getOrInsert(finding + action, { finding, action, count: 0, lines: [], ids: [] });
     if (++entry.count > MAX_LISTED) continue;
     if (line !== undefined) entry.lines.push(line);
@@ -96,12 +100,13 @@ export function describeEntry({ finding, action, count, lines, ids }: PlanEntry)
  */
 export async function describeStops(
   client: LedgerClient<'return'>,
+  session: Session,
   stops: readonly Step[],
   calendar: Calendar,
   gap: string | undefined,
   hasTrialBalance = false,
 ): Promise<string> {
-  const commands = await UndoCommands.read(client);
+  const commands = await UndoCommands.read(client, session);
   const [lines, advice] = [[] as string[], new Set<string>()];
   for (const [finding, texts] of Object.entries(TEXTS)) {
     const steps = stops.filter((step) => step.finding === finding);
@@ -109,7 +114,7 @@ export async function describeStops(
     const isOfRows = finding === 'duplicate' || finding === 'reversed';
     for (const { line, booked } of steps.slice(0, MAX_LISTED)) {
       const views = (booked && (await transfersWithId(client, booked.id))) ?? [];
-      const name = booked ? `transaction ${booked.id} (${describeTransfers(views, calendar)})` : UNREAD;
+      const name = booked ? printable(`transaction ${booked.id} (${describeTransfers(views, calendar)})`) : UNREAD;
       const undo = booked && !isOfRows ? `; to undo it: ${commands.ofTransaction(booked.id, views)}` : '';
       const cause = booked || gap === undefined ? '' : `, because ${gap}`;
       lines.push(`${line ? `line ${line}: ` : ''}${finding}: ${texts.problem.replace('@', () => name)}${cause}${undo}`);

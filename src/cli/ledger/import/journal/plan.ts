@@ -18,15 +18,23 @@ export interface Answers {
   readonly isAppendOnly?: boolean;
   /** The timestamp of the latest transaction for which an interrupted run got `--overlap take` without lines. */
   readonly takenUpTo?: number | undefined;
+  /** Whether the user has stated that a statement is only a part of its account. */
+  readonly keepsMissing?: boolean;
+  /** What a statement's closing balance shows about a finding. That counts more than an answer. */
+  readonly proven?: ((difference: Difference, line: number) => Action | undefined) | undefined;
 }
 
 type Rule = (answers: Answers, line: number) => Action;
 
 const OF_ANSWER = { take: 'send', skip: 'skip', none: 'stop' } as const;
 const asAnswered: Rule = ({ overlap }, line) => OF_ANSWER[answerAt(overlap, line) ?? 'none'];
+const asAnsweredByLine: Rule = ({ overlap }, line) => OF_ANSWER[overlap?.lines?.get(line) ?? 'none'];
 const ifBalancesAgree: Rule = ({ isVouchedFor }) => (isVouchedFor ? 'skip' : 'stop');
 const ifAppendOnly: Rule = (answers, line) => (answers.isAppendOnly ? 'skip' : ifBalancesAgree(answers, line));
 const ifAllAreNew: Rule = (answers, line) => (answers.overlap?.rest === 'take' ? 'skip' : ifAppendOnly(answers, line));
+/** Beside `--opening-balance none`, a `take` without lines is there to keep the transfers that the file lacks. */
+const asRepeatAnswered: Rule = (answers, line) =>
+  (answers.keepsMissing && answers.overlap?.rest === 'take' ? asAnsweredByLine : asAnswered)(answers, line);
 
 const RULES: Readonly<Record<Finding, Rule>> = {
   new: () => 'send',
@@ -38,12 +46,18 @@ const RULES: Readonly<Record<Finding, Rule>> = {
   reversed: asAnswered,
   changed: () => 'stop',
   moved: () => 'stop',
-  missing: ifBalancesAgree,
+  missing: (answers, line) => (answers.keepsMissing ? 'skip' : ifBalancesAgree(answers, line)),
   outside: ifBalancesAgree,
   divided: ifAllAreNew,
   partial: ifAppendOnly,
   unseen: ifBalancesAgree,
   unchecked: ifAllAreNew,
+  redated: asAnsweredByLine,
+  identical: asRepeatAnswered,
+  renamed: asRepeatAnswered,
+  retaken: () => 'stop',
+  surplus: asAnswered,
+  unproven: (answers, line) => (answers.overlap?.rest === 'take' ? asAnswered : asAnsweredByLine)(answers, line),
 };
 
 export interface Step extends Difference {
@@ -79,12 +93,15 @@ export class Plan {
   /** Returns the step for a transaction of the file, and the transaction as it is to be sent. */
   apply(unit: RowUnit): { readonly step: Step; readonly unit: RowUnit } {
     const id = canonicalId(unit.transaction);
+    const step = this.stepOf(id);
+    const edition = (this.editions[step.index ?? -1] ?? 0) + 1;
+    return { step, unit: step.action === 'send' && edition > 1 ? withId(unit, editionId(id, edition)) : unit };
+  }
+
+  stepOf(id: string): Step {
     const index = this.file.find(id)?.index;
     // The ledger is told nothing of a transaction that cannot be read, and the sender reports it.
-    if (index === undefined) return { step: this.decide({ finding: 'new' }), unit };
-    const step = this.stepAt(index);
-    const edition = this.editions[index]! + 1;
-    return { step, unit: step.action === 'send' && edition > 1 ? withId(unit, editionId(id, edition)) : unit };
+    return index === undefined ? this.decide({ finding: 'new' }) : this.stepAt(index);
   }
 
   private stepAt(index: number): Step {
@@ -93,11 +110,16 @@ export class Plan {
 
   private decide(difference: Difference): Step {
     const line = difference.index === undefined ? undefined : this.file.at(difference.index).line;
-    const { overlap, takenUpTo = Infinity } = this.answers;
-    const isLater = difference.finding === 'duplicate' && (difference.booked?.timestamp ?? 0) > takenUpTo;
-    if (isLater && overlap?.rest === 'take' && !overlap.lines?.has(line ?? 0))
-      return { ...difference, line, action: 'stop', isAfterAnswer: true };
-    return { ...difference, line, action: RULES[difference.finding](this.answers, line ?? 0) };
+    const { overlap, takenUpTo = Infinity, proven } = this.answers;
+    const { finding, booked, index } = difference;
+    const action = proven?.(difference, line ?? 0);
+    if (action) return { ...difference, line, action };
+    const isLater = finding === 'duplicate' && (booked?.timestamp ?? 0) > takenUpTo;
+    const isAfterAnswer = isLater && overlap?.rest === 'take' && !overlap.lines?.has(line ?? 0);
+    const ruled = isAfterAnswer ? 'stop' : RULES[finding](this.answers, line ?? 0);
+    // The statement of the other account has already made this move.
+    const isMade = finding === 'duplicate' && booked!.isMove && booked!.day === this.file.at(index!).day;
+    return { ...difference, line, action: ruled === 'stop' && isMade ? 'skip' : ruled, isAfterAnswer };
   }
 }
 

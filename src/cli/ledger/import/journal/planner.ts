@@ -3,9 +3,8 @@ import { type PairedEntries } from '../../../../books/import-files/entries/entry
 import { type FilePasses } from '../../../../books/import-files/file-passes';
 import { SeenTexts } from '../../../../books/import-files/ids/seen-texts';
 import { type LedgerClient } from '../../../../client';
-import { balancesOf } from '../account-lookup';
+import { balancesOf, ifReadable } from '../account-lookup';
 import { answerAt } from '../overlap-answers';
-import { ifReadable } from '../statement/account-history';
 import { hasTransfers } from '../statement/account-sides';
 import { BookedTransactions } from './booked-transactions';
 import { compare } from './compare';

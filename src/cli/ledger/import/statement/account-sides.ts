@@ -5,23 +5,26 @@ import { PatternList } from '../../../../ledger/accounting/name-pattern';
 import { type ImportRow, type NamedTransfer } from '../../../../books/import-files/import-row';
 import { missingOption } from '../../../../books/import-files/needs';
 import { ExactDecimal } from '../../../../books/import-files/statement/exact';
-import { chartSide, isDerivedId, labelledSide, type Side } from '../../../../books/import-files/statement/money-in';
+import {
+  chartSide,
+  isDerivedId,
+  labelledSide,
+  provenSide,
+  type Side,
+} from '../../../../books/import-files/statement/money-in';
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
 import { openingId } from '../../../../books/import-files/statement/statement-ids';
 import { CommandRefusedError, UsageError } from '../../terminal';
-import { balancesOf } from '../account-lookup';
+import { balancesOf, ifReadable, inGroups } from '../account-lookup';
 import { lookUp } from '../known-ids';
-import { ifReadable, otherAccount, provenSideOf } from './account-history';
-
-const CONCURRENT_LABELS = 100;
 
 interface UnrecordedSide {
   readonly name: string;
   readonly side: Side;
   readonly ledger: string;
   readonly exists: boolean;
-  /** Whether there was no chart to decide it. The label then keeps a later chart from making the account an asset. */
-  readonly isAssumed: boolean;
+  /** Whether it is what an account without a label uses. The label then keeps a later chart from making it an asset. */
+  readonly isDefault: boolean;
 }
 
 /** Returns undefined if the ledger has no chart. */
@@ -29,6 +32,17 @@ type TypeLookup = (account: string) => AccountType | 'outside' | undefined;
 
 export function hasTransfers(balance: BalanceView | undefined): balance is BalanceView {
   return balance !== undefined && /[1-9]/.test(balance.debitsPosted + balance.creditsPosted);
+}
+
+export function otherAccount(
+  account: string,
+  { debitAccount = '', creditAccount = '' }: Omit<NamedTransfer, 'kind'>,
+): string {
+  return debitAccount.normalize('NFC') === account.normalize('NFC') ? creditAccount : debitAccount;
+}
+
+export function provenSideOf(account: string, view: TransferView): Side | undefined {
+  return provenSide(account, { ...view, text: view.metadata.toString('utf8') });
 }
 
 export class AccountSides {
@@ -65,21 +79,24 @@ export class AccountSides {
       side = given ?? chartSide(type, showsDebt(figures));
       if (!given && side === 'debit' && hasTransfers(existing?.balance))
         side = await sideInUse(client, existing.balance, figures, first);
-      const isAssumed = !given && type === undefined;
-      if (given || side === 'debit' || isAssumed)
-        this.unrecorded.push({ name, side, ledger, exists: existing !== undefined, isAssumed });
+      this.unrecorded.push({
+        name,
+        side,
+        ledger,
+        exists: existing !== undefined,
+        isDefault: !given && side === 'credit',
+      });
     }
     if (side === 'debit') this.debitAccounts.add(name);
   }
 
   /**
    * Labels the accounts. Call this before any money moves, so that an interrupted import keeps its side.
-   * @param getsRows whether the import books rows in an account, and so would also open it. An assumed side needs that.
+   * @param getsRows whether the import books rows in an account, and so would also open it. The default side needs that.
    */
   async record(client: LedgerClient<'return'>, getsRows: (account: string) => boolean): Promise<void> {
-    const sides = this.unrecorded.splice(0).filter(({ name, isAssumed }) => !isAssumed || getsRows(name));
-    for (let i = 0; i < sides.length; i += CONCURRENT_LABELS)
-      await Promise.all(sides.slice(i, i + CONCURRENT_LABELS).map((side) => recordSide(client, side)));
+    const sides = this.unrecorded.splice(0).filter(({ name, isDefault }) => !isDefault || getsRows(name));
+    await inGroups(sides, (side) => recordSide(client, side));
   }
 
   get hasDebitAccounts(): boolean {

@@ -1,16 +1,39 @@
-/** Transfers the opening balance of a statement to an account that has no earlier transfers. */
+/** Transfers the opening balance of a statement to an account without earlier transfers, or replaces a later one. */
 import { type Decimal } from 'decimal.js';
-import { type BalanceView, type LedgerClient } from '../../../../client';
-import { missingOption } from '../../../../books/import-files/needs';
+import { hashedId } from '../../../../books/import-files/ids/derived-ids';
 import { type ImportRow, type NamedTransfer } from '../../../../books/import-files/import-row';
-import { type ImportOptions } from '../import-options';
-import { type RowUnit } from '../input-chunks';
-import { type RowResult, type RowSink } from '../row-sender';
+import { missingOption } from '../../../../books/import-files/needs';
 import { formatDecimal } from '../../../../books/import-files/statement/exact';
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
 import { openingId } from '../../../../books/import-files/statement/statement-ids';
-import { ifReadable } from './account-history';
-import { type AccountSides, hasTransfers } from './account-sides';
+import { type BalanceView, type LedgerClient, type TransferView } from '../../../../client';
+import { dateText } from '../../../../text/time-text';
+import { ifReadable } from '../account-lookup';
+import { type ImportOptions } from '../import-options';
+import { lookUp, reversalsInForce } from '../known-ids';
+import { answerAt } from '../overlap-answers';
+import { type AccountSides, hasTransfers, otherAccount, provenSideOf } from './account-sides';
+import { type Account, netOf } from './statement-rows';
+
+/** An amount with the sign of the statement, at a local time. */
+interface Change {
+  readonly amount: Decimal;
+  readonly time: number;
+}
+
+export interface OpeningChange {
+  /** The ids of all opening balances of the account, and of their cancellations. */
+  readonly ids: ReadonlySet<string>;
+  readonly exists: boolean;
+  readonly changes: Change[];
+  readonly mistakes: { readonly line: number; readonly message: string }[];
+  replacement?: ImportRow;
+  /** This follows the rows, because the balance could otherwise fall below its minimum. */
+  cancellation?: ImportRow;
+}
+
+const cancellationId = (opening: string): string => hashedId(JSON.stringify(['cancelled opening', opening]));
+const replacementId = (opening: string): string => hashedId(JSON.stringify(['earlier opening', opening]));
 
 /**
  * Returns the rows that transfer the opening balances. Throws MissingOptions if it is unclear whether an opening balance
@@ -80,7 +103,7 @@ interface Opening {
   readonly line: number;
 }
 
-export function openingRow(opening: Opening, text = 'Opening balance'): ImportRow {
+function openingRow(opening: Opening, text = 'Opening balance'): ImportRow {
   const { id, account, counterAccount, amount, ledger, time, line } = opening;
   const transfer = {
     id,
@@ -92,7 +115,12 @@ export function openingRow(opening: Opening, text = 'Opening balance'): ImportRo
     ...(time === undefined ? {} : { effectiveTime: time }),
   };
   const origin = { ownAccount: account, hasBankId: false, hasContentId: false, occurrence: undefined };
-  return { record: { line, bytes: Buffer.alloc(0), raw: Buffer.alloc(0) }, line, transfer, transaction: '', origin };
+  return { ...addedRow(line, transfer), origin };
+}
+
+/** Returns a row that the file does not have. */
+export function addedRow(line: number, transfer: NamedTransfer): ImportRow {
+  return { record: { line, bytes: Buffer.alloc(0), raw: Buffer.alloc(0) }, line, transfer, transaction: '' };
 }
 
 /** Whether an earlier import added this statement's rows to an empty account, but left out the opening balance. */
@@ -101,16 +129,72 @@ function wasImportedWithoutOpening(balance: BalanceView, { moneyIn, moneyOut, op
   return moneyIn.equals(creditsPosted) && moneyOut.equals(debitsPosted) && opening?.equals(posted) === false;
 }
 
-/** Inserts the opening balance transfers before the first rows. */
-export class OpeningRowsSink implements RowSink {
-  constructor(
-    private openings: readonly ImportRow[],
-    private readonly nextSink: RowSink,
-  ) {}
-
-  submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
-    const openingUnits = this.openings.map((row) => ({ transaction: '', rows: [row] }));
-    this.openings = [];
-    return this.nextSink.submit([...openingUnits, ...units], isWholeInput);
+/** An opening balance contains the payments of older statements, so such a statement cancels it and brings its own. */
+export async function openingChange(
+  client: LedgerClient<'return'>,
+  { rows, figures: { account, opening }, balance, calendar }: Account,
+  options: ImportOptions,
+  changeOf: (view: TransferView) => Change,
+): Promise<OpeningChange> {
+  const ids = new Set<string>();
+  let current: TransferView | undefined;
+  for (let id = openingId(balance.account); !current; id = replacementId(id)) {
+    ids.add(id).add(cancellationId(id)).add(replacementId(id));
+    const [view, cancellation] = await lookUp(client, [id, cancellationId(id)]);
+    if (view?.result !== 'ok' || (await reversalsInForce(client, view)).length > 0) break;
+    if (cancellation?.result !== 'ok') current = view;
   }
+  const result: OpeningChange = { ids, exists: current !== undefined, changes: [], mistakes: [] };
+  if (!current) return result;
+  const [first, { amount }, time] = [rows[0]!, changeOf(current), current.effectiveTime && changeOf(current).time];
+  if (first.time > time || (first.time === time && opening?.equals(amount) !== false)) return result;
+  const [replacement] = await lookUp(client, [replacementId(current.id)]);
+  if (!replacement && !options.resume && rows.every((row) => row.isPaid || row.time > time)) return result;
+  // The rows must lead up to that balance, which may be of the middle of a day.
+  let reached = opening;
+  for (const row of rows)
+    if (row.time < time || (row.time === time && !reached?.equals(amount))) reached = reached?.plus(row.net);
+  if (!opening || options.openingBalance === 'none' || !reached?.equals(amount)) {
+    const message = `the opening balance of ${account} (${formatDecimal(amount)} on ${dateText(time)}) already contains this payment; first import the statement whose balances lead up to it`;
+    const contained = rows.filter(
+      (row) => !row.isPaid && row.time < time && answerAt(options.overlap, row.line) !== 'take',
+    );
+    return { ...result, mistakes: contained.map(({ line }) => ({ line, message })) };
+  }
+  const common = { account, counterAccount: otherAccount(account, current), ledger: current.ledger, line: first.line };
+  if (!opening.isZero() && replacement?.result !== 'ok') {
+    result.replacement = openingRow({
+      ...common,
+      id: replacementId(current.id),
+      amount: opening,
+      time: calendar.timeAt(first.time),
+    });
+    result.changes.push({ amount: opening, time: first.time });
+  }
+  const cancelled = {
+    ...common,
+    id: cancellationId(current.id),
+    amount: amount.negated(),
+    time: current.effectiveTime,
+  };
+  result.changes.push({ ...cancelled, time });
+  return { ...result, cancellation: openingRow(cancelled, 'Opening balance, replaced by an earlier statement') };
+}
+
+/**
+ * Detects an opening balance that was booked by hand, and that already contains the rows.
+ * @param end the end of the statement. The account has no turnover until then, and its earlier history may be retired.
+ */
+export async function manualOpening(
+  client: LedgerClient<'return'>,
+  { rows, figures: { closing }, balance: { account } }: Account,
+  end: number,
+  changeOf: (view: TransferView) => Change,
+): Promise<OpeningChange['mistakes']> {
+  if (!closing || netOf(rows).isZero()) return [];
+  const [first] = (await client.listTransfers({ account, by: 'effective', fromTime: Math.max(1, end), pageSize: 1 }))
+    .transfers;
+  if (!first || provenSideOf(account, first) || !changeOf(first).amount.equals(closing)) return [];
+  const message = `${account} starts with transfer ${first.id} of ${formatDecimal(closing)}, the closing balance of this statement, so the rows would count twice`;
+  return [{ line: rows.at(-1)!.line, message }];
 }

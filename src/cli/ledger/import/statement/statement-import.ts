@@ -1,38 +1,37 @@
 /** The steps of a statement import that come after the first pass over the file and before the rows are sent. */
 import { type Decimal } from 'decimal.js';
-import { type LedgerClient } from '../../../../client';
 import { type FilePasses } from '../../../../books/import-files/file-passes';
-import { ValidationErrors } from '../../../../books/import-files/validation-errors';
-import { checkWithDryRun } from '../dry-run-check';
-import { BOOK_LATE_HINT, LateBookings } from '../journal/late-entries';
-import { describeStops } from '../journal/plan-text';
-import { Planner } from '../journal/planner';
-import { SHIFTED_ADVICE } from '../id-conflicts';
-import { type Decisions } from '../import-state';
-import { DoubtfulRows } from '../needed-options';
-import { FinalTurnover, OwnTurnover } from '../own-turnover';
-import { type RowResult, type RowSink } from '../row-sender';
-import { EarlierImport } from './earlier-import';
-import { ImportedRows } from './imported-rows';
-import { openingRows, OpeningRowsSink } from './opening-balance';
-import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
-import { type ImportReport, statementReport } from './statement-report';
-import { type CheckContext, type CheckedFile, type TurnScope } from '../checked-file';
-import { type ImportRow, transfersOf } from '../../../../books/import-files/import-row';
-import { formatDecimal, ZERO } from '../../../../books/import-files/statement/exact';
+import { type ImportRow, type NamedTransfer, transfersOf } from '../../../../books/import-files/import-row';
 import { type ScannedFile } from '../../../../books/import-files/scanned-file';
-import { checkAccounts } from '../account-check';
-import { CommandRefusedError, UsageError } from '../../terminal';
-import { ifReadable } from './account-history';
-import { AccountPlan } from './account-plan';
-import { AccountSides, hasTransfers } from './account-sides';
-import { readFileRows, surveyFile } from './file-rows';
-import { PlannedRows, type RowChanges } from './planned-rows';
+import { formatDecimal, ZERO } from '../../../../books/import-files/statement/exact';
+import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
+import { ValidationErrors } from '../../../../books/import-files/validation-errors';
+import { type LedgerClient } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
+import { dateText } from '../../../../text/time-text';
+import { CommandRefusedError, UsageError } from '../../terminal';
+import { checkAccounts } from '../account-check';
+import { ifReadable, inGroups } from '../account-lookup';
+import { type CheckContext, type CheckedFile, type TurnScope } from '../checked-file';
+import { checkWithDryRun } from '../dry-run';
+import { ReusedNamespace, SHIFTED_ADVICE } from '../id-conflicts';
+import { type Decisions } from '../import-state';
+import { type Finding } from '../journal/compare';
+import { BOOK_LATE_HINT, LateBookings } from '../journal/late-entries';
+import { describeEntry, describeStops, summaryOf } from '../journal/plan-text';
+import { Planner } from '../journal/planner';
+import { DoubtfulRows } from '../needed-options';
+import { FinalTurnover } from '../own-turnover';
+import { type RowResult, type RowSink } from '../row-sender';
+import { UndoCommands } from '../undo-command';
+import { AccountBooks, type BookedPayment } from './account-books';
+import { AccountSides, hasTransfers } from './account-sides';
+import { openingRows } from './opening-balance';
+import { type ImportReport, statementReport } from './statement-report';
+import { StatementRows } from './statement-rows';
 
 /** Maximum number of accounts that are compared with their history, which takes several queries for each. */
 const MAX_COMPARED_ACCOUNTS = 100;
-const CONCURRENT_ACCOUNTS = 8;
 const MAX_SHOWN_PROBLEMS = 20;
 const OVERLAP_ADVICE =
   '. --overlap take=LINES pays those that are new, and --overlap skip=LINES leaves out those that the account has. ' +
@@ -47,23 +46,50 @@ const UNCOMPARED_ADVICE =
   'The rows cannot be compared with the history, because they are too many or have no dates. If they are all new, add ' +
   '--overlap take, and also --opening-balance none if an earlier statement is missing';
 
-/** What the new rows would add to an account, with the sign of the statement, and where the first of them is. */
-type Additions = ReadonlyMap<string, { readonly line: number; readonly amount: Decimal }>;
+/** `@` stands for the transfer of the ledger, and `#` for the line. */
+const PROBLEMS: Readonly<Partial<Record<Finding, string>>> = {
+  duplicate: 'this may be the same payment as @',
+  redated: 'the bank may have moved this from another day, as @',
+  reversed: 'this was imported as @, but reversed by a later transfer',
+  identical:
+    'a row with the same date, amount and text was imported before, and no balance shows whether this is another payment',
+  renamed: 'a row with the same date, amount and text was imported before, but under another name',
+  retaken:
+    'an earlier run of this command may have paid this row; answer with --overlap skip=# instead, and book it with ledger transfer if it is a further payment',
+  surplus: 'the closing balance is right only if the account already has this payment',
+  unproven: 'the account has other transfers, and no history shows whether this is one of them',
+  partial:
+    'the file has no balance, so it cannot show whether the bank has changed rows of the account on other days, as it does with reserved card payments; if it never does, add --closing-balance none',
+};
+const PROBLEMS_WITH_BALANCE: typeof PROBLEMS = {
+  ...PROBLEMS,
+  identical: 'an identical row was imported before, but the balance suggests that this is another payment',
+  renamed: 'an identical row was imported before, but under another reference',
+};
+
+/** What a dry run of all rows has shown. */
+interface Trial {
+  /** For each account: what the new rows add, with the sign of the statement, and where the first of them is. */
+  readonly additions: Map<string, { readonly line: number; amount: Decimal }>;
+  /** For each account, the debits and credits of the rows that the ledger has. */
+  readonly known: Map<string, Decimal>;
+  readonly refusals: ValidationErrors;
+  readonly shifted: ValidationErrors;
+  readonly reused: ReusedNamespace;
+  readonly turnover: FinalTurnover | undefined;
+  isAvailable: boolean;
+}
 
 export class CheckedStatement implements CheckedFile {
-  passes: FilePasses;
+  readonly passes: FilePasses;
   readonly skipped: number;
   readonly turn: TurnScope;
+  decisions: Decisions = { newIds: {} };
   private readonly notes: string[];
-  private openingBalanceRows: readonly ImportRow[] = [];
-  /** Whether the rows are the entries of transactions, each booked against a clearing account. */
-  private isJournal = false;
-  private readonly own = new OwnTurnover();
   private readonly sides = new AccountSides();
-  private readonly plans = new Map<string, AccountPlan | undefined>();
-  private readonly changes = new Map<string, RowChanges>();
-  private earlier: Decisions | undefined;
-  private finalTurnover: string | undefined;
+  private readonly rows: StatementRows;
+  /** Has a key for each account that has transfers, and a value if its rows could be compared one by one. */
+  private readonly books = new Map<string, AccountBooks | undefined>();
 
   constructor(
     private readonly scanned: ScannedFile,
@@ -74,52 +100,52 @@ export class CheckedStatement implements CheckedFile {
     this.turn = { accounts: figures.map(({ account }) => account), isJournal: false };
     this.skipped = scanned.skipped;
     this.notes = [...scanned.notes];
+    const isAnsweredSkip = (line: number): boolean => context.options.overlap?.lines?.get(line) === 'skip';
+    this.rows = new StatementRows(this.sides, this.passes.calendar, isAnsweredSkip);
   }
 
   throwIfInvalid(): void {
     this.scanned.errors.throwIfAny();
   }
 
-  get decisions(): Decisions {
-    const newIds = Object.fromEntries([...this.changes.values()].flatMap((changes) => [...changes.newIds]));
-    const comparedUpTo = Math.max(0, ...[...this.plans.values()].flatMap((plan) => plan?.comparedUpTo ?? []));
-    const takesAll = this.context.options.overlap?.rest === 'take';
-    const takenUpTo = this.earlier?.takenUpTo ?? (takesAll ? comparedUpTo : undefined);
-    return { newIds, takenUpTo, finalTurnover: this.finalTurnover ?? this.earlier?.finalTurnover };
-  }
-
   async prepare(client: LedgerClient<'return'>, earlier?: Decisions): Promise<void> {
-    this.earlier = earlier;
+    const { rows, books } = this;
     const { options } = this.context;
     const { check, errors } = this.scanned;
     if (!options.rowByRow) await checkAccounts(client, check, errors, this.context.profile.encoding);
     const mismatch = errors.firstMismatch;
     if (mismatch !== undefined) this.notes.push(`the file does not add up: ${mismatch}`);
-    await this.findEarlierImport(client);
     const statements = await this.decideSides(client);
     this.requireStatedOpening();
     const firstTransferOf = (account: string): ImportRow['transfer'] => check.firstTransferOf(account);
-    this.openingBalanceRows = await openingRows(client, this.sides, this.figures, firstTransferOf, options);
-    await this.planAccounts(client, statements);
-    if (this.isJournal) await this.requireNoDuplicates(client);
-    const turnover = options.overlap?.rest === 'take' ? new FinalTurnover(this.turn.accounts) : undefined;
-    const additions = await this.dryRunAllRows(client, turnover);
-    await this.checkClosingBalances(client, additions ?? new Map());
-    const isCompared = statements.length > 0 && this.plans.values().every((plan) => plan?.isCompared);
-    this.finalTurnover = await turnover?.check(client, earlier, isCompared ? undefined : RESUME_ADVICE);
-    if (!options.dryRun) await this.sides.record(client, (account) => additions?.has(account) ?? !options.rowByRow);
+    rows.before.push(...(await openingRows(client, this.sides, this.figures, firstTransferOf, options)));
+    for (const [id, newId] of Object.entries(earlier?.newIds ?? {})) rows.newIds.set(id, newId);
+    const trial = await this.plan(client, statements, earlier?.takenUpTo);
+    trial.shifted.throwIfAny();
+    // A dry run lists the refusals itself.
+    if (!options.rowByRow && !options.dryRun) trial.refusals.throwIfAny();
+    await this.checkClosingBalances(client, trial);
+    trial.reused.throwIfAny(options);
+    const isCompared = statements.length > 0 && books.values().every((each) => each?.history);
+    const finalTurnover = await trial.turnover?.check(client, earlier, isCompared ? undefined : RESUME_ADVICE);
+    const history = books.values().flatMap((each) => each?.history ?? []);
+    const comparedUpTo = history.reduce((latest, { timestamp }) => Math.max(latest, timestamp), 0);
+    this.decisions = {
+      newIds: Object.fromEntries(rows.newIds),
+      takenUpTo: earlier?.takenUpTo ?? (options.overlap?.rest === 'take' ? comparedUpTo : undefined),
+      finalTurnover: finalTurnover ?? earlier?.finalTurnover,
+    };
+    const getsRows = (account: string): boolean =>
+      trial.isAvailable ? trial.additions.has(account) : !options.rowByRow;
+    if (!options.dryRun) await this.sides.record(client, getsRows);
   }
 
   wrapSink(client: LedgerClient<'return'>, sink: RowSink): RowSink {
-    const next = this.context.options.bookLate ? new LateBookings(client, sink) : sink;
-    return new OpeningRowsSink(
-      this.openingBalanceRows,
-      new PlannedRows(this.sides, this.changes, new ImportedRows(client, next)),
-    );
+    return this.rows.sink(client, this.context.options.bookLate ? new LateBookings(client, sink) : sink);
   }
 
   async report(client: LedgerClient<'return'>, isDone: boolean): Promise<ImportReport> {
-    const report = await statementReport(isDone ? client : undefined, this.sides, this.plans, this.figures, this.notes);
+    const report = await statementReport(isDone ? client : undefined, this.sides, this.books, this.figures, this.notes);
     return { ...report, columns: this.scanned.check.columnUses };
   }
 
@@ -137,7 +163,7 @@ export class CheckedStatement implements CheckedFile {
     const duplicates = steps.filter(({ finding, action }) => finding === 'duplicate' && action !== 'send');
     if (duplicates.length === 0) return;
     const advice = '. To skip them, import the file as journal entries, without own_account';
-    const message = await describeStops(client, duplicates, passes.calendar, planner.gap);
+    const message = await describeStops(client, session, duplicates, passes.calendar, planner.gap);
     throw new CommandRefusedError('file_has_mistakes', message + advice);
   }
 
@@ -155,64 +181,107 @@ export class CheckedStatement implements CheckedFile {
   /** Decides the side of each account, and returns the accounts whose rows can be compared one by one. */
   private async decideSides(client: LedgerClient<'return'>): Promise<readonly AccountFigures[]> {
     const { moneyIn } = this.context.options;
-    const { firstTransfers, hasTransactions } = await surveyFile(this.passes, this.figures.length);
+    const firstTransfers = new Map<string, NamedTransfer>();
+    let hasTransactions = false;
+    for await (const rows of this.passes.rows()) {
+      for (const { transfer, origin, transaction } of rows) {
+        hasTransactions ||= transfer !== undefined && transaction !== '' && transaction !== transfer.id;
+        if (transfer && origin) firstTransfers.getOrInsert(origin.ownAccount, transfer);
+      }
+      if (firstTransfers.size >= this.figures.length) break;
+    }
     // A journal names an account in each row, and its debits and credits are already those of the books.
     const namesAccounts = this.passes.reader.table?.mapping.map.has('own_account') === true;
     const isJournal = namesAccounts && (hasTransactions || this.figures.every(({ closing }) => !closing));
-    this.isJournal = namesAccounts && hasTransactions;
+    if (namesAccounts && hasTransactions) await this.requireNoDuplicates(client);
     if (isJournal && !moneyIn) return [];
     const statements = this.figures.filter(({ account }) => firstTransfers.has(account) && normaliseName(account));
-    for (let i = 0; i < statements.length; i += CONCURRENT_ACCOUNTS) {
-      const part = statements.slice(i, i + CONCURRENT_ACCOUNTS);
-      await Promise.all(
-        part.map((each) => this.sides.decide(client, each, firstTransfers.get(each.account)!, moneyIn)),
-      );
-    }
+    await inGroups(statements, (each) => this.sides.decide(client, each, firstTransfers.get(each.account)!, moneyIn));
     if (this.sides.hasDebitAccounts) this.notes.push('money that comes in is booked as a debit');
     return hasTransactions ? [] : statements;
   }
 
-  /** Compares the rows with the transfers that the accounts already have. Throws Refused if the outcome is in doubt. */
-  private async planAccounts(client: LedgerClient<'return'>, statements: readonly AccountFigures[]): Promise<void> {
-    const {
-      sides,
-      passes,
-      context: { options },
-    } = this;
+  /** Compares the rows with the accounts that have transfers, and tries the plan. Throws Refused if it has a doubt. */
+  private async plan(
+    client: LedgerClient<'return'>,
+    statements: readonly AccountFigures[],
+    takenUpTo: number | undefined,
+  ): Promise<Trial> {
+    const { sides, rows, books, notes } = this;
+    const { calendar } = this.passes;
     const balances = await ifReadable(sides.balances(client, statements));
-    const opened = new Set(this.openingBalanceRows.map(({ origin }) => origin?.ownAccount));
+    const opened = new Set(rows.before.map(({ origin }) => origin?.ownAccount));
     const used = statements.filter(
       ({ account }) => !balances || (hasTransfers(balances.get(account)) && !opened.has(account)),
     );
-    for (const { account } of used) this.plans.set(account, undefined);
-    if (!balances || used.length === 0 || used.length > MAX_COMPARED_ACCOUNTS) return;
-    const { newIds = {}, takenUpTo } = this.earlier ?? {};
-    const earlierIds = new Map(Object.entries(newIds));
-    const newIdOf = ({ record, transfer }: ImportRow): string | undefined =>
-      options.overlap?.lines?.get(record.line) === 'skip' ? undefined : earlierIds.get(transfer?.id ?? '');
-    const rowsByAccount = await readFileRows(client, passes, sides, [...this.plans.keys()], newIdOf);
-    const problems = new ValidationErrors();
-    let needsAnswer = false;
-    const closingWords: string[] = [];
-    for (const figures of used) {
+    for (const { account } of used) books.set(account, undefined);
+    if (balances && used.length <= MAX_COMPARED_ACCOUNTS)
+      for (const { account } of used) rows.collected.set(account, []);
+    let trial = await this.dryRun(client);
+    if (rows.hasTakenIds) trial = await this.dryRun(client);
+    let isChanged = false;
+    for (const figures of used.filter(({ account }) => trial.isAvailable && rows.collected.get(account)?.length)) {
       const { account } = figures;
-      const rows = rowsByAccount.get(account);
-      if (!rows) continue;
-      const plan = new AccountPlan(
-        client,
-        { ...rows, figures, balance: balances.get(account)!, sign: sides.signOf(account), calendar: passes.calendar },
-        options,
-        takenUpTo,
-      );
-      await plan.compute();
-      this.plans.set(account, plan);
-      this.changes.set(account, plan.changes);
-      this.openingBalanceRows = [...this.openingBalanceRows, ...plan.openings];
-      this.notes.push(...plan.notes);
-      for (const { line, message } of plan.problems) problems.add(line, message);
-      needsAnswer ||= plan.problems.some(({ hasOwnAdvice }) => !hasOwnAdvice);
-      if (plan.problems.some(({ needsClosing }) => needsClosing))
-        closingWords.push('--closing-balance', `${this.figures.length > 1 ? `${account}=` : ''}<AMOUNT>`);
+      const sorted = rows.collected.get(account)!.toSorted((a, b) => a.time - b.time);
+      const scope = { figures, rows: sorted, balance: balances!.get(account)!, sign: sides.signOf(account), calendar };
+      const one = new AccountBooks(client, scope, this.context.options, takenUpTo);
+      books.set(account, one);
+      await one.compare();
+      await one.renumber(rows.newIds);
+      const { replacement = [], cancellation } = one.opening;
+      rows.plans.set(account, one.plan);
+      for (const row of [replacement, one.restored].flat()) rows.before.push(row);
+      if (cancellation) rows.after.set(sorted.at(-1)!.id, cancellation);
+      if (cancellation) notes.push(`this statement replaces the opening balance of ${account}`);
+      // The dry run has sent the new rows, and has taken the others for repeats.
+      const changes = one.plan.steps.filter(({ index, action }) => sorted[index!]?.isPaid === (action === 'send'));
+      notes.push(...summaryOf(changes).map(describeEntry));
+      isChanged ||= changes.length > 0 || cancellation !== undefined;
+    }
+    rows.collected.clear();
+    await this.throwIfInDoubt(client);
+    return isChanged ? this.dryRun(client) : trial;
+  }
+
+  private async throwIfInDoubt(client: LedgerClient<'return'>): Promise<void> {
+    const [problems, closingWords] = [new ValidationErrors(), [] as string[]];
+    let [needsAnswer, commands] = [false, undefined as UndoCommands | undefined];
+    for (const books of this.books.values().filter((each) => each !== undefined)) {
+      const { rows, figures } = books.account;
+      const stops = books.plan.steps.filter(({ action }) => action === 'stop');
+      const has = (...findings: Finding[]): boolean => stops.some(({ finding }) => findings.includes(finding));
+      const doubts = stops.filter(({ finding }) => finding !== 'missing');
+      for (const { finding, booked, line, isAfterAnswer } of doubts) {
+        const text = (figures.closing ? PROBLEMS_WITH_BALANCE : PROBLEMS)[finding]!.replace('#', `${line}`);
+        const name = booked
+          ? describePayment(booked as BookedPayment)
+          : 'a transfer of a history that is too long to compare';
+        const remark = isAfterAnswer
+          ? ', which was booked after this import began, so --overlap take must name the line'
+          : '';
+        problems.add(line ?? rows.find(({ isPaid }) => !isPaid)!.line, text.replace('@', () => name) + remark);
+      }
+      for (const { line, message } of books.opening.mistakes) problems.add(line, message);
+      needsAnswer ||=
+        books.opening.mistakes.length > 0 ||
+        doubts.some(({ finding }) => finding !== 'partial' && finding !== 'retaken');
+      if (!figures.closing && has('partial', 'redated'))
+        closingWords.push('--closing-balance', `${this.figures.length > 1 ? `${figures.account}=` : ''}<AMOUNT>`);
+      // What the file lacks, and whether the balance is right, depends on the answers to these.
+      if (has('duplicate', 'reversed', 'surplus') || books.opening.mistakes.length > 0) continue;
+      if (figures.closing && has('identical', 'renamed')) continue;
+      const { lacked, wrongBalance } = books;
+      const keep = `--overlap take --opening-balance none${figures.isClosingGiven ? ' instead of --closing-balance' : ''}`;
+      let next = 0;
+      for (const one of lacked) {
+        while (next < rows.length - 1 && rows[next]!.time < one.time) next++;
+        const undo = (commands ??= await UndoCommands.read(client, this.context.session)).ofTransfer(one.view);
+        problems.add(
+          rows[next]!.line,
+          `the statement lacks ${describePayment(one)}, so the balances would differ; keep it with ${keep}, or undo it: ${undo}`,
+        );
+      }
+      if (wrongBalance && (lacked.length === 0 || has('redated'))) problems.add(rows.at(-1)!.line, wrongBalance);
     }
     const list = problems.list(MAX_SHOWN_PROBLEMS);
     if (list === '') return;
@@ -221,78 +290,59 @@ export class CheckedStatement implements CheckedFile {
     throw new CommandRefusedError('file_has_mistakes', message);
   }
 
-  private async findEarlierImport(client: LedgerClient<'return'>): Promise<void> {
-    const { namespace, table } = this.passes.reader;
-    const { contentIdSample, lastLine } = this.scanned.check;
-    if (namespace === undefined || !contentIdSample || table?.statement?.isBankFile === true) return;
-    const earlierImport = await EarlierImport.find(client, namespace, lastLine, contentIdSample);
-    if (!earlierImport) return;
-    this.passes = this.passes.with(this.passes.file, earlierImport);
-    // The rows are read twice: first to match them to the earlier import, and then to find the rows that were not
-    // matched.
-    for (const isConflictPass of [false, true]) {
-      for await (const rows of this.passes.rows()) if (isConflictPass) await earlierImport.markConflicts(rows);
-    }
-    const advice = 'keep this namespace for every export that overlaps with it';
-    this.notes.push(`an earlier release imported a file with --derive-ids ${namespace}; ${advice}`);
-  }
-
-  /**
-   * Checks all rows in a dry run before any row is applied, because one refused row would leave the account with the
-   * wrong balance. Returns undefined if no dry run is available.
-   */
-  private async dryRunAllRows(
-    client: LedgerClient<'return'>,
-    turnover: FinalTurnover | undefined,
-  ): Promise<Additions | undefined> {
+  /** Tries all rows before any is applied, because one refused row would leave the account with the wrong balance. */
+  private async dryRun(client: LedgerClient<'return'>): Promise<Trial> {
     const { options, session } = this.context;
-    const [refusals, shifted] = [new ValidationErrors(), new ValidationErrors(SHIFTED_ADVICE)];
-    const additions = new Map<string, { line: number; amount: Decimal }>();
+    const takesAll = options.overlap?.rest === 'take';
+    const trial: Trial = {
+      additions: new Map(),
+      known: new Map(),
+      refusals: new ValidationErrors(),
+      shifted: new ValidationErrors(SHIFTED_ADVICE),
+      reused: new ReusedNamespace(),
+      turnover: takesAll ? new FinalTurnover(this.turn.accounts) : undefined,
+      isAvailable: true,
+    };
+    const accounts = new Set(this.turn.accounts);
     const check = (one: RowResult): void => {
       const { row, result, message, replayed } = one;
-      if (options.resume) this.own.add(one);
-      turnover?.add(one);
       const { origin, record } = row;
-      if (result.startsWith('exists') && origin?.hasBankId === false && !origin.hasContentId)
-        shifted.add(record.line, `${result}: ${message}`);
-      else if (result !== 'ok') refusals.add(record.line, `${result}: ${message}${this.adviceFor(result)}`);
-      if (result === 'period_closed') refusals.hint = BOOK_LATE_HINT;
-      if (result !== 'ok' || replayed) return;
-      for (const { debitAccount = '', creditAccount = '', amount = '0' } of transfersOf(row))
-        for (const [account, sign] of [
-          [debitAccount, -1],
-          [creditAccount, 1],
-        ] as const) {
-          const { line, amount: sum } = additions.get(account) ?? { line: record.line, amount: ZERO };
-          additions.set(account, {
-            line,
-            amount: sum.plus(ZERO.plus(amount).times(sign * this.sides.signOf(account))),
-          });
+      trial.turnover?.add(one);
+      const hasLineId = origin?.hasBankId === false && !origin.hasContentId;
+      if (hasLineId && record.raw.length > 0) trial.reused.add(one);
+      if (hasLineId && result.startsWith('exists')) trial.shifted.add(record.line, `${result}: ${message}`);
+      else if (result !== 'ok') trial.refusals.add(record.line, `${result}: ${message}${this.adviceFor(result)}`);
+      if (result === 'period_closed') trial.refusals.hint = BOOK_LATE_HINT;
+      for (const { debitAccount = '', creditAccount = '', amount = '0' } of result === 'ok' ? transfersOf(row) : [])
+        for (const account of [debitAccount, creditAccount].filter((name) => accounts.has(name))) {
+          if (replayed) trial.known.set(account, ZERO.plus(amount).plus(trial.known.get(account) ?? 0));
+          if (replayed) continue;
+          const sum = trial.additions.getOrInsert(account, { line: record.line, amount: ZERO });
+          const isMoneyIn = (account === creditAccount) === (this.sides.signOf(account) === 1);
+          sum.amount = isMoneyIn ? sum.amount.plus(amount) : sum.amount.minus(amount);
         }
     };
-    const wrap = (sink: RowSink): RowSink => this.wrapSink(client, sink);
-    const note = await checkWithDryRun(client, this.passes, session.terminal.signal, check, wrap);
-    shifted.throwIfAny();
-    // A dry run lists the refusals itself.
-    if (!options.rowByRow && !options.dryRun) refusals.throwIfAny();
-    if (note === undefined) return additions;
-    if (options.checkBalance || this.hasGivenClosing || options.overlap?.rest !== 'take')
+    const note = await checkWithDryRun(client, this.passes, session.terminal.signal, check, (sink) =>
+      this.wrapSink(client, sink),
+    );
+    if (note === undefined) return trial;
+    if (options.checkBalance || this.hasGivenClosing || !takesAll)
       throw new UsageError(
         `import: ${note} Nothing was sent. If the ledger has none of the rows under other ids, add --overlap take`,
       );
     this.notes.push(note);
-    turnover?.markUnknown();
-    return undefined;
+    trial.turnover?.markUnknown();
+    return { ...trial, additions: new Map(), isAvailable: false };
   }
 
   /** Checks the accounts whose rows could not be compared one by one, or all accounts with `--check-balance`. */
-  private async checkClosingBalances(client: LedgerClient<'return'>, additions: Additions): Promise<void> {
+  private async checkClosingBalances(client: LedgerClient<'return'>, { additions, known }: Trial): Promise<void> {
     const { checkBalance, overlap, openingBalance, resume } = this.context.options;
-    const isUncompared = (account: string): boolean => this.plans.has(account) && !this.plans.get(account);
+    const isUncompared = (account: string): boolean => this.books.has(account) && !this.books.get(account);
     const figures = this.figures.filter(
       ({ account, isClosingGiven }) =>
         checkBalance ||
-        (isClosingGiven && !this.plans.get(account)) ||
+        (isClosingGiven && !this.books.get(account)) ||
         (isUncompared(account) && additions.has(account)),
     );
     const balances = await ifReadable(this.sides.balances(client, figures));
@@ -302,7 +352,13 @@ export class CheckedStatement implements CheckedFile {
       const isRequired = checkBalance || isClosingGiven;
       const { line = 1, amount = ZERO } = additions.get(account) ?? {};
       const balance = balances?.get(account);
-      if (resume && !isRequired && balance && this.own.explains(account, balance)) continue;
+      // The rows of an interrupted run may be all that was ever posted to the account.
+      const isExplained =
+        balance &&
+        ZERO.plus(balance.debitsPosted)
+          .plus(balance.creditsPosted)
+          .equals(known.get(account) ?? 0);
+      if (resume && !isRequired && isExplained) continue;
       const posted = amount.plus(balance?.posted || 0);
       if (balances && closing?.equals(posted)) continue;
       if (balances && closing && (isRequired || openingBalance !== 'none' || overlap?.rest !== 'take'))
@@ -325,9 +381,13 @@ export class CheckedStatement implements CheckedFile {
       return " If the bank has corrected the row, reverse the transfer with its id at that transfer's --effective-time, and import the file again. If the row is another payment, give it another id, as with --set 'id=2026-{COLUMN}'.";
     if (result === 'insufficient_funds' && this.sides.hasDebitAccounts)
       return ' Money that comes in is a debit, so both accounts may need a minimum balance of none.';
-    const lacksOpening = this.openingBalanceRows.length === 0 && this.figures.some(({ opening }) => opening?.gt(0));
+    const lacksOpening = this.rows.before.length === 0 && this.figures.some(({ opening }) => opening?.gt(0));
     return result === 'insufficient_funds' && lacksOpening
       ? ' --opening-balance ACCOUNT books the opening balance.'
       : '';
   }
+}
+
+function describePayment({ id, amount, time, text = '' }: BookedPayment): string {
+  return `transfer ${id} (${formatDecimal(amount)} on ${dateText(time)}, ${JSON.stringify(text.slice(0, 60))})`;
 }

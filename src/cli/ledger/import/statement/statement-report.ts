@@ -9,7 +9,7 @@ import { describeRows, type RowCounts } from '../../../../books/import-files/row
 import { formatDecimal } from '../../../../books/import-files/statement/exact';
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
 import { type PlanEntry } from '../journal/plan-text';
-import { type AccountPlan } from './account-plan';
+import { type AccountBooks } from './account-books';
 import { type AccountSides } from './account-sides';
 
 /** Maximum number of accounts in the report. A journal can have many more accounts than a user would want to read. */
@@ -44,7 +44,7 @@ export interface ImportReport {
 export async function statementReport(
   client: LedgerClient<'return'> | undefined,
   sides: AccountSides,
-  plans: ReadonlyMap<string, AccountPlan | undefined>,
+  plans: ReadonlyMap<string, AccountBooks | undefined>,
   allFigures: readonly AccountFigures[],
   initialNotes: readonly string[],
 ): Promise<ImportReport> {
@@ -72,7 +72,7 @@ export async function statementReport(
     const { account, moneyIn, moneyOut, opening, closing } = each;
     const balance = balances?.get(account)?.posted;
     const plan = plans.get(account);
-    const isUncompared = plans.has(account) && plan?.isCompared !== true;
+    const isUncompared = plans.has(account) && !plan?.history;
     if (closing && balance !== undefined && !closing.equals(balance)) {
       const facts = `${account} holds ${balance}, but the statement closes at ${formatDecimal(closing)}`;
       const cause = isUncompared
