@@ -164,8 +164,6 @@ export interface PastTransfersQuery extends CallerQuery {
   readonly toOffset?: number;
   readonly fromTime?: number;
   readonly toTime?: number;
-  /** Set if `fromTime` only leaves out retired history, so that the opening balance is still that before all transfers. */
-  readonly opensAtZero?: boolean;
   readonly limit: number;
   /** Set for every page after the first: the `asOf` of the first page, and where the previous page ended. */
   readonly after?: { readonly asOf: AsOf; readonly place: ListCursor };
@@ -319,12 +317,32 @@ export interface EquityFlowsResult {
   }[];
 }
 
+/** Asks which moments are the explicit effective time of a transfer that has moved money. */
+export interface DatedMomentsQuery extends CallerQuery {
+  readonly kind: 'datedMoments';
+  readonly ledger: string;
+  /** Only the transfers of the account with this name count. */
+  readonly name?: string;
+  /** Only the transfers with an earlier posting time count. */
+  readonly postedBefore?: number;
+  readonly moments: readonly number[];
+  /** Also asks for the first explicit effective time from this one on, in any ledger. */
+  readonly nextFrom?: number;
+}
+
+export interface DatedMomentsResult {
+  readonly moments: readonly number[];
+  readonly next: number | undefined;
+}
+
 export interface ActivityQuery extends CallerQuery {
   readonly kind: 'activity';
   readonly ledger: string;
   /** The earliest effective time, in microseconds since the Unix epoch. */
   readonly from: number;
   readonly zone: LabelSumsQuery['zone'];
+  /** The transfers that were posted before `postedBefore` and are dated at `writtenAt` count at `start`. */
+  readonly earlierDays?: readonly Readonly<Record<'writtenAt' | 'start' | 'postedBefore', number>>[];
 }
 
 export interface ActivityResult {
@@ -405,6 +423,7 @@ export type HistoryQuery =
   | LabelSumsQuery
   | SumEntriesQuery
   | EquityFlowsQuery
+  | DatedMomentsQuery
   | ActivityQuery
   | LateChangesQuery
   | SearchQuery
@@ -530,6 +549,7 @@ export interface HistoryResults {
   readonly labelSums: LabelSumsResult;
   readonly sumEntries: SumEntriesResult;
   readonly equityFlows: EquityFlowsResult;
+  readonly datedMoments: DatedMomentsResult;
   readonly tree: TreeResult;
 }
 

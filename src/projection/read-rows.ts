@@ -132,14 +132,8 @@ async function executeRead(
   await transaction.query('SET LOCAL search_path = ledger, pg_catalog');
   const checkpoint = await readCheckpoints(transaction, positions);
   if (isUserStatement && isOnServer) await transaction.script(USER_SETTINGS_SQL);
-  const unclearDay = isUserStatement && (await setStatementZone(transaction, { sql, parameters, timeZone }));
-  if (unclearDay) {
-    const advice = `Give a time zone, or write ledger.time_of(account, '${unclearDay}').`;
-    throw new ReadRefusedError(
-      'refused',
-      `The ledgers have different time zones, and ${unclearDay} has none. ${advice}`,
-    );
-  }
+  const problem = isUserStatement && (await setStatementZone(transaction, { sql, parameters, timeZone }));
+  if (problem) throw new ReadRefusedError('refused', problem);
   if (!isUserStatement) await transaction.script(OWN_SETTINGS_SQL);
   if (signal.aborted) throw readCancelledError();
   if (performance.now() >= deadline) throw readTimeoutError(timeoutMs);

@@ -51,6 +51,9 @@ export class RandomBooks {
     ) as [string, string];
     // Whole days put many transfers exactly on the ends of ranges.
     const time = from + random.below((to - from) / 86_400_000_000) * 86_400_000_000;
+    // At the turn of a quarter, a transfer between equity and income would be a closing entry.
+    const isTurn = /-(03-31|06-30|09-30|12-31|(01|04|07|10)-01)T/.test(new Date(time / 1000).toISOString());
+    if (isTurn && [debitAccount, creditAccount].includes('sellers:1')) return this.pay(from, to);
     const cents = 1 + random.below(100_000);
     const transfer = { debitAccount, creditAccount, amount: decimal(cents), ledger: 'EUR', effectiveTime: time };
     const { result } = await this.client.transfer(transfer);

@@ -113,13 +113,16 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
         expect(await client.transaction({ transfers: legs })).toMatchObject({ result: 'ok' });
       }
       const zone = '--time-zone=Pacific/Auckland';
-      await print(`period close --before=${years[1]} ${zone}`);
+      // Some of the random transfers take income to equity at the turn of the year.
+      const accept = '--accept=closing_entries';
+      await print(`period close --before=${years[1]} ${zone} ${accept}`);
       const journal = await print(`export --format=hledger ${zone}`);
       await hledger(journal, 'check --strict ordereddates');
       expect(journal.match(/^\d{4}-\d\d-\d\d (?!closing)/gm)).toHaveLength(sales.length + times.length + 5);
       for (const [from, to] of [years.slice(0, 2), years.slice(1)]) {
         const theirs = async (args: string) => amountsOf(await hledger(journal, `${args} --flat -O csv`));
-        const ours = async (args: string) => amountsOf(await print(`report ${args} --to=${to} ${zone} --output=csv`));
+        const ours = async (args: string) =>
+          amountsOf(await print(`report ${args} --to=${to} ${zone} ${accept} --output=csv`));
         const { 'Net:': netIncome, ...income } = await theirs(`incomestatement -b ${from} -e ${to}`);
         expect(income).toHaveProperty([`${code}:income:0`]);
         expect(await ours(`income --from=${from}`)).toEqual(income);
@@ -265,6 +268,16 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
         ['equity:1', 'expense:1', '100'],
       ],
     ],
+    ['a rest', '2024-12-31', [['income:1', 'equity:1', '400']]],
+    [
+      'a loss and a rest',
+      '2024-12-31',
+      [
+        ['income:1', 'expense:1', '300'],
+        ['equity:1', 'expense:1', '100'],
+      ],
+    ],
+    ['a year that ends in November', '2024-11-30', [['income:1', 'equity:1', '1000']]],
     [
       'new sales on its day',
       '2025-01-01',
@@ -289,12 +302,22 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
     await expect(client.accounting.balanceSheet(code)).rejects.toMatchObject(refusal);
     expect(await client.accounting.previewClose(code, '2025-02-01')).toMatchObject({ closingEntries: 1 });
     await client.accounting.incomeStatement(code, { accept: ['closing_entries'] });
-    await client.accounting.incomeStatement(code, { to: '2024-12-01' });
+    await client.accounting.incomeStatement(code, { to: '2024-11-01' });
     await book('undone', date, ...legs.map(([from, to, amount]): [string, string, string] => [to, from, amount]));
     expect(await client.accounting.incomeStatement(code, { from: '2024-01-01' })).toMatchObject({
       netIncome: '600.00',
     });
     expect(await client.accounting.previewClose(code, '2025-02-01')).not.toHaveProperty('closingEntries');
+  });
+
+  test('a closing entry is dated before the sales of its own day, and a correction is none', async () => {
+    await setChart();
+    await earn('1000', '2024-05-10');
+    await book('correction', '2024-06-10', ['income:1', 'equity:1', '100']);
+    await earn('300', '2024-11-30', { effectiveTime: day('2024-11-30') + 15 * HOUR });
+    expect(await client.accounting.incomeStatement(code)).toMatchObject({ netIncome: '1200.00' });
+    await book('closing', '2024-11-30', ['income:1', 'equity:1', '1200']);
+    await expect(client.accounting.closePeriod(code, '2024-12-01')).rejects.toThrow(`(1: ${code}-closing)`);
   });
 
   test('an import stops at a closing entry, unless it is skipped or accepted', async () => {
@@ -304,7 +327,7 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
       `${code}-${id},${code}:${from},${amount},,${date}\n${code}-${id},${code}:${to},,${amount},${date}\n`;
     const file = join(cluster.folder, `${code}.csv`);
     const entries =
-      entry('1', 'asset:1', 'income:1', '600', '2024-05-10') + entry('2', 'income:1', 'equity:1', '1000', '2024-12-31');
+      entry('1', 'asset:1', 'income:1', '600', '2024-05-10') + entry('2', 'income:1', 'equity:1', '990', '2024-12-31');
     writeFileSync(file, `txn,account,debit,credit,date\n${entries}`);
     const command = `import ${file} --time-zone=UTC --trial-balance=none`;
     expect(await run(`${command} --ledger=${code}`)).toMatchObject({
@@ -315,7 +338,7 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
     expect(await client.accounting.incomeStatement(code)).toMatchObject({ netIncome: '1000.00' });
     await print(`${command} --accept=closing_entries`);
     await print('period close --before=2025-01-01 --accept=closing_entries');
-    expect(await client.accounting.incomeStatement(code, { to: '2025-01-01' })).toMatchObject({ netIncome: '0.00' });
+    expect(await client.accounting.incomeStatement(code, { to: '2025-01-01' })).toMatchObject({ netIncome: '10.00' });
   });
 
   test('a dry run predicts the seal and the refusals, and reports name the accounts outside the chart', async () => {

@@ -37,12 +37,13 @@ interface Books {
   readonly postings: { readonly day: string; readonly name: string; readonly change: number }[];
 }
 
-const BOOKS = Object.entries({ EAST, WEST }).map(([code, zones]): Books => ({
+const booksIn = ([code, zones]: [string, string[]]): Books => ({
   code,
   zone: random.pick(zones),
   names: Object.keys(TYPES).map((kind, i) => nameIn(i % 2, `${code}:${kind}`)),
   postings: [],
-}));
+});
+const BOOKS = Object.entries({ EAST, WEST }).map(booksIn);
 
 let node: ProjectedNode;
 let unused: Projection;
@@ -59,20 +60,22 @@ const nearStartOf = (month: number): number =>
 
 beforeAll(async () => {
   node = await ProjectedNode.start(startInUtc(0) * 1_000);
-  const { client, partitions } = node;
+  const { partitions } = node;
   unused = node.projection;
   node.projection = await Projection.start(partitions, (partition) => ({
     partOffsets: 48,
     retirement: { closes: () => closes, labelsOf: (heirs) => inheritedLabels(partitions.ledger, partition, heirs) },
   }));
-  for (const { code, zone, names } of BOOKS) {
-    await call('ledgers', { code, scale: 0, default_no_min_balance: true, time_zone: zone });
-    await client.accounting.setChart(code, {
-      accounts: Object.values(TYPES).map((type, i) => ({ pattern: names[i]!, type })),
-    });
-    await client.openAccounts(names.map((name) => ({ name, ledger: code })));
-  }
+  for (const books of BOOKS) await open(books, books.zone);
 });
+
+async function open({ code, names }: Books, zone?: string): Promise<void> {
+  await call('ledgers', { code, scale: 0, default_no_min_balance: true, time_zone: zone });
+  await node.client.accounting.setChart(code, {
+    accounts: Object.values(TYPES).map((type, i) => ({ pattern: names[i]!, type })),
+  });
+  await node.client.openAccounts(names.map((name) => ({ name, ledger: code })));
+}
 
 afterAll(async () => {
   const retiring = node.projection;
@@ -223,17 +226,22 @@ const OTHER_READERS: Readers = {
   },
 };
 
-/** @returns the readers that have failed because the month is retired */
-async function askForMonth({ code, zone, names, postings }: Books, month: number): Promise<string[]> {
+/** @returns the readers that have failed for the reason that is allowed */
+async function askForMonth(
+  { code, zone, names, postings }: Books,
+  month: number,
+  reason = /was retired/,
+  readers: Readers = { ...HTTP_READERS, ...OTHER_READERS },
+): Promise<string[]> {
   const question = { code, name: random.pick(names), from: firstOf(month), to: firstOf(month + 1) };
   const before = (end: string): number =>
     sumOf(postings.filter(({ day, name }) => name === question.name && day < end).map(({ change }) => change));
   const [opening, closing] = [before(question.from), before(question.to)];
   const right = { opening, change: closing - opening, closing };
   const refused: string[] = [];
-  for (const [reader, read] of Object.entries({ ...HTTP_READERS, ...OTHER_READERS })) {
+  for (const [reader, read] of Object.entries(readers)) {
     const figures = await read(question).catch((error: Error): Figures => {
-      if (!error.message.includes('was retired')) throw error;
+      if (!reason.test(error.message)) throw error;
       refused.push(reader);
       return {};
     });
@@ -275,4 +283,16 @@ test(`after a retirement, they agree or fail with that reason (${REPEAT})`, asyn
     expect(refused).toContain('statement');
     for (const reader of ['balance', 'totals', 'report', 'close', 'sqlBalance']) expect(refused).not.toContain(reader);
   }
+});
+
+test(`after a change of the zone, all fail if they would divide a day (${REPEAT})`, async () => {
+  const books = booksIn(['LATER', WEST]);
+  const { close: _, ...readers } = { ...HTTP_READERS, ...OTHER_READERS };
+  await open(books);
+  // Each account has a transfer on the first day after the month.
+  for (const [from, to] of [books.names.slice(0, 2), books.names.slice(2)] as [string, string][]) {
+    await call('transfers', { id: `t${requests++}`, from, to, amount: '1', effective_time: firstOf(4) });
+  }
+  await node.client.accounting.setTimeZone(books.code, books.zone);
+  expect(await askForMonth(books, 3, /divided_day/, readers)).toEqual(Object.keys(readers));
 });

@@ -178,11 +178,12 @@ async function compare(path: string, mustAnswer: boolean): Promise<boolean> {
   expect({ path, isRefused: isRefused && mustAnswer }).toEqual({ path, isRefused: false });
   if (isRefused && actual.length === 1) return false;
   const rows = rowsOf(expected).slice(0, isRefused ? rowsOf(actual).length : undefined);
-  expect({ path, rows: rowsOf(actual), ...withoutRows(actual[0]) }).toEqual({
-    path,
-    rows,
-    ...withoutRows(expected[0]),
-  });
+  const figures = withoutRows(expected[0]);
+  if (isRefused && figures['opening']) {
+    const by = /[?&](by=|to=)/.test(path) ? '' : '&by=posting';
+    figures['opening'] = (await pagesOf(whole, `${path}${by}&from=${horizonText(horizon())}`))[0]!['opening'];
+  }
+  expect({ path, rows: rowsOf(actual), ...withoutRows(actual[0]) }).toEqual({ path, rows, ...figures });
   return !isRefused;
 }
 
@@ -343,7 +344,7 @@ test('most of the retired rows are gone, and verify accepts the rest', async () 
 test('every retired period still has its proofs, and an idle account its balance', async () => {
   for (const { before } of closes) await compare(`accounts/${IDLE}/balance/proof?close=${horizonText(before)}`, true);
   const [page, error] = await pagesOf(retiring, `accounts/${IDLE}/statement?newest_first=true`);
-  expect(page).toMatchObject({ entries: [], opening: { posted: '0' }, closing: { posted: '100' } });
+  expect(page).toMatchObject({ entries: [], opening: { posted: '100' }, closing: { posted: '100' } });
   expect(page).toMatchObject({ retired_before: horizon() });
   expect(error).toMatchObject({ code: 'history_retired', message: expect.stringContaining(horizonText(horizon())) });
   const [, title, file] = /See "(.*)" in (docs\/\S+\.md)/.exec(String(error?.['message'])) ?? [];

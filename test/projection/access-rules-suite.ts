@@ -203,18 +203,19 @@ describe('access rules', () => {
         `ALTER FUNCTION ${name} SECURITY DEFINER SET search_path = ledger, "o'ther" SET work_mem = '8MB'`,
       );
     for (const partition of partitions) await migrate(partition, OLD_STEPS);
-    for (const name of ['ledger_0.balance_at', 'ledger_0.offset_at']) await define(name);
-    const defined = await settingsOf('ledger_0.balance_at');
+    for (const name of ['ledger_0.balance_at(text, timestamptz)', 'ledger_0.offset_at']) await define(name);
+    const defined = await settingsOf('ledger_0.balance_at(text, timestamptz)');
     expect(defined).toEqual(['t', expect.stringContaining('search_path=ledger, ')]);
     for (const partition of partitions) await migrate(partition);
     await createUnionViews(database, 2);
-    expect(await settingsOf('ledger_0.balance_at')).toEqual(defined);
+    expect(await settingsOf('ledger_0.balance_at(text, timestamptz)')).toEqual(defined);
     expect(await settingsOf('ledger.offset_at')).toEqual(['f', null]);
 
-    for (const name of ['ledger.balance_at', 'ledger.balance_before(text, timestamptz)']) await define(name);
+    for (const name of ['ledger.balance_at(text, timestamptz)', 'ledger.balance_before(text, timestamptz)'])
+      await define(name);
     await database.script(`COMMENT ON SCHEMA ledger IS 'All partitions of the ledger, version 16'`);
     await createUnionViews(database, 2);
-    for (const name of ['ledger.balance_at', 'ledger.balance_before(text, timestamptz)'])
+    for (const name of ['ledger.balance_at(text, timestamptz)', 'ledger.balance_before(text, timestamptz)'])
       expect(await settingsOf(name)).toEqual(defined);
   });
 

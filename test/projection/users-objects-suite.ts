@@ -111,7 +111,7 @@ describe("users' objects", () => {
                       UNION ALL SELECT proname FROM pg_proc WHERE pronamespace = 'ledger'::regnamespace ORDER BY 1`;
     const objects = await valuesOf(objectsSql);
     await database.script(
-      'DROP TABLE ledger.holds CASCADE; DROP INDEX ledger.accounts_opened; DROP FUNCTION ledger.balance_at',
+      'DROP TABLE ledger.holds CASCADE; DROP INDEX ledger.accounts_opened; DROP FUNCTION ledger.balance_at(text, timestamptz)',
     );
     const longer = historyOf('ann', 'bob', 'cy', 'dan');
     await rebuildFrom(longer);

@@ -81,7 +81,7 @@ function rangesAndSql(): void {
       (SELECT posted FROM balance_at('fees', '2024-06-02T00:00Z')),
       (SELECT posted FROM daily_balances('fees', '2024-06-01', '2024-06-02')),
       (SELECT posted FROM posting_balance_before('fees', '2024-06-02')),
-      (SELECT posted FROM posting_balance_at('fees', '2200-01-01')),
+      (SELECT posted FROM posting_balance_at('fees', '2200-01-01T00:00Z')),
       (SELECT posted FROM daily_balances('fees', '2024-06-01', '2024-06-02', by_time => 'posting'))`);
     expect(rows).toEqual([
       [expect.stringMatching(/^\(0(\.00)?,9\.00,,,9\.00,\)$/), '9.00', '9.00', null, '9.00', '0.00'],

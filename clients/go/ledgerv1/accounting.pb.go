@@ -2640,8 +2640,8 @@ type ClosePeriodRequest struct {
 	Before int64                  `protobuf:"varint,2,opt,name=before,proto3" json:"before,omitempty"`
 	// Give this instead of `before` for a dry run, which needs the projection and permission to read the whole ledger.
 	DryRunBefore int64 `protobuf:"varint,3,opt,name=dry_run_before,json=dryRunBefore,proto3" json:"dry_run_before,omitempty"`
-	// The close is refused with BOOKS_INCOMPLETE if the dry run counts "uncovered_accounts", "unswept_grants" or
-	// "closing_entries", unless they are named here.
+	// The close is refused with BOOKS_INCOMPLETE if the dry run counts "uncovered_accounts", "unswept_grants",
+	// "closing_entries" or "divided_day", unless they are named here.
 	Accept        []string `protobuf:"bytes,4,rep,name=accept,proto3" json:"accept,omitempty"` // rules: any
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2718,8 +2718,10 @@ type ClosePreview struct {
 	UnsweptGrants *uint64 `protobuf:"varint,5,opt,name=unswept_grants,json=unsweptGrants,proto3,oneof" json:"unswept_grants,omitempty"`
 	// The entries of the period that empty the income accounts into equity. Not set if there are none.
 	ClosingEntries *uint64 `protobuf:"varint,6,opt,name=closing_entries,json=closingEntries,proto3,oneof" json:"closing_entries,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// 1 if the end divides a day that was given in another time zone. Not set otherwise.
+	DividedDay    *uint64 `protobuf:"varint,7,opt,name=divided_day,json=dividedDay,proto3,oneof" json:"divided_day,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ClosePreview) Reset() {
@@ -2790,6 +2792,13 @@ func (x *ClosePreview) GetUnsweptGrants() uint64 {
 func (x *ClosePreview) GetClosingEntries() uint64 {
 	if x != nil && x.ClosingEntries != nil {
 		return *x.ClosingEntries
+	}
+	return 0
+}
+
+func (x *ClosePreview) GetDividedDay() uint64 {
+	if x != nil && x.DividedDay != nil {
+		return *x.DividedDay
 	}
 	return 0
 }
@@ -4976,16 +4985,19 @@ const file_ledger_v1_accounting_proto_rawDesc = "" +
 	"\x06ledger\x18\x01 \x01(\tR\x06ledger\x12\x16\n" +
 	"\x06before\x18\x02 \x01(\x03R\x06before\x12$\n" +
 	"\x0edry_run_before\x18\x03 \x01(\x03R\fdryRunBefore\x12\x16\n" +
-	"\x06accept\x18\x04 \x03(\tR\x06accept\"\xaf\x02\n" +
+	"\x06accept\x18\x04 \x03(\tR\x06accept\"\xe5\x02\n" +
 	"\fClosePreview\x12%\n" +
 	"\x0ealready_closed\x18\x01 \x01(\bR\ralreadyClosed\x12\x1a\n" +
 	"\baccounts\x18\x02 \x01(\x04R\baccounts\x12-\n" +
 	"\x12uncovered_accounts\x18\x03 \x01(\x04R\x11uncoveredAccounts\x12,\n" +
 	"\x06totals\x18\x04 \x03(\v2\x14.ledger.v1.TypeTotalR\x06totals\x12*\n" +
 	"\x0eunswept_grants\x18\x05 \x01(\x04H\x00R\runsweptGrants\x88\x01\x01\x12,\n" +
-	"\x0fclosing_entries\x18\x06 \x01(\x04H\x01R\x0eclosingEntries\x88\x01\x01B\x11\n" +
+	"\x0fclosing_entries\x18\x06 \x01(\x04H\x01R\x0eclosingEntries\x88\x01\x01\x12$\n" +
+	"\vdivided_day\x18\a \x01(\x04H\x02R\n" +
+	"dividedDay\x88\x01\x01B\x11\n" +
 	"\x0f_unswept_grantsB\x12\n" +
-	"\x10_closing_entries\"\xf9\x01\n" +
+	"\x10_closing_entriesB\x0e\n" +
+	"\f_divided_day\"\xf9\x01\n" +
 	"\n" +
 	"SignedSeal\x12\x1d\n" +
 	"\n" +

@@ -190,12 +190,13 @@ function sealToWire({ clusterId, nodeId, totalsHash, ...seal }: SignedSeal): wir
 }
 
 function previewToWire(preview: ClosePreview): wire.ClosePreviewOut {
-  const { unswept_grants: unswept, closing_entries: closing, totals, ...counts } = preview;
+  const { unswept_grants: unswept, closing_entries: closing, divided_day: divided, totals, ...counts } = preview;
   return {
     ...counts,
     totals: totalsToWire(totals),
     ...(unswept > 0 && { unswept_grants: unswept }),
     ...(closing > 0 && { closing_entries: closing }),
+    ...(divided > 0 && { divided_day: divided }),
   };
 }
 

@@ -61,7 +61,8 @@ export async function* scanTransfers(
     const query = checkTransferQuery(ledger, { ...NO_FILTER, by: 'effective', ...filter, pageToken }, DEFAULT_LIMITS);
     // This node answers every page, so its projection already has what the first page has waited for.
     const level: Consistency = pageToken === '' ? consistency : { level: 'STALE', maxStalenessMs: 0 };
-    const page = await withRetries(context, () => readTransferPage(ledger, query, () => level, context));
+    // A job checks the ends of its own days, and also reads beyond them.
+    const page = await withRetries(context, () => readTransferPage(ledger, query, () => level, context, true));
     yield { transfers: page.answer.transfers, reached: page.answer.next?.time };
     pageToken = page.nextPageToken;
   } while (pageToken !== '');

@@ -2,6 +2,7 @@
 import { type Consistency } from '../../group/node-port';
 import { DAY_MICROS } from '../../text/calendar';
 import { checkedZone, fiscalYearStart } from '../../service/accounting/calendar';
+import { requireOwnPeriods, writtenStartOf } from '../../service/accounting/divided-days';
 import { existingLedger } from '../../service/accounting/ledger-lookup';
 import { authorizeNames } from '../../service/accounting/readable-names';
 import { type Report } from '../../service/accounting/report-rows';
@@ -41,7 +42,7 @@ export async function* exportJournal(node: Backend, request: JournalRequest, cal
     throw invalid('from', 'FILTER_INVALID', '"from" is later than "to".');
   const timeZone =
     request.timeZone || (await zoneOfRequest(node.ledger, { ledgers: [code] }, context, request.consistency));
-  const yearStart = yearStartOf({ ...request, timeZone });
+  const firstDay = yearStartOf({ ...request, timeZone });
   const { value: setup, position } = await readAt(node.ledger, request.consistency, context.budget, (reader) => ({
     format,
     code,
@@ -50,6 +51,11 @@ export async function* exportJournal(node: Backend, request: JournalRequest, cal
     chart: chartOfRange(reader.books(code), to).chart?.entries ?? [],
   }));
   const consistency = atLeast(position.token);
+  const scope = { code, consistency: request.consistency };
+  await withRetries(context, () =>
+    requireOwnPeriods(node.ledger, scope, { from, to, timeZone, period: 'day' }, context),
+  );
+  const yearStart = await withRetries(context, () => writtenStartOf(node.ledger, scope, firstDay, context));
   const trialBalance = (end: number | undefined): Promise<Report | undefined> =>
     trialBalanceAt(node, { ledger: code, to: end, consistency }, context);
   const opening = from === undefined ? undefined : await trialBalance(from);

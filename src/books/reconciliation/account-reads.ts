@@ -9,6 +9,7 @@ import { type PastBalanceQuery, type PastTransfer } from '../../partitions/histo
 import { type Ledger } from '../../partitions/ledger';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
 import { bankDaysLabel, DISTANT_LABEL, reconciledLabel } from '../../security/permissions/reconciled-label';
+import { requireOwnDays } from '../../service/accounting/divided-days';
 import { readHistory } from '../../service/history/history-reads';
 import { type PageFilter, scanTransfers, type ScannedPage, withRetries } from '../jobs/history-pages';
 import { type Job, type JobContext } from '../jobs/job';
@@ -52,12 +53,13 @@ interface Search {
 export async function readAccount(
   ledger: Ledger,
   job: Calls,
-  { name, handle, scale }: ReconciledAccount & { readonly handle: number },
+  { name, handle, scale, ledger: code }: ReconciledAccount & { readonly handle: number },
   range: StatementRange,
   context: JobContext,
   limits = LIMITS,
 ): Promise<Omit<CompareOptions, 'days' | 'sides'>> {
   const { start, end } = range;
+  await requireOwnDays(ledger, { code, account: name, consistency: LINEARIZABLE }, [start, end], context);
   const matched = { key: reconciledLabel(name), isMatched: true };
   const allPages: Pages = (filter) =>
     scanTransfers(ledger, { pageSize: limits.pageSize, ...filter, account: name }, LINEARIZABLE, context);

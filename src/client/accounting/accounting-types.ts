@@ -304,6 +304,8 @@ export interface ClosePreview {
   readonly unsweptGrants?: number;
   /** How many entries of the period empty the income accounts into equity. Omitted if there are none. */
   readonly closingEntries?: number;
+  /** 1 if the end divides a day that was given in another time zone. Omitted otherwise. */
+  readonly dividedDay?: number;
 }
 
 export interface ClosedPeriod {

@@ -65,6 +65,7 @@ const CLOSE_CAUSES = [
   'uncovered_accounts',
   'unswept_grants',
   'closing_entries',
+  'divided_day',
 ] as const satisfies (keyof ClosePreview)[];
 type CloseCause = (typeof CLOSE_CAUSES)[number];
 
@@ -72,6 +73,7 @@ const ACCEPTANCES: Readonly<Record<CloseCause, string>> = {
   uncovered_accounts: 'Close it even with accounts outside the chart',
   unswept_grants: 'Close it even with grants that are not swept',
   closing_entries: 'Close it even with a closing entry, which makes the profit zero',
+  divided_day: 'Close it even with transfers that are dated the next day',
 };
 
 function Accept({ cause }: { cause: CloseCause }) {
@@ -114,6 +116,12 @@ function Preview({ preview }: Pick<Review, 'preview'>) {
         </Notice>
       )}
       {preview.unswept_grants > 0 && !isClosed && <UnsweptGrants preview={preview} />}
+      {preview.divided_day > 0 && (
+        <Notice tone="warning">
+          Transfers of the next day were dated in another time zone, and would be sealed into this period. Show that
+          zone in the console, and then close the period.
+        </Notice>
+      )}
       {CLOSE_CAUSES.map((cause) => preview[cause] > 0 && !isClosed && <Accept key={cause} cause={cause} />)}
     </>
   );

@@ -28,8 +28,8 @@ export const ACCOUNTING_REASONS = {
   ],
   BOOKS_INCOMPLETE: [
     'FAILED_PRECONDITION',
-    'The close or the report would have a wrong profit, because accounts are outside the chart, expired grants have not been swept, or a closing entry has emptied the income accounts.',
-    'Complete the chart, run `ledger sweep` and reverse the entry, or name the causes in `accept`.',
+    'The close or the report would have a wrong profit, because accounts are outside the chart, expired grants have not been swept, or a closing entry has emptied the income accounts. Any read by effective time also fails if its end divides a day that was written in an earlier time zone.',
+    'Complete the chart, run `ledger sweep`, reverse the entry, or use the zone that the message names. A close or a report can also name the causes in `accept`.',
   ],
   PERIOD_NOT_FOUND: [
     'NOT_FOUND',

@@ -8,20 +8,29 @@ import { type Parameters } from './sql-parameters';
 /** Maximum number of recent records that the query reads, so that its cost does not grow with the load. */
 const MAX_ACTIVITY_RECORDS = 250_000;
 
-const TIME_SQL = 'coalesce(t.effective_time, t.time)';
+function timeSql({ earlierDays = [] }: ActivityQuery, values: Parameters): string {
+  const cases = [...Map.groupBy(earlierDays, (day) => day.postedBefore)].map(([postedBefore, days]) => {
+    const timesSql = (field: 'writtenAt' | 'start'): string =>
+      `${values.text(`{${days.map((day) => new Date(day[field] / 1000).toISOString()).join()}}`)}::timestamptz[]`;
+    return `CASE WHEN t.time < ${values.time(postedBefore)}
+                 THEN (SELECT ${timesSql('start')})[array_position((SELECT ${timesSql('writtenAt')}), t.effective_time)] END`;
+  });
+  return `coalesce(${[...cases, 't.effective_time', 't.time'].join(', ')})`;
+}
 
 /**
  * The activity query. A cross-partition transfer is counted in its payer's partition. A refusal is counted even if the
  * refused transfer's ledger was not known.
  */
-function activitySql({ ledger, from, zone }: ActivityQuery, group: number, values: Parameters): string {
-  const [ledgerSql, fromSql] = [values.text(ledger), values.time(from)];
+function activitySql(query: ActivityQuery, group: number, values: Parameters): string {
+  const { ledger, from, zone } = query;
+  const [ledgerSql, fromSql, countedAt] = [values.text(ledger), values.time(from), timeSql(query, values)];
   const firstOffsetSql = `(SELECT log_offset - ${MAX_ACTIVITY_RECORDS} FROM ledger.checkpoint WHERE partition = ${group})`;
   return `
 SELECT 'day' AS part, to_char(day, 'YYYY-MM-DD') AS day, result, count(*)::text AS count, sum(amount_moved)::text AS amount
-  FROM (SELECT ${localTimeSql(TIME_SQL, zone, values)}::date AS day, t.result, t.amount_moved
+  FROM (SELECT ${localTimeSql(countedAt, zone, values)}::date AS day, t.result, t.amount_moved
           FROM ledger.transfers t
-         WHERE t.partition = ${group} AND t.log_offset > ${firstOffsetSql} AND coalesce(t.effective_time, t.time) >= ${fromSql}
+         WHERE t.partition = ${group} AND t.log_offset > ${firstOffsetSql} AND ${countedAt} >= ${fromSql}
            AND coalesce(t.ledger, (SELECT a.ledger FROM ledger.accounts a
                                     WHERE a.handle = coalesce(t.debit_account, t.credit_account))) = ${ledgerSql}
            AND t.kind <> 'crossing' AND NOT starts_with(t.kind, 'arrival_')

@@ -51,6 +51,7 @@ async function isKept(partition: Partition, query: HistoryQuery, horizon: Horizo
       return hasTransfersFrom(horizon, query.from);
     case 'eventRecords':
     case 'lateChanges':
+    case 'datedMoments':
     case 'balance':
     case 'tree':
     case 'search':

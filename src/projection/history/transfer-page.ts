@@ -431,7 +431,7 @@ async function readRangeBalances(
   if (by === 'posting' && !sortsShifted) {
     const atOffset = (offset: number): Promise<HistoricalBalance | undefined> =>
       balanceByPosting(database, group, account, { offset }, upperBound);
-    const isWhole = start < 0 || query.opensAtZero;
+    const isWhole = start < 0;
     const [atStart, closing] = await Promise.all([
       isWhole ? undefined : atOffset(start),
       atOffset(Math.max(start, until ?? upperBound)),
@@ -444,7 +444,7 @@ async function readRangeBalances(
     database,
     { group, account, by, visible: upperBound },
     [
-      { time: query.opensAtZero ? 0 : fromTime, offset: -1 },
+      { time: fromTime, offset: -1 },
       { time: Math.max(fromTime, toTime), offset: last },
       // In a newest-first list, the starting balance must exclude the last transfer of the previous page.
       ...(after ? [{ ...after.place, offset: after.place.offset - (newestFirst ? 1 : 0) }] : []),

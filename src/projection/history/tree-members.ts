@@ -123,7 +123,7 @@ async function totalsAtOffset(
 export async function readTreeBalances(
   partition: Partition,
   { scale }: AccountTree,
-  { by, fromTime, toTime, opensAtZero }: PastTransfersQuery,
+  { by, fromTime, toTime }: PastTransfersQuery,
   { members = [], visible, sortsShifted, start, until = Infinity }: QueryRange,
 ): Promise<Record<'opening' | 'closing', PastBalance>> {
   const atOffset = (offset: number): Promise<StoredTotals[]> =>
@@ -137,8 +137,8 @@ export async function readTreeBalances(
   };
   const [opening, closing] = await Promise.all(
     by === 'posting' && !sortsShifted
-      ? [atOffset(opensAtZero ? -1 : start), atOffset(Math.max(start, until))]
-      : [before(opensAtZero ? 0 : (fromTime ?? 0)), before(Math.max(fromTime ?? 0, toTime ?? INFINITE_TIME))],
+      ? [atOffset(start), atOffset(Math.max(start, until))]
+      : [before(fromTime ?? 0), before(Math.max(fromTime ?? 0, toTime ?? INFINITE_TIME))],
   );
   return { opening: sumOfTotals(opening, scale, by), closing: sumOfTotals(closing, scale, by) };
 }

@@ -53,15 +53,16 @@ export class AccountRows {
     ledgers.numericOrNull(defaultMaxBalance, scale);
     ledgers.timestamptz(time);
     ledgers.int8(offset);
-    if (command.timeZone !== undefined) this.addTimeZone(code, command.timeZone, offset);
+    if (command.timeZone !== undefined) this.addTimeZone(code, command.timeZone, { offset, time });
   }
 
-  addTimeZone(code: string, name: string, offset: number): void {
+  addTimeZone(code: string, name: string, { offset, time }: Pick<RecordContext, 'offset' | 'time'>): void {
     const { timeZones } = this.rows;
     timeZones.row();
     timeZones.int8(offset);
     timeZones.ascii(code);
     timeZones.ascii(name);
+    timeZones.timestamptz(time);
   }
 
   /**

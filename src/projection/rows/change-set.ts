@@ -348,7 +348,7 @@ export class ChangeSet {
         if (succeeded) this.accountRows.addChart(command, context);
         break;
       case 'set_time_zone':
-        if (succeeded) this.accountRows.addTimeZone(command.ledger, command.timeZone, context.offset);
+        if (succeeded) this.accountRows.addTimeZone(command.ledger, command.timeZone, context);
         break;
       case 'create_ledger':
         if (succeeded) this.accountRows.addLedger(command, outcome.ledgerNumber, context);

@@ -148,7 +148,7 @@ export const COLUMNS = {
   rounds: ['log_offset', 'time', 'positions'],
   callers: ['partition', 'last_offset', 'first_offset', 'subject'],
   charts: ['log_offset', 'ledger', 'command'],
-  time_zones: ['log_offset', 'ledger', 'time_zone'],
+  time_zones: ['log_offset', 'ledger', 'time_zone', 'since'],
   malformed_records: ['partition', 'log_offset', 'time', 'bytes'],
   crossings: [
     'partition',

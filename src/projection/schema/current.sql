@@ -227,7 +227,8 @@ CREATE TABLE ledger.shifted_records (
 CREATE TABLE ledger.time_zones (
   log_offset bigint NOT NULL,
   ledger text COLLATE "C" NOT NULL,
-  time_zone text COLLATE "C" NOT NULL
+  time_zone text COLLATE "C" NOT NULL,
+  since timestamp with time zone NOT NULL
 );
 
 CREATE TABLE ledger.transfers (
@@ -1254,6 +1255,26 @@ CREATE VIEW ledger.transfer_history AS
      LEFT JOIN ledger.holds h ON h.partition = t.partition AND h.number = t.hold
   WHERE t.kind <> 'crossing'::text AND NOT starts_with(t.kind, 'arrival_'::text) AND ( SELECT ledger.has_all_parts() AS has_all_parts) AND ( SELECT ledger.require_whole_history(ledger.retired_before(), 'transfer_history'::text) AS require_whole_history);
 
+CREATE OR REPLACE FUNCTION ledger.balance_at(account_name text, moment date)
+ RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT ledger.require_whole_day(coalesce(account_name, ''), ledger.time_of(account_name, to_char(moment::timestamp, 'YYYY-MM-DD')) + interval '1 microsecond')
+   WHERE strpos(to_char(moment::timestamp, 'YYYY-MM-DD'), '23:59') > 0;
+  SELECT * FROM ledger.balance_at(account_name, ledger.time_of(account_name, ledger.require_moment(to_char(moment::timestamp, 'YYYY-MM-DD'), 'balance_before')))
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.balance_at(account_name text, moment text)
+ RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT ledger.require_whole_day(coalesce(account_name, ''), ledger.time_of(account_name, moment) + interval '1 microsecond')
+   WHERE strpos(moment, '23:59') > 0;
+  SELECT * FROM ledger.balance_at(account_name, ledger.time_of(account_name, ledger.require_moment(moment, 'balance_before')))
+$function$;
+
 CREATE OR REPLACE FUNCTION ledger.balance_at(account_name text, moment timestamp with time zone)
  RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
  LANGUAGE sql
@@ -1264,6 +1285,16 @@ AS $function$
          ledger.dated_totals_until(a.handle, true, moment) counted, ledger.dated_totals_until(a.handle, false, moment) recorded,
          LATERAL (SELECT b.debits_posted + counted.debits - recorded.debits, b.credits_posted + counted.credits - recorded.credits) t (debits, credits)
    WHERE a.name = account_name AND (a.opened_at <= moment OR t.debits + t.credits > 0)
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.balance_at(account_name text, moment timestamp without time zone)
+ RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT ledger.require_whole_day(coalesce(account_name, ''), ledger.time_of(account_name, to_char(moment, 'YYYY-MM-DD HH24:MI:SS.US')) + interval '1 microsecond')
+   WHERE strpos(to_char(moment, 'YYYY-MM-DD HH24:MI:SS.US'), '23:59') > 0;
+  SELECT * FROM ledger.balance_at(account_name, ledger.time_of(account_name, ledger.require_moment(to_char(moment, 'YYYY-MM-DD HH24:MI:SS.US'), 'balance_before')))
 $function$;
 
 CREATE OR REPLACE FUNCTION ledger.balance_at_offset(of_account bigint, at_offset bigint)
@@ -1325,6 +1356,7 @@ CREATE OR REPLACE FUNCTION ledger.balance_before(account_name text, moment times
  STABLE PARALLEL SAFE ROWS 1
 AS $function$
 BEGIN
+  PERFORM ledger.require_whole_day(coalesce(account_name, ''), moment);
   RETURN QUERY SELECT * FROM ledger.balance_at(account_name, moment - interval '1 microsecond');
 END
 $function$;
@@ -1450,6 +1482,40 @@ AS $function$
        AND t.at >= date_trunc('hour', moment, 'UTC0') AND t.at <= moment) p
 $function$;
 
+CREATE OR REPLACE FUNCTION ledger.earlier_time_zones()
+ RETURNS TABLE(code text, earlier text, present text, until timestamp with time zone)
+ LANGUAGE plpgsql
+ STABLE PARALLEL SAFE STRICT ROWS 1
+AS $function$
+BEGIN
+  RETURN QUERY SELECT z.ledger::text COLLATE "default", z.earlier COLLATE "default", z.present COLLATE "default", z.since FROM (
+    SELECT t.ledger, t.since, lag(t.time_zone, 1, 'UTC') OVER (PARTITION BY t.ledger ORDER BY t.log_offset) AS earlier,
+           first_value(t.time_zone) OVER (PARTITION BY t.ledger ORDER BY t.log_offset DESC) AS present
+      FROM ledger.time_zones t) z JOIN ledger.ledgers l ON l.code = z.ledger
+   WHERE z.earlier <> z.present AND z.since > l.created_at;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.effective_balance(account_name text, moment date)
+ RETURNS numeric
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT ledger.require_whole_day(coalesce(account_name, ''), ledger.time_of(account_name, to_char(moment::timestamp, 'YYYY-MM-DD')) + interval '1 microsecond')
+   WHERE strpos(to_char(moment::timestamp, 'YYYY-MM-DD'), '23:59') > 0;
+  SELECT * FROM ledger.effective_balance(account_name, ledger.time_of(account_name, ledger.require_moment(to_char(moment::timestamp, 'YYYY-MM-DD'), 'effective_balance_before')))
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.effective_balance(account_name text, moment text)
+ RETURNS numeric
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT ledger.require_whole_day(coalesce(account_name, ''), ledger.time_of(account_name, moment) + interval '1 microsecond')
+   WHERE strpos(moment, '23:59') > 0;
+  SELECT * FROM ledger.effective_balance(account_name, ledger.time_of(account_name, ledger.require_moment(moment, 'effective_balance_before')))
+$function$;
+
 CREATE OR REPLACE FUNCTION ledger.effective_balance(account_name text, moment timestamp with time zone)
  RETURNS numeric
  LANGUAGE sql
@@ -1457,6 +1523,16 @@ CREATE OR REPLACE FUNCTION ledger.effective_balance(account_name text, moment ti
 AS $function$
   SELECT b.credits_posted - b.debits_posted + ledger.dated_sum(a.handle, true, moment) - ledger.dated_sum(a.handle, false, moment)
     FROM ledger.accounts a, ledger.totals_at(a.handle, moment, 9007199254740991, ledger.offset_at(moment, 0), 9007199254740991, true) b WHERE a.name = account_name
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.effective_balance(account_name text, moment timestamp without time zone)
+ RETURNS numeric
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT ledger.require_whole_day(coalesce(account_name, ''), ledger.time_of(account_name, to_char(moment, 'YYYY-MM-DD HH24:MI:SS.US')) + interval '1 microsecond')
+   WHERE strpos(to_char(moment, 'YYYY-MM-DD HH24:MI:SS.US'), '23:59') > 0;
+  SELECT * FROM ledger.effective_balance(account_name, ledger.time_of(account_name, ledger.require_moment(to_char(moment, 'YYYY-MM-DD HH24:MI:SS.US'), 'effective_balance_before')))
 $function$;
 
 CREATE OR REPLACE FUNCTION ledger.effective_balance_before(account_name text, moment date)
@@ -1481,6 +1557,7 @@ CREATE OR REPLACE FUNCTION ledger.effective_balance_before(account_name text, mo
  STABLE PARALLEL SAFE
 AS $function$
 BEGIN
+  PERFORM ledger.require_whole_day(coalesce(account_name, ''), moment);
   RETURN ledger.effective_balance(account_name, moment - interval '1 microsecond');
 END
 $function$;
@@ -1521,6 +1598,22 @@ AS $function$
    WHERE ledger.require_history(moment)
 $function$;
 
+CREATE OR REPLACE FUNCTION ledger.posting_balance_at(account_name text, moment date)
+ RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT * FROM ledger.posting_balance_at(account_name, ledger.time_of(account_name, ledger.require_moment(to_char(moment::timestamp, 'YYYY-MM-DD'), 'posting_balance_before')))
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.posting_balance_at(account_name text, moment text)
+ RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT * FROM ledger.posting_balance_at(account_name, ledger.time_of(account_name, ledger.require_moment(moment, 'posting_balance_before')))
+$function$;
+
 CREATE OR REPLACE FUNCTION ledger.posting_balance_at(account_name text, moment timestamp with time zone)
  RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
  LANGUAGE sql
@@ -1529,6 +1622,14 @@ AS $function$
   SELECT b.debits_posted, b.credits_posted, b.debits_pending, b.credits_pending, b.credits_posted - b.debits_posted, b.as_of_offset
     FROM ledger.accounts a, ledger.totals_at(a.handle, moment, 9007199254740991, ledger.offset_at(moment, 0), 9007199254740991, false) b
    WHERE a.name = account_name AND (a.opened_at <= moment OR b.debits_posted + b.credits_posted + b.debits_pending + b.credits_pending > 0)
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.posting_balance_at(account_name text, moment timestamp without time zone)
+ RETURNS TABLE(debits_posted numeric, credits_posted numeric, debits_pending numeric, credits_pending numeric, posted numeric, as_of_offset bigint)
+ LANGUAGE sql
+ STABLE PARALLEL SAFE
+AS $function$
+  SELECT * FROM ledger.posting_balance_at(account_name, ledger.time_of(account_name, ledger.require_moment(to_char(moment, 'YYYY-MM-DD HH24:MI:SS.US'), 'posting_balance_before')))
 $function$;
 
 CREATE OR REPLACE FUNCTION ledger.posting_balance_before(account_name text, moment date)
@@ -1590,6 +1691,20 @@ BEGIN
 END
 $function$;
 
+CREATE OR REPLACE FUNCTION ledger.require_moment(local_time text, instead text)
+ RETURNS text
+ LANGUAGE plpgsql
+ STABLE PARALLEL SAFE STRICT
+AS $function$
+BEGIN
+  IF btrim(local_time) ~* '^([0-9]{4}[-/]?[0-9]{1,2}[-/]?[0-9]{1,2}|today|yesterday|tomorrow)$' THEN
+    RAISE EXCEPTION '% is a whole day, not a moment. For the end of that day, call ledger.% with ''%''',
+      local_time, instead, to_char(local_time::timestamp + interval '1 day', 'YYYY-MM-DD') USING ERRCODE = 'invalid_parameter_value';
+  END IF;
+  RETURN local_time;
+END
+$function$;
+
 CREATE OR REPLACE FUNCTION ledger.require_part(name text)
  RETURNS void
  LANGUAGE plpgsql
@@ -1606,6 +1721,43 @@ BEGIN
         USING ERRCODE = 'serialization_failure';
     END IF;
   END IF;
+END
+$function$;
+
+CREATE OR REPLACE FUNCTION ledger.require_whole_day(account_name text, moment timestamp with time zone)
+ RETURNS void
+ LANGUAGE plpgsql
+ STABLE PARALLEL SAFE
+AS $function$
+DECLARE
+  z record;
+  owner record;
+  today timestamp;
+  written timestamptz;
+BEGIN
+  FOR z IN SELECT * FROM ledger.earlier_time_zones() WHERE isfinite(moment) LOOP
+    SELECT a.handle, a.ledger INTO owner FROM ledger.accounts a WHERE a.name = account_name COLLATE "C";
+    CONTINUE WHEN account_name IS NOT NULL AND owner.ledger IS DISTINCT FROM z.code COLLATE "C";
+    -- Postgres counts an offset towards the west.
+    today := date_trunc('day', (moment + interval '1 minute')
+      AT TIME ZONE CASE WHEN z.present ~ '^[+-]' THEN '<OWN>' || translate(z.present, '+-', '-+') WHEN z.present = 'UTC' THEN 'UTC0' ELSE z.present END);
+    CONTINUE WHEN ledger.time_in_zone(today, z.present) < moment
+               OR ledger.time_in_zone(today, z.present) = moment + interval '1 microsecond';
+    FOR n IN -1..1 LOOP
+      written := ledger.time_in_zone(today + n * interval '1 day', z.earlier);
+      CONTINUE WHEN (written < moment) = (n < 0);
+      PERFORM FROM ledger.transfers t
+        WHERE t.effective_time = written
+          AND (t.ledger = z.code COLLATE "C" AND t.result = 'ok' AND t.amount_moved > 0 AND t.time < z.until
+               AND (account_name IS NULL OR owner.handle IN (t.debit_account, t.credit_account))) IS TRUE
+        ORDER BY t.effective_time, t.log_offset LIMIT 1;
+      IF FOUND THEN
+        RAISE EXCEPTION 'divided_day: transfers are dated % in the time zone %, which the ledger % had then, and would count on another day in %. Give that zone, or write ledger.time_in_zone(''%'', ''%'')',
+          to_char(today + n * interval '1 day', 'YYYY-MM-DD'), z.earlier, z.code, z.present, to_char(today, 'YYYY-MM-DD'), z.earlier
+          USING ERRCODE = 'LN003';
+      END IF;
+    END LOOP;
+  END LOOP;
 END
 $function$;
 

@@ -6,7 +6,8 @@
 import { type Database, FULL_SCAN_TIMEOUT_MS, type Transaction } from '../database';
 import { appliedVersion, SCHEMA_LOCK_SQL } from './migrate';
 import { SCHEMA_VERSION } from './schema';
-import { effectiveTotalsSql } from './migrations/effective-default';
+import { effectiveTotalsSql, MOMENT_OVERLOADS_SQL } from './migrations/effective-default';
+import { DAY_CHECKS_SQL } from './migrations/time-zones';
 import { balanceAtMomentSql, effectiveBalanceSql } from './migrations/shifted-records';
 import { eventsViewsSql, isWholeSql, KEPT_VIEW_PREFIX, keptViewsSql } from './migrations/kept-views';
 import { keepingAccessRules, runViewsAsCaller } from './access-rules';
@@ -67,6 +68,9 @@ const COPIED_FUNCTIONS = [
   'require_whole_history',
   'time_zone_of',
   'time_of',
+  'earlier_time_zones',
+  'require_whole_day',
+  'require_moment',
 ];
 
 /**
@@ -135,8 +139,10 @@ async function replaceUnion(transaction: Transaction, schemas: readonly string[]
   await run('GRANT EXECUTE ON FUNCTION ledger.require_whole_history(timestamptz, text) TO PUBLIC');
   await run(sagasViewSql(isWholeSql('sagas')) + keptViewsSql(sagasViewSql(IS_KEPT_SAGA_SQL)));
   await run(eventsViewsSql('a.partition'));
-  await run('GRANT EXECUTE ON FUNCTION ledger.time_zone_of(text), ledger.time_of(text, text) TO PUBLIC');
-  await run(unionFunctionsSql(schemas));
+  await run(
+    `GRANT EXECUTE ON FUNCTION ledger.time_zone_of(text), ledger.time_of(text, text), ${DAY_CHECKS_SQL} TO PUBLIC`,
+  );
+  await run(unionFunctionsSql(schemas) + MOMENT_OVERLOADS_SQL);
 }
 
 async function hasAllViews(transaction: Transaction): Promise<boolean> {

@@ -534,6 +534,7 @@ export interface ClosePreview<N = string> {
   totals: TypeTotal[];
   unswept_grants?: N;
   closing_entries?: N;
+  divided_day?: N;
 }
 
 export interface ClosePreviewOut {
@@ -543,6 +544,7 @@ export interface ClosePreviewOut {
   totals?: TypeTotalOut[];
   unswept_grants?: Int64;
   closing_entries?: Int64;
+  divided_day?: Int64;
 }
 
 export interface ClosedPeriodInfo<N = string> {

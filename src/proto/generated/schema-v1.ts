@@ -2973,6 +2973,9 @@ export const SCHEMA: object = {
                 _closing_entries: {
                   oneof: ["closing_entries"],
                 },
+                _divided_day: {
+                  oneof: ["divided_day"],
+                },
               },
               fields: {
                 already_closed: {"type":"bool","id":1},
@@ -2981,6 +2984,7 @@ export const SCHEMA: object = {
                 totals: {"rule":"repeated","type":"TypeTotal","id":4},
                 unswept_grants: {"type":"uint64","id":5,"options":{"proto3_optional":true}},
                 closing_entries: {"type":"uint64","id":6,"options":{"proto3_optional":true}},
+                divided_day: {"type":"uint64","id":7,"options":{"proto3_optional":true}},
               },
             },
             SignedSeal: {

@@ -9,6 +9,7 @@ import { concealedName } from '../history/concealed-results';
 import { queryEveryPartition } from '../history/every-partition';
 import { canSeeAllTransfers } from '../ledger/foreign-results';
 import { readAt } from '../ledger/reads';
+import { earlierDaysIn } from './divided-days';
 import { existingLedger } from './ledger-lookup';
 import { authorizeNames } from './readable-names';
 import { zoneOfBooks } from '../../ledger/accounting/accounting-table';
@@ -39,12 +40,16 @@ export async function readActivity(
     scale: existingLedger(reader, code).scale,
     ownZone: zoneOfBooks(reader.books(code)),
   }));
+  const scope = { code, consistency: { level: 'LINEARIZABLE' } } as const;
+  const range = { from, timeZone: timeZone || ownZone, period: 'day' } as const;
   const query = {
     kind: 'activity',
     ledger: code,
     from,
     caller: quotaOwner,
-    zone: await zoneOffsets(timeZone || ownZone, from),
+    zone: await zoneOffsets(range.timeZone, from),
+    // The console opens with these figures, so they count such days as they were written instead of failing.
+    earlierDays: await Array.fromAsync(earlierDaysIn(ledger, scope, range, { budget, quotaOwner })),
   } as const;
   const partitionResults = await withTimeout(
     queryEveryPartition(ledger, query, remainingWorkMs(budget)),

@@ -21,7 +21,7 @@ import { mayReadNames } from './readable-names';
 import { type TypedSums } from './report-rows';
 import { typeSums } from './type-sums';
 import { type Consistency } from '../../group/node-port';
-import { dividedDayOf } from './divided-days';
+import { dividedDayOf, type RangeEnd } from './divided-days';
 
 export interface CloseRequest {
   readonly code: string;
@@ -92,7 +92,7 @@ export async function requireCompleteBooks(
     },
     divided_day: async () => {
       if (!hasRows && projection !== 'starting') return { count: 0 };
-      return dayFinding(await dividedDayOf(ledger, { code, time: before }, { level: 'LINEARIZABLE' }, own));
+      return dayFinding(await dividedDayOfClose(ledger, code, before, own));
     },
   };
   const frame = ['The period was not closed.', 'To close it as it is'] as const;
@@ -143,17 +143,26 @@ export async function requireCompleteReport(
 export async function requireWholeDays(
   ledger: Ledger,
   code: string,
-  { midnights, accept }: { readonly midnights: readonly number[]; readonly accept: readonly string[] },
+  { ends, accept }: { readonly ends: readonly RangeEnd[]; readonly accept: readonly string[] },
   consistency: Consistency,
   context: CallContext,
 ): Promise<void> {
   const { periods } = ledger.reader.books(code);
-  for (const time of midnights.filter((end) => !periods.some(({ before }) => before === end))) {
+  for (const end of ends.filter(({ time }) => !periods.some(({ before }) => before === time))) {
     const check = async (): Promise<Finding> =>
-      dayFinding(await dividedDayOf(ledger, { code, time }, consistency, context));
+      dayFinding(await dividedDayOf(ledger, { code, consistency }, end, context));
     const frame = [`The report of ${code} would be wrong.`, 'To see the report as it is'] as const;
     await requireNoCause({ divided_day: check }, accept, frame, true);
   }
+}
+
+export function dividedDayOfClose(
+  ledger: Ledger,
+  code: string,
+  time: number,
+  context: CallContext,
+): Promise<string | undefined> {
+  return dividedDayOf(ledger, { code, consistency: { level: 'LINEARIZABLE' } }, { time, isMidnight: true }, context);
 }
 
 function dayFinding(problem: string | undefined): Finding {

@@ -9,7 +9,7 @@ import { type CallContext } from '../call-context';
 import { requirePassedAudit } from '../cluster/audit';
 import { type Read, readAt } from '../ledger/reads';
 import { accountingRefusal } from './accounting-writes';
-import { countUnsweptGrants } from './close-check';
+import { countUnsweptGrants, dividedDayOfClose } from './close-check';
 import { findClosingEntries } from './closing-entries';
 import { checkLedgerCode, existingLedger } from './ledger-lookup';
 import { closingOf } from './partition-sums';
@@ -28,6 +28,8 @@ export interface ClosePreview {
   readonly unswept_grants: number;
   /** The moments at which the income accounts were emptied into equity. */
   readonly closing_entries: number;
+  /** 1 if the end divides a day that was given in another time zone. */
+  readonly divided_day: number;
 }
 
 /**
@@ -64,6 +66,7 @@ export async function previewClose(
     unswept_grants: await countUnsweptGrants(ledger, { code, before }, context),
     closing_entries: (await findClosingEntries(ledger, { code, scale, chart, closedBefore, to: before }, context))
       .length,
+    divided_day: decision !== 'replayed' && (await dividedDayOfClose(ledger, code, before, context)) ? 1 : 0,
   };
   return { value: preview, position };
 }

@@ -1,4 +1,5 @@
 /** Finds the closing entries in the open periods of a ledger. They would make the profit of their year zero. */
+import { zoneOfBooks } from '../../ledger/accounting/accounting-table';
 import { type Chart } from '../../ledger/accounting/chart';
 import { type TimeBasis } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
@@ -39,7 +40,7 @@ export async function findClosingEntries(ledger: Ledger, scope: ClosingScope, ca
   const from = Math.max(scope.from ?? 0, scope.closedBefore, horizon);
   if (from >= (to ?? Infinity)) return [];
   const flows = await equityFlows(ledger, { ...scope, from }, chart, context);
-  return closingEntriesAmong(flows, async (start, end) => {
+  return closingEntriesAmong(flows, zoneOfBooks(ledger.reader.books(code)), async (start, end) => {
     const range = { from: Math.min(Math.max(start, horizon), end), to: end };
     const sumsOf = await typeSums(ledger, { ledger: code, by, prefix, ...range, chart, scale }, context);
     return { income: sumsOf('income'), expense: sumsOf('expense') };

@@ -24,6 +24,7 @@ import {
   type ReportRequest,
   type ReportSetup,
   reportWithBranches,
+  withWrittenYear,
 } from './reports';
 import { typeSums } from './type-sums';
 import { zoneOfRequest } from './ledger-zones';
@@ -89,7 +90,7 @@ export async function readRatedLedgers(
   if (request.ledger !== '') throw conversionError('ledger', 'Give a ledger or a base currency, but not both.');
   const { base } = conversion;
   const rates = checkedRates(conversion);
-  const query = await checkedQuery(request, () =>
+  let query = await checkedQuery(request, () =>
     zoneOfRequest(ledger, { ledgers: conversion.ledgers }, context, consistency),
   );
   const { value, position } = await readAt(ledger, consistency, budget, (reader) => ({
@@ -99,8 +100,10 @@ export async function readRatedLedgers(
     lastOffsets: lastOffsetsOf(reader),
   }));
   const steps = stepsOf(context);
-  for (const { code } of value.covered)
-    await requireWholeDays(ledger, code, query, consistency, { ...context, ...steps });
+  for (const { code } of value.covered) {
+    await requireWholeDays(ledger, code, query, consistency, steps);
+    query = await withWrittenYear(ledger, { code, consistency }, query, steps);
+  }
   const rated = value.covered.flatMap((each) => {
     const rate = rates.get(each.code);
     return rate === undefined ? [] : [{ ...each, ...chartOfRange(each.books, request.to), rate }];

@@ -1,9 +1,10 @@
 /** Sums the transfers of the accounts that match a pattern, by label and by period. */
 import { type Consistency } from '../../group/node-port';
+import { zoneOfBooks } from '../../ledger/accounting/accounting-table';
 import { WILDCARD } from '../../ledger/accounting/name-pattern';
 import { formatMinor } from '../../ledger/commands/amounts';
 import { type Labels } from '../../ledger/labels/labels';
-import { type LabelSumsQuery, type TimeBasis } from '../../partitions/history';
+import { type LabelSumsQuery, SUM_PERIODS, type TimeBasis } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
 import { lastOffsetsOf } from '../../partitions/reads/committed-view';
 import { IN_TRANSIT_PREFIX } from '../../placement/account-placement';
@@ -18,12 +19,13 @@ import { checkedPattern } from './checked-pattern';
 import { checkedRates, type Conversion, conversionError, missingRatesError } from './conversion';
 import { coveredLedgers, type CoveredNames } from './converted-reports';
 import { addConverted, NO_EXACT_SUMS, roundSums } from './converted-sums';
+import { type DayScope, requireOwnDays, requireOwnPeriods } from './divided-days';
 import { existingLedger } from './ledger-lookup';
 import { addSums, NO_SUMS, type Sums } from './partition-sums';
 import { MAX_REPORT_ROWS, mergeRows, type Report, type TypedSums } from './report-rows';
 import { catchUpWithClose, chartOfRange, checkRange } from './reports';
 import { checkedSumKeys, compareValues, zoneOffsets } from './sum-keys';
-import { selectAccounts, type TotalsRequest } from './totals';
+import { dayScopeOf, selectAccounts, type TotalsRequest } from './totals';
 import { zoneOfRequest } from './ledger-zones';
 
 export interface LabelSumsRequest extends Pick<TotalsRequest, 'ledger' | 'pattern' | 'subaccounts'> {
@@ -83,6 +85,7 @@ export async function readLabelSums(
     lastOffsets: lastOffsetsOf(reader),
   }));
   if (value.closed) await catchUpWithClose(ledger, consistency, context.budget);
+  await requireSummableDays(ledger, dayScopeOf(accounts, consistency), request, context);
   const summed = { code, scale, visibleOffsets: value.closed ? undefined : value.lastOffsets };
   const groups = await readGroups(ledger, summed, { ...question, ...accounts }, context);
   return { value: formatSums(code, groups, totalOf(groups), scale), position };
@@ -97,6 +100,19 @@ export async function checkedQuestion(
   checkRange(from, to);
   const zone = timeZone || (keys.some((key) => 'period' in key) ? await zoneOfLedgers() : '');
   return { keys, by, zone: await zoneOffsets(zone, from, to), ...definedFields({ from, to, labels }) };
+}
+
+/** Rejects if the range or a period divides a day that was written in an earlier zone of the ledger. */
+export function requireSummableDays(
+  ledger: Ledger,
+  scope: DayScope,
+  { sumBy, from, to, by, timeZone }: Omit<LabelSumsRequest, 'conversion'>,
+  context: Pick<CallContext, 'budget' | 'quotaOwner'>,
+): Promise<void> {
+  const period = SUM_PERIODS.find((name) => sumBy.includes(name));
+  if (by === 'posting' || !period) return requireOwnDays(ledger, scope, by === 'posting' ? [] : [from, to], context);
+  const zone = timeZone || zoneOfBooks(ledger.reader.books(scope.code));
+  return requireOwnPeriods(ledger, scope, { from, to, period, timeZone: zone }, context);
 }
 
 async function readConvertedSums(
@@ -125,6 +141,7 @@ async function readConvertedSums(
   for (const { code, scale, books } of value.covered) {
     const { closed } = chartOfRange(books, question.to);
     if (closed) await catchUpWithClose(ledger, consistency, steps.budget);
+    await requireSummableDays(ledger, dayScopeOf({ ledger: code, ...selection }, consistency), request, steps);
     const summed = { code, scale, visibleOffsets: closed ? undefined : value.lastOffsets };
     const sums = await readGroups(ledger, summed, { ...question, ...selection }, steps);
     const rate = rates.get(code);

@@ -40,6 +40,7 @@ import {
 } from './report-rows';
 import { isIncomeOrExpense, RETAINED_EARNINGS } from './retained-earnings';
 import { typeSums } from './type-sums';
+import { type DayScope, type RangeEnd, writtenStartOf } from './divided-days';
 import { zoneOfRequest } from './ledger-zones';
 import { midnightOf } from '../../text/calendar';
 
@@ -75,8 +76,8 @@ export interface ReportRequest {
 export interface ReportQuery extends Pick<ReportRequest, 'kind' | 'from' | 'to' | 'by' | 'depth' | 'prefix'> {
   readonly yearStart?: number;
   readonly expand: readonly string[];
-  /** The ends of the range that are the start of a day in the zone of the request, if it has one. */
-  readonly midnights: readonly number[];
+  /** The effective times that the request has given. */
+  readonly ends: readonly RangeEnd[];
   readonly accept: readonly string[];
   /** Selects only the account with this name. */
   readonly name?: string;
@@ -128,7 +129,10 @@ export async function readReportedLedger(
   }));
   if (value.closed) await catchUpWithClose(ledger, consistency, budget);
   await requireWholeDays(ledger, code, query, consistency, context);
-  return { value: { ...value, code, query }, position };
+  return {
+    value: { ...value, code, query: await withWrittenYear(ledger, { code, consistency }, query, context) },
+    position,
+  };
 }
 
 /** @param read must see the same transfers in every call if the query expands rows */
@@ -209,17 +213,31 @@ export async function checkedQuery(request: ReportRequest, zoneOfLedgers: () => 
     by,
     depth,
     expand,
-    midnights: midnightsOf(request),
+    ends: endsOf(request),
     accept: checkedCauses(request.accept ?? []),
     prefix: checkedPrefix(request),
     ...timesOf({ ...request, timeZone }),
   };
 }
 
-function midnightsOf({ from, to, by, timeZone }: ReportRequest): number[] {
-  if (!timeZone || by !== 'effective') return [];
-  const zone = checkedZone(timeZone);
-  return [from, to].flatMap((time) => (time && zone.timeAt(midnightOf(zone.localTime(time))) === time ? time : []));
+function endsOf({ from, to, by, timeZone }: ReportRequest): RangeEnd[] {
+  const zone = timeZone ? checkedZone(timeZone) : undefined;
+  return (by === 'effective' ? [from, to] : []).flatMap((time) =>
+    time ? { time, isMidnight: zone?.timeAt(midnightOf(zone.localTime(time))) === time } : [],
+  );
+}
+
+/** Lets the fiscal year begin with the transfers of its first day, also if they were written in an earlier zone. */
+export async function withWrittenYear(
+  ledger: Ledger,
+  scope: DayScope,
+  query: ReportQuery,
+  context: CallContext,
+): Promise<ReportQuery> {
+  if (query.yearStart === undefined || query.by !== 'effective') return query;
+  const yearStart = await writtenStartOf(ledger, scope, query.yearStart, context);
+  const isDefault = query.from === query.yearStart && !query.ends.some(({ time }) => time === query.from);
+  return { ...query, yearStart, ...(isDefault && { from: yearStart }) };
 }
 
 /** Returns a report's range and, if the report has a fiscal year, the start of that year. */

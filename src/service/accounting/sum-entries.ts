@@ -19,10 +19,11 @@ import {
   type LabelSumsRequest,
   parseSum,
   partitionQuestions,
+  requireSummableDays,
 } from './label-sums';
 import { addSums, NO_SUMS } from './partition-sums';
 import { catchUpWithClose, chartOfRange } from './reports';
-import { selectAccounts } from './totals';
+import { dayScopeOf, selectAccounts } from './totals';
 import { zoneOfRequest } from './ledger-zones';
 
 export interface SumEntriesRequest extends Omit<LabelSumsRequest, 'conversion'> {
@@ -55,6 +56,7 @@ export async function readSumEntries(
     throw invalid('values', 'FILTER_INVALID', 'Give one of "values" for each element of "sum_by", as a row has them.');
   const { accounts, scale, position } = await selectAccounts(ledger, request, consistency, context);
   const code = accounts.ledger;
+  await requireSummableDays(ledger, dayScopeOf(accounts, consistency), request, context);
   const filters = JSON.stringify(request);
   const { offsets, after } =
     pageToken === ''

@@ -12,6 +12,7 @@ import { ApiError, invalid } from '../errors';
 import { currentSources, partitionsOfTree, readTreeMembers, resolveTree } from '../history/account-tree';
 import { type Read, readAt, type ReadPosition } from '../ledger/reads';
 import { checkedPattern } from './checked-pattern';
+import { type DayScope, requireOwnDays } from './divided-days';
 import { checkLedgerCode, existingLedger } from './ledger-lookup';
 import { addSums, closingOf, NO_SUMS, partitionSums } from './partition-sums';
 import { authorizeNames } from './readable-names';
@@ -47,6 +48,9 @@ export async function readTotals(
 ): Promise<Read<Totals>> {
   const { budget, quotaOwner } = context;
   const { accounts, scale, position } = await selectAccounts(ledger, request, consistency, context);
+  const { at } = request;
+  if (at && 'time' in at && at.by === 'effective')
+    await requireOwnDays(ledger, dayScopeOf(accounts, consistency), [at.time + 1], context);
   const withHeld = request.withHeld === true && request.at === undefined;
   const query = { ...queryEndOf(request.at, ledger), ...accounts, withHeld, depth: 0, limit: 1 };
   const partitionResults = await withTimeout(
@@ -77,6 +81,11 @@ interface Selection {
   readonly accounts: Pick<SumsQuery, 'ledger' | 'pattern' | 'parent'>;
   readonly scale: number;
   readonly position: ReadPosition;
+}
+
+/** A pattern is checked against its whole ledger. */
+export function dayScopeOf({ ledger, pattern }: Selection['accounts'], consistency: Consistency): DayScope {
+  return { code: ledger, account: pattern?.includes(WILDCARD) ? undefined : pattern, consistency };
 }
 
 type SelectionRequest = Pick<TotalsRequest, 'ledger' | 'pattern' | 'subaccounts'>;

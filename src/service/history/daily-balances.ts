@@ -7,6 +7,7 @@ import { systemClock } from '../../platform/environment';
 import { DAY_MICROS, midnightOf } from '../../text/calendar';
 import { dateText, readTime } from '../../text/time-text';
 import { checkedZone } from '../accounting/calendar';
+import { requireOwnDays } from '../accounting/divided-days';
 import { readTotals } from '../accounting/totals';
 import { type CallContext } from '../call-context';
 import { remainingWorkMs } from '../deadline';
@@ -107,12 +108,14 @@ async function readAccountBalances(
   consistency: Consistency,
   context: CallContext,
 ): Promise<Balances> {
-  let code = '';
+  let [code, account] = ['', ''];
   const { answer, positionAt } = await readHistory(ledger, consistency, context, (reader): BalancesQuery => {
-    const { account } = readableAccount(reader, context.access, name, 'account');
-    code = account.ledger.code;
-    return { kind: 'balances', account: account.handle, scale: account.ledger.scale, ...times };
+    const view = readableAccount(reader, context.access, name, 'account').account;
+    [code, account] = [view.ledger.code, view.name];
+    return { kind: 'balances', account: view.handle, scale: view.ledger.scale, ...times };
   });
+  if (times.by === 'effective')
+    await requireOwnDays(ledger, { code, account, consistency }, times.ends.slice(0, answer.balances.length), context);
   return { value: { ledger: code, ...answer }, position: positionAt(answer.asOf.index, answer.asOf.offset) };
 }
 

@@ -66,10 +66,17 @@ export interface TransferListRequest extends Pick<
   readonly pageToken: string;
 }
 
+/** The ends of the first page of a list by effective time, and its filter `ledger`. */
+interface DatedRange {
+  readonly ends: readonly (number | undefined)[];
+  readonly ledger: string;
+}
+
 /** A validated query. Its account has not been looked up in the state yet. */
 export interface CheckedTransferQuery {
   /** Whether the page token says which state to read. The token of a list that merges partitions has no room for that. */
   readonly hasFixedPosition: boolean;
+  readonly dated: DatedRange | undefined;
   resolve(
     reader: LedgerReader,
     access: Access,
@@ -100,6 +107,7 @@ export interface TransferPage {
 /** A validated query for an account and its subaccounts. */
 export interface CheckedTreeQuery {
   readonly hasFixedPosition: boolean;
+  readonly dated: DatedRange | undefined;
   readonly tree: TreeRequest;
   readonly query: PastTransfersQuery;
   readonly queryKey: string;
@@ -127,6 +135,9 @@ export function checkTransferQuery(
     ...(request.endsEarly && { endsEarly: true }),
   });
   const queryKey = JSON.stringify(Object.assign({}, filters, { account: request.account }));
+  const { fromTime, toTime } = request;
+  const isDated = filters.by === 'effective' && (fromTime ?? toTime) !== undefined && request.pageToken === '';
+  const dated = isDated ? { ends: [fromTime, toTime], ledger: request.ledger } : undefined;
   if (request.subaccounts) {
     if (request.account === '') throw filterError('account', 'A list with subaccounts requires an account.');
     const { ledger: code = '', ...others } = filters;
@@ -134,13 +145,14 @@ export function checkTransferQuery(
     const token = request.pageToken === '' ? undefined : decodeTreePageToken(ledger, request.pageToken, treeKey);
     const query = { kind: 'transfers', ...others, limit } as const;
     const tree = { account: request.account, ledger: code };
-    return { hasFixedPosition: token !== undefined, tree, query, queryKey: treeKey, token };
+    return { hasFixedPosition: token !== undefined, dated, tree, query, queryKey: treeKey, token };
   }
   const previousPageToken =
     request.pageToken === '' ? undefined : decodeHistoryPageToken(ledger, request.pageToken, queryKey);
   const isMerged = ledger.partitionCount > 1 && (request.account === '' || mayListRefusedPayments(filters));
   return {
     hasFixedPosition: previousPageToken !== undefined && !isMerged,
+    dated,
     resolve: (reader, access) => {
       const account = request.account === '' ? undefined : readableAccount(reader, access, request.account, 'account');
       const accountFilter = account && { account: account.account.handle };

@@ -1,6 +1,6 @@
 /**
  * A list of the newest transfers has no start, so as a whole it needs retired history. Its pages go back as far as the
- * history does, and the page after them fails.
+ * history does, and the page after them fails. Their opening balance is that at the horizon, so it adds up with the rows.
  */
 import { NodeError } from '../../errors/node-error';
 import { type PastTransfersQuery } from '../../partitions/history';
@@ -26,7 +26,7 @@ export async function untilHorizon<T>(
     const fromTime = retiredBefore;
     const shorten: Shorten = (query) => {
       asked = query;
-      return fromTime === undefined ? query : { ...query, fromTime, opensAtZero: true };
+      return fromTime === undefined ? query : { ...query, fromTime };
     };
     try {
       return { value: await read(shorten), retiredBefore };

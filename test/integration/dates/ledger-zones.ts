@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ledger as runCommand } from '../../cli/ledger/run-command';
+import { testSize } from '../../support/test-size';
 import { client, cluster } from './embedded-node';
 
 const NEW_YORK = 'America/New_York';
@@ -241,6 +242,105 @@ describe('setting the zone later', () => {
   });
 });
 
+describe.each([
+  ['MOVED', undefined, NEW_YORK],
+  ...(testSize(0, 1) ? [['FLOWN', 'Asia/Tokyo', '-08:00'] as const] : []),
+])('the days that %s got in %s, before its zone %s', (code, earlier, present) => {
+  const [account, zone] = [`${code}:rent`, earlier ?? 'UTC'];
+  const may = 'from=2025-05-01&to=2025-06-01';
+  const paths = [
+    `accounts/${account}/statement?${may}`,
+    `accounts/${account}/statement?${may}&format=csv`,
+    `accounts/${code}/statement?${may}&subaccounts=true&ledger=${code}`,
+    `accounts/${account}/balance?before=2025-06-01`,
+    `accounts/${account}/balance?at=2025-05-31T23:59:59`,
+    `transfers?ledger=${code}&from=2025-06-01`,
+    `totals?ledger=${code}&pattern=${code}:*&before=2025-06-01`,
+    `sums?ledger=${code}&pattern=${account}&sum_by=month`,
+    `sums/entries?ledger=${code}&pattern=${account}&sum_by=month&values=["2025-06"]`,
+    `daily-balances?account=${account}&from=2025-05-20&to=2025-06-10`,
+    `reports/income?ledger=${code}&${may}`,
+    `ledgers/${code}/journal?format=hledger`,
+  ];
+  const rent = (amount: string, effectiveTime: string) =>
+    client.transfer({ debitAccount: account, creditAccount: `${code}:bank`, amount, ledger: code, effectiveTime });
+
+  beforeAll(async () => {
+    await openBooks(code, earlier);
+    await run(`import --ledger ${code}`, journalOf(code));
+    await rent('7', '2026-01-01');
+    await rent('9', '2200-03-01');
+    await client.accounting.setTimeZone(code, present);
+    await client.transfer({ ...sale(code), effectiveTime: '2025-08-01', timeZone: zone });
+  });
+
+  test.each(paths)('stop %s, until it names that zone', async (path) => {
+    const refusal = await http(path);
+    expect(refusal).toMatchObject({ code: 'books_incomplete', message: expect.stringContaining(`zone ${zone},`) });
+    expect(await http(`${path}&time_zone=${zone}`)).toMatchObject({ http: 200 });
+  });
+
+  test('stop SQL, the command and the dry run of a close', async () => {
+    for (const call of [
+      `balance_before('${account}', '2025-06-01')`,
+      `effective_balance('${account}', '2025-05-31 23:59:59')`,
+      `effective_balance_before('${account}', date '2200-03-01')`,
+      `daily_balances('${code}:*', '2025-05-31', '2025-06-01')`,
+    ])
+      await expect(client.sql(`SELECT * FROM ledger.${call}`)).rejects.toThrow('divided_day');
+    const inZone = await client.sql(`SELECT effective_balance_before('${account}', '2025-06-01')`, { timeZone: zone });
+    expect(inZone.rows).toEqual([['0']]);
+    expect((await run(`statement ${account} --to 2200-03-01`)).stderr).toContain(`--time-zone ${zone}`);
+    expect(await client.accounting.previewClose(code, '2025-06-01')).toMatchObject({ dividedDay: 1 });
+    expect(await client.accounting.previewClose(code, '2025-07-01')).not.toHaveProperty('dividedDay');
+  });
+
+  test('stop no other end, account or kind of time', async () => {
+    for (const [query, posted] of [
+      [`${account}/balance?before=2025-07-01`, '-400'],
+      [`${code}:sales/balance?before=2025-06-01`, '1000'],
+      [`${code}:sales/balance?before=2025-08-01`, '1001'],
+      [`${account}/balance?before=2200-03-01&by=posting`, '-416'],
+    ])
+      expect([query, await http(`accounts/${query}`)]).toMatchObject([query, { posted }]);
+    const sql = `SELECT effective_balance_before('${code}:sales', '2025-06-01')`;
+    expect((await client.sql(sql)).rows).toEqual([['1000']]);
+  });
+
+  test('count on their own days in the activity and in the fiscal year', async () => {
+    const { days } = await http(`ledgers/${code}/activity?from=2025-06-01`);
+    expect(days[0]).toMatchObject({ day: '2025-06-01', amount: '400' });
+    const { earnings } = await client.accounting.balanceSheet(code, { to: '2026-02-01' });
+    expect(earnings).toMatchObject({ retained: '601', currentYear: '-7' });
+  });
+});
+
+test('an export gives its zone to the copy, after the transfers', async () => {
+  await openBooks('COPY');
+  const exported = async (words: string) =>
+    (await run(`--output csv ${words} --ledger MOVED`)).stdout.replaceAll('MOVED', 'COPY').trimEnd().split(/\r?\n/);
+  const accounts = await exported('account list');
+  const transfers = (await exported('transfers')).map((row) => row.replace(/^(\d+,[^,]*,)/, '$1c'));
+  const files = [fileOf('accounts.csv', accounts), fileOf('transfers.csv', transfers)];
+  for (const file of [...files, files[1]!]) expect(await run('import --yes', file)).toMatchObject({ exitCode: 0 });
+  rmSync(files[0]!);
+  expect((await client.accounting.ledgers()).find(({ code }) => code === 'COPY')?.timeZone).toBe(NEW_YORK);
+  expect(await http('accounts/COPY:rent/balance?before=2025-06-01')).toMatchObject({ code: 'books_incomplete' });
+});
+
+test('SQL refuses a bare day as a moment, and a day that it would make in no ledger’s zone', async () => {
+  for (const name of ['balance_at', 'posting_balance_at', 'effective_balance'])
+    for (const day of [`'2025-05-31'`, `date '2025-05-31'`])
+      await expect(client.sql(`SELECT * FROM ${name}('WEST:sales', ${day})`)).rejects.toThrow(`with '2025-06-01'`);
+  expect((await client.sql(`SELECT effective_balance('WEST:sales', '2025-06-01 00:00')`)).rows).toEqual([['21']]);
+  const select = (value: string) => client.sql(`SELECT ${value} FROM transfers WHERE id = 'WEST-named'`);
+  for (const value of [`date_trunc('month', time)`, `to_char(time, 'YYYY-MM')`, 'time::date', 'extract(day FROM time)'])
+    await expect(select(value)).rejects.toThrow('different time zones');
+  const clear = `to_char(effective_time AT TIME ZONE 'Asia/Tokyo', 'HH24'), to_char(amount, 'FM990'),
+    date_trunc('day', effective_time, 'UTC') < effective_time, extract(epoch FROM time) > 0`;
+  expect((await select(clear)).rows).toEqual([['13', '1', 't', 't']]);
+});
+
 describe('the rent of 1 June', () => {
   test('stops a close and a report in New York if it was dated in UTC', async () => {
     await openBooks('WRONG');
@@ -261,7 +361,8 @@ describe('the rent of 1 June', () => {
   test('stops a close in UTC if it was dated in Tokyo', async () => {
     await openBooks('EARLY');
     await run('import --ledger EARLY --time-zone Asia/Tokyo', journalOf('EARLY'));
-    await client.transfer({ ...sale('EARLY'), ledger: 'EARLY', effectiveTime: '2025-05-20T13:14:15Z' });
+    const busy = Array.from({ length: 300 }, (_, i) => micros('2025-05-31T20:01Z') + i);
+    await client.transfers(busy.map((effectiveTime) => ({ ...sale('EARLY'), ledger: 'EARLY', effectiveTime })));
     await expect(client.accounting.closePeriod('EARLY', '2025-06-01')).rejects.toThrow('dated at 15:00 UTC');
     await expect(client.accounting.incomeStatement('EARLY', { to: '2025-06-01' })).rejects.toThrow('at 15:00 UTC');
   });
@@ -325,4 +426,17 @@ describe('sums', () => {
     const page = await http(`sums/entries?ledger=SUMS&pattern=SUMS:sales&sum_by=note&values=${values}`);
     expect(page).toMatchObject({ entries: [{ amount: '1' }] });
   });
+});
+
+test('SQL in the one zone of all ledgers refuses to count the days of an earlier zone', async () => {
+  for (const { code } of await client.accounting.ledgers()) await client.accounting.setTimeZone(code, NEW_YORK);
+  const sql = (rest: string, options = {}) => client.sql(`SELECT ${rest}`, options);
+  const since = (day: string) =>
+    `count(*) FROM account_statement WHERE account = 'MOVED:rent' AND effective_time >= '${day}'`;
+  await expect(sql(since('2025-06-01'))).rejects.toThrow('divided_day');
+  expect((await sql(since('2025-12-03'))).rows).toEqual([['2']]);
+  const month = `to_char(min(effective_time), 'YYYY-MM') FROM account_statement WHERE account = 'MOVED:rent'`;
+  await expect(sql(month)).rejects.toThrow('divided_day');
+  expect((await sql(month, { timeZone: 'UTC' })).rows).toEqual([['2025-06']]);
+  expect((await sql(`to_char(timestamptz '2025-06-01T00:00Z', 'MM-DD')`)).rows).toEqual([['05-31']]);
 });

@@ -94,12 +94,12 @@ export class LivedInDatabase {
     await this.query(`
       GRANT USAGE ON SCHEMA ${all} TO analyst, clerk;
       GRANT SELECT ON ALL TABLES IN SCHEMA ${all} TO analyst;
-      REVOKE EXECUTE ON FUNCTION ledger.balance_at FROM PUBLIC;
-      GRANT EXECUTE ON FUNCTION ledger.balance_at TO analyst;
+      REVOKE EXECUTE ON FUNCTION ledger.balance_at(text, timestamptz) FROM PUBLIC;
+      GRANT EXECUTE ON FUNCTION ledger.balance_at(text, timestamptz) TO analyst;
       ALTER VIEW ledger.transfer_history SET (security_barrier);
       CREATE SCHEMA finance;
       CREATE VIEW finance.balances AS SELECT * FROM ledger.account_balances;
-      CREATE VIEW finance.year_end AS SELECT posted FROM ledger.balance_at('bank', '2999-01-01');
+      CREATE VIEW finance.year_end AS SELECT posted FROM ledger.balance_at('bank', timestamptz '2999-01-01');
       CREATE MATERIALIZED VIEW finance.signed_off AS SELECT * FROM ledger.transfer_history;
       CREATE TABLE finance.owners (account text PRIMARY KEY REFERENCES ${home}.accounts (name) ON DELETE CASCADE);
       INSERT INTO finance.owners VALUES ('bank');
@@ -142,7 +142,9 @@ export class LivedInDatabase {
     expect(objects.filter((object) => !now.includes(object as string))).toEqual([]);
     const balance = await this.query(`SELECT posted FROM finance.balances WHERE account = 'bank'`);
     expect(await this.query('SELECT posted FROM finance.year_end')).toEqual(balance);
-    expect(await this.query(`SELECT posted FROM ledger.balance_at('bank', '2999-01-01')`, 'analyst')).toEqual(balance);
+    expect(await this.query(`SELECT posted FROM ledger.balance_at('bank', '2999-01-01T00:00Z')`, 'analyst')).toEqual(
+      balance,
+    );
     expect(await this.query(`SELECT posted FROM ledger.account_balances WHERE account = 'bank'`, 'analyst')).toEqual(
       balance,
     );

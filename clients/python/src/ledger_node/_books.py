@@ -75,6 +75,8 @@ class ClosePreview:
     """How many grants have expired by then and still need a sweep, counted up to 100,000."""
     closing_entries: int
     """How many entries of the period empty the income accounts into equity."""
+    divided_day: int
+    """1 if the end divides a day that was given in another time zone, and otherwise 0."""
 
 
 def _limit_text(limit: Limit) -> str | None:
@@ -214,7 +216,7 @@ class BookCalls:
         m = response.preview
         totals = _totals_of(m.totals)
         return ClosePreview(
-            m.already_closed, m.accounts, m.uncovered_accounts, totals, m.unswept_grants, m.closing_entries
+            m.already_closed, m.accounts, m.uncovered_accounts, totals, m.unswept_grants, m.closing_entries, m.divided_day
         )
 
     async def closed_periods(

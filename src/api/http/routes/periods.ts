@@ -51,6 +51,7 @@ export const ClosePreviewSchema = namedSchema(
     totals: TypeTotalsSchema,
     unswept_grants: Integer.describe('Grants that have expired by then and still have money, counted up to 100,000.'),
     closing_entries: Integer.describe('Entries of the period that empty the income accounts into equity.'),
+    divided_day: Integer.describe('1 if the end divides a day that was given in another time zone, and otherwise 0.'),
     ...POSITION_FIELDS,
   }),
 );

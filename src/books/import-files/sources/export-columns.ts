@@ -53,6 +53,9 @@ export function exportColumns(columns: readonly string[], withDetails: boolean):
 /** The columns of an export of accounts, as version 0.6 wrote and reads them. */
 export const COLUMNS_WITHOUT_GRANTS = ACCOUNT_EXPORT_COLUMNS.filter((name) => !GRANT_COLUMNS.includes(name));
 
+/** The zone of an account's ledger. An export of accounts ends with this column if a ledger is not in UTC. */
+export const ZONE_COLUMN = 'ledger_time_zone';
+
 /** The exports of earlier versions end before one of these columns. */
 const LATER_COLUMNS = ['labels', 'force', 'frozen', 'locked', 'spending_used', 'whole_transaction', 'grant_of'];
 
@@ -62,4 +65,5 @@ export const EXPORT_HEADERS = [TRANSFER_EXPORT_COLUMNS, ACCOUNT_EXPORT_COLUMNS]
     columns,
     ...columns.flatMap((name, i) => (LATER_COLUMNS.includes(name) ? [columns.slice(0, i)] : [])),
   ])
+  .concat([ACCOUNT_EXPORT_COLUMNS, COLUMNS_WITHOUT_GRANTS].map((columns) => [...columns, ZONE_COLUMN]))
   .flatMap((columns) => [columns, exportColumns(columns, true)]);

@@ -9,13 +9,13 @@ import { type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { unescapeCellStart, unescapeFormula } from '../../../text/spreadsheet-text';
 import { calendarMicros } from '../../../text/time-text';
-import { storedZoneName } from '../../../text/zone-names';
+import { parseZone, storedZoneName, zoneProblem } from '../../../text/zone-names';
 import { csvFields } from '../formats/csv-fields';
 import { GRANT_COLUMNS } from '../grant-values';
 import { type NamedTransfer } from '../import-row';
 import { type InputRecord, RecordSplitter, splitRecords } from '../input-records';
 import { UsageError } from '../../../errors/command-errors';
-import { EXPORT_HEADERS, TRANSFER_EXPORT_COLUMNS } from './export-columns';
+import { EXPORT_HEADERS, TRANSFER_EXPORT_COLUMNS, ZONE_COLUMN } from './export-columns';
 import { type CountedPeriod, ExportSpending } from './export-spending';
 import { type ExportRow as Row, ExportTransactions } from './export-transactions';
 
@@ -50,6 +50,8 @@ export interface HoldDeadline {
 export interface ExportOmissions {
   /** The number of accounts whose controls are not set. */
   controls: number;
+  /** The time zones by the codes of their ledgers, apart from UTC. */
+  readonly zones: Map<string, string>;
   /** The deadlines by the ids of their holds. */
   readonly deadlines: Map<string, HoldDeadline>;
   /** The periods of spending limits that are partly used, by the names of their accounts. */
@@ -94,6 +96,7 @@ export async function writeExportAsJson(
 class ExportConverter {
   readonly omissions: Omit<ExportOmissions, 'spending'> = {
     controls: 0,
+    zones: new Map(),
     deadlines: new Map(),
     lacksUsage: false,
     lacksEndings: false,
@@ -163,6 +166,11 @@ class ExportConverter {
   private accountOf(row: Row): Row | undefined {
     const { account: name = '' } = row;
     if (IN_TRANSIT_PATTERN.test(name)) return undefined;
+    const { ledger, [ZONE_COLUMN]: zone } = row;
+    if (ledger && zone && zone !== 'UTC' && this.omissions.zones.get(ledger) !== zone) {
+      if (!parseZone(zone)) throw new UsageError(`import: ${ZONE_COLUMN} ${JSON.stringify(zone)} ${zoneProblem(zone)}`);
+      this.omissions.zones.set(ledger, zone);
+    }
     const controls = pickNonEmpty({ ...row, closed: row['closed']?.replace(/^false$/i, '') ?? '' }, CONTROL_FIELDS);
     const hasControls = Object.keys(controls).length > 0;
     this.omissions.lacksUsage ||= !('locked' in row) && /day|week|month/.test(row['spending_limits'] ?? '');

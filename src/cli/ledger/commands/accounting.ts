@@ -211,8 +211,8 @@ function periodJson({ seal, totalsSalt, ...period }: ClosedPeriod): object {
 
 async function previewClose(session: Session, ledger: string, before: number, zone: Calendar): Promise<void> {
   const preview = await session.withClient((client) => client.accounting.previewClose(ledger, before));
-  const { unsweptGrants = 0, closingEntries = 0 } = preview;
-  session.output.record({ ledger, before, dryRun: true, ...preview, unsweptGrants, closingEntries }, [
+  const { unsweptGrants = 0, closingEntries = 0, dividedDay = 0 } = preview;
+  session.output.record({ ledger, before, dryRun: true, ...preview, unsweptGrants, closingEntries, dividedDay }, [
     [preview.alreadyClosed ? 'already closed before' : 'would close before', zone.textAt(before)],
     ['accounts', preview.accounts],
     ['accounts outside the chart', preview.uncoveredAccounts],
@@ -228,6 +228,10 @@ async function previewClose(session: Session, ledger: string, before: number, zo
   if (closingEntries > 0)
     session.output.printError(
       'warning: reverse the closing entries first, or the close needs --accept closing_entries; `ledger report income` names them',
+    );
+  if (dividedDay > 0)
+    session.output.printError(
+      'warning: this end divides a day that was dated in another time zone; close with that --time-zone, or the close needs --accept divided_day',
     );
   if (preview.uncoveredAccounts === 0) return;
   session.output.printError(

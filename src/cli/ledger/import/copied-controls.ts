@@ -168,6 +168,29 @@ export async function setControls(
   );
 }
 
+/**
+ * Gives each ledger in UTC the zone of its source, and returns the notes for the report. This follows the transfers, so that
+ * the copy also knows that their days may have been written in UTC.
+ */
+export async function setZones(
+  client: LedgerClient<'return'>,
+  zones: ReadonlyMap<string, string>,
+  timeoutMs: number,
+): Promise<string[]> {
+  const notes: string[] = [];
+  for (const [code, zone] of zones) {
+    const own = await client.zones.of({ ledgers: [code] }, { timeoutMs });
+    if (own === zone) continue;
+    if (own === 'UTC') await client.accounting.setTimeZone(code, zone);
+    notes.push(
+      own === 'UTC'
+        ? `the ledger ${code} has got the time zone ${zone}`
+        : `the ledger ${code} keeps its time zone ${own}, although the export has ${zone}`,
+    );
+  }
+  return notes;
+}
+
 function notesOf(count: number, kept: ReadonlySet<string>): string[] {
   const [first, ...others] = kept;
   const names = others.length > 0 ? `${first} and ${others.length} more` : first;

@@ -8,7 +8,7 @@ import { ValidationErrors } from '../../../books/import-files/validation-errors'
 import { calendarMicros } from '../../../text/time-text';
 import { checkAccounts } from './account-check';
 import { type CheckContext, type CheckedFile } from './checked-file';
-import { controlsBeside, isBesideTransfers, setControls } from './copied-controls';
+import { controlsBeside, isBesideTransfers, setControls, setZones } from './copied-controls';
 import { CopiedExpiries } from './copied-expiries';
 import { CopiedHolds } from './copied-holds';
 import { CopiedRows } from './copied-rows';
@@ -123,6 +123,7 @@ export async function checkedExport(
     report: async (client, isDone) => {
       if (!isDone) return { notes };
       const done: string[] = [];
+      const isLastStep = hasTransfers || options.controls || !(await isBesideTransfers(context.file));
       try {
         if (usedIds) await useUpAll(session, client, usedIds);
         if (usedIds) done.push(`the ${usedIdCount} ids of used-ids.csv are used up`);
@@ -131,6 +132,8 @@ export async function checkedExport(
         if (controls)
           done.push(...(await setControls(client, controls, calendarMicros(omissions.lastRequestTime) ?? 0)));
       }
+      if (isLastStep)
+        done.push(...(await setZones(client, (controls?.file.omissions ?? omissions).zones, session.timeoutMs)));
       return { notes: [...notes, ...done] };
     },
   };

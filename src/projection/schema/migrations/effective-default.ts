@@ -21,6 +21,12 @@ function withPresentPage(text: string): string {
   return text.replace('docs/projection.md', 'docs/postgres.md');
 }
 
+export const MOMENT_OVERLOADS_SQL = [
+  dayOverloadsSql('balance_at', TOTALS_TYPE_SQL, 'balance_before'),
+  dayOverloadsSql('posting_balance_at', TOTALS_TYPE_SQL, 'posting_balance_before'),
+  dayOverloadsSql('effective_balance', 'numeric', 'effective_balance_before'),
+].join('');
+
 export const EFFECTIVE_DEFAULT_MIGRATION = `
 CREATE OR REPLACE FUNCTION ledger.posting_balance_at(account_name text, moment timestamptz) RETURNS ${TOTALS_TYPE_SQL}
 LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
@@ -43,6 +49,7 @@ LANGUAGE sql STABLE PARALLEL SAFE ROWS 1 AS $function$
   ${effectiveTotalsSql('ledger', 0)}
 $function$;
 COMMENT ON FUNCTION ledger.balance_at(text, timestamptz) IS 'The posted totals of an account by effective time. The other columns are null.';
+${MOMENT_OVERLOADS_SQL}
 
 ${DAILY_BALANCES_SQL.replace(`DEFAULT 'posting'`, `DEFAULT 'effective'`).replace('ledger.balance_before(', 'ledger.posting_balance_before(')}
 

@@ -489,20 +489,22 @@ class ClosePeriodRequest(_message.Message):
     def __init__(self, ledger: _Optional[str] = ..., before: _Optional[int] = ..., dry_run_before: _Optional[int] = ..., accept: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ClosePreview(_message.Message):
-    __slots__ = ("already_closed", "accounts", "uncovered_accounts", "totals", "unswept_grants", "closing_entries")
+    __slots__ = ("already_closed", "accounts", "uncovered_accounts", "totals", "unswept_grants", "closing_entries", "divided_day")
     ALREADY_CLOSED_FIELD_NUMBER: _ClassVar[int]
     ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
     UNCOVERED_ACCOUNTS_FIELD_NUMBER: _ClassVar[int]
     TOTALS_FIELD_NUMBER: _ClassVar[int]
     UNSWEPT_GRANTS_FIELD_NUMBER: _ClassVar[int]
     CLOSING_ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    DIVIDED_DAY_FIELD_NUMBER: _ClassVar[int]
     already_closed: bool
     accounts: int
     uncovered_accounts: int
     totals: _containers.RepeatedCompositeFieldContainer[TypeTotal]
     unswept_grants: int
     closing_entries: int
-    def __init__(self, already_closed: _Optional[bool] = ..., accounts: _Optional[int] = ..., uncovered_accounts: _Optional[int] = ..., totals: _Optional[_Iterable[_Union[TypeTotal, _Mapping]]] = ..., unswept_grants: _Optional[int] = ..., closing_entries: _Optional[int] = ...) -> None: ...
+    divided_day: int
+    def __init__(self, already_closed: _Optional[bool] = ..., accounts: _Optional[int] = ..., uncovered_accounts: _Optional[int] = ..., totals: _Optional[_Iterable[_Union[TypeTotal, _Mapping]]] = ..., unswept_grants: _Optional[int] = ..., closing_entries: _Optional[int] = ..., divided_day: _Optional[int] = ...) -> None: ...
 
 class SignedSeal(_message.Message):
     __slots__ = ("cluster_id", "node_id", "ledger", "scale", "before", "accounts", "root", "totals_hash", "signature")

@@ -49,7 +49,10 @@ export class ClosingEntries {
   /** A caller that may not read the chart or the reports is stopped only later, by the close. */
   async throwIfAny(): Promise<void> {
     for (const [code, planned] of this.ledgers) {
-      const found = closingEntriesAmong([...planned.flows.values()], (from, to) => this.sums(code, planned, from, to));
+      if (planned.flows.size === 0) continue;
+      const zone = (await ifReadable(this.client.accounting.ledgers()))?.find((one) => one.code === code)?.timeZone;
+      const flows = [...planned.flows.values()];
+      const found = closingEntriesAmong(flows, zone ?? 'UTC', (from, to) => this.sums(code, planned, from, to));
       const ids = (await ifReadable(found))?.map(({ id }) => id) ?? [];
       if (ids.length === 0) continue;
       throw new CommandRefusedError(
