@@ -1,4 +1,4 @@
-import { mergedToken } from './merged-token';
+import { mergedToken } from '../placement/consistency-token';
 
 /**
  * The length of a consistency token that has a single position, and the length of the token's prefix. The prefix

@@ -19,7 +19,7 @@ import { loadCrossTransfers } from './rows/cross-transfer-cache';
 import { catchUpGroups } from './rows/group-catch-up';
 import { loadLedgers } from './rows/ledger-cache';
 import { appliedVersion, migrate, REQUIRED_SCHEMA_VERSION } from './schema/migrate';
-import { protectOlderCopies } from './schema/row-copies';
+import { protectDerivedTables, protectOlderCopies } from './schema/row-copies';
 import { areTransfersWatched, setReplicaIdentities } from './schema/replication';
 import { PartIndexer } from './rows/part-indexer';
 import { PendingLists } from './rows/pending-lists';
@@ -299,6 +299,7 @@ export class ProjectionSession {
   private async checkPartsIfDue(): Promise<void> {
     if (this.database.persistence === 'UNLOGGED' || performance.now() - this.partsCheckedAt < RENEW_INTERVAL_MS) return;
     await requireAllParts(this.database);
+    await protectDerivedTables(this.database);
     await protectOlderCopies(this.database);
     this.partsCheckedAt = performance.now();
   }

@@ -96,6 +96,44 @@ describe.each([1, 4])('with %i partitions', (partitions) => {
     expect(await seller()).toBe('0/0/0');
   });
 
+  /** Writes a second sale after the node has planned the refund, and before it writes that. */
+  async function overtakenBySale(transfers: object[], group?: string, delays = true): Promise<string> {
+    const sale = SALE.slice(0, delays ? 4 : 2).map((one) => ({ ...one, id: `${one.id} 2`, group: 'sale 2' }));
+    const checkGrowth = shop.ledger.checkGrowth.bind(shop.ledger);
+    jest.spyOn(shop.ledger, 'checkGrowth').mockImplementationOnce(async (...parameters) => {
+      expect(await shop.pay(sale)).toBe('ok');
+      return checkGrowth(...parameters);
+    });
+    return shop.pay(transfers, group);
+  }
+
+  test.each([{}, { force: true }])(
+    'a refund with %j releases the holds of a sale that has overtaken it',
+    async (fields) => {
+      const early = refund({ reverses: 'net 2', ...fields });
+      expect(await overtakenBySale([early])).toBe('ok');
+      expect(await seller()).toBe('90/90/0');
+      expect([await shop.pay([early]), await seller()]).toEqual(['ok', '90/90/0']);
+    },
+  );
+
+  test.each([
+    [[], 'reverses_invalid', '180/180/0'],
+    [['week 2', 'reserve 2'], 'ok', '90/90/0'],
+  ])('a transaction that voids %j of a sale that has overtaken it is %s', async (holds, result, balance) => {
+    const voids = holds.slice(0, 1).map((id) => ({ kind: TransferKind.VOID, pending_id: id }));
+    const rest = holds.slice(1).map((id) => ({ kind: TransferKind.VOID, pending_id: id }));
+    const transfers = [...voids, refund({ reverses: 'net 2', force: true }), ...rest];
+    expect([await overtakenBySale(transfers, 'back'), await seller()]).toEqual([result, balance]);
+  });
+
+  test('an overtaken refund without a delay passes once, and one without a sale keeps its id free', async () => {
+    const early = { id: 'early', reverses: 'fee 2' };
+    expect(await shop.pay([early], 'back')).toBe('reversed_transfer_not_found');
+    expect([await overtakenBySale([early], 'back', false), await shop.pay([early], 'back')]).toEqual(['ok', 'ok']);
+    expect(await shop.balances('fees')).toEqual(['10/0/0']);
+  });
+
   test('a transaction has to release the hold itself', async () => {
     expect(await shop.pay([refund({ amount: '81', force: true })], 'back')).toBe('reverses_invalid');
     const release = { kind: TransferKind.VOID, pending_id: 'week' };

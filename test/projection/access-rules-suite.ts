@@ -5,6 +5,7 @@ import { ServerReadService } from '../../src/projection/read-service';
 import { rebuild } from '../../src/projection/rebuild';
 import { migrate } from '../../src/projection/schema/migrate';
 import { NamedSchema } from '../../src/projection/schema/named-schema';
+import { protectDerivedTables } from '../../src/projection/schema/row-copies';
 import { schemaSteps } from '../../src/projection/schema/schema';
 import { createUnionViews } from '../../src/projection/schema/union-schema';
 import { createLedger, openAccount, transfer } from '../ledger/ledger-under-test';
@@ -141,6 +142,7 @@ describe('access rules', () => {
         await until(`${copy} is protected`, async () => (await visibleRows(copy))['clerk'] === 'denied');
         expect(await visibleRows(copy)).toMatchObject({ reader: 0 });
       }
+      await until('the groups are protected', async () => (await visibleRows('ledger.name_groups'))['clerk'] === 0);
     } finally {
       await projector.stop();
     }
@@ -153,6 +155,52 @@ describe('access rules', () => {
       const rows = await visibleRows(`${source} v WHERE v::text LIKE '%bob%'`);
       expect({ source, ...rows, backup: rows['backup'] !== 0 }).toEqual({ source, clerk: 0, reader: 0, backup: true });
     }
+  });
+
+  test.each([
+    ['accounts', `name = 'ann'`],
+    ['transfers', `id = 'ann'`],
+  ])('the holds, sagas and sums follow a policy on the %s', async (source, condition) => {
+    const partitions = ['ledger_0', 'ledger_1'].map((name) => new NamedSchema(database, name));
+    for (const [i, partition] of partitions.entries()) {
+      await migrate(partition);
+      await partition.script(`
+        INSERT INTO ledger.ledgers VALUES ('USD', 1, 2, false, 'reject', NULL, NULL, now(), 0);
+        INSERT INTO ledger.accounts SELECT handle, name, 'USD', NULL, NULL, false, 0, '', now(), 0
+          FROM unnest('{ann,bob,in-transit:USD}'::text[]) WITH ORDINALITY a (name, handle) WHERE ${i} = 0 OR handle = 3;
+        INSERT INTO ledger.name_groups VALUES (1, 'USD', 'bob');
+        INSERT INTO ledger.group_totals VALUES (0, now(), 1, false, 1, 1, 7, 7);
+        CREATE TABLE ledger.transfers_0 PARTITION OF ledger.transfers FOR VALUES FROM (0) TO (9)`);
+    }
+    await createUnionViews(database, 2);
+    await database.script(`
+      INSERT INTO ledger_0.transfers (partition, log_offset, time, code, amount_moved, id)
+        SELECT 0, handle, now(), 0, 0, name FROM ledger_0.accounts WHERE handle < 3;
+      INSERT INTO ledger_0.holds SELECT 0, log_offset, log_offset, log_offset, 3, 7, NULL, 'pending' FROM ledger_0.transfers;
+      ${['payer', 'payee']
+        .map(
+          (side, i) => `INSERT INTO ledger_${i}.crossings
+          SELECT ${i}, '${side}', 0, log_offset, 1, id, id, 'shop', 'USD', 7, '', 'posted', 'ok', now() FROM ledger_0.transfers`,
+        )
+        .join(';')}`);
+    for (const partition of partitions) {
+      await protectDerivedTables(partition);
+      expect(await visibleRows('ledger.sagas')).toMatchObject({
+        backup: 2,
+        ...(partition === partitions[0] && { clerk: 2 }),
+      });
+      await partition.script(`
+        ALTER TABLE ledger.${source} ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON ledger.${source} USING (${condition})`);
+      await protectDerivedTables(partition);
+    }
+    for (const relation of ['ledger.holds', 'ledger.sagas', 'ledger.kept_sagas', 'ledger_0.crossings'])
+      expect([relation, await visibleRows(relation)]).toEqual([relation, { clerk: 1, reader: 1, backup: 2 }]);
+    expect(await visibleRows(`ledger.sagas WHERE id = 'ann' AND phase = 'posted'`)).toMatchObject({ clerk: 1 });
+    expect(await visibleRows(`ledger.crossings WHERE id = 'bob'`)).toEqual({ clerk: 0, reader: 0, backup: 2 });
+    for (const table of ['group_totals', 'name_groups'])
+      expect(await visibleRows(`ledger_0.${table}`)).toEqual({ clerk: 0, reader: 0, backup: 1 });
+    await database.script('CREATE POLICY mine ON ledger_0.holds TO clerk USING (false)');
+    expect(await visibleRows('ledger.holds')).toEqual({ clerk: 0, reader: 0, backup: 2 });
   });
 
   test.each([1, 2])('all views run as their caller after each kind of start, with %i partitions', async (count) => {

@@ -15,6 +15,8 @@ export { Field };
 export const LEG_FLAG = 0x4000_0000;
 /** Encodes `isLeg` of a payment or a new hold. */
 export const PAYMENT_LEG_FLAG = 0x2000_0000;
+/** Encodes `isUnplanned` of a reversal. */
+export const UNPLANNED_FLAG = 0x1000_0000;
 
 /** The highest field number that the bit masks below cover. */
 const LAST_FIELD = Field.GROUP_SIZE;
@@ -91,6 +93,10 @@ export function decodeTransfer(
   if ((fields.flags & PAYMENT_LEG_FLAG) !== 0 && !fields.hasReference) {
     fields.flags -= PAYMENT_LEG_FLAG;
     fields.isLeg = fields.hasPaymentLegFlag = true;
+  }
+  if ((fields.flags & UNPLANNED_FLAG) !== 0 && fields.reverses.isGiven) {
+    fields.flags -= UNPLANNED_FLAG;
+    fields.isUnplanned = true;
   }
   return (
     !reader.malformed &&

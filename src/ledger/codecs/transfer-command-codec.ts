@@ -13,7 +13,7 @@ import { decodeConditions, encodeConditions } from '../commands/conditions';
 import { type TransferId } from '../commands/identifiers';
 import { copyOf } from './message-fields';
 import { TRANSFER_ATTRIBUTES, withAttributes } from '../commands/transfer-attributes';
-import { Field, decodeTransfer, LEG_FLAG, PAYMENT_LEG_FLAG } from './transfer-codec';
+import { Field, decodeTransfer, LEG_FLAG, PAYMENT_LEG_FLAG, UNPLANNED_FLAG } from './transfer-codec';
 import {
   type AccountFields,
   AmountForm,
@@ -53,9 +53,10 @@ export function writeTransfer(out: WireWriter, command: TransferCommand | Referr
   out.uint(Field.CODE, command.code);
   out.uint(Field.USER_DATA, command.userData);
   out.bytes(Field.METADATA, command.metadata);
-  if (command.kind === 'refer' && command.action === 'reverse')
+  if (command.kind === 'refer' && command.action === 'reverse') {
+    if (command.isUnplanned) out.uint(Field.FLAGS, UNPLANNED_FLAG);
     id(out, Field.REVERSES, Field.REVERSES_TEXT_ID, command.to);
-  else {
+  } else {
     out.uint(Field.FLAGS, command.kind === 'refer' ? flagsOfReference(command) : flagsOfPayment(command));
     out.uint(Field.TIMEOUT_MS, command.timeoutMs ?? 0);
     if (command.kind === 'refer') id(out, Field.PENDING_ID, Field.PENDING_TEXT_ID, command.to);
@@ -144,6 +145,7 @@ export function commandOfFields(fields: TransferFields): TransferCommand | Refer
     };
     if ((flags & TransferFlag.KEEP_REST) !== 0) command.keepRest = true;
     if (fields.isLeg) command.isLeg = true;
+    if (fields.isUnplanned) command.isUnplanned = true;
     if (action === 'adjust' && timeout !== 0) command.timeoutMs = timeout;
     return withOptionalFields(command, fields);
   }

@@ -161,6 +161,8 @@ export class TransferFields {
   isLeg = false;
   /** Whether the record itself says so of a payment, which older rules refuse as an unknown flag. */
   hasPaymentLegFlag = false;
+  /** See `ReferringCommand.isUnplanned`. */
+  isUnplanned = false;
   ownerUse: OwnerUse = OwnerUse.NONE;
   unforcedSides = 0;
 
@@ -181,7 +183,7 @@ export class TransferFields {
     this.transactionIndex = this.transactionSize = this.timeoutLow = this.timeoutHigh = 0;
     this.attributes.clear();
     this.labels = this.conditions = EMPTY;
-    this.isForced = this.returnsBalances = this.isLeg = this.hasPaymentLegFlag = false;
+    this.isForced = this.returnsBalances = this.isLeg = this.hasPaymentLegFlag = this.isUnplanned = false;
     this.unforcedSides = this.ownerUse = 0;
   }
 

@@ -176,6 +176,11 @@ export interface ReferringCommand extends CommonFields {
   readonly kind: 'refer';
   readonly action: 'post' | 'void' | 'reverse' | 'adjust';
   readonly to: TransferId;
+  /**
+   * Set on a reversal if the node has not found `to`, and so could not add the releases of its holds. A retry need not
+   * repeat this. Requires rules version 10.
+   */
+  readonly isUnplanned?: boolean | undefined;
   readonly debit: AccountRef | undefined;
   readonly credit: AccountRef | undefined;
   /**

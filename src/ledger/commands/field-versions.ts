@@ -46,6 +46,7 @@ import {
 
 export function versionOfTransfer(command: TransferCommand | ReferringCommand): number {
   if (command.kind === 'transfer' && command.isLeg) return NAMED_EXPIRY_VERSION;
+  if (command.kind === 'refer' && command.isUnplanned) return SINGLE_REFUNDS_VERSION;
   return usesControls(command) ? CONTROLS_VERSION : versionOfFlowFields(command);
 }
 

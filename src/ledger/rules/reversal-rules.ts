@@ -16,9 +16,12 @@ export class ReversalRules {
 
   /** Rule 4: finds the transfer to reverse and puts its accounts and the amount into the plan. */
   check(fields: TransferFields, plan: TransferPlan): ResultCode {
-    const { transfers } = this.tables;
+    const { accounts, transfers } = this.tables;
     const row = transfers.find(transfers.hashOf(fields.reverses.words, 0), fields.source, fields.reverses);
-    return row < 0 ? ResultCode.REVERSED_TRANSFER_NOT_FOUND : this.checkRow(row, transfers.debit(row), fields, plan);
+    // The transfer has arrived since the node looked for it, and a hold may delay its money. The node then plans again.
+    if (row < 0 || (fields.isUnplanned && accounts.debitsPending(transfers.credit(row)) > 0n))
+      return ResultCode.REVERSED_TRANSFER_NOT_FOUND;
+    return this.checkRow(row, transfers.debit(row), fields, plan);
   }
 
   /** @param credit the account that gets the money back */

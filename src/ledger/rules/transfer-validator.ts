@@ -2,7 +2,7 @@ import { MAX_MINOR } from '../commands/amounts';
 import { type DecimalBytes } from '../codecs/decimal-bytes';
 import { isLedgerCode } from '../commands/identifiers';
 import { ResultCode } from '../commands/result-codes';
-import { NAMED_EXPIRY_VERSION } from '../commands/versions';
+import { NAMED_EXPIRY_VERSION, SINGLE_REFUNDS_VERSION } from '../commands/versions';
 import {
   type AccountFields,
   AmountForm,
@@ -68,6 +68,7 @@ export class TransferValidator {
     if (amountResult !== ResultCode.OK) return amountResult;
     if (!this.areFlagsValid(fields) || fields.metadataLength > METADATA_MAX_BYTES) return ResultCode.MALFORMED_RECORD;
     if (fields.hasPaymentLegFlag && this.tables.rulesVersion < NAMED_EXPIRY_VERSION) return ResultCode.MALFORMED_RECORD;
+    if (fields.isUnplanned && this.tables.rulesVersion < SINGLE_REFUNDS_VERSION) return ResultCode.MALFORMED_RECORD;
     if (!fields.hasReference && !(debit.isGiven && credit.isGiven)) return ResultCode.MALFORMED_RECORD;
     const sameHandle =
       debit.hasHandle && debit.handleLow === credit.handleLow && debit.handleHigh === credit.handleHigh;

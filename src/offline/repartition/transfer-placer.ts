@@ -92,7 +92,13 @@ export class TransferPlacer {
    * @param transfers a single transfer, or all transfers of one transaction
    */
   place(members: readonly DecidedTransfer[]): void {
-    const transfers = members as Transfers;
+    // The mark would let other holds of the payee refuse a refund that has been decided.
+    const unmarked = members.map((one) =>
+      one.command.kind === 'refer' && one.command.isUnplanned
+        ? { ...one, command: { ...one.command, isUnplanned: undefined } }
+        : one,
+    );
+    const transfers = unmarked as readonly DecidedTransfer[] as Transfers;
     const [first] = transfers;
     if (transfers.some(({ outcome }) => outcome.replayed)) return;
     if (!transfers.some(({ outcome: { result } }) => result === ResultCode.OK || burnsId(result))) return;

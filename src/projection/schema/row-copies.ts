@@ -1,7 +1,9 @@
 /**
  * Protects tables that hold the rows of other tables. Postgres gives such a table the default privileges, but not
- * the policies of the originals, so it would show a reader the rows that they hide.
+ * the policies of the originals, so it would show a reader the rows that they hide. The same holds for the tables that are
+ * derived from accounts and transfers.
  */
+import { IN_TRANSIT_PREFIX } from '../../placement/account-placement';
 import { type Database, unlessInUse } from '../database';
 import { OWN_TABLES } from './own-objects';
 
@@ -72,6 +74,76 @@ const UNPROTECTED_COPIES_SQL = `
 export async function protectOlderCopies(database: Database): Promise<void> {
   for (const { name, is_part: isPart } of (await database.query(UNPROTECTED_COPIES_SQL)).rows) {
     const sql = protectCopySql(name ?? '', isPart === 'true' ? ['ledger.transfers'] : HISTORY_TABLES);
+    if (!(await unlessInUse(database, (transaction) => transaction.script(sql)))) return;
+  }
+}
+
+/** The quotes keep this name from becoming that of one partition's schema. */
+const ALL_PARTITIONS = '"ledger"';
+const DERIVED_POLICY = 'follows_accounts_and_transfers';
+
+/** A condition that the reader sees a row of `source`. It costs nothing for a reader to whom no policy applies there. */
+function seesSql(source: 'accounts' | 'transfers', match: string, schema = 'ledger'): string {
+  return `(NOT (SELECT row_security_active('ledger.${source}'::regclass)) OR EXISTS (SELECT FROM ${schema}.${source} s WHERE ${match}))`;
+}
+
+const ofAccountSql = (table: string): string => seesSql('accounts', `s.handle = ${table}.account`);
+const ofTransferSql = (offset: string): string => seesSql('transfers', `s.log_offset = ${offset}`);
+/** A row about many accounts cannot be divided, and a reader cannot tell whether it sees all of them. */
+const SEES_ALL_SQL = `NOT (SELECT row_security_active('ledger.accounts'::regclass) OR row_security_active('ledger.transfers'::regclass))`;
+
+/** The condition for a row of each table that has names or amounts of the accounts or transfers. */
+const DERIVED_TABLES: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(
+    ['balances', 'account_changes', 'account_controls', 'dated_totals', 'grant_terms'].map((table) => [
+      table,
+      ofAccountSql(table),
+    ]),
+  ),
+  holds: `${ofTransferSql('holds.log_offset')} AND ${seesSql(
+    'accounts',
+    `s.handle IN (holds.debit_account, holds.credit_account) AND NOT starts_with(s.name, '${IN_TRANSIT_PREFIX}')`,
+  )}`,
+  // The phase of a saga needs both of its sides.
+  crossings: `${seesSql('transfers', 's.id = crossings.id', ALL_PARTITIONS)} AND ${seesSql(
+    'accounts',
+    's.name IN (crossings.debit_account, crossings.credit_account)',
+    ALL_PARTITIONS,
+  )}`,
+  refused_parties: `${ofTransferSql('refused_parties.log_offset')} AND ${seesSql('accounts', 's.name = refused_parties.account')}`,
+  label_changes: `CASE kind WHEN 'account' THEN ${seesSql('accounts', 's.handle = label_changes.key')} ELSE ${ofTransferSql('label_changes.key')} END`,
+  ...Object.fromEntries(
+    ['group_totals', 'name_groups', 'amount_blocks', 'charts', 'malformed_records'].map((table) => [
+      table,
+      SEES_ALL_SQL,
+    ]),
+  ),
+};
+
+/** A table that a user's policy reads is left alone, because Postgres refuses policies that depend on each other. */
+const UNPROTECTED_DERIVED_SQL = `
+  SELECT c.relname::text AS name FROM pg_class c
+   WHERE c.relnamespace = to_regnamespace('ledger') AND c.relname = ANY ('{${Object.keys(DERIVED_TABLES).join()}}'::name[])
+     AND NOT c.relrowsecurity AND pg_has_role(c.relowner, 'USAGE')
+     AND to_regclass('${ALL_PARTITIONS}.accounts') IS NOT NULL AND to_regclass('${ALL_PARTITIONS}.transfers') IS NOT NULL
+     AND EXISTS (SELECT FROM pg_class o WHERE o.oid IN ('ledger.accounts'::regclass, 'ledger.transfers'::regclass) AND o.relrowsecurity)
+     AND NOT EXISTS (SELECT FROM pg_depend d JOIN pg_policy p ON d.classid = 'pg_policy'::regclass AND p.oid = d.objid
+                      WHERE d.refobjid = c.oid AND p.polrelid IN ('ledger.accounts'::regclass, 'ledger.transfers'::regclass))`;
+
+/**
+ * Once accounts or transfers have row security, lets each derived table without it show only the rows of visible
+ * accounts and transfers. Postgres shows a row if any policy allows it, so this one yields to a later one of the user.
+ */
+export async function protectDerivedTables(database: Database): Promise<void> {
+  for (const { name } of (await database.query(UNPROTECTED_DERIVED_SQL)).rows) {
+    const table = `ledger.${name}`;
+    const usersPolicySql = `SELECT FROM pg_catalog.pg_policy
+      WHERE polrelid = '${table}'::regclass AND polpermissive AND polname <> '${DERIVED_POLICY}'`;
+    const sql = `
+      DROP POLICY IF EXISTS ${DERIVED_POLICY} ON ${table};
+      CREATE POLICY ${DERIVED_POLICY} ON ${table} FOR SELECT
+        USING (NOT EXISTS (${usersPolicySql}) AND ${DERIVED_TABLES[name ?? '']});
+      ALTER TABLE ${table} ENABLE ROW LEVEL SECURITY`;
     if (!(await unlessInUse(database, (transaction) => transaction.script(sql)))) return;
   }
 }

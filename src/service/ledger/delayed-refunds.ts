@@ -13,6 +13,7 @@ import { type LedgerReader, type TransferOutline } from '../../ledger/reader';
 import { MAX_TARGETS, type SplitRequest } from '../../ledger/splits/split';
 import { NO_PARTS } from '../../ledger/transfer-parts';
 import { type CommandResults, type Ledger, type Outcome } from '../../partitions/ledger';
+import { mergedToken } from '../../placement/consistency-token';
 import { type Grants } from '../../security/permissions/permissions';
 import { type CallContext } from '../call-context';
 import { remainingWorkMs } from '../deadline';
@@ -45,38 +46,55 @@ interface HeldRefund {
   readonly holds: Sale['holds'];
 }
 
+/** The records to write for one command of a call, or its refusal. */
+type Step = readonly Command[] | Outcome;
+/** Plans some commands of a call on a newer state. Resolves to undefined if that still lacks their sales. */
+type Replanner = (commands: readonly Command[]) => Promise<PlannedCall | undefined>;
+type Submit = (commands: readonly Command[]) => Promise<CommandResults>;
+
 /** The commands of one call as they are written. */
 export class PlannedCall {
   readonly commands: readonly Command[];
 
-  /** @param steps for each given command: the records to write, or its refusal */
   constructor(
     private readonly given: readonly Command[],
-    private readonly steps: readonly (readonly Command[] | Outcome)[],
+    private readonly steps: readonly Step[],
+    private readonly planAgain?: Replanner,
   ) {
     this.commands = steps.flatMap((step) => (Array.isArray(step) ? (step as Command[]) : []));
   }
 
   /**
-   * A transfer may have taken the id of a refund since the plan was made. The refund is then sent as it was given, which
-   * moves no money, so that it is compared with that transfer.
+   * Sends the refunds again that a concurrent write has overtaken since the plan was made.
    * @param written the commands of the plan that have these results
    */
-  async withLateRetries(
-    written: readonly Command[],
-    results: CommandResults,
-    submit: (commands: readonly Command[]) => Promise<CommandResults>,
-  ): Promise<CommandResults> {
-    const outcomes = [...results.outcomes];
-    const late = outcomes.flatMap((outcome, at) => {
-      if (!('result' in outcome) || outcome.result !== ResultCode.EXISTS_WITH_DIFFERENT_KIND) return [];
-      const refund = this.given[this.steps.findIndex((step) => 'length' in step && step[0] === written[at])];
-      return refund === undefined || refund === written[at] ? [] : [{ at, refund }];
-    });
-    if (late.length === 0) return results;
-    const retried = await submit(late.map(({ refund }) => refund));
-    for (const [i, { at }] of late.entries()) outcomes[at] = retried.outcomes[i] as Outcome;
-    return { ...results, outcomes };
+  async withLateRetries(written: readonly Command[], results: CommandResults, submit: Submit): Promise<CommandResults> {
+    const givenAt = new Map(this.steps.flatMap((step, at) => ('length' in step ? [[step[0], at] as const] : [])));
+    const givenOf = (at: number): Command => this.given[givenAt.get(written[at]) ?? -1] ?? (written[at] as Command);
+    const endedWith = (result: ResultCode): number[] =>
+      results.outcomes.flatMap((one, at) =>
+        'result' in one && one.result === result && givenOf(at) !== written[at] ? at : [],
+      );
+    // A transfer has taken the refund's id. Sent as it was given, the refund moves no money, and is compared with that.
+    const taken = endedWith(ResultCode.EXISTS_WITH_DIFFERENT_KIND).filter((at) => written[at]?.kind === 'split');
+    const compared = taken.length === 0 ? results : withRetried(results, taken, await submit(taken.map(givenOf)));
+    // The sale may have been written just before its refund. A transaction is sent again as a whole.
+    const early = new Set<number>();
+    for (const at of endedWith(ResultCode.REVERSED_TRANSFER_NOT_FOUND)) {
+      const refund = written[at];
+      const { index = 0, size = 1 } = refund?.kind === 'refer' ? (refund.group ?? {}) : { size: 0 };
+      for (let i = 0; i < size; i++) early.add(at - index + i);
+    }
+    const plan = early.size === 0 ? undefined : await this.planAgain?.([...early].map(givenOf));
+    return plan ? withRetried(compared, [...early], await plan.write(submit, compared)) : compared;
+  }
+
+  /** Returns one outcome for each given command. If all are refused already, the position stays that of `earlier`. */
+  private async write(submit: Submit, earlier: CommandResults): Promise<CommandResults> {
+    const { commands } = this;
+    const results =
+      commands.length === 0 ? earlier : await this.withLateRetries(commands, await submit(commands), submit);
+    return { ...results, outcomes: this.outcomesOf(results.outcomes) };
   }
 
   /** Returns one outcome for each given command. */
@@ -86,6 +104,13 @@ export class PlannedCall {
       'length' in step ? outcomeOfRefund(written.slice(next, (next += step.length))) : step,
     );
   }
+}
+
+/** @param places where the outcomes of `retried` belong */
+function withRetried(results: CommandResults, places: readonly number[], retried: CommandResults): CommandResults {
+  const outcomes = [...results.outcomes];
+  for (const [i, at] of places.entries()) outcomes[at] = retried.outcomes[i] as Outcome;
+  return { ...results, outcomes, token: mergedToken(results.token, retried.token) ?? retried.token };
 }
 
 /** The reversal is the last leg. If a leg is refused, its outcome stands for the refund. */
@@ -108,42 +133,55 @@ export function planRefunds(
   let first: ReferringCommand | undefined;
   for (const commands of calls) first ??= commands.find(mayRelease);
   if (first === undefined || ledger.reader.rulesVersion() < SINGLE_REFUNDS_VERSION) return undefined;
-  const { to } = first;
+  const port = ledger.ofId(first.to);
+  const current = async <T>(read: (reader: LedgerReader) => T): Promise<T> =>
+    (await readAt(port, { level: 'LINEARIZABLE' }, budget, read)).value;
+  const planAgain: Replanner = (commands) =>
+    current((reader) => {
+      const sales = new Sales(reader, commands, access.grants);
+      const hasNews = commands.some((one, at) => mayRelease(one) && sales.heldRefundAt(at, one) !== 'unknown');
+      return hasNews ? new PlannedCall(commands, stepsOf(commands, sales, reader, true)) : undefined;
+    });
   const isPlain = (reader: LedgerReader): boolean => calls.every((one) => new Sales(reader, one).haveNothingOnHold());
   const plan = (reader: LedgerReader): (PlannedCall | undefined)[] =>
-    calls.map((one) => withReleases(one, reader, access.grants));
-  return ledger
-    .lookUp(remainingWorkMs(budget), isPlain)
-    .then(async (isKnown) =>
-      isKnown ? undefined : (await readAt(ledger.ofId(to), { level: 'LINEARIZABLE' }, budget, plan)).value,
-    );
+    calls.map((one) => withReleases(one, reader, access.grants, planAgain));
+  return ledger.lookUp(remainingWorkMs(budget), isPlain).then((isKnown) => (isKnown ? undefined : current(plan)));
 }
 
 /**
  * Plans one call on a current state. Returns undefined if it is written as it is.
  * @param grants the caller's permissions, unless it may make any transfer. A hold that it may not void stays
+ * @param planAgain given if other writes can come between this state and the call
  */
 export function withReleases(
   commands: readonly Command[],
   reader: LedgerReader,
   grants?: Grants,
+  planAgain?: Replanner,
 ): PlannedCall | undefined {
   if (!commands.some(mayRelease) || reader.rulesVersion() < SINGLE_REFUNDS_VERSION) return undefined;
-  const sales = new Sales(reader, commands, grants);
-  const steps: (readonly Command[] | Outcome)[] = commands.map((command) => [command]);
-  let isChanged = false;
+  const steps = stepsOf(commands, new Sales(reader, commands, grants), reader, planAgain !== undefined);
+  const isSame = steps.every((step, at) => 'length' in step && step[0] === commands[at]);
+  return isSame ? undefined : new PlannedCall(commands, steps, planAgain);
+}
+
+/** @param marksUnknown whether to mark a refund whose sale is unknown, so that the rules let it leave no hold behind */
+function stepsOf(commands: readonly Command[], sales: Sales, reader: LedgerReader, marksUnknown: boolean): Step[] {
+  const steps: Step[] = commands.map((command) => [command]);
   for (const [at, command] of commands.entries()) {
-    const held = mayRelease(command) ? sales.heldRefundAt(at, command) : undefined;
-    if (typeof held !== 'object' || sales.isRetry(held.refund)) continue;
-    const { group } = held.refund;
-    const first = at - (group?.index ?? 0);
-    const refusal = group && refusalInTransaction(held, commands.slice(first, first + group.size));
-    if (!group) steps[at] = splitRecords(splitOf(held), reader);
-    else if (refusal)
-      steps.fill(resultInfo(ResultCode.LINKED_TRANSFER_FAILED), first, first + group.size)[at] = refusal;
-    isChanged ||= !group || refusal !== undefined;
+    if (!mayRelease(command) || !('length' in (steps[at] as Step))) continue;
+    const held = sales.heldRefundAt(at, command);
+    if (held === undefined || sales.isRetry(command)) continue;
+    const { group } = command;
+    if (held === 'unknown') {
+      if (marksUnknown) steps[at] = [{ ...command, isUnplanned: true }];
+    } else if (group) {
+      const first = at - group.index;
+      const refusal = refusalInTransaction(held, commands.slice(first, first + group.size));
+      if (refusal) steps.fill(resultInfo(ResultCode.LINKED_TRANSFER_FAILED), first, first + group.size)[at] = refusal;
+    } else steps[at] = splitRecords(splitOf(held), reader);
   }
-  return isChanged ? new PlannedCall(commands, steps) : undefined;
+  return steps;
 }
 
 /** A copied or imported refund is history, whose releases are transfers of their own. */

@@ -289,6 +289,7 @@ export class CreditHistory extends ComparedLedgers {
       const refund = this.drawer.refund(sale[0] as TransferCommand);
       const [head] = withReleases([refund], this.one.state.reader)?.commands ?? [];
       const request = head?.kind === 'split' ? head.request : undefined;
+      if (request) await this.do([{ ...refund, isUnplanned: true } as Command]);
       await (request ? this.split(request, request) : this.do([refund]));
       if (request && this.random.chance(0.5)) await this.split(request, request);
       await this.do([refund]);

@@ -103,6 +103,7 @@ export interface Content {
   transaction: string | undefined;
   /** Whether a split has already chosen the payer. A retry need not repeat this. */
   isLeg?: boolean | undefined;
+  isUnplanned?: boolean | undefined;
   /** Set if a grant pays in a send with grants: whether the limits of its owner are ignored. */
   forcesOwner: boolean | undefined;
   /** As first sent, in the order of their keys. */
@@ -248,6 +249,7 @@ export function contentOf(command: TransferCommand | ReferringCommand): Content 
     forces: { debit: forces(SideBit.debit), credit: forces(SideBit.credit) },
     transaction: command.group && keyOf(command.group.id),
     isLeg: command.isLeg,
+    isUnplanned: isTransfer ? undefined : command.isUnplanned,
     forcesOwner: (command as OwnersLeg).forcesOwner,
     labels: sortedLabels(command.labels),
     conditions: command.conditions ?? [],

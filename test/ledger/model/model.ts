@@ -545,7 +545,7 @@ export class Model {
   private group({ id }: TransactionPosition, members: readonly AnyTransfer[], mayBurn = true): ModelOutcome[] {
     const base = this.offset;
     const contents = members.map(contentOf);
-    const text = textOf(contents.map((content) => ({ ...content, isLeg: undefined })));
+    const text = textOf(contents.map((content) => ({ ...content, isLeg: undefined, isUnplanned: undefined })));
     const known = this.facts.groups.get(keyOf(id));
     const each = (outcome: (i: number) => ModelOutcome): ModelOutcome[] =>
       members.map((_, i) => {

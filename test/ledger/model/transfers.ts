@@ -185,6 +185,7 @@ function holdError(facts: Facts, content: Content, time: number, decision: Decis
 function reversalError(facts: Facts, content: Content, decision: Decision): string {
   const target = facts.transfers.get(content.to);
   if (target === undefined) return 'reversed_transfer_not_found';
+  if (content.isUnplanned && target.credit?.debitsHeld) return 'reversed_transfer_not_found';
   if (target.moved === 0n) return 'reversed_transfer_not_posted';
   const [from, to] = [target.credit as ModelAccount, target.debit as ModelAccount];
   const accounts = inheritAccounts(decision, from, to, 'reversed_transfer_has_different_accounts');

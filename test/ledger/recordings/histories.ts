@@ -239,6 +239,7 @@ function consumers(version: number, seed: number): History {
       kind: 'update_consumer',
       ...name,
       filter: pick<typeof refunds | undefined>(undefined, records, refunds),
+      keptLists: i % 8 || undefined,
       isAdoption: random.chance(0.5),
       replacesMaxAge: random.chance(0.5),
       maxAgeMs: pick(undefined, 0, 60_000),

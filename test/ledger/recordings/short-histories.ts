@@ -529,6 +529,7 @@ const ON_UNLIMITED = [{ account: 'a', test: 'available_gte', value: '1000', numb
 const CONDITIONS = [single(9, 'a condition without a minimum', having(pay('x'), { conditions: ON_UNLIMITED }))];
 
 const DELAYED_SALE = linked('order', pay('x'), pending({ id: 'delay', from: 'b', to: 'a', amount: '4' }));
+const UNPLANNED_REFUND = having(reversal({ id: 'refund', to: 'x' }), { isUnplanned: true });
 const [KNOWN_UUID, CLAIM] = [uuid(7), { kind: 'claim_id', from: 0, to: 1, generation: 0 } as const];
 const claim = (isTransaction: boolean, to = 1): Command => ({ ...CLAIM, id: idOf('order'), isTransaction, to });
 
@@ -574,6 +575,17 @@ const KINDS_AND_EXPIRIES: ShortHistory[] = [
     ...DELAYED_SALE,
     ...followUp('refund', DELAYED_SALE.slice(0, 1), { ...REFUND, isSingle: true, listedHolds: [DELAY] }),
   ),
+  single(10, 'a refund whose sale was unknown and has a hold', ...DELAYED_SALE, UNPLANNED_REFUND),
+  single(10, 'a refund whose sale was unknown and has no hold', pay('x'), UNPLANNED_REFUND),
+  {
+    version: 10,
+    title: 'a late position of a deleted webhook',
+    write: (log) =>
+      log.addPayload(
+        chunkOf({ kind: 'commit_positions', consumer: 'webhook.gone', stream: '', positions: [] }),
+        'system',
+      ),
+  },
 ];
 
 export const SHORT_HISTORIES = [

@@ -18,15 +18,19 @@ const SETTINGS = {
   jit: 'off',
 };
 
+/** The node adds this to the derived tables within seconds. */
+const IS_NODES_POLICY_SQL = `(polname = 'follows_accounts_and_transfers')`;
+
 /** The users' objects, with their identities and definitions, and the privileges and users' options of all relations. */
 const OBJECTS_SQL = `
-  SELECT concat_ws(' ', oid, oid::regclass, relacl, relrowsecurity,
+  SELECT concat_ws(' ', oid, oid::regclass, relacl,
+                   relrowsecurity AND oid NOT IN (SELECT polrelid FROM pg_policy WHERE ${IS_NODES_POLICY_SQL}),
                    nullif(array_remove(reloptions, 'security_invoker=true'), '{}')) AS object FROM pg_class
    WHERE relnamespace::regnamespace::text ~ '^(ledger|finance)' AND relkind IN ('r', 'p', 'v', 'm')
   UNION ALL SELECT concat_ws(' ', oid, nspname, nspacl) FROM pg_namespace WHERE nspname ~ '^(ledger|finance)'
   UNION ALL SELECT concat_ws(' ', oid, oid::regprocedure, proacl) FROM pg_proc WHERE pronamespace = 'ledger'::regnamespace
   UNION ALL SELECT concat_ws(' ', oid, pg_get_constraintdef(oid)) FROM pg_constraint WHERE conrelid = 'finance.owners'::regclass
-  UNION ALL SELECT concat_ws(' ', oid, polname, polrelid::regclass) FROM pg_policy
+  UNION ALL SELECT concat_ws(' ', oid, polname, polrelid::regclass) FROM pg_policy WHERE NOT ${IS_NODES_POLICY_SQL}
   UNION ALL SELECT concat_ws(' ', oid, prrelid::regclass) FROM pg_publication_rel
   UNION ALL SELECT indexdef FROM pg_indexes WHERE indexname = 'accounts_by_opening'
   UNION ALL SELECT 'owner ' || account FROM finance.owners
@@ -148,7 +152,9 @@ export class LivedInDatabase {
     expect(await this.query(`SELECT posted FROM ledger.account_balances WHERE account = 'bank'`, 'analyst')).toEqual(
       balance,
     );
-    const [policy] = await this.query('SELECT polrelid::regclass::text AS name FROM pg_policy');
+    const [policy] = await this.query(
+      `SELECT polrelid::regclass::text AS name FROM pg_policy WHERE polname = 'one_customer'`,
+    );
     expect(await this.query(`SELECT name FROM ${policy!['name']}`, 'clerk')).toEqual([{ name: 'bank' }]);
     await this.untilReplicated();
   }

@@ -2,7 +2,7 @@
 import { createInterface, type Interface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { type Command } from 'commander';
-import { mergedToken } from '../../../client/merged-token';
+import { mergedToken } from '../../../placement/consistency-token';
 import { failureOf, redactUsage } from '../../failure';
 import { wordsOf } from '../command-line';
 import { completionsOf } from '../completion';
