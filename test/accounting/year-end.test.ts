@@ -268,16 +268,6 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
         ['equity:1', 'expense:1', '100'],
       ],
     ],
-    ['a rest', '2024-12-31', [['income:1', 'equity:1', '400']]],
-    [
-      'a loss and a rest',
-      '2024-12-31',
-      [
-        ['income:1', 'expense:1', '300'],
-        ['equity:1', 'expense:1', '100'],
-      ],
-    ],
-    ['a year that ends in November', '2024-11-30', [['income:1', 'equity:1', '1000']]],
     [
       'new sales on its day',
       '2025-01-01',
@@ -302,7 +292,7 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
     await expect(client.accounting.balanceSheet(code)).rejects.toMatchObject(refusal);
     expect(await client.accounting.previewClose(code, '2025-02-01')).toMatchObject({ closingEntries: 1 });
     await client.accounting.incomeStatement(code, { accept: ['closing_entries'] });
-    await client.accounting.incomeStatement(code, { to: '2024-11-01' });
+    await client.accounting.incomeStatement(code, { to: '2024-12-01' });
     await book('undone', date, ...legs.map(([from, to, amount]): [string, string, string] => [to, from, amount]));
     expect(await client.accounting.incomeStatement(code, { from: '2024-01-01' })).toMatchObject({
       netIncome: '600.00',
@@ -310,14 +300,17 @@ describe.each(LAYOUTS.slice(0, testSize(1, 2)))('with $partitions partitions', (
     expect(await client.accounting.previewClose(code, '2025-02-01')).not.toHaveProperty('closingEntries');
   });
 
-  test('a closing entry is dated before the sales of its own day, and a correction is none', async () => {
+  test('a closing entry may precede the sales of its day or leave a rest, and a correction is none', async () => {
     await setChart();
     await earn('1000', '2024-05-10');
     await book('correction', '2024-06-10', ['income:1', 'equity:1', '100']);
     await earn('300', '2024-11-30', { effectiveTime: day('2024-11-30') + 15 * HOUR });
-    expect(await client.accounting.incomeStatement(code)).toMatchObject({ netIncome: '1200.00' });
-    await book('closing', '2024-11-30', ['income:1', 'equity:1', '1200']);
-    await expect(client.accounting.closePeriod(code, '2024-12-01')).rejects.toThrow(`(1: ${code}-closing)`);
+    await book('early', '2024-11-30', ['income:1', 'equity:1', '1200']);
+    await earn('500', '2024-12-10');
+    await book('rest', '2024-12-31', ['income:1', 'equity:1', '200']);
+    await book('loss', '2025-03-31', ['income:1', 'expense:1', '100'], ['equity:1', 'expense:1', '50']);
+    const ids = ['early', 'rest', 'loss'].map((id) => `${code}-${id}`).join(', ');
+    await expect(client.accounting.closePeriod(code, '2025-04-01')).rejects.toThrow(`(3: ${ids})`);
   });
 
   test('an import stops at a closing entry, unless it is skipped or accepted', async () => {

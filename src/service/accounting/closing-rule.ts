@@ -51,10 +51,11 @@ export async function closingEntriesAmong(
 async function isClosing(flow: EquityFlow, zone: Calendar, sumsIn: SumsIn): Promise<boolean> {
   const { time, income } = flow;
   const endOfDay = zone.timeAt(midnightOf(zone.localTime(time)) + DAY_MICROS);
-  const [atMoment, restOfDay] = await Promise.all([sumsIn(time, time + 1), sumsIn(time, endOfDay)]);
+  const atMoment = await sumsIn(time, time + 1);
   const day = zone.dateAt(time);
   const endsQuarter = LAST_DAY_PATTERN.test(day) || (FIRST_DAY_PATTERN.test(day) && atMoment.income.opening > 0n);
   if (endsQuarter && takesIncome(flow, atMoment)) return true;
+  const restOfDay = await sumsIn(time, endOfDay);
   // The entry of a loss may touch equity only with its expenses.
   const types: ProfitType[] = income > 0n ? ['income'] : ['income', 'expense'];
   const taken = (type: ProfitType): bigint => (type === 'income' ? atMoment.income.debits : atMoment.expense.credits);
@@ -65,9 +66,13 @@ async function isClosing(flow: EquityFlow, zone: Calendar, sumsIn: SumsIn): Prom
     types.every((type) => [-changeOf(atMoment, type), -changeOf(restOfDay, type), taken(type)].includes(earlier(type)));
   if (isEmptied((type) => onNormalSide(type, atMoment[type].opening))) return true;
   // Earlier years may have been imported without their closing entries.
-  for (const from of new Set([yearBefore(time) + 1, yearBefore(time), Math.min(time, yearBefore(endOfDay))])) {
+  for (const from of new Set([Math.min(time, yearBefore(endOfDay)), yearBefore(time) + 1, yearBefore(time)])) {
     const year = await sumsIn(from, time);
     if (isEmptied((type) => changeOf(year, type))) return true;
+    // The other starts lie in the same day, and differ from the beginning only if something is older.
+    if (types.every((type) => year[type].opening === 0n)) break;
+    // Equity has only taken over a cost, and the year's income is still there.
+    if (atMoment.income.debits === 0n && changeOf(year, 'income') > 0n) break;
   }
   return false;
 }

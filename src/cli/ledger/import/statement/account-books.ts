@@ -134,8 +134,9 @@ export class AccountBooks {
     const { client, name } = this;
     const { calendar, balance, sign } = this.account;
     const [from, end, toTime] = [this.start - MARGIN, this.end, this.end + MARGIN].map((time) => calendar.timeAt(time));
-    const fromTime = Math.max(1, from!);
-    this.history = await listHistory(client, { account: name, fromTime, toTime: toTime! }, MAX_COMPARED);
+    // The nodes refuse a midnight whose day was written in an earlier zone, which does not matter for a margin.
+    const fromTime = Math.max(1, from! - 1);
+    this.history = await listHistory(client, { account: name, fromTime, toTime: toTime! - 1 }, MAX_COMPARED);
     if (!this.history) return false;
     const atEnd = await client.balance(name, { at: { time: end! - 1, by: 'effective' } });
     this.atEnd = ZERO.plus(atEnd.posted).times(sign);
@@ -143,7 +144,7 @@ export class AccountBooks {
     for (const { view, time } of await lateTransfers(client, balance.ledger, end!, { account: name })) {
       if (time >= end! || this.indexes.has(view.reverses)) continue;
       this.atEnd = this.atEnd.plus(this.paymentOf(view).amount);
-      if (view.effectiveTime >= toTime! && time >= fromTime && view.reverses === '') this.history.push(view);
+      if (view.effectiveTime >= toTime! - 1 && time >= fromTime && view.reverses === '') this.history.push(view);
     }
     return !/[1-9]/.test(atEnd.debitsPosted + atEnd.creditsPosted);
   }
