@@ -72,7 +72,7 @@ function reconciliation(): void {
     await enter(field('Order in dates'), 'Day');
     await enter(field('Decimal mark'), 'Comma');
     await enter(field('Meaning of columns'), 'effective_time=When, amount=Sum');
-    await activate(field('Ignore unknown columns'), 'Space');
+    await enter(field('Unused columns'), 'Branch');
     await compare('When;Branch;Sum\n01/02/2020;North;1.500\n');
     await page.getByText('0 of 1 line matched.').waitFor();
     expect(await rowsOf('Only at the bank')).toEqual([expect.stringMatching(/1 Feb 2020[^]*\+1,500.00 EUR/)]);

@@ -1,30 +1,30 @@
 /** Keeps descriptions and the names of people out of the ledger, which could never erase them. */
 import { UsageError } from '../../errors/command-errors';
-import { isPartyName } from './entries/entry-columns';
 import { type ImportRow } from './import-row';
-import { type ColumnUse, columnName, type HeaderMapping } from './profiles/column-mapping';
+import { type ColumnUse, type HeaderMapping } from './profiles/column-mapping';
 import { PARTY_LABEL, REFERENCE_LABEL } from './statement/party';
 
 /** The uses of a column that store nothing of it with `--omit-descriptions`. A reference is only hashed. */
 const UNSTORED_USES = ['metadata_text', 'metadata', 'reference', 'event_id', 'filter', 'status', 'direction'];
+/** The names of payers or payees. */
+const PARTY_TITLE =
+  /(?:^|[_/])(?:name|payee|payer|counter_?party|beneficiary|merchant|customer|vendor|supplier|contact|employee|partner|sender|recipient|auftraggeber|empfänger|beg(?:ü|ue)nstigter|naam|nom|nombre|nome)(?:$|[_/])|e_?mail/;
 
 /** Throws a UsageError if an option would put such a column into an id, a label or the name of an account. */
 export function requireUnstoredDescriptions(header: HeaderMapping): void {
-  const rivals = header.rivalColumnsOf('metadata_text').map((index) => header.numberOf(index) - 1);
-  for (const [i, { column, usedAs }] of header.columnUses().entries()) {
-    const name = columnName(column);
+  for (const { title, name, usedAs } of header.columns) {
     const isText =
       // The profiles of providers put the type of a row both into its description and into its counter account.
       (usedAs.includes('metadata_text') && name !== 'type') ||
-      (rivals.includes(i) && name !== 'reference') ||
-      isPartyName(name) ||
+      (header.isCandidate('metadata_text', name) && name !== 'reference') ||
+      (PARTY_TITLE.test(name) && !/account|(?:^|_)(?:id|no\.?|number|code|type)$/.test(name)) ||
       /^(?:notes?|comment|posting_comment|remarks?|memo|message|subject|payer_references|payment_reference|\w+_description)$/.test(
         name,
       );
     const field = usedAs.find((use) => !UNSTORED_USES.includes(use));
     if (isText && field !== undefined)
       throw new UsageError(
-        `import --omit-descriptions: the ledger would still store the column ${column} as ${field}; take that from another column, or give it a fixed text`,
+        `import --omit-descriptions: the ledger would still store the column ${title} as ${field}; take that from another column, or give it a fixed text`,
       );
   }
 }

@@ -7,12 +7,13 @@ import { grownFor } from './grown-array';
 import { type ImportRow, type NamedTransfer } from './import-row';
 import { type InputRecord } from './input-records';
 import { MissingOptions, type Need } from './needs';
-import { type ColumnUse } from './profiles/column-mapping';
+import { mapOption } from './option-text';
+import { type ColumnUse, type HeaderMapping } from './profiles/column-mapping';
 import { type ValidationErrors } from './validation-errors';
 import { EMPTY_AMOUNT, type ReaderOptions, RowReader } from './row-reader';
 import { SeenTexts } from './ids/seen-texts';
 import { type StatementObserver } from './statement/statement-reader';
-import { undatedNeed, UnreadColumns } from './unread-columns';
+import { undatedNeed, UndeclaredColumns } from './undeclared-columns';
 
 const LINE_FEED = 0x0a;
 /**
@@ -40,7 +41,8 @@ export class FileCheck {
   /** Number of rows that the mapping excludes or that move no money. */
   skipped = 0;
   /** Set for a table. */
-  unread: UnreadColumns | undefined;
+  header: HeaderMapping | undefined;
+  undeclared: UndeclaredColumns | undefined;
   /** What the file needs if rows that are evidently history would count on the day of the import. */
   dateNeeds: readonly Need[] = [];
   /** See `RowReader`. */
@@ -67,14 +69,13 @@ export class FileCheck {
     checksQuotes: boolean,
     statement?: StatementObserver,
   ): Promise<void> {
-    const { format, table } = this.options;
-    const unread = (): UnreadColumns =>
-      (this.unread ??= new UnreadColumns(reader.header!, table!.mapping, table!.statement ? 'statement' : reader.kind));
+    const { format, table, ledger } = this.options;
+    const undeclared = (): UndeclaredColumns =>
+      (this.undeclared ??= new UndeclaredColumns(reader.header!, table?.statement ? 'statement' : reader.kind, ledger));
     const reader: RowReader = new RowReader(this.options, {
       statement,
       total: () => (this.hasTotals = true),
-      cells: ({ record, transfer, account }, cells, isUndated) =>
-        table && unread().learn(cells, record.line, (transfer ?? account)?.ledger, isUndated),
+      ...(table?.isLearning && { cells: (cells) => undeclared().learn(cells) }),
     });
     for await (const records of batches) {
       for (const record of records) {
@@ -90,12 +91,8 @@ export class FileCheck {
     }
     this.columnUses = reader.columnUses();
     this.skipped = reader.skipped;
-    const history = reader.undatedHistory;
-    if (table && reader.header) this.dateNeeds = unread().dateNeeds();
-    else if (history)
-      this.dateNeeds = [
-        { ...undatedNeed(history.count, history.line), remark: 'otherwise rename imported_time, which is only a note' },
-      ];
+    this.header = reader.header;
+    this.dateNeeds = dateNeedsOf(reader);
     this.lineWithoutLedger = reader.lineWithoutLedger;
     this.hasAccountRows = reader.kind === 'accounts';
     this.isRefusedRowsFile = reader.isRefusedRowsFile;
@@ -186,4 +183,13 @@ export class FileCheck {
     if (first === undefined) return;
     this.errors.add(line, `transaction ${transaction} began in line ${first}: its rows must follow one another`);
   }
+}
+
+function dateNeedsOf({ header, kind, undatedHistory }: RowReader): Need[] {
+  const title =
+    kind === 'transfers' && !header?.isDecided('effective_time') && header?.columnOfField('imported_time')?.title;
+  if (title)
+    return [{ problem: 'imported_time is only a note', choices: { [mapOption('effective_time', title)]: '' } }];
+  const remark = 'otherwise give it one, because imported_time is only a note';
+  return undatedHistory ? [{ ...undatedNeed(undatedHistory.count, undatedHistory.line), remark }] : [];
 }

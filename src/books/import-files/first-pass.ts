@@ -5,13 +5,13 @@ import { type FilePasses } from './file-passes';
 import { type AmountOwner } from './formats/amount-format';
 import { type TableOptions } from './formats/table-options';
 import { TableTotals } from './formats/table-totals';
-import { type Need, throwIfNeeded } from './needs';
+import { throwIfNeeded } from './needs';
 import { type ImportProfile } from './profiles/import-profile';
 import { RowReader } from './row-reader';
 import { type ScannedFile } from './scanned-file';
 import { type HeldBalances } from './statement/order-tie';
 import { scanStatement } from './statement/statement-scan';
-import { MinorUnits } from './statement/minor-units';
+import { MinorUnits, requireUnitOfTitles } from './statement/minor-units';
 import { ValidationErrors } from './validation-errors';
 
 export interface ScanContext {
@@ -46,21 +46,15 @@ export async function scanFile(given: FilePasses, context: ScanContext): Promise
     errors,
   );
   await check.read(first.records(), profile.quotes === undefined && !isResumed);
-  const dateNeedsOf = ({ dateNeeds }: FileCheck): readonly Need[] =>
-    context.requiresDates ? (first.file.dateNeeds ?? dateNeeds) : [];
+  const dateNeeds = context.requiresDates ? (first.file.dateNeeds ?? check.dateNeeds) : [];
+  throwIfNeeded([...(check.undeclared?.needs() ?? []), ...dateNeeds]);
   if (!table?.statement) {
-    throwIfNeeded([...(check.unread?.doubts() ?? []), ...dateNeedsOf(check)]);
-    throwIfNeeded(check.unread?.unknownNeeds() ?? []);
-    table?.unit?.requireUnitOfTitles(check.columnUses);
+    if (profile['minor-units'] === undefined) requireUnitOfTitles(check.columnUses);
     if (check.hasAccountRows && profile['minor-units'] !== undefined)
       throw new UsageError('import: --minor-units is for amounts, and does not convert the limits of accounts');
   }
   if (table) await decideFormats(context, table);
-  if (table?.statement) {
-    const scanned = await scanStatement(first, { ...context, isRefusedRowsFile: check.isRefusedRowsFile });
-    throwIfNeeded(dateNeedsOf(scanned.check));
-    return scanned;
-  }
+  if (table?.statement) return scanStatement(first, { ...context, header: check.header });
   const shouldCheckTotals =
     profile['ignore-balances'] !== true && profile.only === undefined && profile.skip === undefined;
   const totals =

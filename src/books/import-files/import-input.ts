@@ -5,6 +5,7 @@ import { type Readable } from 'node:stream';
 import { exportColumnsOf, type ExportOmissions, writeExportAsJson } from './sources/export-reader';
 import { UsageError } from '../../errors/command-errors';
 import { type ImportProfile, profileForBankFile, rejectTableOptions, withFlags } from './profiles/import-profile';
+import { profileOfReport, rejectWiseHistory } from './profiles/provider-profiles';
 import { type RecordForm } from './input-records';
 import { missingOption, type Need } from './needs';
 import { type ImportFormat } from './row-reader';
@@ -22,7 +23,7 @@ import { type TableOptions } from './formats/table-options';
 import { checkText, headOf, openAsUtf8 } from './formats/text-encoding';
 import { messageOf } from '../../platform/error-text';
 import { Calendar } from '../../text/calendar';
-import { kindOfTable } from './entries/journal-header';
+import { journalProfileOf } from './entries/journal-header';
 
 export interface ImportInput {
   readonly stream: Readable;
@@ -75,7 +76,7 @@ export async function detectFileFormat(
   form: DetectOptions,
 ): Promise<ImportFile> {
   const { isSheet } = form;
-  const profile = withFlags(overrides.baseProfile, overrides.flags);
+  const profile = withFlags(profileOfReport(text, overrides.baseProfile), overrides.flags);
   const bankFormat = form.format === undefined ? bankFormatOf(text) : undefined;
   if (bankFormat !== undefined) return prepareBankFile(bankFormat, open, overrides, form);
   const exportColumns = exportColumnsOf(text);
@@ -91,12 +92,13 @@ export async function detectFileFormat(
     return { format, records: jsonFormOf(head), table: undefined, zone, isRefusedJson, open };
   }
   if (form.format === undefined) rejectUnsupportedFormats(text);
-  const { entryProfile, unusedColumns = [] } = kindOfTable(text, profile);
+  rejectWiseHistory(text, profile);
+  const entryProfile = journalProfileOf(text, profile);
   // The refused rows of a bank file must be importable with the same options as the original file.
   const isRefusedBankRows = /^line,result,message,/.test(text) && text.split('\n', 1)[0]?.includes(BANK_TABLE_HEADER);
   const table = isRefusedBankRows
     ? tableOptions(text, profileForBankFile(BANK_TABLE_PROFILE, overrides.baseProfile, overrides.flags), true)
-    : tableOptions(text, entryProfile ?? withFlags(profile, { unused: [...unusedColumns] }), false);
+    : tableOptions(text, entryProfile ?? profile, false);
   return { format, records: isSheet ? 'sheet' : 'lines', table, entryProfile, open };
 }
 

@@ -46,8 +46,8 @@ export interface ReaderOptions {
 export interface ReaderObservers {
   readonly statement?: StatementObserver | undefined;
   readonly total?: (row: TotalRow) => void;
-  /** Receives each row of a table with all its cells. */
-  readonly cells?: (row: ImportRow, cells: readonly string[], isUndated: boolean) => void;
+  /** Receives the cells of each row of a table that the filters accept. */
+  readonly cells?: (cells: readonly string[]) => void;
 }
 
 /** Parses records into rows. The header record of a CSV file produces no row. */
@@ -99,7 +99,6 @@ export class RowReader {
   undatedHistory: { readonly line: number; count: number } | undefined;
   /** The first account that gets the default ledger. */
   lineWithoutLedger: number | undefined;
-  private isUndated = false;
 
   /** The raw header, kept for writing the file of refused rows. */
   headerBytes: Buffer | undefined;
@@ -163,8 +162,7 @@ export class RowReader {
     if (isBlank(fields)) return 'empty';
     const row = this.statement ? this.statement.read(record, fields) : this.tableRow(header, record, fields);
     const isRow = typeof row === 'object';
-    if (isRow && row.parseError === undefined)
-      this.observers.cells?.(row, fields, this.statement ? !header.has('effective_time') : this.isUndated);
+    if (this.observers.cells && header.accepts(fields)) this.observers.cells(fields);
     // The balance rows of a bank file don't count as skipped, because the user does not think of them as rows.
     if (!isRow && (header.cellOf('row_type', fields) ?? 'payment') === 'payment') this.skipped++;
     return row;
@@ -223,8 +221,8 @@ export class RowReader {
       if (this.kind === 'accounts') return { record, line, ...this.accountOf(values, record.line), transaction: '' };
       const has = (field: string): boolean =>
         entries.some(([name, value]) => name === field && (typeof value === 'string' ? value.trim() : value));
-      this.isUndated = !has('effective_time');
-      if (this.isUndated && has('imported_time')) (this.undatedHistory ??= { line: record.line, count: 0 }).count++;
+      if (!has('effective_time') && has('imported_time'))
+        (this.undatedHistory ??= { line: record.line, count: 0 }).count++;
       if (mayOmitAmount(values) && !has('amount') && entries.some(([name]) => name === 'amount') && !this.isExport)
         return { record, line, parseError: EMPTY_AMOUNT, transaction };
       if (values['amount'] === ALL_AMOUNT) {

@@ -47,6 +47,7 @@ function Options() {
         <Field label="Encoding" name="encoding" hint="--encoding" placeholder="utf-8" />
         <Field label="Sheet of a workbook" name="sheet" hint="--sheet" placeholder="The first" />
         <Field label="Meaning of columns" name="map" hint="--map" placeholder="amount=Total" />
+        <Field label="Unused columns" name="unused" hint="--unused" placeholder="Category, Team" />
         <Field label="Missing header" name="columns" hint="--columns" placeholder="Date,Text,Amount" />
         <SelectField
           label="Money that comes in"
@@ -56,9 +57,6 @@ function Options() {
         />
         <Field label="Tolerance in days" name="days" hint="--days" placeholder="3" />
       </div>
-      <label class="check">
-        <input type="checkbox" name="ignore" /> Ignore unknown columns
-      </label>
     </details>
   );
 }

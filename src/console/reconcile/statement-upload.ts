@@ -35,7 +35,7 @@ export async function readUpload(form: FormData): Promise<Upload> {
     encoding,
     columns,
     map,
-    ignore,
+    unused,
   } = values;
   // Stripe's exports have times in UTC, unless another zone was asked for.
   const zone = profile === 'stripe' ? undefined : CHOSEN_ZONE_PARAMETER.time_zone;
@@ -46,7 +46,7 @@ export async function readUpload(form: FormData): Promise<Upload> {
     encoding,
     columns,
     map: map && parseLabels(map),
-    'ignore-columns': ignore && true,
+    unused: unused?.split(',').map((title) => title.trim()),
   };
   return {
     account: account.trim(),

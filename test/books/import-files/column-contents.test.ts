@@ -4,16 +4,9 @@ import { type StatementRow } from '../../../src/cli/ledger/import/statement/stat
 import { type TransferView } from '../../../src/client';
 import { RowError } from '../../../src/books/import-files/row-values';
 import { JSON_COLUMNS } from '../../../src/books/import-files/row-columns';
-import { ColumnShape } from '../../../src/books/import-files/statement/column-shape';
 import { contentId } from '../../../src/books/import-files/statement/statement-ids';
 
 const pairsOf = <T>(values: readonly T[]): T[][] => values.flatMap((first) => values.map((second) => [first, second]));
-
-function shapeOf(cells: readonly string[], payment: string): ColumnShape {
-  const shape = new ColumnShape(false);
-  for (const [line, cell] of cells.entries()) shape.learn(cell, new Map([['amount', payment]]), line);
-  return shape;
-}
 
 test('every column either reads a JSON value or refuses its row', () => {
   const simple = [null, true, 0, -1, 1.5, 2 ** 64, '', 'x', [], {}];
@@ -29,30 +22,6 @@ test('every column either reads a JSON value or refuses its row', () => {
         if (!(error instanceof RowError)) crashes.push({ column, value, error });
       }
   expect(crashes).toEqual([]);
-});
-
-test.each(['800', '800.5', '800.25'])(
-  'beside payments of %s, one cell that is written like money is enough',
-  (payment) => {
-    const money = ['7.25', '$7', '-7', '7 EUR', payment.replace('800', '7')];
-    for (const cells of pairsOf([...money, '7', '7.5', '7.1234']))
-      expect([cells, shapeOf(cells, payment).hasFormatOfAmounts]).toEqual([
-        cells,
-        cells.some((cell) => money.includes(cell)),
-      ]);
-  },
-);
-
-test('a whole number is an identifier only with a leading zero, or with six digits and above the payment', () => {
-  for (const cell of ['7', '07', '99999', '100000', '999999'])
-    for (const payment of ['5', '500000']) {
-      const isIdentifier = cell === '07' || (cell.length === 6 && Number(cell) > Number(payment));
-      expect([cell, payment, shapeOf([cell], payment).otherAmountLines]).toEqual([
-        cell,
-        payment,
-        isIdentifier ? [] : [0],
-      ]);
-    }
 });
 
 test('of equal payments, as many are new as the history lacks for their parties', () => {

@@ -491,5 +491,5 @@ describe('a line with an id of its own', () => {
 
 test('a statement of several accounts gets only advice that a reconciliation can follow', async () => {
   const file = 'Date,Amount,Account\n2025-05-14,5.00,A\n2025-05-14,7.00,B';
-  await expect(reconcile(file)).rejects.toThrow('has A and B; add --only Account=A');
+  await expect(reconcile(file)).rejects.toThrow('belongs to A; add --only Account=B');
 });

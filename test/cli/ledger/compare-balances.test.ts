@@ -65,3 +65,15 @@ test('debits and credits alone are the balances, and the rows that are left out 
   expect(stderr).toContain('1 row was not compared, because of --only or --skip: line 4');
   expect(stderr).toContain('1 row was not compared, because of a total: line 5');
 });
+
+test("the ledger's own trial balance is compared by its closing balances", async () => {
+  const rows = ['account,type,opening,debits,credits,closing', 'bank,asset,-200.00,100.00,0.00,-300.00'];
+  expect(await compare(rows)).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('closing (balance)') });
+  expect(await compare([rows[0]!, 'bank,asset,-200.00,300.00,0.00,-500.00'])).toMatchObject({ exitCode: 1 });
+});
+
+test('an unknown column needs --unused', async () => {
+  const rows = ['account,balance,Zorp', 'sales,300,7'];
+  expect(await compare(rows)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('--unused Zorp') });
+  expect(await compare(rows, '--unused', 'Zorp')).toMatchObject({ exitCode: 0 });
+});

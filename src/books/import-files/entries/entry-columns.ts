@@ -21,7 +21,7 @@ const AMOUNT_TITLES = {
   account: optional(
     'account account_name account_code account_number account_id',
     `full_account_name account_full_name gl_account distribution_account ${numbered('account')}`,
-    'gl_code nominal_code',
+    'gl_code nominal_code distribution_account_number',
   ),
   amount: optional('amount cents amount_cents amount_minor'),
   debit: optional('debit debits dr debit_amount debit_cents'),
@@ -52,8 +52,6 @@ export const VOID_MARKS: ReadonlyMap<string, string> = new Map(
 );
 /** An account is in only one of these, but two accounts in different ones can share a name. */
 export const ACCOUNT_CLASS_TITLES = titles('account_group account_type account_class');
-/** Such a column usually has words like "Invoice", but in some databases it tells debits from credits. */
-export const TYPE_TITLES = titles('type entry_type transaction_type line_type');
 
 /** The fields that an entry passes on to its transfers. */
 const CARRIED_FIELDS = /^(?:effective_time|imported_time|metadata_text|labels|force|code|user_data)$/;
@@ -63,43 +61,31 @@ export const AMOUNT_COLUMNS: Columns = new Map(
 );
 export const ENTRY_COLUMNS: Columns = new Map([
   ...AMOUNT_COLUMNS,
-  ['entry_id', ['entryId', readText]],
+  ...['entry_id', 'value', 'rate'].map((name) => [name, [name, readText]] as const),
   ...[...JSON_COLUMNS.transfers].filter(([name]) => name === 'transaction' || CARRIED_FIELDS.test(name)),
 ]);
-
-export const BALANCES_PROFILE: ImportProfile = {
-  map: { ...AMOUNT_TITLES, amount: [...optional('balance posted sum balance_cents'), ...AMOUNT_TITLES.amount] },
-};
 
 /** What the columns that no field reads can mean. A balanced journal has the same effect without them. */
 const MEANINGS: Readonly<Record<string, readonly string[]>> = {
   'another name of the account': ENTRY_TITLES.account,
-  'another id': [...ENTRY_TITLES.transaction, ...ENTRY_ID_TITLES, ...titles('journal_line_id source_id')],
+  'another id': [...ENTRY_ID_TITLES, ...titles('journal_line_id source_id')],
   'another date': [
     ...ENTRY_TITLES.effective_time,
     ...titles(`date2 posted_date created created_date created_date_utc updated_at last_modified due_date
       reconcile_date transaction_date_added transaction_date_last_modified`),
   ],
-  'another form of the amount': [
-    ...(['amount', 'debit', 'credit', 'direction', 'currency'] as const).flatMap((field) => ENTRY_TITLES[field]),
-    ...titles(`amount_(one_column) amount_with_sym amount_num. value_with_sym value_num. rate/price commodity/currency
-      debit_(source) credit_(source) gross gross_amount net net_amount amount_before_sales_tax`),
-  ],
-  'a currency': titles('currency_code ccy'),
+  'another form of the amount': titles(`amount_(one_column) amount_with_sym amount_num. value_with_sym value_num.
+    rate/price commodity/currency debit_(source) credit_(source) gross gross_amount net net_amount amount_before_sales_tax`),
   'a running balance': titles('balance running_balance total'),
-  'a status': [
-    ...STATUS_TITLES,
-    ...VOID_MARKS.keys(),
-    ...titles('posting_status reconcile void_reason adj clr cleared'),
-  ],
+  'a mark of a reconciliation': titles('reconcile adj clr cleared'),
   'a tax that has its own entry': titles(
     'tax vat gst tax_amount tax_rate tax_rate_name tax_name tax_type tax_code sales_tax_amount sales_tax_name',
   ),
   'a description': [
     ...ENTRY_TITLES.metadata_text,
-    ...TYPE_TITLES,
     ...ACCOUNT_CLASS_TITLES,
-    ...titles(`name contact customer vendor supplier payee employee num number no. code reference ref action comment
+    ...titles(`type entry_type transaction_type line_type name contact customer vendor supplier payee employee num number no.
+      reference ref action comment
       posting_comment notes note remarks notes_/_memo line_description transaction_line_description source source_type class location
       department product/service split related_account other_accounts_for_this_transaction
       invoice_number bill_number posted_by created_by last_modified_by line_number line_no
@@ -111,26 +97,29 @@ const MEANING_BY_TITLE: ReadonlyMap<string, string> = new Map(
   Object.entries(MEANINGS).flatMap(([meaning, names]) => names.map((name) => [name, meaning] as const)),
 );
 
-const PARTY_TITLE =
-  /(?:^|[_/])(?:name|payee|payer|counter_?party|beneficiary|merchant|customer|vendor|supplier|contact|employee|partner|sender|recipient|auftraggeber|empfänger|beg(?:ü|ue)nstigter|naam|nom|nombre|nome)(?:$|[_/])|e_?mail/;
+/** The titles that a journal may have without an option. */
+export const IGNORED_ENTRY_TITLES = [...MEANING_BY_TITLE.keys()].filter((title) => title !== '');
 
-/** Whether a column has the names of payers or payees, as opposed to their numbers or the names of accounts. */
-export function isPartyName(name: string): boolean {
-  return PARTY_TITLE.test(name) && !/account|(?:^|_)(?:id|no\.?|number|code|type)$/.test(name);
-}
+/** The titles of a column of balances. */
+export const BALANCE_TITLES =
+  titles(`balance closing_balance ending_balance end_balance final_balance current_balance closing
+  posted sum balance_cents`);
 
-/** Whether a column has free text, in which a word such as "cancelled" is no status. */
-export function isDescriptive(name: string): boolean {
-  return isPartyName(name) || /descri|memo|narrat|note|comment|remark|reason|subject|text|account/.test(name);
-}
+export const BALANCES_PROFILE: ImportProfile = {
+  map: AMOUNT_TITLES,
+  'ignore-columns': [
+    ...IGNORED_ENTRY_TITLES,
+    ...titles('code status state currency_code ccy accounts min_balance max_balance normal_balance balance_date'),
+  ],
+};
+
+/** The figures of a trial balance that do not count once it is clear which column has the balances. */
+export const OTHER_FIGURE_TITLES = titles(
+  'opening* beginning* start* initial* previous* closing* ending* ytd* *year_to_date',
+);
 
 /** @param name a title normalized by `columnName`. Xero marks the required columns of its templates with a star. */
 export function meaningOfColumn(name: string): string | undefined {
   if (name === '') return undefined;
   return MEANING_BY_TITLE.get(name.replace(/^\*/, '')) ?? MEANING_BY_TITLE.get(splitCurrency(name)?.name ?? name);
-}
-
-/** Whether a column of Xero's trial balance has the movements of a period, or the balances of an earlier date. */
-export function isComparative(name: string): boolean {
-  return /^(?:debit|credit)_(?:month|quarter)$|^(?:\d\d?_)?[a-z]{3,9}_(?:\d\d?,_)?\d{4}$/.test(name);
 }

@@ -5,28 +5,27 @@ import { normaliseName } from '../../../ledger/commands/identifiers';
 import { requireUnstoredDescriptions } from '../descriptions';
 import { type FilePasses } from '../file-passes';
 import { currencyCode, isCurrencyOf } from '../formats/amount-format';
-import { csvFields } from '../formats/csv-fields';
+import { csvFields, SEPARATORS } from '../formats/csv-fields';
 import { looksLikeDate } from '../formats/date-format';
 import { requireKnownFields } from '../formats/file-header';
-import { SEPARATORS } from '../formats/table-layout';
 import { type TableOptions } from '../formats/table-options';
 import { hasTotalLabel } from '../formats/table-totals';
 import { zoneOfTitle } from '../formats/title-zone';
 import { type InputRecord } from '../input-records';
-import { missingOption, MissingOptions } from '../needs';
+import { MissingOptions } from '../needs';
 import { quoted } from '../option-text';
-import { type ColumnUse, columnName, describeUnused, HeaderMapping, isBlank } from '../profiles/column-mapping';
+import { columnName, describeUnused, HeaderMapping, isBlank } from '../profiles/column-mapping';
 import { type ImportProfile } from '../profiles/import-profile';
 import { CELL_ERROR_PATTERN } from '../row-columns';
 import { type RowFate } from '../row-fates';
 import { ledgerOf } from '../row-ledger';
 import { type Columns, RowError } from '../row-values';
 import { parseExact, ZERO } from '../statement/exact';
+import { requireUnitOfTitles } from '../statement/minor-units';
 import { type FieldTexts } from '../statement/statement-fields';
 import { labelOf, mayHaveLabel } from '../statement/summary-labels';
 import { type Direction, DIRECTION_WORDS, Vocabulary } from '../statement/words';
 import { type ValidationErrors } from '../validation-errors';
-import { meaningOfColumn } from './entry-columns';
 
 /** The line below the header and the last line of what `psql` prints. */
 const PSQL_DECORATION_PATTERN = /^(?:-+(?:\+-+)+|\(\d+ \p{L}+\))$/u;
@@ -74,7 +73,11 @@ export class EntryTable {
   }
 
   /** Reads a table whose rows do not depend on one another. A RowError, also one of `visit`, is added to `errors`. */
-  read(errors: ValidationErrors, visit: (texts: FieldTexts, line: number) => void, skip?: SkipObserver): Promise<void> {
+  read(
+    errors: ValidationErrors,
+    visit: (texts: FieldTexts, line: number, cells: readonly string[]) => void,
+    skip?: SkipObserver,
+  ): Promise<void> {
     const visitRow = (cells: readonly string[], { line }: InputRecord): void => {
       if (!this.header!.accepts(cells)) return skip?.('filtered', line);
       const texts = this.textsOf(cells);
@@ -82,7 +85,7 @@ export class EntryTable {
       if (this.isTotal(cells, texts) || texts.get('account') === 'total') return skip?.('total', line);
       if (this.isFooter(cells, texts) || isEndRowName(cells[0] ?? '')) return skip?.('text', line);
       this.check(cells, texts);
-      visit(texts, line);
+      visit(texts, line, cells);
     };
     return this.scan(errors, visitRow, skip);
   }
@@ -111,15 +114,6 @@ export class EntryTable {
       }
       if (isFinished?.()) return;
     }
-  }
-
-  /** An amount or a direction beside debits and credits is not read, even if its title has matched. */
-  columnUses(): ColumnUse[] {
-    const idleFields = this.moneyFields.length > 1 ? ['amount', 'direction'] : [];
-    return (this.header?.columnUses() ?? []).map(({ column, usedAs }) => ({
-      column,
-      usedAs: usedAs.filter((field) => !idleFields.includes(field)),
-    }));
   }
 
   /** Returns the fields that are not empty. */
@@ -280,23 +274,21 @@ export class EntryTable {
     const titles = lacksAccountTitle ? ['Account', ...given.slice(1)] : given;
     requireKnownFields('these rows', this.columns, mapping);
     // In other systems, `code` is an account's or a document's number. Debits and credits give way to a mapped amount.
-    const isImplicit = (name: string): boolean => !/^(?:code|debit|credit)$/.test(name) || mapping.map.has(name);
+    const isImplicit = (name: string): boolean =>
+      !/^(?:code|debit|credit|value|rate)$/.test(name) || mapping.map.has(name);
     const implicitColumns = new Map([...this.columns].filter(([name]) => isImplicit(name)));
-    const isKnown = (name: string): boolean => meaningOfColumn(name) !== undefined;
-    // A missing column comes first, because an unknown column is often the one that is meant.
-    this.requireColumns(new HeaderMapping(titles, implicitColumns, { ...mapping, ignoresColumns: true }));
-    const header = new HeaderMapping(titles, implicitColumns, mapping, isKnown);
+    const mapped = new HeaderMapping(titles, implicitColumns, mapping);
+    this.requireColumns(mapped);
+    // Beside debits and credits, an amount or a direction is not read, even if its title has matched.
+    const idle = this.moneyFields.length > 1 ? ['amount', 'direction'] : [];
+    const map = new Map([...mapping.map, ...idle.map((field) => [field, []] as const)]);
+    const optional = new Set([...mapping.optional, ...idle]);
+    const header = new HeaderMapping(titles, implicitColumns, { ...mapping, map, optional });
     if (mapping.omitsDescriptions) requireUnstoredDescriptions(header);
     this.names = titles.map(columnName);
     this.options.dates.title = zoneOfTitle(header);
-    const inCents = header
-      .columnUses()
-      .find(
-        ({ column, usedAs }) => /cent|minor|pence/i.test(column) && usedAs.some((f) => this.moneyFields.includes(f)),
-      );
-    if (!inCents || this.profile['minor-units'] !== undefined) return header;
-    const choices = { '--minor-units 2': 'if 150 means 1.50', '--minor-units 0': 'if it means 150' };
-    throw missingOption(`column ${inCents.column} seems to have minor units`, choices);
+    if (this.profile['minor-units'] === undefined) requireUnitOfTitles(header.columnUses());
+    return header;
   }
 
   private requireColumns(header: HeaderMapping): void {

@@ -5,20 +5,18 @@ import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
 import { type FilePasses } from '../file-passes';
 import { SeenTexts } from '../ids/seen-texts';
 import { type NamedTransfer } from '../import-row';
-import { type Need } from '../needs';
-import { quoted } from '../option-text';
-import { type ColumnUse } from '../profiles/column-mapping';
+import { type Need, throwIfNeeded } from '../needs';
+import { mapOption, quoted } from '../option-text';
+import { type Column, type ColumnUse } from '../profiles/column-mapping';
 import { type ImportProfile } from '../profiles/import-profile';
 import { readValues } from '../row-columns';
 import { type RowFate, RowFates } from '../row-fates';
 import { RowError } from '../row-values';
 import { ZERO } from '../statement/exact';
-import { UnreadColumns } from '../unread-columns';
+import { undatedNeed, UndeclaredColumns } from '../undeclared-columns';
 import { ValidationErrors } from '../validation-errors';
-import { ChequeNumbers } from './cheque-numbers';
-import { ColumnGuesses } from './column-guesses';
 import { type PlacedEntry, withoutCopies } from './copied-entries';
-import { AMOUNT_COLUMNS, ENTRY_COLUMNS, meaningOfColumn } from './entry-columns';
+import { ACCOUNT_CLASS_TITLES, AMOUNT_COLUMNS, ENTRY_COLUMNS, meaningOfColumn } from './entry-columns';
 import { CLEARING_CHOICES, type DatedEntry, type DatedPair, EntryDays, type MovedEntries } from './entry-days';
 import { EntryStatus } from './entry-status';
 import { type AccountAmount, EntryTable } from './entry-table';
@@ -39,11 +37,14 @@ const WRONG_TOTAL: Need = {
   problem: 'the total is not the sum of the rows above it, so the file may have lost transactions',
   choices: { '--ignore-balances': 'if it is complete' },
 };
-const UNSIGNED_ADVICE = 'if a column tells debits from credits, add --map direction=COLUMN';
+const SIGN_CHOICES = {
+  '--credits minus': 'if it is a credit, which raises the balance',
+  '--credits plus': 'if it is a debit',
+};
+const UNSIGNED_CHOICES = { '--map direction=COLUMN': 'if a column tells debits from credits' };
 
 interface Entry extends PlacedEntry, DatedEntry {
   readonly details: Partial<NamedTransfer>;
-  readonly otherIds: readonly string[] | undefined;
   readonly isVirtual: boolean;
   /** Set if the row moves no money. */
   readonly fate: RowFate | undefined;
@@ -66,10 +67,9 @@ export interface PairedEntries {
   readonly acrossMidnight: MovedEntries | undefined;
   /** Empty if the journal has ids. */
   readonly numberedDays: ReadonlyMap<string, number>;
-  readonly chequeNote: string | undefined;
 }
 
-/** Throws Refused if a row cannot be read, a transaction does not balance, or the file contradicts a guess. */
+/** Throws Refused if a row cannot be read, or a transaction does not balance. */
 export async function pairJournal(passes: FilePasses, options: PairingOptions): Promise<PairedEntries> {
   const table = new EntryTable(passes, ENTRY_COLUMNS, options.profile, options.scales);
   const rows = new JournalRows(table, passes.reader.namespace);
@@ -85,14 +85,15 @@ class EntryTransfers {
   private readonly ledgers = new Map<string, string>();
   private readonly fates = new RowFates();
   private readonly status: EntryStatus;
-  private readonly guesses: ColumnGuesses;
-  private readonly unread: UnreadColumns;
-  private readonly cheques: ChequeNumbers;
+  /** The further columns that describe the account, each with the first value and line of every account. */
+  private readonly accountDetails: readonly (readonly [Column, Map<string, readonly [string, number]>])[];
   private readonly days: EntryDays;
   private readonly output: PairedTransactions;
   private readonly isHledger: boolean;
   private readonly commentColumn: number;
   private totals: JournalTotals | undefined;
+  private undated: { readonly line: number; count: number } | undefined;
+  private areSignsOpen: boolean;
   private waitingCount = 0;
   private transferredRows = 0;
 
@@ -103,9 +104,12 @@ class EntryTransfers {
     { profile, folder }: PairingOptions,
   ) {
     this.status = new EntryStatus(table);
-    this.guesses = new ColumnGuesses(table);
-    this.unread = new UnreadColumns(table.header!, table.options.mapping, 'entries', this.status.columns);
-    this.cheques = new ChequeNumbers(table);
+    const header = table.header!;
+    const describesAccount = ({ name, index }: Column): boolean =>
+      header.isFree(index) && (header.isCandidate('account', name) || ACCOUNT_CLASS_TITLES.includes(name));
+    const details = header.isOptional('account') ? header.columns.filter(describesAccount) : [];
+    this.accountDetails = details.map((column) => [column, new Map()]);
+    this.areSignsOpen = table.hasSignedAmounts && profile.credits === undefined;
     this.days = new EntryDays(passes.calendar, profile['clearing-account']);
     this.output = new PairedTransactions(join(folder, 'transfers'), table.options.dates.zone);
     this.isHledger = table.names.includes('txnidx');
@@ -122,15 +126,13 @@ class EntryTransfers {
       total: (texts, line) => this.totals?.check(texts, line),
       skip: (fate) => fates.add(fate),
     });
-    this.guesses.finish(errors);
-    for (const need of this.unread.doubts()) errors.add(need.line!, need);
     if (this.totals?.firstMismatch !== undefined) errors.add(this.totals.firstMismatch, WRONG_TOTAL);
     errors.throwIfAny();
     if (this.waiting.size > 0) throw new UsageError('import: the file changed while it was read; run the import again');
     if (fates.sum + this.transferredRows !== table.rowCount)
       throw new Error(`The import has accounted for ${fates.sum + this.transferredRows} of ${table.rowCount} rows.`);
     output.flush();
-    output.dateNeeds.push(...this.unread.dateNeeds(), ...this.postingDateNeeds());
+    output.dateNeeds.push(...this.dateNeeds());
     return {
       transactions: output,
       fates,
@@ -138,7 +140,6 @@ class EntryTransfers {
       columns: this.columnUses(),
       acrossMidnight: this.days.acrossMidnight,
       numberedDays: this.rows.numberedDays,
-      chequeNote: this.cheques.note,
     };
   }
 
@@ -147,8 +148,10 @@ class EntryTransfers {
     const { table, errors } = this;
     const { amounts, dates } = table.options;
     const seen = new Set<RowFate>();
+    const undeclared = new UndeclaredColumns(table.header!, 'entries', table.profile.ledger, this.status.columns);
     await this.rows.read(errors, {
-      row: ({ texts, line, transaction }) => {
+      row: ({ texts, line, transaction, cells }) => {
+        undeclared.learn(cells);
         table.learn(texts, line);
         for (const field of ['effective_time', 'imported_time']) dates.learn(texts.get(field) ?? '', line);
         this.sizes.count(transaction);
@@ -156,13 +159,20 @@ class EntryTransfers {
       skip: (fate) => seen.add(fate),
     });
     errors.throwIfAny();
+    throwIfNeeded(undeclared.needs());
     amounts.decide();
     dates.decide();
     if (seen.has('total') && !seen.has('filtered') && table.profile['ignore-balances'] !== true)
       this.totals = new JournalTotals(table);
   }
 
-  private postingDateNeeds(): Need[] {
+  private dateNeeds(): Need[] {
+    const { undated, table } = this;
+    // An option for the other rows would replace the dates that the file has.
+    const choices = table.header!.has('effective_time')
+      ? {}
+      : { '--map effective_time=COLUMN': '', '--set effective_time=DATE': 'if all rows have one date' };
+    if (undated && !table.header!.isSet('effective_time')) return [undatedNeed(undated.count, undated.line, choices)];
     if (!this.days.postingDates) return [];
     const { first, count } = this.days.postingDates;
     const subject = count === 1 ? `transaction ${first} has` : `transaction ${first} and ${count - 1} more have`;
@@ -171,11 +181,15 @@ class EntryTransfers {
 
   private columnUses(): ColumnUse[] {
     const { names, options } = this.table;
-    return this.table.columnUses().map((use, i) => {
+    return this.table.header!.columnUses().map((use, i) => {
       if (this.status.columns.includes(i)) return { ...use, usedAs: [...use.usedAs, 'status'] };
       if (use.usedAs.length > 0) return use;
       const name = names[i]!;
-      const otherwise = options.mapping.unused.includes(name) ? 'named by --unused' : name ? 'unknown' : 'no title';
+      const otherwise = options.mapping.unused.includes(name)
+        ? 'named by --unused'
+        : name
+          ? 'ignored or empty'
+          : 'no title';
       return { ...use, reason: meaningOfColumn(name) ?? otherwise };
     });
   }
@@ -185,7 +199,6 @@ class EntryTransfers {
     const entries = this.waiting.get(transaction) ?? [];
     entries.push(this.entryOf(row));
     this.totals?.add(row);
-    this.cheques.check(row);
     if (++this.waitingCount > MAX_WAITING_ENTRIES) {
       this.errors.throwIfAny();
       const problem = `more than ${MAX_WAITING_ENTRIES} entries wait for the rest of their transactions`;
@@ -223,21 +236,69 @@ class EntryTransfers {
     const carried: [string, string][] = [];
     const omitted = this.table.options.mapping.omitsDescriptions ? 'metadata_text' : undefined;
     for (const pair of texts)
-      if (!AMOUNT_COLUMNS.has(pair[0]) && pair[0] !== 'entry_id' && pair[0] !== omitted) carried.push(pair);
+      if (!AMOUNT_COLUMNS.has(pair[0]) && !['entry_id', 'value', 'rate', omitted].includes(pair[0])) carried.push(pair);
     const details: Partial<NamedTransfer> = readValues(ENTRY_COLUMNS, carried, line, this.table.options);
     const time = details.effectiveTime;
     const ownTime = this.commentColumn < 0 ? undefined : this.days.postingTimeOf(cells[this.commentColumn], time);
-    const [id, otherIds] = [texts.get('entry_id'), this.guesses.otherIdsOf(row)];
+    const id = texts.get('entry_id');
     const fate = omission ?? (amount.isZero() ? 'zero' : undefined);
-    if (!fate) this.unread.learn(cells, line, ledger, time === undefined);
-    return { account, ledger, amount, line, id, run, checksum, time, ownTime, details, otherIds, isVirtual, fate };
+    if (!fate && time === undefined) (this.undated ??= { line, count: 0 }).count++;
+    return { account, ledger, amount, line, id, run, checksum, time, ownTime, details, isVirtual, fate };
   }
 
   private checkedAmountOf(row: JournalRow): AccountAmount {
     const read = this.table.amountOf(row.texts);
-    if (!read.amount.isZero()) this.status.check(row);
-    this.guesses.checkEntry(row, read);
+    if (read.amount.isZero()) return read;
+    this.status.check(row);
+    this.requireOneAccount(row);
+    this.requireOwnCurrency(row);
+    // Systems differ in the sign of a credit, and a journal balances either way.
+    if (this.areSignsOpen && read.amount.isNegative()) {
+      this.areSignsOpen = false;
+      const problem = `${read.account} has ${row.texts.get('amount')}, and nothing shows whether that is a debit or a credit`;
+      this.errors.add(row.line, { problem, choices: SIGN_CHOICES });
+    }
     return read;
+  }
+
+  /** Two accounts can share a name, and would become one. */
+  private requireOneAccount({ texts, cells, line }: JournalRow): void {
+    const account = texts.get('account')!;
+    for (const [{ index, title, name }, firsts] of this.accountDetails) {
+      const value = cells[index]?.trim() ?? '';
+      if (value !== '' && firsts.size < MAX_CHECKED_ACCOUNTS) firsts.getOrInsert(account, [value, line]);
+      const [first = value, firstLine] = firsts.get(account) ?? [];
+      if (value === '' || value === first) continue;
+      const chosen = this.table.header!.columnOfField('account')!.title;
+      const choices = {
+        ...(!ACCOUNT_CLASS_TITLES.includes(name) && {
+          [mapOption('account', title)]: 'to name the accounts by that column',
+        }),
+        [`--set ${quoted(`account={${title}} {${chosen}}`)}`]: 'to keep them apart',
+        [mapOption('account', chosen)]: 'to merge them',
+      };
+      const problem = `the account ${account} has the ${title} ${value}, but another one in line ${firstLine}`;
+      throw new RowError({ problem, choices });
+    }
+  }
+
+  /** GnuCash writes an amount in the commodity of its account, and its value in the currency of the transaction. */
+  private requireOwnCurrency({ texts }: JournalRow): void {
+    const { table } = this;
+    const [value, rate = '1'] = [texts.get('value'), texts.get('rate')];
+    const isOwn =
+      value === undefined
+        ? /^1(?:[.,]0*)?$/.test(rate)
+        : table.numberOf(value).equals(table.numberOf(texts.get('amount')));
+    if (isOwn) return;
+    const problem = `${texts.get('account')} is not kept in the currency of its transaction`;
+    if (value === undefined)
+      throw new RowError(`${problem}; export the file with a GnuCash that writes the column Value Num.`);
+    const titleOf = (field: string): string => table.header!.columnOfField(field)!.title;
+    // Beside --unused or --ignore-columns, a mapped amount turns off everything that the import knows about GnuCash.
+    const rest = `${mapOption('account', titleOf('account'))} --map currency=Commodity/Currency --credits minus`;
+    const option = `${mapOption('amount', titleOf('value'))} ${rest}`;
+    throw new RowError({ problem, choices: { [option]: 'to book every entry at its value in that currency' } });
   }
 
   private requireOneLedger(account: string, ledger: string | undefined): void {
@@ -245,8 +306,9 @@ class EntryTransfers {
     const other = this.ledgers.get(account);
     if (other === undefined && this.ledgers.size < MAX_CHECKED_ACCOUNTS) this.ledgers.set(account, ledger);
     if (other === undefined || other === ledger) return;
-    const titles = this.table.header!.columnUses().map(({ column }) => column);
-    const [name, currency] = ['account', 'currency'].map((field) => this.table.header!.cellOf(field, titles) ?? field);
+    const [name, currency] = ['account', 'currency'].map(
+      (field) => this.table.header!.columnOfField(field)?.title ?? field,
+    );
     const option =
       account === this.table.profile['clearing-account']
         ? `--clearing-account ${quoted(`${account}:{currency}`)}`
@@ -261,7 +323,7 @@ class EntryTransfers {
     if (new Set(moving.map(({ ledger }) => ledger)).size > 1)
       return this.isHledger ? `${problem}: ${HLEDGER_COST_ADVICE}` : problem;
     const hasOneSign = moving.length > 1 && new Set(moving.map(({ amount }) => amount.isNegative())).size === 1;
-    return hasOneSign && this.table.hasSignedAmounts ? `${problem}; ${UNSIGNED_ADVICE}` : problem;
+    return hasOneSign && this.table.hasSignedAmounts ? { problem, choices: UNSIGNED_CHOICES } : problem;
   }
 
   private writeTransaction(name: string, rows: readonly Entry[]): void {
@@ -270,7 +332,6 @@ class EntryTransfers {
     const { transaction, transferAt } = transactionIdsOf(name, this.passes.reader.namespace);
     const moving = rows.filter(({ fate }) => fate === undefined);
     const entries = withoutCopies(moving, this.table.profile.copies);
-    this.guesses.checkTransaction(entries);
     const pairs = this.days.pair(name, rows, entries);
     for (const { fate } of rows) if (fate) fates.add(fate);
     if (entries.length < moving.length) fates.add('copy', moving.length - entries.length);

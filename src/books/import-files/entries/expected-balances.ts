@@ -3,14 +3,16 @@ import { UsageError } from '../../../errors/command-errors';
 import { FilePasses, type PassControl } from '../file-passes';
 import { tableOptions } from '../formats/table-layout';
 import { openText } from '../import-input';
+import { throwIfNeeded } from '../needs';
 import { type ColumnUse } from '../profiles/column-mapping';
-import { type ImportProfile } from '../profiles/import-profile';
+import { type ImportProfile, mappingOf, withFlags } from '../profiles/import-profile';
 import { type RowFate } from '../row-fates';
 import { RowError } from '../row-values';
+import { UndeclaredColumns } from '../undeclared-columns';
 import { ValidationErrors } from '../validation-errors';
-import { balanceProfilesOf } from './balance-columns';
-import { AMOUNT_COLUMNS } from './entry-columns';
+import { AMOUNT_COLUMNS, BALANCE_TITLES, BALANCES_PROFILE, OTHER_FIGURE_TITLES } from './entry-columns';
 import { type AccountAmount, EntryTable } from './entry-table';
+import { headerOf, XERO_TRIAL_BALANCE } from './journal-header';
 
 export const MAX_COMPARED_ACCOUNTS = 1_000_000;
 const MAX_LISTED_LINES = 10;
@@ -47,7 +49,7 @@ export async function readExpectedBalances(
     );
     return new EntryTable(passes, AMOUNT_COLUMNS, profile, scales);
   };
-  const profiles = balanceProfilesOf(text, flags);
+  const profiles = profilesOf(text, flags);
   const { mistakes, ...expected } = await readTable(tableOf(profiles.balances));
   if (mistakes !== '') throw new UsageError(`nothing was compared, because the file has mistakes:${mistakes}`);
   const movements = profiles.movements && (await readTable(tableOf(profiles.movements)));
@@ -59,9 +61,34 @@ export async function readExpectedBalances(
   return { ...expected, columns, balances: movements.balances };
 }
 
+/**
+ * A trial balance also has the movements of its period. Beside a column of balances, they are read only to learn what
+ * its signs mean.
+ */
+function profilesOf(head: string, flags: ImportProfile): { balances: ImportProfile; movements?: ImportProfile } {
+  const given = mappingOf(flags);
+  const { names, has } = headerOf(flags.columns ?? head, given);
+  const chosen = (layout: ImportProfile): ImportProfile => withFlags(withFlags(BALANCES_PROFILE, layout), flags);
+  const otherFigures = { 'ignore-columns': [...OTHER_FIGURE_TITLES, ...BALANCE_TITLES] };
+  if (['amount', 'debit', 'credit'].some((field) => given.map.has(field))) return { balances: chosen(otherFigures) };
+  if (names.includes('debit_year_to_date') && !names.includes('debit')) return { balances: chosen(XERO_TRIAL_BALANCE) };
+  const amount = BALANCE_TITLES.filter((title) => names.includes(title) && !given.unused.includes(title));
+  if (amount.length === 0) return { balances: chosen({}) };
+  const balances = chosen({ ...otherFigures, map: { amount } });
+  // The column `closing` of the ledger's own report is credits minus debits.
+  const hasKnownSigns = flags.credits !== undefined || has('direction') || amount.includes('closing');
+  const hasMovements = has('debit') && has('credit') && !hasKnownSigns;
+  return { balances, ...(hasMovements && { movements: chosen({ 'ignore-columns': ['*'] }) }) };
+}
+
 async function readTable(table: EntryTable): Promise<ExpectedBalances & { readonly mistakes: string }> {
+  let undeclared: UndeclaredColumns | undefined;
   // The second pass reports the same errors.
-  await table.read(new ValidationErrors(), (texts, line) => table.learn(texts, line));
+  await table.read(new ValidationErrors(), (texts, line, cells) => {
+    table.learn(texts, line);
+    (undeclared ??= new UndeclaredColumns(table.header!, 'balances', undefined)).learn(cells);
+  });
+  throwIfNeeded(undeclared?.needs() ?? []);
   table.options.amounts.decide();
   const errors = new ValidationErrors();
   const balances = new Map<string, AccountAmount>();
@@ -81,7 +108,7 @@ async function readTable(table: EntryTable): Promise<ExpectedBalances & { readon
       throw new UsageError(`the file has more than ${MAX_COMPARED_ACCOUNTS} accounts; split it, and add --only-listed`);
   };
   await table.read(errors, visit, skip);
-  return { balances, columns: table.columnUses(), skipped, mistakes: errors.list(20) };
+  return { balances, columns: table.header?.columnUses() ?? [], skipped, mistakes: errors.list(20) };
 }
 
 /**

@@ -1,13 +1,12 @@
 /** Decides from the start of a table whether it has journal entries, and which program wrote them. */
-import { csvFields } from '../formats/csv-fields';
+import { csvFields, leadingRows } from '../formats/csv-fields';
 import { isCalendarDate } from '../formats/date-format';
-import { MAX_TITLE_ROWS, SEPARATORS } from '../formats/table-layout';
 import { missingOption } from '../needs';
-import { columnName, isBlank, type MappingRules, splitCurrency } from '../profiles/column-mapping';
+import { isBlank, type MappingRules, splitCurrency } from '../profiles/column-mapping';
 import { type ImportProfile, mappingOf, namedColumns, withFlags } from '../profiles/import-profile';
 import { ACCOUNT_COLUMNS, TRANSFER_COLUMNS } from '../row-columns';
 import { LABEL_PREFIX } from '../row-values';
-import { ENTRY_COLUMNS, ENTRY_ID_TITLES, ENTRY_TITLES, isComparative, meaningOfColumn } from './entry-columns';
+import { ENTRY_COLUMNS, ENTRY_ID_TITLES, ENTRY_TITLES, IGNORED_ENTRY_TITLES, meaningOfColumn } from './entry-columns';
 
 type Field = keyof typeof ENTRY_TITLES;
 
@@ -16,11 +15,18 @@ const OTHER_KINDS_FIELDS = ['from', 'to', 'own_account', 'pending_id', 'reverses
 const BOOKING_FIELDS = ['account', 'transaction', 'amount', 'debit', 'credit'] as const;
 /** A list of accounts can say when each was created, but has no other dates. */
 const BOOKING_DATE_TITLES = ENTRY_TITLES.effective_time.filter((title) => !/^(?:created|inserted)/.test(title));
+const FIELD_TITLES = new Set(Object.values(ENTRY_TITLES).flat().filter(Boolean));
 
 const KIND_CHOICES = {
   '--kind accounts': 'to open an account for each name',
   '--kind entries': 'if the rows are journal entries',
   '--own-account NAME': 'if they are a bank statement',
+};
+
+/** Xero's trial balance. Its other columns of figures have the last month, and the balances of earlier dates. */
+export const XERO_TRIAL_BALANCE: ImportProfile = {
+  map: { debit: 'debit_year_to_date', credit: 'credit_year_to_date' },
+  'ignore-columns': ['code', '*_month', '*_quarter', '*_20*'],
 };
 
 /** The programs whose columns of money have titles of their own, each with the title that reveals it. */
@@ -31,6 +37,8 @@ const DIALECTS: Readonly<Record<string, ImportProfile>> = {
       account: ['full_account_name', 'account_name', ''],
       amount: ['amount_num.', ''],
       currency: ['commodity/currency', ''],
+      value: ['value_num.', ''],
+      rate: ['rate/price', ''],
     },
     credits: 'minus',
   },
@@ -38,24 +46,18 @@ const DIALECTS: Readonly<Record<string, ImportProfile>> = {
   'debit_amount_(two_column_approach)': {
     map: { debit: 'debit_amount_(two_column_approach)', credit: 'credit_amount_(two_column_approach)' },
   },
-  // Xero's trial balance. Its other columns of figures have the last month, and the balances of earlier dates.
-  debit_year_to_date: { map: { debit: 'debit_year_to_date', credit: 'credit_year_to_date' } },
+  debit_year_to_date: XERO_TRIAL_BALANCE,
+  // In the older layout of that report, the plain debits and credits are those of the last month.
   ytd_debit: { map: { debit: 'ytd_debit', credit: 'ytd_credit' } },
   // Xero's template for manual journals
   '*amount': {
     map: { account: '*accountcode', amount: '*amount', effective_time: '*date', metadata_text: ['*narration', ''] },
     credits: 'minus',
+    'ignore-columns': ['*taxrate'],
   },
 };
 
 const HLEDGER: ImportProfile = { map: { debit: '', credit: '' }, credits: 'minus' };
-
-export interface TableKind {
-  /** Set for journal entries. It includes the options that their header implies. */
-  readonly entryProfile?: ImportProfile;
-  /** The columns of a journal that `--kind accounts` leaves out. */
-  readonly unusedColumns?: readonly string[];
-}
 
 interface Header {
   readonly names: readonly string[];
@@ -66,18 +68,19 @@ interface Header {
 }
 
 /**
+ * Returns the profile of a journal, with the options that its header implies, or undefined for another table.
  * Throws a UsageError if the table has a column `name`, but does not show whether it is a list of accounts.
  * @param head the start of the file
  */
-export function kindOfTable(head: string, given: ImportProfile): TableKind {
+export function journalProfileOf(head: string, given: ImportProfile): ImportProfile | undefined {
   const mapping = mappingOf(given);
   const fields = [...mapping.map.keys(), ...mapping.set.keys()];
   const header = headerOf(given.columns ?? head, mapping);
   const isOtherKind = [...OTHER_KINDS_FIELDS, 'name'].some((field) => fields.includes(field));
   if (given.kind === 'entries' || (given.kind === undefined && !isOtherKind && fields.includes('account')))
-    return { entryProfile: entryProfileOf(header, given) };
-  if (given.kind === 'transfers' || isOtherKind) return {};
-  if (given.kind === undefined && fields.length === 0 && isTrialBalance(header)) {
+    return entryProfileOf(header, given);
+  if (given.kind !== undefined || isOtherKind) return undefined;
+  if (fields.length === 0 && isTrialBalance(header)) {
     const options = `${header.has('account') ? '' : '--map account=1 '}--set transaction=opening --set effective_time=DATE`;
     throw missingOption('the file looks like a trial balance', {
       [options]: 'to book it as the opening balances of that day',
@@ -86,19 +89,18 @@ export function kindOfTable(head: string, given: ImportProfile): TableKind {
   const fitsEntries = fields.every((field) => ENTRY_COLUMNS.has(field) || field.startsWith(LABEL_PREFIX));
   const hasNames = header.names.includes('name');
   const resemblesJournal = isComplete(header) || (fitsEntries && (isJournal(header) || (hasNames && hasSides(header))));
-  if (!resemblesJournal || OTHER_KINDS_FIELDS.some((field) => header.names.includes(field))) return {};
+  if (!resemblesJournal || OTHER_KINDS_FIELDS.some((field) => header.names.includes(field))) return undefined;
   // Accounting programs put the customer or supplier into `name`, which otherwise means a list of accounts.
   const columns = journalColumnsOf(header, mapping);
-  if (given.kind === 'accounts') return { unusedColumns: columns };
-  if (hasNames && columns.length === 0 && !BOOKING_FIELDS.some((field) => hasRule(field, mapping))) return {};
+  if (hasNames && columns.length === 0 && !BOOKING_FIELDS.some((field) => hasRule(field, mapping))) return undefined;
   if (hasNames && mayListAccounts(header)) {
-    if (columns.length === 0) return {};
+    if (columns.length === 0) return undefined;
     const doubt = `the column name means a list of accounts, but with ${columns.join(', ')}, the rows look like journal entries`;
     throw missingOption(doubt, KIND_CHOICES);
   }
   if (hasNames && !(header.has('account') && isJournal(header)))
     throw missingOption('the file has debits and credits, so it is no list of accounts', KIND_CHOICES);
-  return { entryProfile: entryProfileOf(header, given) };
+  return entryProfileOf(header, given);
 }
 
 function isComplete({ has }: Header): boolean {
@@ -156,16 +158,13 @@ function entryProfileOf(header: Header, given: ImportProfile): ImportProfile {
   const unused = ENTRY_ID_TITLES.filter(
     (name) => !named.has(name) && (name !== idTitle || hasRule('entry_id', mapping)),
   );
-  if (names.includes('debit_year_to_date'))
-    unused.push(...names.filter((name) => !named.has(name) && isComparative(name)));
-  // In the older layout of that report, the plain debits and credits are those of the last month.
-  if (names.includes('ytd_debit') && !hasRule('debit', mapping) && !hasRule('amount', mapping))
-    unused.push('debit', 'credit');
-  const dialect = names.includes('txnidx') && !hasRule('debit', mapping) ? HLEDGER : header.dialect;
+  const isHledger = names.includes('txnidx');
+  const dialect = isHledger && !hasRule('debit', mapping) ? HLEDGER : header.dialect;
   const isWanted = (title: string): boolean => !mapping.unused.includes(title);
   const titles = Object.fromEntries(Object.entries(ENTRY_TITLES).map(([field, all]) => [field, all.filter(isWanted)]));
-  const map = { ...titles, entry_id: [idTitle ?? '', ''], ...dialect?.map };
-  return withFlags({ ...dialect, map, unused }, given);
+  const ignored = [...IGNORED_ENTRY_TITLES, ...(isHledger ? ['code', 'posting_status'] : [])];
+  const usual = { map: { ...titles, entry_id: [idTitle ?? '', ''] }, unused, 'ignore-columns': ignored };
+  return withFlags(withFlags(usual, dialect ?? {}), given);
 }
 
 function dialectOf(names: readonly string[], mapping: MappingRules): ImportProfile | undefined {
@@ -173,7 +172,7 @@ function dialectOf(names: readonly string[], mapping: MappingRules): ImportProfi
   if (title === undefined) return undefined;
   // Options that describe the whole file keep their meaning, because scripts rely on the accounts and signs they give.
   const mapsMoney = ['amount', 'debit', 'credit'].some((field) => hasRule(field, mapping));
-  return mapsMoney && (mapping.ignoresColumns || mapping.unused.length > 0) ? undefined : DIALECTS[title];
+  return mapsMoney && mapping.ignored.length + mapping.unused.length > 0 ? undefined : DIALECTS[title];
 }
 
 function hasRule(field: string, { map, set }: MappingRules): boolean {
@@ -181,31 +180,27 @@ function hasRule(field: string, { map, set }: MappingRules): boolean {
 }
 
 /** Returns the line with the most known titles. */
-function headerOf(head: string, mapping: MappingRules): Header {
-  const lines = head.split(/\r?\n/);
-  const cellsOf = (line: string, separator: string): string[] => {
-    const cells = csvFields(line, separator);
-    return typeof cells === 'string' ? [] : cells;
-  };
-  const headers = lines.slice(0, MAX_TITLE_ROWS).flatMap((line, i) =>
-    SEPARATORS.map((separator) => {
-      const names = cellsOf(line, separator).map((cell) => splitCurrency(columnName(cell))?.name ?? columnName(cell));
-      const dialect = dialectOf(names, mapping);
-      const has = (field: Field): boolean =>
-        hasRule(field, mapping) ||
-        dialect?.map?.[field] !== undefined ||
-        names.some((name) => name !== '' && ENTRY_TITLES[field].includes(name));
-      const rows = (): string[][] =>
-        lines
-          .slice(i + 1)
-          .map((row) => cellsOf(row, separator))
-          .filter((cells) => cells.length >= names.length && !isBlank(cells));
-      return { names, rows, dialect, has };
-    }),
-  );
+export function headerOf(head: string, mapping: MappingRules): Header {
   const named = namedColumns(mapping);
   const isKnown = (name: string): boolean =>
-    named.has(name) || TRANSFER_COLUMNS.has(name) || ACCOUNT_COLUMNS.has(name) || meaningOfColumn(name) !== undefined;
-  const scores = headers.map(({ names }) => new Set(names.filter(isKnown)).size);
-  return headers[scores.indexOf(Math.max(...scores))]!;
+    [named, TRANSFER_COLUMNS, ACCOUNT_COLUMNS, FIELD_TITLES].some((known) => known.has(name)) ||
+    !!meaningOfColumn(name);
+  const candidates = leadingRows(head).map((row) => ({
+    ...row,
+    names: row.names.map((name) => splitCurrency(name)?.name ?? name),
+  }));
+  const scores = candidates.map((row) => new Set(row.names.filter(isKnown)).size);
+  const { names, line, separator } = candidates[scores.indexOf(Math.max(...scores))]!;
+  const dialect = dialectOf(names, mapping);
+  const has = (field: Field): boolean =>
+    hasRule(field, mapping) ||
+    dialect?.map?.[field] !== undefined ||
+    names.some((name) => name !== '' && ENTRY_TITLES[field].includes(name));
+  const rows = (): string[][] =>
+    head
+      .split(/\r?\n/)
+      .slice(line)
+      .map((row) => csvFields(row, separator))
+      .filter((cells): cells is string[] => Array.isArray(cells) && cells.length >= names.length && !isBlank(cells));
+  return { names, rows, dialect, has };
 }

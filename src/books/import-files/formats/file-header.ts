@@ -33,7 +33,7 @@ export const NO_MAPPING: MappingRules = {
   set: new Map(),
   only: new Map(),
   skip: new Map(),
-  ignoresColumns: false,
+  ignored: [],
   unused: [],
 };
 
@@ -66,13 +66,7 @@ export function headerOf(
   const columnsByName = isStatement
     ? new Map([...implicitColumns].filter(([name]) => !PARTY_FIELDS.has(name)))
     : new Map([...implicitColumns, ...[...fields].filter(([name]) => isOwnColumn(name, titles, mapping))]);
-  // The unknown columns of a table are named after its rows have shown which of them could change the books.
-  const header = new HeaderMapping(
-    titles,
-    columnsByName,
-    isStatement ? withDefaultColumns(mapping) : mapping,
-    () => !isStatement,
-  );
+  const header = new HeaderMapping(titles, columnsByName, isStatement ? withDefaultColumns(mapping) : mapping);
   if (mapping.omitsDescriptions && kind === 'accounts')
     throw new UsageError('import --omit-descriptions: the file must have transfers, journal entries or a statement');
   if (mapping.omitsDescriptions) requireUnstoredDescriptions(header);
@@ -89,7 +83,9 @@ export function requireKnownFields(rows: string, fields: Columns, { map, set }: 
 /** Whether a column of `LATER_COLUMNS` sets the field of its name. It does not if options ignore it or use it otherwise. */
 function isOwnColumn(name: string, titles: readonly string[], mapping: MappingRules): boolean {
   if (GRANT_COLUMNS.includes(name) && opensGrants(titles, mapping)) return true;
-  return LATER_COLUMNS.includes(name) && !mapping.ignoresColumns && !namesColumn(namedColumns(mapping), name, titles);
+  return (
+    LATER_COLUMNS.includes(name) && mapping.ignored.length === 0 && !namesColumn(namedColumns(mapping), name, titles)
+  );
 }
 
 /** The terms of a grant can never change, so a table that opens grants must not lose one of them to an option. */
@@ -136,15 +132,15 @@ function checkTransfers(header: HeaderMapping, { namespace, table }: HeaderOptio
     const remark = '--map counter_account=COLUMN takes it from a column';
     needs.push({ problem: 'no counter account is given', choices: { '--set counter_account=NAME': '' }, remark });
   }
-  if (statement && ['fee', 'net', 'included_fee'].some((field) => header.has(field)) && !header.has('fee_account'))
+  if (
+    statement &&
+    ['fee', 'net', 'included_fee', 'total_fee', 'other_fee'].some((field) => header.has(field)) &&
+    !header.has('fee_account')
+  )
     needs.push({ problem: 'no account is given for the fees', choices: { '--set fee_account=NAME': '' } });
   if (!['amount', 'debit', 'credit', 'pending_id', 'reverses'].some((field) => header.has(field))) {
-    const likely = titlesLike(/^(?:total|sum|value|betrag|montant|importe)$/).map((title): [string, string] => [
-      mapOption('amount', title),
-      `if it is ${title}`,
-    ]);
     const sides = statement && { '--map debit=COLUMN --map credit=COLUMN': 'for two columns' };
-    const choices = likely.length > 0 ? Object.fromEntries(likely) : { '--map amount=COLUMN': '', ...sides };
+    const choices = { '--map amount=COLUMN': '', ...sides };
     needs.push({ problem: 'no column has the amount', choices, remark: describeUnused(uses) });
   }
   throwIfNeeded(needs);

@@ -2,21 +2,17 @@
 import { UsageError } from '../../../errors/command-errors';
 import { DIRECTION_WORDS, STATUS_WORDS, Vocabulary } from '../statement/words';
 import { AmountFormat, type DecimalMark } from './amount-format';
-import { csvFields } from './csv-fields';
-import { missingOption } from '../needs';
+import { type LeadingRow, leadingRows, MAX_TITLE_ROWS, SEPARATORS } from './csv-fields';
+import { missingOption, MissingOptions } from '../needs';
 import { BUILT_IN_PROFILES } from '../profiles/built-in-profiles';
-import { columnName, splitCurrency } from '../profiles/column-mapping';
+import { splitCurrency } from '../profiles/column-mapping';
 import { DateFormat, type DateOrder } from './date-format';
 import { type ImportProfile, mappingOf, namedColumns } from '../profiles/import-profile';
 import { ACCOUNT_COLUMNS, TRANSFER_COLUMNS } from '../row-columns';
-import { ColumnSurvey } from '../statement/column-survey';
 import { StatementAmounts } from '../statement/row-amounts';
 import { type StatementRules, type TableLayout, type TableOptions } from './table-options';
 import { Calendar } from '../../../text/calendar';
 
-export const SEPARATORS = [',', ';', '\t', '|'];
-/** Number of lines searched for the header. */
-export const MAX_TITLE_ROWS = 50;
 const KNOWN_COLUMNS = new Set([...TRANSFER_COLUMNS.keys(), ...ACCOUNT_COLUMNS.keys()]);
 
 /**
@@ -36,17 +32,11 @@ export function describeInferredFormats({ amounts, dates }: TableOptions): strin
  * @param head the start of the file
  */
 export function tableOptions(head: string, profile: ImportProfile, isBankFile: boolean): TableOptions {
-  const explicitMapping = mappingOf(profile);
+  const mapping = mappingOf(profile);
   const [, decimal, dates] = FORMAT_LINE_PATTERN.exec(head) ?? [];
   const zone = profile['time-zone'];
-  const layout = layoutOf(head, namedColumns(explicitMapping), profile.columns);
-  // A column that has a number but no name cannot be recognized, so such a column is ignored unless it is mapped.
-  const hasNumberedColumns = layout.names !== undefined && profile.columns === undefined;
-  const mapping =
-    hasNumberedColumns || /^(?:.*\n)?line.result.message.1.2\b/.test(head)
-      ? { ...explicitMapping, ignoresColumns: true }
-      : explicitMapping;
   const isStatement = mapping.map.has('own_account') || mapping.set.has('own_account');
+  const layout = layoutOf(head, namedColumns(mapping), profile.columns, isStatement);
   const amounts = new AmountFormat(profile.decimal ?? (decimal as DecimalMark | undefined));
   return {
     layout,
@@ -67,7 +57,7 @@ function statementRules(format: AmountFormat, profile: ImportProfile, isBankFile
   const directions = new Vocabulary(DIRECTION_WORDS, profile.direction);
   const statuses = new Vocabulary(STATUS_WORDS, profile.status);
   const amounts = new StatementAmounts(format, directions, profile);
-  return { amounts, directions, statuses, survey: new ColumnSurvey(directions, statuses), isBankFile };
+  return { amounts, directions, statuses, isBankFile };
 }
 
 /**
@@ -76,7 +66,12 @@ function statementRules(format: AmountFormat, profile: ImportProfile, isBankFile
  * @param mappedNames the columns that the mapping refers to
  * @param columns the value of `--columns`
  */
-function layoutOf(head: string, mappedNames: ReadonlySet<string>, columns: string | undefined): TableLayout {
+function layoutOf(
+  head: string,
+  mappedNames: ReadonlySet<string>,
+  columns: string | undefined,
+  isStatement: boolean,
+): TableLayout {
   const lines = head.split(/\r?\n/, MAX_TITLE_ROWS);
   const first = lines.findIndex((line) => line.trim() !== '');
   if (first < 0) throw new UsageError('import: the file is empty');
@@ -84,21 +79,24 @@ function layoutOf(head: string, mappedNames: ReadonlySet<string>, columns: strin
   if (refusedHeaderIndex >= 0)
     return { separator: lines[refusedHeaderIndex]?.[4] ?? ',', headerLine: refusedHeaderIndex + 1 };
   const declaredSeparator = /^"?sep=(.)"?$/i.exec(lines[0] ?? '')?.[1];
-  const separators = declaredSeparator === undefined ? SEPARATORS : [declaredSeparator];
-  const header = findHeader(lines, separators, mappedNames);
+  const rows = leadingRows(head, declaredSeparator === undefined ? SEPARATORS : [declaredSeparator]);
+  const header = findHeader(rows, mappedNames);
   const hasColumnNumbers = [...mappedNames].some((name) => /^\d+$/.test(name));
   if (columns !== undefined || (hasColumnNumbers && (!header || header.looksLikeData))) {
-    return headerlessLayout(lines, declaredSeparator === undefined ? first : 1, separators, columns?.split(','));
+    return headerlessLayout(rows, declaredSeparator === undefined ? first : 1, columns?.split(','));
   }
   if (header && !(header.looksLikeData && header.knownColumnCount === 1)) return header;
-  const ofBank =
-    mappedNames.size === 0 && findHeader(lines, separators, namedColumns(mappingOf(BUILT_IN_PROFILES.get('bank')!)));
+  const ofBank = mappedNames.size === 0 && findHeader(rows, namedColumns(mappingOf(BUILT_IN_PROFILES.get('bank')!)));
   if (ofBank && ofBank.knownColumnCount > 1 && !ofBank.looksLikeData)
     throw missingOption('the file has the columns of a bank statement', { '--profile bank --own-account NAME': '' });
-  const firstLinePreview = JSON.stringify((lines[first] ?? '').slice(0, 100));
-  const advice = 'If the file has none, name its columns, as with --columns Date,Description,Amount';
-  const columnsHint = `Columns of transfers: ${[...TRANSFER_COLUMNS.keys()].join(', ')}. --map from=Sender renames one`;
-  throw new UsageError(`import: no header found; line ${first + 1} is ${firstLinePreview}. ${advice}. ${columnsHint}`);
+  const fields = isStatement ? ['effective_time', 'amount'] : ['from', 'to', 'amount'];
+  const choices = {
+    [fields.map((field) => `--map ${field}=COLUMN`).join(' ')]: 'with the titles or numbers of these columns',
+  };
+  const example = isStatement ? 'Date,Description,Amount' : 'id,from,to,amount';
+  const remark = `--columns ${example} supplies a missing header, and --save-profile FILE keeps the options as your own profile`;
+  const problem = `no header found; line ${first + 1} is ${JSON.stringify(lines[first]!.slice(0, 100))}`;
+  throw new MissingOptions([{ problem, choices, remark }]);
 }
 
 interface Header extends TableLayout {
@@ -111,22 +109,14 @@ interface Header extends TableLayout {
   readonly looksLikeData: boolean;
 }
 
-function findHeader(
-  lines: readonly string[],
-  separators: readonly string[],
-  mappedNames: ReadonlySet<string>,
-): Header | undefined {
+function findHeader(rows: readonly LeadingRow[], mappedNames: ReadonlySet<string>): Header | undefined {
   const isKnownColumn = (name: string): boolean =>
     KNOWN_COLUMNS.has(name) || mappedNames.has(name) || mappedNames.has(splitCurrency(name)?.name ?? '');
   let bestHeader: Header | undefined;
-  for (const [i, line] of lines.entries()) {
-    for (const separator of separators) {
-      const fields = csvFields(line, separator);
-      if (typeof fields === 'string') continue;
-      const knownColumnCount = fields.map(columnName).filter(isKnownColumn).length;
-      if (knownColumnCount > (bestHeader?.knownColumnCount ?? 0))
-        bestHeader = { separator, headerLine: i + 1, knownColumnCount, looksLikeData: fields.some(isFigure) };
-    }
+  for (const { separator, line, cells, names } of rows) {
+    const knownColumnCount = names.filter(isKnownColumn).length;
+    if (knownColumnCount > (bestHeader?.knownColumnCount ?? 0))
+      bestHeader = { separator, headerLine: line, knownColumnCount, looksLikeData: cells.some(isFigure) };
   }
   return bestHeader;
 }
@@ -139,17 +129,10 @@ function isFigure(cell: string): boolean {
  * Detects the layout of a file without a recognized header. Picks the separator that splits the most lines into the
  * same number of columns.
  */
-function headerlessLayout(
-  lines: readonly string[],
-  first: number,
-  separators: readonly string[],
-  names: string[] | undefined,
-): TableLayout {
+function headerlessLayout(all: readonly LeadingRow[], first: number, names: string[] | undefined): TableLayout {
   // A comma may also be a decimal mark, so the other separators win a tie.
-  const candidates = [...separators].reverse().flatMap((separator) => {
-    const rows = lines
-      .map((line) => csvFields(line, separator))
-      .map((cells) => (typeof cells === 'string' ? [] : cells));
+  const candidates = [...Map.groupBy(all, ({ separator }) => separator)].reverse().flatMap(([separator, group]) => {
+    const rows = group.map(({ cells }) => cells);
     const widths = [...new Set(rows.map(({ length }) => length))].filter((width) => width >= (names?.length ?? 2));
     return widths.map((width) => ({
       separator,
@@ -163,7 +146,7 @@ function headerlessLayout(
   const { separator, rows, width } = bestHeader;
   const start = rows.findIndex((cells, i) => i >= first && (cells.length === width || cells.some(isFigure)));
   // Column numbers can also be used with a file whose header has no recognized names.
-  const hasHeader = !/\d/.test(lines[start] ?? '') && /\d/.test(lines[start + 1] ?? '');
+  const hasHeader = !/\d/.test(rows[start]?.join() ?? '') && /\d/.test(rows[start + 1]?.join() ?? '');
   if (hasHeader && names === undefined) return { separator, headerLine: start + 1 };
   const columnNames = Array.from({ length: width }, (_, i) => names?.[i] ?? String(i + 1));
   return { separator, headerLine: start + 1, names: columnNames };

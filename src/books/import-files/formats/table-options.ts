@@ -1,7 +1,6 @@
 import { type AmountFormat } from './amount-format';
 import { type MappingRules } from '../profiles/column-mapping';
 import { type DateFormat } from './date-format';
-import { type ColumnSurvey } from '../statement/column-survey';
 import { type MinorUnits } from '../statement/minor-units';
 import { type StatementAmounts } from '../statement/row-amounts';
 import { type Direction, type Status, type Vocabulary } from '../statement/words';
@@ -19,7 +18,6 @@ export interface StatementRules {
   readonly amounts: StatementAmounts;
   readonly directions: Vocabulary<Direction>;
   readonly statuses: Vocabulary<Status>;
-  readonly survey: ColumnSurvey;
   /** Whether the table was converted from CAMT.053, MT940 or OFX. */
   readonly isBankFile: boolean;
 }

@@ -72,7 +72,8 @@ export async function checkText(path: string, requested: string | undefined): Pr
   const content = await contentOf(file);
   if (content === 'invalid') {
     const problem = `line ${await firstInvalidLine(file)} is not ${name}`;
-    if (file.encoding === UTF8 && stated === undefined) throw otherEncoding(problem, 'windows-1252');
+    if (file.encoding === UTF8 && stated === undefined)
+      throw otherEncoding(problem, 'windows-1252', await sampleOf({ ...file, encoding: 'windows-1252' }));
     throw new UsageError(`import: ${problem}; save the file as UTF-8, or name its encoding with --encoding`);
   }
   // A code page decodes any bytes. It would garble UTF-8, and so change the names of accounts and derived ids.
@@ -103,9 +104,19 @@ export function otherReadings(texts: readonly string[], label: string): Map<stri
   return readings;
 }
 
-function otherEncoding(problem: string, likely: string): MissingOptions {
+function otherEncoding(problem: string, likely: string, sample?: string): MissingOptions {
+  const condition = sample === undefined ? 'if that is its encoding' : `if the file says ${JSON.stringify(sample)}`;
   const remark = 'otherwise name its encoding, or save it as UTF-8';
-  return new MissingOptions([{ problem, choices: { [`--encoding ${likely}`]: 'if that is its encoding' }, remark }]);
+  return new MissingOptions([{ problem, choices: { [`--encoding ${likely}`]: condition }, remark }]);
+}
+
+/** Returns a part of the first line that is not ASCII. Every code page decodes it, so only a reader sees a wrong one. */
+async function sampleOf(file: TextFile): Promise<string | undefined> {
+  for await (const text of decoded(file, false)) {
+    const at = text.search(/\P{ASCII}/u);
+    if (at >= 0) return /.*\P{ASCII}.*/u.exec(text.slice(Math.max(0, at - 40), at + 40))![0];
+  }
+  return undefined;
 }
 
 function isCodePage({ encoding }: TextFile): boolean {

@@ -15,8 +15,7 @@ export interface TitleZone {
 }
 
 export function zoneOfTitle(header: HeaderMapping): TitleZone {
-  const uses = header.columnUses();
-  const title = uses.find(({ usedAs }) => usedAs.includes('effective_time'))?.column;
+  const title = header.columnOfField('effective_time')?.title;
   if (title === undefined || header.isDecided('time_zone')) return {};
   const zoneOf = (name = ''): Calendar | undefined => splitZone(`0:00 ${name}`).zone;
   const zone = zoneOf(ZONE_NAME_PATTERN.exec(title)?.[0]) ?? (/utc(?![a-z])/i.test(title) ? zoneOf('UTC') : undefined);
@@ -24,8 +23,8 @@ export function zoneOfTitle(header: HeaderMapping): TitleZone {
   // A title keeps its PST all year, so it does not state the offset of each time.
   const isAbbreviated = title.match(ABBREVIATION_PATTERN)?.some((name) => name !== 'GMT' && zoneOf(name));
   if (isAbbreviated || OPEN_ABBREVIATION_PATTERN.test(title)) return { doubt: `the column ${title} has local times` };
-  const isStripeReport = uses.some(({ column }) => columnName(column) === 'balance_transaction_id');
-  return isStripeReport && columnName(title) === 'created'
-    ? { doubt: 'Stripe writes the column created in the zone that was chosen for the report' }
+  const isStripeReport = header.columns.some(({ name }) => name === 'balance_transaction_id');
+  return isStripeReport && /^(?:created|effective_at)$/.test(columnName(title))
+    ? { doubt: `Stripe writes the column ${title} in the zone that was chosen for the report` }
     : {};
 }

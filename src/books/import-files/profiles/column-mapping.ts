@@ -1,7 +1,7 @@
 /** Maps the columns of a file to fields, and decides which rows are imported. */
 import { unescapeCellStart, unescapeFormula } from '../../../text/spreadsheet-text';
 import { UsageError } from '../../../errors/command-errors';
-import { missingOption, MissingOptions, type Need } from '../needs';
+import { missingOption } from '../needs';
 import { mapOption } from '../option-text';
 import { type Columns, RowError } from '../row-values';
 
@@ -37,7 +37,8 @@ export interface MappingRules {
    * excluded values.
    */
   readonly skip: ReadonlyMap<string, readonly string[]>;
-  readonly ignoresColumns: boolean;
+  /** Titles that the profile knows to be irrelevant, unless a field reads them. `*` is a wildcard. */
+  readonly ignored: readonly string[];
   readonly omitsDescriptions?: boolean;
   /** The columns that `--unused` declares to be irrelevant. A file need not have them. */
   readonly unused: readonly string[];
@@ -48,6 +49,8 @@ export interface MappingRules {
  * amounts.
  */
 const NEVER_GUESSED_FIELDS = new Set(['amount', 'debit', 'credit', 'fee', 'net', 'currency']);
+/** Fields that read all of their columns, and add them up. */
+export const SUMMED_FIELDS = ['included_fee', 'gross'];
 /**
  * Fields that hold money. The column name of such a field may include a currency, as in `Amount (EUR)` or
  * `Betrag in €`.
@@ -84,13 +87,17 @@ export function describeUnused(uses: readonly ColumnUse[]): string {
   return titles.length === 0 ? 'all columns are used' : `these columns are not used: ${titles.join(', ')}`;
 }
 
-export function unknownColumnsNeed(titles: readonly string[]): Need {
-  const subject = titles.map((title) => JSON.stringify(title)).join(', ');
-  return {
-    problem: `${subject} in the header ${titles.length === 1 ? 'is not a known column' : 'are not known columns'}`,
-    choices: { '--ignore-columns': '' },
-    remark: '--map FIELD=COLUMN reads one instead',
-  };
+export interface Column {
+  readonly index: number;
+  /** As the file has it, or else the column's number. */
+  readonly title: string;
+  /** The title, normalized by `columnName`. */
+  readonly name: string;
+  /** What an option calls the column. A title with `=` cannot stand before the `=` of `--skip`. */
+  readonly reference: string;
+  readonly usedAs: readonly string[];
+  /** Whether the profile or `--unused` says that it does not matter. */
+  readonly isDeclared: boolean;
 }
 
 interface Condition {
@@ -118,20 +125,19 @@ export class HeaderMapping {
   private readonly sources: { readonly field: string; readonly column: number }[] = [];
   private readonly templates: { readonly field: string; readonly column: number; readonly parts: Template }[] = [];
   private readonly conditions: readonly Condition[];
-  private readonly unnamedColumns: readonly number[];
   private readonly declaredUnused: ReadonlySet<number>;
+  /** The file's own columns. */
+  readonly columns: readonly Column[];
+  /** The number of cells that a row needs. Some banks end only the header with a separator. */
+  readonly minWidth: number;
   /** The currency named in the header of the amount column, if any. */
   currency: string | undefined;
 
-  /**
-   * @param implicitColumns fields that are mapped automatically to a column of the same name
-   * @param isKnown whether a column that no field reads may be left out without `--ignore-columns`
-   */
+  /** @param implicitColumns fields that are mapped automatically to a column of the same name */
   constructor(
     private readonly given: readonly string[],
     private readonly implicitColumns: Columns,
     private readonly rules: MappingRules,
-    private readonly isKnown: (name: string) => boolean = () => false,
   ) {
     this.names = given.map(columnName);
     let firstColumn = 0;
@@ -146,12 +152,12 @@ export class HeaderMapping {
       ...this.conditionsOf('--only', rules.only, true),
       ...this.conditionsOf('--skip', rules.skip, false),
     ];
-    this.declaredUnused = new Set(rules.unused.map((name) => this.indexOf(name)));
+    this.declaredUnused = new Set(rules.unused.flatMap((name) => [this.indexOf(name), this.names.lastIndexOf(name)]));
     this.addImplicitSources();
+    const ignored = rules.ignored.map(patternOf);
+    this.columns = [...this.names.keys()].slice(firstColumn).map((index) => this.columnAt(index, ignored));
+    this.minWidth = (this.columns.findLast(({ name, usedAs }) => name !== '' || usedAs.length > 0)?.index ?? 0) + 1;
     this.requireUnused();
-    const isUnread = (name: string, i: number): boolean =>
-      name === '' && this.columnUses()[i - firstColumn]?.usedAs.length === 0;
-    this.unnamedColumns = rules.ignoresColumns ? [] : [...this.names.keys()].filter((i) => isUnread(this.names[i]!, i));
   }
 
   get width(): number {
@@ -176,27 +182,30 @@ export class HeaderMapping {
     return this.rules.set.has(field);
   }
 
-  /** Returns the column of a field if it was taken only because the file lacks the profile's first choice. */
-  fallbackColumnOf(field: string): { readonly index: number; readonly title: string } | undefined {
-    const [index, first = field] = [this.columnOf(field), this.rules.map.get(field)?.[0]];
-    return index === undefined || index === this.indexOf(first) ? undefined : { index, title: this.titleOf(index) };
+  isMapped(field: string): boolean {
+    return this.columnOf(field) !== undefined;
   }
 
-  /** Returns the file's other columns that the rules would have taken for a field, had its column been missing. */
-  rivalColumnsOf(field: string): number[] {
-    const columns = (this.rules.map.get(field) ?? []).map((name) => this.indexOf(name));
-    return columns.filter((column) => column >= 0 && column !== this.columnOf(field));
+  /** Returns whether the profile has found the column of this field by its title. */
+  isOptional(field: string): boolean {
+    return this.rules.optional.has(field);
+  }
+
+  isCandidate(field: string, name: string): boolean {
+    return this.rules.map.get(field)?.includes(name) === true;
+  }
+
+  /** Returns whether `--only` lists the values of this column. */
+  isSelected(index: number): boolean {
+    return this.conditions.some(({ column, isIncluded }) => column === index && isIncluded);
   }
 
   columnUses(): ColumnUse[] {
-    return [...this.names.keys()].slice(this.firstColumn).map((index) => ({
-      column: this.titleOf(index),
-      usedAs: [
-        ...this.sources.flatMap(({ field, column }) => (column === index ? field : [])),
-        ...this.templates.flatMap(({ field, parts }) => (parts.includes(index) ? field : [])),
-        ...(this.conditions.some(({ column }) => column === index) ? ['filter'] : []),
-      ],
-    }));
+    return this.columns.map(({ title, usedAs }) => ({ column: title, usedAs }));
+  }
+
+  columnOfField(field: string): Column | undefined {
+    return this.columns.find(({ usedAs }) => usedAs.includes(field));
   }
 
   cellOf(field: string, cells: readonly string[]): string | undefined {
@@ -215,28 +224,17 @@ export class HeaderMapping {
     );
   }
 
-  /** Returns the columns that are not mapped to a field, used by `--skip` or named by `--unused`. */
-  unusedColumns(): { readonly index: number; readonly title: string }[] {
-    // The column that names the counter account (for example a type column) still counts as unused, because that column
-    // may also indicate the direction of the payment.
-    const used = this.sources.filter(({ field }) => field !== 'counter_account');
-    const usedColumns = new Set(
-      [...used, ...this.conditions.filter(({ isIncluded }) => !isIncluded)].map(({ column }) => column),
-    );
-    return [...this.names.keys()]
-      .filter((index) => index >= this.firstColumn && !usedColumns.has(index) && !this.declaredUnused.has(index))
-      .map((index) => ({ index, title: this.titleOf(index) }));
+  /** Returns whether no field but the counter account is mapped to a column, and `--skip` and `--unused` do not name it. */
+  isFree(index: number): boolean {
+    const isMapped = this.sources.some(({ field, column }) => column === index && field !== 'counter_account');
+    const isSkipped = this.conditions.some(({ column, isIncluded }) => column === index && !isIncluded);
+    return !isMapped && !isSkipped && !this.declaredUnused.has(index);
   }
 
   /** Returns the cells of a row, except those of the given fields. */
   cellsExcept(fields: readonly string[], cells: readonly string[]): string[] {
     const columns = this.sources.flatMap(({ field, column }) => (fields.includes(field) ? column : []));
     return cells.filter((_, column) => column >= this.firstColumn && !columns.includes(column));
-  }
-
-  /** Returns the 1-based number by which users refer to a column. */
-  numberOf(index: number): number {
-    return index - this.firstColumn + 1;
   }
 
   /** For a refused row, returns its occurrence number among the identical rows of the original statement. */
@@ -279,26 +277,35 @@ export class HeaderMapping {
 
   /** Throws a row error if the columns of the row don't match the header. */
   checkShape(cells: readonly string[]): void {
-    if (cells.length < this.width || !isBlank(cells.slice(this.width))) {
+    if (cells.length < this.minWidth || !isBlank(cells.slice(this.width))) {
       throw new RowError(`the row has ${cells.length} fields, the header ${this.width}`);
     }
-    const unnamedColumn = this.unnamedColumns.find((column) => (cells[column] ?? '').trim() !== '');
-    if (unnamedColumn !== undefined) throw new RowError(`column ${unnamedColumn + 1} has no name`);
+  }
+
+  private columnAt(index: number, ignored: readonly RegExp[]): Column {
+    const [name, title] = [this.names[index]!, this.titleOf(index)];
+    const usedAs = [
+      ...this.sources.flatMap(({ field, column }) => (column === index ? field : [])),
+      ...this.templates.flatMap(({ field, parts }) => (parts.includes(index) ? field : [])),
+      ...(this.conditions.some(({ column }) => column === index) ? ['filter'] : []),
+    ];
+    const isIgnored = ignored.some((pattern) => pattern.test(name) || pattern.test(splitCurrency(name)?.name ?? name));
+    const reference = title.includes('=') ? `#${index - this.firstColumn + 1}` : title;
+    return { index, title, name, reference, usedAs, isDeclared: isIgnored || this.declaredUnused.has(index) };
   }
 
   private requireUnused(): void {
-    const used = this.columnUses().find(
-      ({ usedAs }, i) => usedAs.length > 0 && this.declaredUnused.has(this.firstColumn + i),
-    );
+    const used = this.columns.find(({ usedAs, index }) => usedAs.length > 0 && this.declaredUnused.has(index));
     if (!used) return;
     const advice = 'map that field to another column, or leave it out with --set FIELD=';
     throw new UsageError(
-      `import: --unused names the column ${used.column}, which is used as ${used.usedAs[0]}; ${advice}`,
+      `import: --unused names the column ${used.title}, which is used as ${used.usedAs[0]}; ${advice}`,
     );
   }
 
+  /** A line break in a title must not begin a line of a message. */
   private titleOf(index: number): string {
-    return this.given[index]?.trim() || String(this.numberOf(index));
+    return this.given[index]?.trim().replace(/[\r\n]+/g, ' ') || String(index - this.firstColumn + 1);
   }
 
   private columnOf(field: string): number | undefined {
@@ -317,7 +324,7 @@ export class HeaderMapping {
         `import: the file has no column ${columns.join(' or ')} for ${field}; ${this.describeColumns()}`,
       );
     }
-    if (field === 'included_fee') {
+    if (SUMMED_FIELDS.includes(field)) {
       this.sources.push(...presentColumns.map((name) => ({ field, column: this.uniqueIndexOf(name) })));
       return;
     }
@@ -365,22 +372,16 @@ export class HeaderMapping {
   }
 
   private addImplicitSources(): void {
-    const { map, set, ignoresColumns } = this.rules;
-    const used = new Set([...this.sources, ...this.conditions].map(({ column }) => column));
-    for (const { parts } of this.templates) for (const part of parts) if (typeof part === 'number') used.add(part);
-    const unknown: string[] = [];
+    const { map, set } = this.rules;
     for (const [column, name] of this.names.entries()) {
       if (column < this.firstColumn || name === '' || this.declaredUnused.has(column)) continue;
       // Columns mapped to debit or credit take precedence over a column that just happens to be called Amount.
       if (name === 'amount' && (this.has('debit') || this.has('credit'))) continue;
-      if (this.implicitColumns.has(name) && !map.has(name) && !set.has(name)) {
-        if (this.names.indexOf(name, this.firstColumn) !== column) {
-          throw new UsageError('import: a column name appears in the header twice');
-        }
-        this.sources.push({ field: name, column });
-      } else if (!used.has(column) && !ignoresColumns && !this.isKnown(name)) unknown.push(this.titleOf(column));
+      if (!this.implicitColumns.has(name) || map.has(name) || set.has(name)) continue;
+      if (this.names.indexOf(name, this.firstColumn) !== column)
+        throw new UsageError('import: a column name appears in the header twice');
+      this.sources.push({ field: name, column });
     }
-    if (unknown.length > 0) throw new MissingOptions([unknownColumnsNeed(unknown)]);
   }
 
   /**
@@ -397,12 +398,12 @@ export class HeaderMapping {
   private uniqueIndexOf(name: string): number {
     const at = this.indexOf(name);
     if (this.names.lastIndexOf(name) <= at) return at;
-    throw new UsageError(`import: the header has the column ${this.given[at]?.trim()} twice; name it by its number`);
+    throw new UsageError(`import: the header has the column ${this.titleOf(at)} twice; name it by its number`);
   }
 
   private describeColumns(): string {
-    const names = this.given.slice(this.firstColumn).map((name) => name.trim());
-    return `it has ${names.filter((name) => name !== '').join(', ')}`;
+    const named = [...this.names.keys()].filter((index) => index >= this.firstColumn && this.names[index] !== '');
+    return `it has ${named.map((index) => this.titleOf(index)).join(', ')}`;
   }
 }
 

@@ -38,7 +38,7 @@ export const PROFILE_SCHEMA = z.strictObject({
   credits: z.enum(SIGNS).optional(),
   order: z.enum(ROW_ORDERS).optional(),
   columns: z.string().optional(),
-  'ignore-columns': booleanSchema.optional(),
+  'ignore-columns': z.union([booleanSchema, z.array(z.string())]).optional(),
   'ignore-balances': booleanSchema.optional(),
   'omit-descriptions': booleanSchema.optional(),
   unused: z.union([z.string(), z.array(z.string())]).optional(),
@@ -55,13 +55,24 @@ export const PROFILE_SCHEMA = z.strictObject({
 export type ImportProfile = Readonly<z.infer<typeof PROFILE_SCHEMA>>;
 type TextsByKey = NonNullable<ImportProfile['map']>;
 
+/** Splits a comma-separated list of column names. A trailing comma makes the column optional. */
+export function splitNames(list: string): string[] {
+  return list.split(',').map((name) => name.trim());
+}
+
+/** The columns that `--ignore-columns` declares unused. They only say who paid, and what for. */
+export const DESCRIPTIVE_TITLES = splitNames(`Description, Memo, Note, Notes, Comment, Remarks, Message, Subject, Label,
+  Reference, Name, Payee, Payer, Counterparty, Counter Party, Beneficiary, Merchant, Partner, Partner Name, Customer, Email,
+  Address, City, Country, Branch, Sort Code, BIC, Check Number, Cheque Number, Invoice Number, Psp Reference, Détail,
+  Auftraggeber*, Empfänger*, Begünstigter*, Beguenstigter*, Name Zahlungsbeteiligter, Naam*, Nom, Nombre, Nome`);
+
 /**
  * Fields that express the same information in different ways. If a flag maps one of these fields, the profile's
  * mappings of the alternative fields are removed.
  */
 const ALTERNATIVE_FIELDS: Readonly<Record<string, readonly string[]>> = {
-  amount: ['debit', 'credit', 'included_fee'],
-  effective_time: ['time_zone'],
+  amount: ['debit', 'credit', 'included_fee', 'other_fee', 'total_fee', 'gross'],
+  effective_time: ['time_zone', 'booking_time', 'booking_zone'],
   debit: ['amount'],
   credit: ['amount'],
   balance: ['owed'],
@@ -107,6 +118,13 @@ export function withFlags(profile: ImportProfile, flags: ImportProfile): ImportP
       mayConflict ? listOf(names).filter((name) => !claimedColumns.includes(columnName(name))) : names,
     ] as const;
   });
+  // An option that replaces a field of the profile has decided against the profile's columns for it.
+  const replacedTitles = Object.entries(profile.map ?? {}).flatMap(([field, names]) =>
+    replacedFieldNames.has(columnName(field)) ? listOf(names).filter((name) => name !== '') : [],
+  );
+  // The advised command can declare a column unused that the user then chooses for one of its gaps.
+  const named = namedColumns(mappingOf(flags));
+  const unused = listOf(flags.unused ?? []).filter((name) => !named.has(columnName(name)));
   const merged = {
     ...profile,
     ...flags,
@@ -118,7 +136,8 @@ export function withFlags(profile: ImportProfile, flags: ImportProfile): ImportP
     status: { ...profile.status, ...flags.status },
     only: { ...profile.only, ...flags.only },
     skip: { ...profile.skip, ...flags.skip },
-    unused: [...listOf(profile.unused ?? []), ...listOf(flags.unused ?? [])],
+    unused: [...listOf(profile.unused ?? []), ...unused],
+    'ignore-columns': [...new Set([...ignoredTitlesOf(profile), ...ignoredTitlesOf(flags), ...replacedTitles])],
   };
   const isEmpty = (value: unknown): boolean => typeof value === 'object' && Object.keys(value as object).length === 0;
   return Object.fromEntries(Object.entries(merged).filter(([, value]) => value !== undefined && !isEmpty(value)));
@@ -161,7 +180,7 @@ export function mappingOf(profile: ImportProfile): MappingRules {
     set: new Map(ownAccount === undefined ? set : [...set, ['own_account', ownAccount]]),
     only: conditionsOf(profile.only),
     skip: conditionsOf(profile.skip),
-    ignoresColumns: profile['ignore-columns'] === true,
+    ignored: ignoredTitlesOf(profile).map(columnName),
     omitsDescriptions: profile['omit-descriptions'] === true,
     unused: listOf(profile.unused ?? []).map(columnName),
   };
@@ -197,6 +216,10 @@ export function namedColumns({ map, set, only, skip }: MappingRules): ReadonlySe
   );
   const named = placeholders.flatMap((names) => names.split('|')).map(columnName);
   return new Set([...[...map.values()].flat(), ...only.keys(), ...skip.keys(), ...named]);
+}
+
+function ignoredTitlesOf({ 'ignore-columns': titles = false }: ImportProfile): readonly string[] {
+  return titles === true ? DESCRIPTIVE_TITLES : titles || [];
 }
 
 function conditionsOf(texts: TextsByKey = {}): ReadonlyMap<string, readonly string[]> {

@@ -2,10 +2,18 @@
  * The layouts of payment providers' exports. A row without an id is identified by its account, date, amount and
  * `reference`, so a released profile must keep the columns of these fields.
  */
-import { csvFields } from '../formats/csv-fields';
+import { UsageError } from '../../../errors/command-errors';
+import { leadingRows } from '../formats/csv-fields';
 import { type Need } from '../needs';
 import { columnName } from './column-mapping';
-import { type ImportProfile } from './import-profile';
+import {
+  DESCRIPTIVE_TITLES,
+  type ImportProfile,
+  mappingOf,
+  namedColumns,
+  splitNames,
+  withFlags,
+} from './import-profile';
 
 export interface Provider {
   readonly profile: ImportProfile;
@@ -19,15 +27,17 @@ export interface Provider {
  */
 export const UNMAPPED_FIELDS = { transaction: '', code: '', kind: '', metadata: '' };
 
-/** Splits a comma-separated list of column names. A trailing comma makes the column optional. */
-export function splitNames(list: string): string[] {
-  return list.split(',').map((name) => name.trim());
-}
+/** The columns of an export that do not change what it books. */
+const ignoring = (titles: string): string[] => [...DESCRIPTIVE_TITLES, ...splitNames(titles)];
 
 const STRIPE_PROFILE: ImportProfile = {
   description: "Stripe's itemized balance or payout report, or its balance transactions",
   kind: 'transfers',
-  'ignore-columns': true,
+  'ignore-columns':
+    ignoring(`created*, available_on*, effective_at*, automatic_payout_*, payout_*, trace_id*, transfer, transfer_id,
+    transfer_date*, transfer_group, type, reporting_category, source, source_id, id, object, status, livemode, exchange_rate,
+    customer_*, shipping_*, card_*, charge_id, charge_created*, payment_intent_id, payment_method_type, invoice_id, order_id,
+    subscription_id, refund_id, dispute_id, dispute_reason, statement_descriptor, is_link, *metadata*`),
   'own-account': 'stripe:{currency}',
   map: {
     id: ['balance_transaction_id', 'id'],
@@ -49,6 +59,17 @@ const STRIPE_PROFILE: ImportProfile = {
   status: { pending: 'take' },
 };
 
+/**
+ * The report `payouts.itemized` writes a payout without a minus, and its reversal with one. A payout that has failed
+ * still counts, because its reversal has a row of its own.
+ */
+const STRIPE_PAYOUTS: ImportProfile = {
+  map: { effective_time: splitNames('effective_at_utc, effective_at (UTC), effective_at, created_utc, created') },
+  set: { direction: '{reporting_category|type}' },
+  direction: { payout: 'out', payout_reversal: 'in', payout_failure: 'in', payout_cancel: 'in' },
+  credits: 'minus',
+};
+
 const CURRENCY_COLUMNS = 'Currency|Währung|Devise|Divisa|Moneda|Moeda|Valuta';
 const DATE_TEMPLATE = '{Date|Datum|Fecha|Data} {Time|Uhrzeit|Heure|Hora|Orario|Ora|Tijd}';
 const ZONE_TEMPLATE = '{TimeZone|Time Zone|Zeitzone|Fuseau horaire|Zona horaria|Fuso orario|Fuso horário|Tijdzone}';
@@ -59,7 +80,16 @@ const PAYPAL_ID_COLUMNS = splitNames(`Transaction ID, Transaktionscode, Numéro 
 const PAYPAL_PROFILE: ImportProfile = {
   description: "PayPal's activity report and monthly statement",
   kind: 'transfers',
-  'ignore-columns': true,
+  'ignore-columns':
+    ignoring(`*mail*, *address*, *adres*, *indirizzo*, *direcci*, *endereço*, *phone*, *telef*, *téléphone*, Type,
+    Item Title, Item ID, Item URL, Item Details, Option *, Quantity, Shipping and Handling Amount, Insurance Amount, Sales Tax,
+    Tip, Discount, Reference Txn ID, Invoice ID, Custom Number, Receipt ID, Subscription Number, Auction Site, Buyer ID,
+    Closing Date, Escrow Id, Town/City, State/Province*, County, Zip/Postal Code, Postcode, *Country Code, Bank Name,
+    Bank Account, Payment Source, Card Type, Transaction Event Code, Payment Tracking ID, Bank Reference ID, Artikel*, Betreff,
+    Versand- und Bearbeitungsgebühr, Versicherungsbetrag, Umsatzsteuer, Zugehöriger Transaktionscode, Rechnungsnummer,
+    Zollnummer, Anzahl, Empfangsnummer, Ort, Bundesland, PLZ, Land, Hinweis, Ländervorwahl, Name der Bank, Bankkonto, Objet,
+    *de l'objet, Montant des frais d*, Montant de l'assurance, TVA, Numéro de *, Quantité, Ville, État/Province*, Code postal,
+    Pays, Remarque, Indicatif pays, Nom de la banque, Compte bancaire, Asunto, Oggetto, Onderwerp`),
   'own-account': `paypal:{${CURRENCY_COLUMNS}}`,
   map: {
     id: PAYPAL_ID_COLUMNS,
@@ -85,7 +115,10 @@ const PAYPAL_PROFILE: ImportProfile = {
 const ADYEN_PROFILE: ImportProfile = {
   description: "Adyen's settlement details report",
   kind: 'transfers',
-  'ignore-columns': true,
+  'ignore-columns':
+    ignoring(`Company Account, Merchant*Reference, Modification Merchant Reference, Payment Method*, Type, Exchange Rate,
+    Batch Number, Reserved*, * (AMS), Authorised Date*, Surcharge Amount, Gratuity Amount, Store, Terminal ID, Shopper *,
+    Global Card Brand, Issuer Country, Funding Source, Acquirer*, ARN, Metadata`),
   'own-account': 'adyen:{Merchant Account}:{Net Currency}',
   map: {
     effective_time: 'Creation Date',
@@ -93,7 +126,14 @@ const ADYEN_PROFILE: ImportProfile = {
     currency: 'Net Currency',
     debit: 'Net Debit (NC)',
     credit: 'Net Credit (NC)',
-    included_fee: splitNames('Commission (NC), Markup (NC), Scheme Fees (NC), Interchange (NC)'),
+    booking_time: ['Booking Date', ''],
+    booking_zone: ['Booking Date TimeZone', ''],
+    bank_account: ['Merchant Account', ''],
+    included_fee: splitNames('Commission (NC), Markup (NC), Scheme Fees (NC), Interchange (NC),'),
+    total_fee: ['Payment Fees (NC)', ''],
+    other_fee: ['DCC Markup (NC)', ''],
+    gross: ['Gross Debit (GC)', 'Gross Credit (GC)', ''],
+    gross_currency: ['Gross Currency', ''],
   },
   set: {
     counter_account: 'adyen:{Merchant Account}:{Net Currency}:{Type}',
@@ -104,6 +144,7 @@ const ADYEN_PROFILE: ImportProfile = {
     metadata_text: '{Type} {Merchant Reference}',
     fee: '',
     status: '',
+    direction: '',
     ...UNMAPPED_FIELDS,
   },
   // Without these signs, a batch whose only fee was returned would seem to write its fees with a minus.
@@ -114,7 +155,9 @@ const ADYEN_PROFILE: ImportProfile = {
 const SHOPIFY_PROFILE: ImportProfile = {
   description: 'the transactions of Shopify Payments',
   kind: 'transfers',
-  'ignore-columns': true,
+  'ignore-columns':
+    ignoring(`Card Brand, Card Source, Payout Status, Payout Date, Payout ID, Available On, Checkout, Payment Method Name,
+    Presentment Amount, Presentment Currency, VAT, GST, Business Entity *`),
   'own-account': 'shopify:{Currency}',
   map: {
     effective_time: 'Transaction Date',
@@ -139,7 +182,9 @@ const SHOPIFY_PROFILE: ImportProfile = {
 const WISE_PROFILE: ImportProfile = {
   description: 'the statement of a balance at Wise',
   kind: 'transfers',
-  'ignore-columns': true,
+  'ignore-columns':
+    ignoring(`Date Time, Payment Reference, Exchange *, Payer Name, Payee *, Card Last Four Digits, Card Holder Full Name,
+    Attachment, Total fees, Transaction Details Type`),
   'own-account': 'wise:{Currency}',
   dates: 'dmy',
   map: {
@@ -159,7 +204,9 @@ const WISE_PROFILE: ImportProfile = {
 const MERCURY_PROFILE: ImportProfile = {
   description: "Mercury's export of transactions, with one or several accounts",
   kind: 'transfers',
-  'ignore-columns': true,
+  'ignore-columns':
+    ignoring(`Bank Description, Last Four Digits, Name On Card, *Category, *GL Code, Merchant Type, Timestamp, Original Currency,
+    Tags, Cardholder Email, Tracking ID, Failure Reason`),
   'own-account': 'mercury:{Source Account}',
   ledger: 'USD',
   dates: 'mdy',
@@ -191,10 +238,29 @@ export const PROVIDERS: Readonly<Record<string, Provider>> = {
  * @param given the value of `--profile`
  */
 export function providerNeed(head: string, given: string | undefined): Need | undefined {
-  const [firstLine = ''] = head.split(/\r?\n/, 1);
-  const names = [',', ';', '\t'].flatMap((separator) => csvFields(firstLine, separator)).map(columnName);
-  const fits = ({ marks }: Provider): boolean => marks.every((title) => names.includes(columnName(title)));
+  const fits = ({ marks }: Provider): boolean => hasTitles(head, marks);
   const [name, provider] = Object.entries(PROVIDERS).find(([, one]) => fits(one)) ?? [];
   if (!provider || name === given) return undefined;
   return { problem: `the file looks like ${provider.profile.description}`, choices: { [`--profile ${name}`]: '' } };
+}
+
+/**
+ * Returns the profile for the report that the file is, if a provider has several.
+ * @param named the value of `--profile`, which may be a saved copy of the provider's
+ */
+export function profileOfReport(head: string, named: ImportProfile): ImportProfile {
+  const isPayouts = named.description === STRIPE_PROFILE.description && hasTitles(head, ['payout_id']);
+  return isPayouts ? withFlags(named, STRIPE_PAYOUTS) : named;
+}
+
+/** Wise's transaction history has both sides of a conversion in one row, so it is read only by the user's own options. */
+export function rejectWiseHistory(head: string, profile: ImportProfile): void {
+  const isDescribed = [...namedColumns(mappingOf(profile))].some((name) => name.includes('(after_fees)'));
+  if (isDescribed || !hasTitles(head, ['Source amount (after fees)'])) return;
+  const advice = 'export the statement of each balance instead, and import it with --profile wise';
+  throw new UsageError(`import: the file is Wise's transaction history; ${advice}`);
+}
+
+function hasTitles(head: string, titles: readonly string[]): boolean {
+  return leadingRows(head).some(({ names }) => titles.every((title) => names.includes(columnName(title))));
 }

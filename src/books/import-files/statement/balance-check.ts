@@ -10,13 +10,6 @@ import { type SummaryKind } from './summary-labels';
  */
 const MAX_DEFERRED = 100;
 
-type LineRange = readonly [lowest: number, highest: number];
-const NO_LINES: LineRange = [Infinity, -Infinity];
-
-function withLine([lowest, highest]: LineRange, line: number): LineRange {
-  return [Math.min(lowest, line), Math.max(highest, line)];
-}
-
 interface StatedBalance {
   readonly line: number;
   readonly kind: SummaryKind;
@@ -34,10 +27,6 @@ export class BalanceCheck {
   private impliedOpening: Decimal | undefined;
   /** Line of the most recent stated balance, and the sum of the rows at that point. */
   private anchor = { line: 0, sum: ZERO };
-  /** The rows up to the first running balance. They can only be verified if there is an opening balance. */
-  private leadingLines = NO_LINES;
-  /** The rows after the last balance, which nothing verifies. */
-  private trailingLines = NO_LINES;
   private hasOpening = false;
   private readonly deferredBalances: StatedBalance[] = [];
   /** The kinds of checks that were made. */
@@ -53,22 +42,9 @@ export class BalanceCheck {
     return this.impliedOpening?.plus(this.sum);
   }
 
-  /**
-   * Returns whether a wrong amount on this line would have been detected.
-   * @param trustsZero whether an implied opening balance of zero is as good as a stated one
-   */
-  covers(line: number, trustsZero: boolean): boolean {
-    const isIn = ([lowest, highest]: LineRange): boolean => lowest <= line && line <= highest;
-    if (isIn(this.trailingLines)) return false;
-    if (trustsZero && this.impliedOpening?.isZero()) return true;
-    return this.checks.size > 0 && (this.hasOpening || !isIn(this.leadingLines));
-  }
-
   entry({ line, net, balance, isCounted }: StatementEntry): void {
     if (isCounted) this.sum = this.sum.plus(net);
     this.rowCount++;
-    if (this.impliedOpening === undefined) this.leadingLines = withLine(this.leadingLines, line);
-    if (isCounted) this.trailingLines = withLine(this.trailingLines, line);
     if (balance) this.compare(line, balance, 'running balance');
   }
 
@@ -112,7 +88,6 @@ export class BalanceCheck {
     const impliedBalance = value.minus(sum);
     this.impliedOpening = impliedBalance;
     this.anchor = { line, sum };
-    if (!opening) this.trailingLines = NO_LINES;
     if (impliedOpening === undefined) return;
     this.checks.add(check);
     if (impliedBalance.equals(impliedOpening)) return;

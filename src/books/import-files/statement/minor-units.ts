@@ -45,17 +45,7 @@ export class MinorUnits {
         CHOICES,
         this.firstStripeLine,
       );
-    this.requireUnitOfTitles(uses);
-  }
-
-  /** Throws a UsageError if a title of the amounts speaks of minor units, and no option gives them. */
-  requireUnitOfTitles(uses: readonly ColumnUse[]): void {
-    if (this.option !== undefined) return;
-    const inCents = uses.find(
-      ({ column, usedAs }) =>
-        /(?<!per)cents?(?![a-z])|minor|pence/i.test(column) && MONEY_FIELDS.some((field) => usedAs.includes(field)),
-    );
-    if (inCents) throw missingOption(`column ${inCents.column} seems to have minor units`, CHOICES);
+    requireUnitOfTitles(uses);
   }
 
   /** Converts a plain decimal. Any other text stays as it is, and the ledger refuses it. */
@@ -79,4 +69,13 @@ export class MinorUnits {
     if (!figure.isInteger()) throw new RowError(`${figure.toFixed()} is no whole number of minor units`);
     return figure.times(this.size);
   }
+}
+
+/** Throws a UsageError if a title of the amounts speaks of minor units. Call this if no option gives them. */
+export function requireUnitOfTitles(uses: readonly ColumnUse[]): void {
+  const inCents = uses.find(
+    ({ column, usedAs }) =>
+      /(?<!per)cents?(?![a-z])|minor|pence/i.test(column) && MONEY_FIELDS.some((field) => usedAs.includes(field)),
+  );
+  if (inCents) throw missingOption(`column ${inCents.column} seems to have minor units`, CHOICES);
 }

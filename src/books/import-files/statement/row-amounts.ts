@@ -3,12 +3,12 @@ import { type Decimal } from 'decimal.js';
 import { type AmountFormat, currencyCode, splitSign } from '../formats/amount-format';
 import { RowError } from '../row-values';
 import { missingOption, type Need } from '../needs';
-import { quoted } from '../option-text';
-import { type ColumnUse } from '../profiles/column-mapping';
+import { mapOption, quoted } from '../option-text';
+import { type HeaderMapping } from '../profiles/column-mapping';
 import { ColumnSign, type Sign } from './column-sign';
 import { parseExact, formatDecimal, ZERO } from './exact';
 import { MinorUnits } from './minor-units';
-import { FEE_SEPARATOR, type FieldTexts, MONEY_FIELDS } from './statement-fields';
+import { CELL_SEPARATOR, type FieldTexts, hasComparableGross, MONEY_FIELDS, TYPE_TITLES } from './statement-fields';
 import { type Direction, type Vocabulary } from './words';
 
 export interface RowAmounts {
@@ -19,6 +19,8 @@ export interface RowAmounts {
   readonly net: Decimal;
   /** The currency code or symbol next to the amount. */
   readonly currency: string | undefined;
+  /** The amount from which the row's id is derived. It lacks `total_fee` and `other_fee`, as stored ids do. */
+  readonly identifying: Decimal;
 }
 
 export interface AmountOptions {
@@ -29,7 +31,9 @@ export interface AmountOptions {
 
 /** Matches a credit/debit marker after an amount, as in `80.00 DR` and `80,00 H`. OD means overdrawn. */
 const DIRECTION_MARKER_PATTERN = /(?<=[\d\s])(CR|DR|OD|[CDSH])\.?$/i;
-const LEARNED_FIELDS = [...MONEY_FIELDS, 'balance', 'owed'];
+const LEARNED_FIELDS = [...MONEY_FIELDS, 'balance', 'owed', 'total_fee', 'other_fee'];
+/** A card issuer thanks for the money that it has received. */
+const CARD_PAYMENT_PATTERN = /\b(?:payment|pymt)\b.{0,20}thank you/i;
 
 interface Figure {
   readonly value: Decimal;
@@ -38,7 +42,7 @@ interface Figure {
 }
 
 /** Returns the sign of an amount, or undefined for zero. This works before the decimal mark is known. */
-export function signOf(text: string | undefined): Sign | undefined {
+function signOf(text: string | undefined): Sign | undefined {
   if (text === undefined || !/[1-9]/.test(text)) return undefined;
   const { number, marker } = splitMarker(text);
   return marker === 'out' || splitSign(number).isNegative ? 'minus' : 'plus';
@@ -60,13 +64,16 @@ export class StatementAmounts {
    * The number of the first line with each kind of amount: `marked` as a credit, `negative`, or `bare` (with neither a
    * marker nor a direction).
    */
-  private readonly firstLineByForm: { marked?: number; negative?: number; bare?: number } = {};
+  private readonly firstLineByForm: { marked?: number; negative?: number; bare?: number; cardPayment?: number } = {};
+  private hasIncomingWord = false;
+  private readonly creditSign: Sign | undefined;
 
   constructor(
     private readonly format: AmountFormat,
     private readonly directions: Vocabulary<Direction>,
     { charges, credits, 'minor-units': minorUnits }: AmountOptions,
   ) {
+    this.creditSign = credits;
     this.unit = new MinorUnits(minorUnits);
     this.debits = new ColumnSign('debit', charges);
     this.credits = new ColumnSign('credit', credits);
@@ -75,17 +82,21 @@ export class StatementAmounts {
 
   learn(texts: FieldTexts, line: number): void {
     for (const field of LEARNED_FIELDS) this.learnFigure(texts.get(field), line);
-    for (const text of includedFeesOf(texts)) this.learnFigure(text, line);
+    for (const text of cellsOf(texts, 'included_fee')) this.learnFigure(text, line);
     this.unit.learn(texts, line);
     this.debits.learn(signOf(texts.get('debit')), line);
     this.credits.learn(signOf(texts.get('credit')), line);
     if (!texts.has('net')) this.fees.learn(signOf(texts.get('fee')), line);
-    for (const text of includedFeesOf(texts)) this.fees.learn(signOf(text), line);
+    for (const text of cellsOf(texts, 'included_fee')) this.fees.learn(signOf(text), line);
     const amount = texts.get('amount') ?? '';
     const sign = signOf(amount);
     if (sign === 'minus') this.firstLineByForm.negative ??= line;
     else if (splitMarker(amount).marker === 'in') this.firstLineByForm.marked ??= line;
     else if (sign === 'plus' && !texts.has('direction')) this.firstLineByForm.bare ??= line;
+    const hasBalance = texts.has('balance') || texts.has('owed');
+    if (sign === 'minus' && !hasBalance && CARD_PAYMENT_PATTERN.test(texts.get('metadata_text') ?? ''))
+      this.firstLineByForm.cardPayment ??= line;
+    if (texts.has('direction')) this.hasIncomingWord ||= this.directions.meaningOf(texts.get('direction')!) === 'in';
   }
 
   learnFigure(text: string | undefined, line: number): void {
@@ -93,13 +104,39 @@ export class StatementAmounts {
   }
 
   /** Chooses the unit and the sign conventions. Throws a UsageError if the file is ambiguous. */
-  decide(uses: readonly ColumnUse[]): void {
-    this.unit.decide(uses);
+  decide(header: HeaderMapping | undefined): void {
+    this.unit.decide(header?.columnUses() ?? []);
     for (const column of [this.debits, this.credits, this.fees]) column.decide();
-    const { marked, negative, bare } = this.firstLineByForm;
+    const { marked, negative, bare, cardPayment } = this.firstLineByForm;
+    // American Express and Discover write purchases without a minus.
+    if (cardPayment !== undefined && header?.isOptional('direction') && !header.has('debit'))
+      throw missingOption('a payment to a card has a minus', signChoices(header), cardPayment);
     if (marked === undefined || bare === undefined || negative !== undefined) return;
     const problem = `the amount is marked as a credit in line ${marked} and has no mark in line ${bare}`;
     throw missingOption(problem, { '--set direction=out': 'if amounts without a mark went out' });
+  }
+
+  /** Returns the texts with the word that decides the direction of the amount, or without one. Throws RowError. */
+  withDirection(texts: FieldTexts, header: HeaderMapping): FieldTexts {
+    if (!header.has('direction') || texts.has('debit') || texts.has('credit')) return texts;
+    const [word, isPositive] = [texts.get('direction') ?? '', signOf(texts.get('amount')) === 'plus'];
+    const [meaning, isGiven] = [this.directions.meaningOf(word), this.directions.isUserDefined(word)];
+    // A column that was found by its title never overrules the signs of a file.
+    if (header.isOptional('direction') && this.firstLineByForm.negative !== undefined) {
+      if (!isPositive || meaning !== 'out' || word === '-')
+        return new Map([...texts].filter(([field]) => field !== 'direction'));
+      const { title } = header.columnOfField('direction')!;
+      const choices = { [mapOption('direction', title)]: 'if that column decides', ...signChoices(header) };
+      throw new RowError({ problem: `column ${title} says ${word}, but the amount has no minus`, choices });
+    }
+    if (isGiven) return new Map([...texts, ['direction', word]]);
+    // By itself, the type D may stand for a deposit, and S for a sale.
+    const isType = header.isOptional('direction') && TYPE_TITLES.includes(header.columnOfField('direction')!.name);
+    const isLoneLetter = isType && word.length === 1 && !this.hasIncomingWord;
+    if (!isPositive || splitMarker(texts.get('amount')!).marker || (meaning && !isLoneLetter)) return texts;
+    const problem = word === '' ? 'the direction is empty' : `the direction ${JSON.stringify(word)} is unknown`;
+    const allIncoming = isType && { '--set direction=in': 'if all money came in' };
+    throw new RowError({ problem, choices: { ...directionChoices(word), ...allIncoming } });
   }
 
   /** Parses the amounts of a row. Throws RowError. */
@@ -109,14 +146,23 @@ export class StatementAmounts {
     if (new Set(currencies.map(currencyCode)).size > 1) throw new RowError('the amounts are in different currencies');
     const gross = this.grossOf(amount, this.debitCreditAmount(debit, credit), texts.get('direction'));
     this.unit.checkCurrency(texts.get('currency'));
-    const isUnsigned = amount !== undefined && gross.isNegative() && !amount.value.isNegative();
-    const chargedFee = this.feeOf(gross, fee?.value, isUnsigned ? net?.value.abs().negated() : net?.value);
-    const amounts = { gross, fee: chargedFee, net: gross.minus(chargedFee), currency: currencies[0] };
-    for (const text of includedFeesOf(texts)) {
-      const included = normalizeSign(this.figure('included_fee', text)?.value, this.fees);
-      [amounts.gross, amounts.fee] = [amounts.gross.plus(included), amounts.fee.plus(included)];
+    // If the direction has given the amount its sign, the net amount gets the same one.
+    const isTurned = amount !== undefined && gross.isNegative() !== amount.value.isNegative();
+    const chargedFee = this.feeOf(gross, fee?.value, isTurned ? net?.value.abs().times(gross.s) : net?.value);
+    const included = this.sumOf(texts, 'included_fee');
+    const other = this.sumOf(texts, 'other_fee', ...(texts.has('included_fee') ? [] : ['total_fee']));
+    const [identifying, before] = [gross.plus(included), gross.plus(included).plus(other)];
+    if (hasComparableGross(texts) && !this.sumOf(texts, 'gross').abs().equals(before.abs())) {
+      const problem = `the net amount and the fees make ${formatDecimal(before)}, which is not the gross amount`;
+      throw new RowError({ problem, choices: { '--set gross=': 'if the net amount and the fees are right' } });
     }
-    return amounts;
+    const fees = chargedFee.plus(included).plus(other);
+    return { gross: before, fee: fees, net: gross.minus(chargedFee), currency: currencies[0], identifying };
+  }
+
+  private sumOf(texts: FieldTexts, ...fields: string[]): Decimal {
+    const figures = fields.flatMap((field) => cellsOf(texts, field).map((text) => this.figure(field, text)));
+    return figures.reduce((sum, figure) => sum.plus(normalizeSign(figure?.value, this.fees)), ZERO);
   }
 
   /** Parses the running balance of a row. Throws RowError. */
@@ -183,8 +229,9 @@ export class StatementAmounts {
         choices: directionChoices(word),
       });
     }
-    if (direction === 'in' && value.isNegative()) throw new RowError('amount is negative, but the direction is in');
-    return direction === 'in' ? value : value.abs().negated();
+    if (direction === 'in' && value.isNegative() && this.creditSign !== 'minus')
+      throw new RowError('amount is negative, but the direction is in');
+    return direction === 'in' ? value.abs() : value.abs().negated();
   }
 
   /**
@@ -200,13 +247,21 @@ export class StatementAmounts {
   }
 }
 
-export function directionChoices(word: string): Need['choices'] {
+function directionChoices(word: string): Need['choices'] {
   const option = (direction: Direction): string => `--direction ${quoted(`${word}=${direction}`)}`;
   return { [option('in')]: 'if that money came in', [option('out')]: 'if it went out' };
 }
 
-function includedFeesOf(texts: FieldTexts): readonly string[] {
-  return texts.get('included_fee')?.split(FEE_SEPARATOR) ?? [];
+function signChoices(header: HeaderMapping): Need['choices'] {
+  return {
+    [`${mapOption('debit', header.columnOfField('amount')!.title)} --charges plus`]:
+      'if amounts without a minus went out',
+    '--set direction=': 'if the signs are right',
+  };
+}
+
+function cellsOf(texts: FieldTexts, field: string): readonly string[] {
+  return texts.get(field)?.split(CELL_SEPARATOR) ?? [];
 }
 
 /** Normalizes the sign: the result is positive if the money moved in the direction that the column's name indicates. */

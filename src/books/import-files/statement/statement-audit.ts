@@ -1,12 +1,13 @@
 /** Checks that a statement is internally consistent, and adds up the money that the statement moves. */
 import { type Decimal } from 'decimal.js';
 import { UsageError } from '../../../errors/command-errors';
+import { missingOption } from '../needs';
 import { quoted } from '../option-text';
+import { type HeaderMapping } from '../profiles/column-mapping';
 import { type ValidationErrors } from '../validation-errors';
 import { BalanceCheck } from './balance-check';
-import { type Ambiguity } from './ambiguity';
 import { formatDecimal, ZERO } from './exact';
-import { type FieldTexts } from './statement-fields';
+import { type FieldTexts, hasComparableGross } from './statement-fields';
 import { type StatementEntry, type StatementObserver } from './statement-reader';
 import { labelOf } from './summary-labels';
 import { type SummaryRow } from './summary-rows';
@@ -85,6 +86,7 @@ export class StatementAudit implements StatementObserver {
   constructor(
     private readonly errors: ValidationErrors,
     private readonly checksSums: boolean,
+    private readonly header: HeaderMapping | undefined,
   ) {
     this.totals = new TotalCheck((line, message) => this.reportMismatch(line, message));
   }
@@ -93,7 +95,7 @@ export class StatementAudit implements StatementObserver {
     const { line, net, omission, isCounted, texts } = entry;
     const audit = this.auditOfAccount(entry.account);
     for (const summary of this.unassignedSummaries.splice(0)) this.addStatedBalance(audit, summary);
-    this.hasNet ||= texts.has('net');
+    this.hasNet ||= texts.has('net') || hasComparableGross(texts);
     if (omission === undefined) this.addImportedRow(audit, entry);
     else if (!isCounted) this.unbookedLines.add(line);
     else if (!net.isZero()) {
@@ -132,17 +134,6 @@ export class StatementAudit implements StatementObserver {
   /** Whether each account's rows were compared with an opening or closing balance. */
   get hasStatedBalances(): boolean {
     return this.figures.every(({ checks }) => checks.includes('opening and closing balance'));
-  }
-
-  /** Returns the first ambiguity that the balances don't resolve. */
-  findUnresolved(ambiguities: readonly Ambiguity[]): Ambiguity | undefined {
-    const accountAudits = [...this.accountAudits.values()];
-    const isCovered = (line: number, trustsZero: boolean): boolean =>
-      accountAudits.every(({ balances, first }) => first === undefined || balances.covers(line, trustsZero));
-    return ambiguities.find(
-      ({ lines, escapesBalances = false, isByShape = false }) =>
-        escapesBalances || !this.isConsistent || !lines.some((line) => isCovered(line, isByShape)),
-    );
   }
 
   get figures(): AccountFigures[] {
@@ -193,32 +184,28 @@ export class StatementAudit implements StatementObserver {
       else audit.moneyIn = audit.moneyIn.plus(amount);
     }
     audit.first ??= entry;
-    if (!this.firstRows.has(ownAccount)) this.firstRows.set(ownAccount, entry);
-    this.checkSameAccount(this.firstRows.get(ownAccount) ?? entry, entry);
+    this.requireSameAccount(this.firstRows.getOrInsert(ownAccount, entry), entry);
     const { sums } = this.totals;
     const label = labelOf(texts.get('metadata_text') ?? '');
     if (label?.isWholeCell && sums.rows > 0 && !gross.isZero() && gross.equals(sums.gross) && !entry.balance) {
-      const advice = `add --skip 'metadata_text=${texts.get('metadata_text')}' if it is not a payment`;
+      const advice = `add --skip ${quoted(`metadata_text=${texts.get('metadata_text')}`)} if it is not a payment`;
       this.reportMismatch(line, `${formatDecimal(gross)} is the sum of the rows before it; ${advice}`);
     }
   }
 
-  private checkSameAccount(first: StatementEntry, entry: StatementEntry): void {
-    for (const [field, column] of [
-      ['bank_account', 'Account'],
-      ['currency', 'Currency'],
-    ] as const) {
+  /** On one account, the payments between several would cancel out. */
+  private requireSameAccount(first: StatementEntry, entry: StatementEntry): void {
+    for (const field of ['bank_account', 'currency']) {
       const [before, now] = [first, entry].map(({ texts }) => texts.get(field)?.toUpperCase());
       if (before === undefined || now === undefined || before === now) continue;
+      const { title, reference } = this.header!.columnOfField(field)!;
       const choices = {
-        [`--own-account ${quoted(`${entry.ownAccount}:{${column}}`)}`]: 'for an account each',
-        [`--only ${quoted(`${column}=${now}`)}`]: 'for that one',
+        [`--own-account ${quoted(`${entry.ownAccount}:{${title}}`)}`]: 'for an account each',
+        [`--only ${quoted(`${reference}=${entry.texts.get(field)}`)}`]: 'for that one',
+        ...(field === 'bank_account' && { '--set bank_account=': "if that is the other party's account" }),
       };
-      this.errors.add(entry.line, {
-        problem: `the row belongs to ${now}, but line ${first.line} belongs to ${before}`,
-        choices,
-      });
-      this.firstRows.set(entry.ownAccount, entry);
+      const problem = `by the column ${title}, the row belongs to ${now}, but line ${first.line} belongs to ${before}`;
+      throw missingOption(problem, choices, entry.line);
     }
   }
 

@@ -1,7 +1,8 @@
 /** Converts the rows of a statement, whose amounts are relative to the statement's own account, into transfers. */
 import { type Decimal } from 'decimal.js';
-import { type ColumnUse, type HeaderMapping } from '../profiles/column-mapping';
+import { type Column, type ColumnUse, type HeaderMapping, SUMMED_FIELDS } from '../profiles/column-mapping';
 import { lineId } from '../ids/derived-ids';
+import { isLocalTime } from '../formats/time-zone';
 import { MAPPED_COLUMNS } from '../formats/file-header';
 import { type ImportRow, type NamedTransfer } from '../import-row';
 import { type InputRecord } from '../input-records';
@@ -12,11 +13,10 @@ import { entryReferenceOf } from '../sources/bank/bank-table';
 import { type RowFate } from '../row-fates';
 import { RowError } from '../row-values';
 import { type StatementRules, type TableOptions } from '../formats/table-options';
-import { directionChoices, type RowAmounts } from './row-amounts';
+import { type RowAmounts } from './row-amounts';
 import { isBooked, isInBalance } from './row-status';
-import { withZone } from './row-zones';
 import {
-  FEE_SEPARATOR,
+  CELL_SEPARATOR,
   type FieldTexts,
   INTERPRETED_FIELDS,
   MONEY_FIELDS,
@@ -74,7 +74,7 @@ export class StatementReader {
   private readonly balances = new Map<string, Decimal>();
   private readonly hasBalances: boolean;
   private readonly hasEventIds: boolean;
-  private readonly partyColumn: number | undefined;
+  private readonly partyColumn: Column | undefined;
   private hasStoredParty = false;
   private lastLocalTime = 0;
 
@@ -85,12 +85,11 @@ export class StatementReader {
     this.hasBalances = header.has('balance') || header.has('owed');
     this.hasEventIds = header.has('event_id');
     this.partyColumn = this.hasBalances || options.rules.isBankFile ? undefined : partyColumn(header);
-    if (options.table.isLearning) options.rules.survey.begin(header, options.ledger);
   }
 
   /** How the rows so far have used each column. */
   columnUses(): ColumnUse[] {
-    const party = this.hasStoredParty ? this.header.numberOf(this.partyColumn!) - 1 : -1;
+    const party = this.hasStoredParty ? this.header.columns.indexOf(this.partyColumn!) : -1;
     return this.header
       .columnUses()
       .map((use, i) => (i === party ? { ...use, usedAs: [...use.usedAs, `label ${PARTY_LABEL}`] } : use));
@@ -116,7 +115,7 @@ export class StatementReader {
     const { table } = this.options;
     const entries = header.entriesOf(cells).filter(([, text]) => text.trim() !== '');
     const texts = textsOf(entries);
-    const row = { cells, texts, isFull: cells.length >= header.width };
+    const row = { cells, texts, isFull: cells.length >= header.minWidth };
     const kind = summaryKindOf(row, header.has('effective_time') && (table.isLearning || table.dates.hasDates));
     const isIncluded = header.accepts(cells);
     if (kind !== undefined) {
@@ -131,17 +130,17 @@ export class StatementReader {
     if (entry.omission) return 'status';
     if (entry.gross.isZero() && entry.fee.isZero()) return 'zero';
     const uninterpretedEntries = entries.filter(([field]) => !INTERPRETED_FIELDS.has(field));
-    const [date, zone] = [entries.find(([field]) => field === 'effective_time'), texts.get('time_zone')];
+    const date = entries.find(([field]) => field === 'effective_time');
     // The texts keep the date as it is written, because ids depend on it.
-    if (date && zone !== undefined) date[1] = withZone(date[1].trim(), zone);
+    if (date) date[1] = timeOf(texts);
     return this.rowOf(record, cells, entry, readValues(MAPPED_COLUMNS, uninterpretedEntries, record.line, table));
   }
 
-  private learn({ cells, texts }: TableRow, line: number): undefined {
+  private learn({ texts }: TableRow, line: number): undefined {
     const { table, rules, ledger } = this.options;
     rules.amounts.learn(texts, line);
-    rules.survey.learn(cells, texts, line);
-    for (const field of ['effective_time', 'imported_time']) table.dates.learn(texts.get(field) ?? '', line);
+    for (const field of ['effective_time', 'booking_time', 'imported_time'])
+      table.dates.learn(texts.get(field) ?? '', line);
     table.amounts.noteOwner(line, { account: texts.get('own_account'), ledger: ledger ?? texts.get('currency') });
   }
 
@@ -150,7 +149,6 @@ export class StatementReader {
     const { texts } = row;
     if (table.isLearning) {
       for (const field of [...MONEY_FIELDS, 'balance']) rules.amounts.learnFigure(texts.get(field), line);
-      if (kind === 'balance') rules.survey.learnBalanceRow(row.cells, line);
       return;
     }
     const isBalance = kind === 'opening' || kind === 'closing' || kind === 'balance';
@@ -181,11 +179,7 @@ export class StatementReader {
     const { rules, observer } = this.options;
     const ownAccount = texts.get('own_account');
     if (ownAccount === undefined) throw new RowError('own_account is missing');
-    if (this.header.has('direction') && !texts.has('direction') && !texts.has('debit') && !texts.has('credit')) {
-      texts = rules.directions.isUserDefined('')
-        ? new Map([...texts, ['direction', '']])
-        : this.requireSignedAmount(texts);
-    }
+    texts = rules.amounts.withDirection(texts, this.header);
     const amounts = rules.amounts.read(texts);
     const balance = rules.amounts.balance(texts);
     const account = accountKey(texts);
@@ -203,12 +197,13 @@ export class StatementReader {
     if (balanceAfter) this.setBalance(account, balanceAfter);
     const reason = omission ?? (isCounted ? undefined : 'unbooked');
     // Copy the amounts field by field, because object spread would make a large import several times slower.
-    const { gross, fee, net, currency } = amounts;
+    const { gross, fee, net, currency, identifying } = amounts;
     const entry: StatementEntry = {
       gross,
       fee,
       net,
       currency,
+      identifying,
       line,
       account,
       ownAccount,
@@ -222,15 +217,6 @@ export class StatementReader {
     const option = (choice: string): string => `--status ${quoted(`${word}=${choice}`)}`;
     const choices = { [option('take')]: 'if it does', [option('skip')]: 'if not' };
     throw new RowError({ problem: `the status is ${word}, and no balance shows whether such a row counts`, choices });
-  }
-
-  /**
-   * Handles a row whose direction column is empty. Only a negative or zero amount is then unambiguous, so a positive
-   * amount throws RowError.
-   */
-  private requireSignedAmount(texts: FieldTexts): FieldTexts {
-    if (this.options.rules.amounts.number(texts.get('amount'))?.gt(0) !== true) return texts;
-    throw new RowError({ problem: 'the direction is empty', choices: directionChoices('') });
   }
 
   private setBalance(account: string, balance: Decimal): void {
@@ -262,7 +248,7 @@ export class StatementReader {
     const hasBankId = values['id'] !== undefined;
     const { id, occurrence, key, hasContentId = false } = this.idOf(transfer, entry, cells, line);
     values['id'] = id;
-    const party = hasContentId && this.partyColumn !== undefined ? partyName(cells[this.partyColumn]) : '';
+    const party = hasContentId && this.partyColumn ? partyName(cells[this.partyColumn.index]) : '';
     if (party !== '') values['labels'] = { ...transfer.labels, [PARTY_LABEL]: party };
     this.hasStoredParty ||= party !== '';
     const reference =
@@ -300,7 +286,7 @@ export class StatementReader {
 
   private idOf(
     transfer: Partial<NamedTransfer>,
-    { texts, ownAccount, gross, balance }: StatementEntry,
+    { texts, ownAccount, identifying, balance }: StatementEntry,
     cells: readonly string[],
     line: number,
   ): { readonly id: string; readonly occurrence?: number; readonly key?: string; readonly hasContentId?: boolean } {
@@ -323,7 +309,7 @@ export class StatementReader {
     const content = {
       account: ownAccount.normalize('NFC'),
       localTime: this.lastLocalTime,
-      amount: gross.toFixed(),
+      amount: identifying.toFixed(),
       text,
     };
     return { ...this.ids.next(content, this.header.occurrenceIn(cells)), hasContentId: true };
@@ -338,14 +324,21 @@ function textCellsOf(header: HeaderMapping, cells: readonly string[]): () => str
 function textsOf(entries: readonly (readonly [string, string])[]): FieldTexts {
   const texts = new Map<string, string>();
   for (const [field, text] of entries) {
-    const before = field === 'included_fee' ? texts.get(field) : undefined;
-    texts.set(field, before === undefined ? text.trim() : before + FEE_SEPARATOR + text.trim());
+    const before = SUMMED_FIELDS.includes(field) ? texts.get(field) : undefined;
+    texts.set(field, before === undefined ? text.trim() : before + CELL_SEPARATOR + text.trim());
   }
   return texts;
 }
 
+function timeOf(texts: FieldTexts): string {
+  const time = texts.get('booking_time') ?? texts.get('effective_time')!;
+  const zone = (texts.has('booking_time') && texts.get('booking_zone')) || texts.get('time_zone');
+  return zone !== undefined && isLocalTime(time) ? `${time} ${zone}` : time;
+}
+
+/** Only in a bank file do the rows with balances name the bank's account too. */
 function accountKey(texts: FieldTexts): string {
-  const number = texts.get('bank_account');
+  const number = texts.has('row_type') ? texts.get('bank_account') : undefined;
   const ownAccount = texts.get('own_account') ?? '';
   return number === undefined ? ownAccount : `${ownAccount}\n${number}\n${texts.get('currency') ?? ''}`;
 }

@@ -1,18 +1,17 @@
 /**
- * The passes over a statement after the first pass. They determine the statement's columns and row order, and check its
+ * The passes over a statement after the first pass. They determine the order of its rows, and check its
  * sums.
  */
 import { join } from 'node:path';
 import { FileCheck } from '../file-check';
 import { type FilePasses } from '../file-passes';
-import { missingOption, MissingOptions } from '../needs';
-import { describeUnused } from '../profiles/column-mapping';
+import { missingOption, type MissingOptions } from '../needs';
+import { describeUnused, type HeaderMapping } from '../profiles/column-mapping';
 import { type ImportProfile } from '../profiles/import-profile';
 import { RowReader } from '../row-reader';
 import { type ScannedFile } from '../scanned-file';
 import { withReversedRows } from '../sources/reversed-rows';
 import { ValidationErrors } from '../validation-errors';
-import { type SurveyResult } from './column-survey';
 import { type HeldBalances, settleOrder } from './order-tie';
 import { RowOrder } from './row-order';
 import { StatementAudit } from './statement-audit';
@@ -21,7 +20,7 @@ interface StatementContext {
   readonly profile: ImportProfile;
   /** Directory for temporary files. */
   readonly folder: string;
-  readonly isRefusedRowsFile: boolean;
+  readonly header: HeaderMapping | undefined;
   readonly heldBalances?: HeldBalances;
 }
 
@@ -36,22 +35,14 @@ interface Reading {
 
 /** Scans a statement. Throws a UsageError if the meaning of a column is ambiguous. */
 export async function scanStatement(first: FilePasses, context: StatementContext): Promise<ScannedFile> {
-  const { profile } = context;
+  const { profile, header } = context;
   const { table } = first.reader;
   if (!table?.statement) throw new Error('The file is not a statement.');
-  table.statement.amounts.decide(table.statement.survey.columnUses);
-  const survey = table.statement.survey.finish(table.dates);
-  const { inferredColumns } = survey;
-  if (profile.direction && !inferredColumns.has('direction') && !table.mapping.map.has('direction')) {
+  table.statement.amounts.decide(header);
+  if (profile.direction && !header?.has('direction'))
     throw missingOption('it is not clear which column has the words of --direction', { '--map direction=COLUMN': '' });
-  }
-  const { statuses } = table.statement;
-  const { isReversed, passes, errors, check, audit } = await readUnambiguously(survey, (inferred) => {
-    const columns = [...inferred].map(([field, number]) => [field, [`#${number}`]] as const);
-    const resolvedTable = { ...table, mapping: { ...table.mapping, map: new Map([...table.mapping.map, ...columns]) } };
-    const resolved = first.with({ ...first.file, table: resolvedTable });
-    return readInOrder(resolved, new RowOrder(table.dates, statuses), context);
-  });
+  const rowOrder = new RowOrder(table.dates, table.statement.statuses);
+  const { isReversed, passes, errors, check, audit } = await readInOrder(first, rowOrder, context);
   if (check.columnUses.some(({ usedAs }) => usedAs.length === 0)) errors.hint = describeUnused(check.columnUses);
   const notes = [
     ...(isReversed ? ['the newest row comes first, so the rows are imported from the last to the first'] : []),
@@ -61,26 +52,9 @@ export async function scanStatement(first: FilePasses, context: StatementContext
   return { passes, skipped: check.skipped, check, errors, notes, figures, idleAccounts };
 }
 
-/**
- * Reads the statement with the inferred columns, or without a doubtful column of directions if the balances prove that
- * reading instead. Throws a UsageError for an ambiguity that the balances don't resolve.
- */
-async function readUnambiguously(
-  { inferredColumns, ambiguities, directionDoubt }: SurveyResult,
-  readWith: (columns: SurveyResult['inferredColumns']) => Promise<Reading>,
-): Promise<Reading> {
-  const doubts = directionDoubt ? [directionDoubt] : [];
-  let reading = await readWith(inferredColumns);
-  if (reading.audit.findUnresolved(doubts))
-    reading = await readWith(new Map([...inferredColumns].filter(([field]) => field !== 'direction')));
-  const unresolved = reading.audit.findUnresolved([...doubts, ...ambiguities]);
-  if (unresolved) throw new MissingOptions([{ ...unresolved, line: unresolved.lines[0] }]);
-  return reading;
-}
-
 async function readInOrder(passes: FilePasses, rowOrder: RowOrder, context: StatementContext): Promise<Reading> {
-  const { profile, isRefusedRowsFile, heldBalances } = context;
-  if (isRefusedRowsFile) return read(passes, false, context);
+  const { profile, header, heldBalances } = context;
+  if (header?.isRefusedRowsFile) return read(passes, false, context);
   if (profile.order !== undefined) return read(passes, profile.order === 'newest-first', context);
   const reader = new RowReader(passes.reader, { statement: rowOrder });
   for await (const records of passes.records()) for (const record of records) reader.read(record);
@@ -99,7 +73,7 @@ async function readInOrder(passes: FilePasses, rowOrder: RowOrder, context: Stat
 
 function contradictedOrderError({ isReversed, check }: Reading): MissingOptions {
   const order = isReversed ? 'newest' : 'oldest';
-  const balance = check.columnUses.find(({ usedAs }) => usedAs.includes('balance'))?.column;
+  const balance = check.header?.columnOfField('balance')?.title;
   return missingOption(`the balances add up only if the ${order} row comes first, but the dates say the opposite`, {
     ...(balance === undefined
       ? { '--map balance=COLUMN': 'if the column has what you own' }
@@ -110,13 +84,13 @@ function contradictedOrderError({ isReversed, check }: Reading): MissingOptions 
 }
 
 async function read(inFileOrder: FilePasses, isReversed: boolean, context: StatementContext): Promise<Reading> {
-  const { profile, folder, isRefusedRowsFile } = context;
+  const { profile, folder, header } = context;
   const passes = isReversed
     ? inFileOrder.with(await withReversedRows(inFileOrder.file, inFileOrder.records(), join(folder, 'reversed')))
     : inFileOrder;
   const errors = new ValidationErrors();
   const check = new FileCheck(passes.reader, errors);
-  const audit = new StatementAudit(errors, profile['ignore-balances'] !== true && !isRefusedRowsFile);
+  const audit = new StatementAudit(errors, profile['ignore-balances'] !== true && !header?.isRefusedRowsFile, header);
   await check.read(passes.records(), false, audit);
   audit.finish();
   return { isReversed, passes, errors, check, audit };

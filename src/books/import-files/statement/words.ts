@@ -40,15 +40,6 @@ export const DIRECTION_WORDS = wordsOf<Direction>({
     kiadás, terhelés, çıkış, para çıkışı, расход, списание, снятие, 支出, 出金, 출금`,
 });
 
-/** Words that suggest that money went out, but do not prove it: a shop receives the purchases that a card pays. */
-export const OUTGOING_HINTS: ReadonlySet<string> = new Set(
-  `purchase, purchases, payment, payout, refund, charge, chargeback, spend, spent, spending, withdraw, withdrawn,
-  withdrawals, expenses, outbound, buy, kauf, lastschrift, abbuchung, achat, paiement, prélèvement, compra, pago, pagamento,
-  prelievo, betaling, afschrijving, köp, kjøp, køb, osto, otto, borç, покупка, оплата, дебет, 借, 借方, 支, 消费`
-    .split(',')
-    .map(foldText),
-);
-
 export const STATUS_WORDS = wordsOf<Status>({
   booked: `completed, complete, cleared, posted, booked, book, settled, processed, executed, reconciled, paid, done, ok,
     approved, confirmed, success, successful, succeeded, available, refunded, partially refunded, abgeschlossen, gebucht, umsatz gebucht,

@@ -153,7 +153,8 @@ function addComparisonOptions(command: Command): Command {
 
 /** Adds those options of the import that apply to any table of accounts and amounts. */
 export function addAmountTableOptions(command: Command): Command {
-  const names = /^(?:map|set|only|skip|ignore-columns|columns|encoding|decimal|sheet|credits|direction|minor-units)$/;
+  const names =
+    /^(?:map|set|only|skip|unused|ignore-columns|columns|encoding|decimal|sheet|credits|direction|minor-units)$/;
   for (const option of addImportOptions(new Command()).options)
     if (names.test(option.name())) command.addOption(option);
   return command;
@@ -192,7 +193,7 @@ function addProfileFlags(command: Command): Command {
       'skip rows with this value in a column; * is a wildcard',
       collectPairs('--skip', 'Status=Pending'),
     )
-    .option('--ignore-columns', 'ignore the unknown columns that cannot change the books')
+    .option('--ignore-columns', 'declare the usual descriptive columns unused, such as Name, Memo and Note')
     .option('--columns <names>', 'column names to use if the file has no header, such as Date,Text,Amount')
     .option(
       '--encoding <name>',
@@ -234,7 +235,7 @@ function addStatementFlags(command: Command): Command {
     )
     .option(
       '--unused <column>',
-      'a column that does not matter, although it could change the books; repeatable',
+      'declare that a column does not change the books; repeatable',
       (column: string, earlier: readonly string[] = []) => [...earlier, column],
     )
     .option('--ignore-balances', 'import the file even if its balances or totals do not add up');

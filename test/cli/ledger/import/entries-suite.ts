@@ -120,7 +120,7 @@ describe('a journal', () => {
     [CLEAN.replace('sale,fees', ',fees'), 'the transaction is missing'],
     [CLEAN.replace('fees', ''), 'the account is missing'],
     [CLEAN.replace('03-15', '04-01'), 'has entries on 2024-04-01 and 2024-03-15'],
-    [CLEAN.replace('date', 'day'), '"day" in the header is not a known column'],
+    [CLEAN.replace('date', 'day'), 'the column day ("2024-03-15") is not read'],
     [inCents, '--minor-units 2'],
   ])('with mistake %# sends nothing', async (text, message) => {
     const { offset } = node;
@@ -253,8 +253,8 @@ test('a table of transfers can give labels and force, which --ignore-columns doe
   await importText(text('own'), '--label', 'source=old');
   expect(await node.client.getTransfer('own')).toMatchObject({ result: 'ok', labels: { a: 'b', source: 'old' } });
   expect(await importText(text('foreign'), '--ignore-columns')).toMatchObject({ exitCode: 2 });
-  expect(await importText(text('foreign'), '--ignore-columns', '--unused', 'force')).toMatchObject({ exitCode: 1 });
-  expect(await importText(text('forced'), '--ignore-columns', '--map', 'force=force')).toMatchObject({ exitCode: 0 });
+  expect(await importText(text('foreign'), '--unused', 'labels', '--unused', 'force')).toMatchObject({ exitCode: 1 });
+  expect(await importText(text('forced'), '--unused', 'labels', '--map', 'force=force')).toMatchObject({ exitCode: 0 });
 });
 
 test('a wrong code page does not open a second account beside the one that is meant', async () => {

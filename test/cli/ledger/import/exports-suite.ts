@@ -206,7 +206,7 @@ describe('exports', () => {
       'transaction=journal-{txnidx}',
       '--set',
       'code=',
-      '--ignore-columns',
+      ...['description', 'code', 'debit', 'credit'].map((title) => `--unused=${title}`),
       '--derive-ids',
       'journal',
     );
@@ -217,7 +217,7 @@ describe('exports', () => {
     const rows = ['Date,Id,Label,Amount,Line,Message', '2026-01-01,a,x,10.00,1,m', '2026-01-02,b,x,ten,2,m'];
     const path = file('s.csv', ...rows);
     const options = ['--own-account', 'own', '--map', 'counter_account=Message', '--map', 'effective_time=Date'];
-    const all = [...options, '--ignore-columns', '--ledger', 'USD'];
+    const all = [...options, '--ignore-columns', '--unused=Line', '--ledger', 'USD'];
     expect((await run('import', path, ...all, '--row-by-row')).json().at(-1)).toMatchObject({
       results: { ok: 1, malformed_row: 1 },
     });

@@ -66,7 +66,7 @@ describe('file formats', () => {
     ['the name of the month', CLEAN.replace('2024-05-31', '31-May-2024')],
     ['Postgres', CLEAN.replace('2024-05-31', '2024-05-31 00:00:00+00')],
     ['other names of columns', CLEAN.replace('from,to', 'Sender,Paid to'), '--map from=Sender --map to=Paid_to'],
-    ['a further column', CLEAN.replaceAll('\n', ',x\n'), '--ignore-columns'],
+    ['a further column', CLEAN.replaceAll('\n', ',x\n'), '--unused x'],
   ])('%s reads like the clean file', async (_, content, options = '') => {
     const before = cluster.shared.posted('Müller');
     expect(await imported(content, options)).toMatchObject({ exitCode: 0, stdout: matching(/ok +2\n/) });

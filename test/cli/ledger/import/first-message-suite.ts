@@ -24,7 +24,9 @@ async function attempt(content: string, options = '--ledger USD') {
       if (!isGap(word)) return word;
       const answer = answers.shift()!;
       if (!word.startsWith('<CHOICE')) return word.replace(/<.*>/, own(answer));
-      expect(stderr).toContain(answer.split('@')[0]);
+      // Some choices are only named, because their values are the user's.
+      const isNamed = /^--(?:only|skip) /.test(answer) || stderr.includes('--map effective_time=COLUMN');
+      expect(stderr).toContain(isNamed ? answer.split(' ')[0] : answer.split('@')[0]);
       return wordsOf(own(answer))!;
     });
     const second = await ledger(words);
@@ -125,7 +127,7 @@ describe('first message', () => {
       ['Financial Status', 'paid', 'refunded', "--skip 'Financial Status=refunded'"],
       ['state', '1', '0', '--skip state=1 --skip state=0'],
       ['Zorp', 'fine', 'Cancelled', '--skip Zorp=Cancelled'],
-      ['cancelled_at', '', '2024-01-02', '--only cancelled_at='],
+      ['cancelled_at', '', 'May 2024', '--only cancelled_at='],
       ['failure_code', '', 'card_declined', '--skip failure_code=card_declined'],
       ['livemode', 'true', 'false', '--skip livemode=false'],
     ])('the column %s of transfers with %j and %j', async (title, good, bad, ...answers) => {
@@ -191,10 +193,12 @@ describe('first message', () => {
       expect(await timeOf('@')).toBe('2025-06-02T03:00');
     });
 
-    test('but it covers what only describes a payment', async () => {
+    test('a column that changes nothing, unless it only describes a payment', async () => {
       const text =
-        'id,from,to,amount,status,currency,fee,note,due_date,balance\nharmless,a,b,5,Paid,usd,0.00,cancelled,2030-01-01,9';
-      expect(await node.run('import', node.file(text), ...IGNORING.split(' '))).toMatchObject({ exitCode: 0 });
+        'id,from,to,amount,status,currency,fee,note,due_date,balance|@,a,@,5,Paid,usd,0.00,cancelled,2030-01-01,9';
+      const { follow, posted, stderr } = await attempt(text, IGNORING);
+      await follow('--unused fee', '--unused due_date');
+      expect([posted('@'), stderr.includes('note (')]).toEqual([['5.00'], false]);
     });
   });
 
@@ -214,15 +218,15 @@ describe('first message', () => {
 
     test.each([
       ['id,from,to,amount,Zorp|@,a,b,1,10.03.2020', '--map effective_time=Zorp'],
-      ['id,from,to,amount,date|@,a,b,1,20200310', undefined],
-      ['id,from,to,amount,created_at,paid_at|@,a,b,1,2020-03-01,2020-03-10', '--map effective_time=paid_at'],
+      ['id,from,to,amount,date|@,a,b,1,20200310'],
+      ['id,from,to,amount,created_at,paid_at|@,a,b,1,2020-03-01,2020-03-10', '--unused created_at', '--map effective_time=paid_at'],
       [
         'txn,account,debit,credit,posted_date|@,@a,1,,2020-03-10|@,@b,,1,2020-03-10',
         '--map effective_time=posted_date',
       ],
-    ])('in %s', async (text, answer) => {
-      const { follow, timeOf, command } = await attempt(text);
-      await follow(...(answer !== undefined && command.some((word) => word.includes('<')) ? [answer] : []));
+    ])('in %s', async (text, ...answers) => {
+      const { follow, timeOf } = await attempt(text);
+      await follow(...answers);
       expect(await timeOf('@')).toBe('2020-03-10T00:00');
     });
 
@@ -235,7 +239,7 @@ describe('first message', () => {
         text,
         text.includes('created') ? '--ledger USD --ignore-columns' : undefined,
       );
-      await follow('--yes');
+      await follow(text.includes('created') ? '--unused created' : '--yes');
       expect(posted('@')).toEqual(['1.00']);
     });
   });
@@ -260,8 +264,8 @@ describe('first message', () => {
 
   test.each([
     ['amount|@,2025-06-01,@cash,100|@,2025-06-01,@sales,-100', 'minus'],
-    ['amount,type|@,2025-06-01,@cash,100,debit|@,2025-06-01,@sales,-100,credit'],
-    ['amount,type|@,2025-06-01,@cash,100,debit|@,2025-06-01,@sales,100,credit'],
+    ['amount,type|@,2025-06-01,@cash,100,debit|@,2025-06-01,@sales,-100,credit', 'minus'],
+    ['amount,type|@,2025-06-01,@cash,100,debit|@,2025-06-01,@sales,100,credit', 'type'],
   ])('the sign of a journal with %s is not guessed', async (text, ...answers) => {
     const { follow, posted } = await attempt(`txn,date,account,${text}`);
     await follow(...answers);

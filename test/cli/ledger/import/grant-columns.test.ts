@@ -100,7 +100,7 @@ test.each([
 test.each([
   ['grant_of', '--only', 'grant_of=c', '--only', 'grant_priority=7', '--ignore-columns'],
   ['customer', '--map', 'grant_of=customer', '--ignore-columns'],
-  ['other', '--set', 'grant_of=c', '--ignore-columns'],
+  ['other', '--set', 'grant_of=c', '--ignore-columns', '--unused', 'other'],
 ])('a table that opens grants with a column %s loses no term to its options', async (column, ...options) => {
   const table = `name,${column},grant_expires_at,grant_priority\nc:${column},c,2099-06-01,7\n`;
   expect(await importText(table, ...options)).toMatchObject({ exitCode: 0 });
@@ -113,9 +113,9 @@ test('a table without owners can use the title of a term for another field', asy
   expect(await termsOf('c:ranked')).toEqual([undefined]);
 });
 
-test('a table that opens grants still ignores its other columns', async () => {
+test('a table that opens grants can declare its other columns unused', async () => {
   const table = 'name,customer,labels\nc:unlabelled,c,none\n';
-  expect(await importText(table, '--map', 'grant_of=customer', '--ignore-columns')).toMatchObject({ exitCode: 0 });
+  expect(await importText(table, '--map', 'grant_of=customer', '--unused', 'labels')).toMatchObject({ exitCode: 0 });
   expect(await termsOf('c:unlabelled')).toEqual([['c', undefined, 50]]);
 });
 

@@ -244,8 +244,8 @@ describe('plain rows', () => {
     expect(await run(`import - --refused ${refused}`, { stdin })).toMatchObject({ exitCode: 0 });
     expect(existsSync(refused)).toBe(false);
     expect(await run(`import ${at('missing')}`)).toMatchObject({ exitCode: 2, stderr: matching(/ENOENT/) });
-    const strange = file('s.csv', 'id,from,to,amount,colour');
-    expect(await run(`import ${strange}`)).toMatchObject({ exitCode: 2, stderr: matching(/"colour" in the header/) });
+    const strange = file('s.csv', 'id,from,to,amount,colour', 'a,Alice,Bob,2,red');
+    expect(await run(`import ${strange}`)).toMatchObject({ exitCode: 2, stderr: matching(/--unused colour/) });
     const old = file('o.csv', 'id,from,to,amount', 'a,Alice,Bob,2');
     writeFileSync(`${old}.refused`, 'precious');
     expect(await run(`import ${old}`)).toMatchObject({ exitCode: 2, stderr: matching(/from an earlier import/) });

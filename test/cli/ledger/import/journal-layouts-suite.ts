@@ -1,4 +1,4 @@
-/** The exports of accounting programs, the fate of each row and column, and the checks of what the import guesses. */
+/** The exports of accounting programs, the fate of each row and column, and the checks of the columns that it finds by their titles. */
 import { execFileSync } from 'node:child_process';
 import { missingProgram, testUnless } from '../../../support/optional-tests';
 import { matching } from '../run-command';
@@ -18,7 +18,9 @@ function newBooks() {
   const refuses = async (text: string, message: string | RegExp, ...options: string[]) => {
     const { offset } = node;
     const { exitCode, stderr } = await run(text, ...options);
-    expect([exitCode, stderr, node.offset]).toEqual([1, matching(message), offset]);
+    // A column that is not read is a mistake of the command, not of the file.
+    const status = / is not read|no field reads/.test(stderr) ? 2 : 1;
+    expect([exitCode, stderr, node.offset]).toEqual([status, matching(message), offset]);
     return stderr;
   };
   return { name, run, refuses, posted: (...accounts: string[]) => accounts.map((each) => node.posted(name + each)) };
@@ -96,7 +98,7 @@ describe('each row and column has a fate', () => {
     newBooks().refuses(QUICKBOOKS.replace('03/14/2025,Expense', ',Expense'), 'line 9: the transaction is missing'));
 });
 
-describe('a guess is checked against the file', () => {
+describe('the columns that the titles choose are checked against the file', () => {
   const shared = `Journal No.,Date,Account Code,Account Name,Debit,Credit
 1,2025-03-03,@61,@Power,12,
 1,2025-03-03,@10,@Bank,,12
@@ -120,13 +122,13 @@ describe('a guess is checked against the file', () => {
   });
 
   test.each([
-    ['Code', 'add --map account=Code to name'],
+    ['Code', 'the column Code ('],
     ['GL Code', "add --map 'account=GL Code'"],
     ['Account Type', "add --set 'account={Account Type} {Account Name}'"],
   ])('the column %s tells accounts apart', async (title, advice) => {
     const { run, refuses, posted } = newBooks();
     const text = shared.replace('Account Code', title);
-    expect(await refuses(text, 'line 4: ', '--ignore-columns')).toContain(advice);
+    expect(await refuses(text, 'line 4: | is not read', '--ignore-columns')).toContain(advice);
     expect(await run(text, '--set', `account={${title}} {Account Name}`)).toMatchObject({ exitCode: 0 });
     expect(posted('Power')).toEqual(['0.00']);
   });
@@ -138,7 +140,7 @@ describe('a guess is checked against the file', () => {
     const { run, posted } = newBooks();
     let row = 0;
     const text = shared.replace('Account Code', 'Code').replace(/@\d+/g, () => codes[row++]!);
-    expect(await run(text, '--ignore-columns')).toMatchObject({ exitCode: 0 });
+    expect(await run(text, '--unused', 'Code')).toMatchObject({ exitCode: 0 });
     expect(posted('Power')).toEqual(['-16.00']);
   });
 
@@ -165,9 +167,8 @@ describe('a guess is checked against the file', () => {
   test('a currency code is compared with the ledger', async () => {
     const { run, refuses } = newBooks();
     const text = 'txn,account,amount,Currency Code\n1,@a,1,EUR\n1,@b,-1,EUR';
-    await refuses(text, "is EUR, but the ledger is USD; add --map 'ledger=Currency Code'", '--ignore-columns');
-    for (const result of [await run(text, '--unused', 'Currency Code'), await run(text.replaceAll('EUR', 'usd'))])
-      expect([result.exitCode, result.stderr.includes('but the ledger')]).toEqual([0, false]);
+    await refuses(text, "EUR.* is not read; add --map 'ledger=Currency Code'", '--ignore-columns');
+    expect(await run(text, '--unused', 'Currency Code')).toMatchObject({ exitCode: 0 });
   });
 
   const day = '2025-03-03';
@@ -211,7 +212,7 @@ describe('a guess is checked against the file', () => {
     const { name, run } = newBooks();
     const text = 'Name,Debit,Credit\n@a,7,\n@b,,7';
     expect(await run(text)).toMatchObject({ exitCode: 2, stderr: matching(/^(?!.*ignore-columns).*--kind accounts/s) });
-    expect(await run(text, '--kind', 'accounts')).toMatchObject({ exitCode: 0 });
+    expect(await run(text, '--kind', 'accounts', '--unused=Debit', '--unused=Credit')).toMatchObject({ exitCode: 0 });
     expect(await node.client.accountHandles([`${name}a`])).toHaveLength(1);
     expect(await run(text, '--ignore-columns')).toMatchObject({ exitCode: 2, stderr: matching('--kind accounts') });
     const statement = await run('Date,Name,Debit,Credit\n2025-03-03,@Ann,7,', '--ignore-columns');
@@ -263,7 +264,7 @@ describe('GnuCash', () => {
 
   test('an account in another currency needs the value to be chosen', async () => {
     const { run, refuses, posted } = newBooks();
-    await refuses(text, "add --map 'amount=Value Num.' to book");
+    await refuses(text, "add --map 'amount=Value Num.' .*to book");
     await refuses(text, "--map 'account=Full Account Name' .*--credits minus", '--ignore-columns');
     expect(await run(text, '--map', 'amount=Value Num.')).toMatchObject({ exitCode: 0 });
     expect(posted(':Euros', ':Travel')).toEqual(['10.00', '-10.00']);

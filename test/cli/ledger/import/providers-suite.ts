@@ -68,6 +68,26 @@ describe("providers' reports", () => {
       expect(await refusal(payout(''), '--profile', 'stripe')).toContain("--time-zone '<ZONE>'");
     });
 
+    test.each(['', '-'])('the report of payouts takes money out, whose amounts have the sign "%s"', async (sign) => {
+      const row = (id: string, category: string, amount: string, status: string): string =>
+        `po_${id},2026-04-03 00:00:00,usd,${amount},0.00,${amount},${category},txn_${id},STRIPE PAYOUT,2026-04-03,${status}`;
+      const rows = [
+        'Payouts',
+        'payout_id,effective_at_utc,currency,gross,fee,net,reporting_category,balance_transaction_id,description,payout_expected_arrival_date,payout_status',
+        row('2', 'payout', `${sign}96.80`, 'paid'),
+        row('3', 'payout', `${sign}40.00`, 'failed'),
+        row('4', 'payout_reversal', sign ? '40.00' : '-40.00', 'failed'),
+      ];
+      expect(await refusal(rows)).toMatch(/ --profile stripe\n$/);
+      await imported(rows, '--profile', 'stripe');
+      expect([await timeOf('txn_2'), ...balances('stripe:usd')]).toEqual([micros('2026-04-03T00:00Z'), '-96.80']);
+    });
+
+    test('a column that the profile does not know stops the import', async () => {
+      const rows = payout('_utc').map((row, i) => `${row},${i === 0 ? 'Zorp' : '1.50'}`);
+      expect(await refusal(rows, '--profile', 'stripe')).toContain('Zorp ("1.50")');
+    });
+
     const api = (...rows: string[]) => [
       'id,amount,fee,net,currency,created,type',
       ...rows.map((row) => `${row},2026-05-04,charge`),
@@ -117,6 +137,34 @@ describe("providers' reports", () => {
       expect(balances('adyen:Web:EUR:Settled')).toEqual(['-105.00']);
     });
 
+    const sale = (titles: string, cells: string): string[] => [
+      `Merchant Account,Psp Reference,Merchant Reference,Modification Reference,Creation Date,TimeZone,Type,Gross Currency,Gross Credit (GC),Net Currency,Net Debit (NC),Net Credit (NC),${titles}`,
+      `Web,1,A,2,2026-05-20 10:00:00,CEST,Settled,EUR,100.00,EUR,,99.00,${cells}`,
+    ];
+
+    test.each([
+      ['Commission (NC),DCC Markup (NC)', '2.00,-1.00'],
+      ['Payment Fees (NC)', '1.00'],
+      ['Commission (NC),Payment Fees (NC)', '1.00,1.00'],
+      ['Commission (NC),Payment Fees (NC)', ',1.00'],
+    ])('a sale with %s of %s has its gross amount', async (titles, cells) => {
+      await imported(sale(titles, cells), '--profile', 'adyen');
+      expect(balances('adyen:Web:EUR', 'adyen:Web:EUR:Settled')).toEqual(['99.00', '-100.00']);
+    });
+
+    test('fees that do not lead to the gross amount stop the import', async () => {
+      expect(await refusal(sale('Commission (NC)', '2.00'), '--profile', 'adyen')).toContain('not the gross amount');
+    });
+
+    test('a row counts on its booking date, and has the id that it has without it', async () => {
+      const rows = sale('Commission (NC),Booking Date,Booking Date TimeZone', '1.00,2026-10-06 12:00:00,CEST');
+      const { dates } = (await run('import', file(rows), '--profile', 'adyen', '--dry-run')).json().at(-1)!;
+      expect(dates).toMatchObject({ first: '2026-10-06' });
+      await imported(rows, '--profile', 'adyen', '--set', 'booking_time=');
+      await run('import', file(rows), '--profile', 'adyen');
+      expect(balances('adyen:Web:EUR')).toEqual(['99.00']);
+    });
+
     test('a reference is no date, and the message for other options names the profile', async () => {
       const rows = ['Psp Reference,Amount,Booking Date', '1790000000000001,31.15,2026-03-03 23:50:00'];
       await imported(rows, ...BANK, '--ledger', 'EUR');
@@ -143,19 +191,10 @@ describe("providers' reports", () => {
     });
 
     test('as the statement of a bank, it needs one further attempt', async () => {
-      expect(await refusal(EXPORT, ...BANK)).toMatch(/--set status=[^]*--map net=Net --map fee=Fee/);
-      await imported(
-        EXPORT,
-        ...BANK,
-        '--set',
-        'status=',
-        '--map',
-        'fee=Fee',
-        '--set',
-        'fee_account=fees',
-        '--unused',
-        'Presentment Amount',
-      );
+      expect(await refusal(EXPORT, ...BANK)).toMatch(/--map fee=Fee[^]*--map net=Net/);
+      const unused = ['Order', 'Card Brand', 'Payout Status', 'Payout Date', 'Presentment Amount', 'Presentment Currency'];
+      const fees = '--map fee=Fee --map net=Net --set fee_account=fees'.split(' ');
+      await imported(EXPORT, ...BANK, ...fees, ...unused.map((title) => `--unused=${title}`));
       expect(balances('own')).toEqual(['105.63']);
     });
   });
@@ -172,6 +211,11 @@ describe("providers' reports", () => {
     expect(dates).toMatchObject({ first: '2026-02-03' });
     await imported(rows, '--profile', 'wise');
     expect(balances('wise:EUR')).toEqual(['348.90']);
+  });
+
+  test.each([[[]], [['--profile', 'wise']], [BANK]])("Wise's history is named with %j", async (options) => {
+    const rows = ['ID,Status,Direction,Source amount (after fees),Target amount (after fees)', '1,COMPLETED,OUT,5.00,5.00'];
+    expect(await refusal(rows, ...options)).toContain('export the statement');
   });
 
   describe('a statement of several accounts', () => {
@@ -201,14 +245,15 @@ describe("providers' reports", () => {
       ['Auftragskonto', 'Datum;Betrag;Auftragskonto', '02.03.2026;5,00;DE01', '03.03.2026;7,00;DE02'],
       ['Account', 'Date,Amount,Balance,Account', '2026-03-02,5.00,5.00,A', '2026-03-03,7.00,7.00,B'],
     ])('is recognized by the column %s', async (title, ...rows) => {
-      expect(await refusal(rows, ...BANK, '--ledger', 'EUR')).toContain(`column ${title} has`);
+      expect(await refusal(rows, ...BANK, '--ledger', 'EUR')).toContain(`column ${title}, the row belongs to`);
     });
 
     test.each([
       ['Date,Amount,Balance,Account', '2026-03-02,5.00,5.00,A', '2026-03-03,7.00,12.00,B'],
       ['Date,Amount,Account', '2026-03-02,5.00,A', '2026-03-03,8.00,B', '2026-03-03,-1.00,'],
-    ])("is not suspected if %s shows that the column has the other party's account", async (...rows) => {
-      await imported(rows, ...BANK, '--ledger', 'EUR');
+    ])("is not in %s once the user says that the accounts are the other party's", async (...rows) => {
+      expect(await refusal(rows, ...BANK, '--ledger', 'EUR')).toContain('--set bank_account=');
+      await imported(rows, ...BANK, '--ledger', 'EUR', '--set', 'bank_account=');
       expect(balances('own')).toEqual(['12.00']);
     });
   });
@@ -233,7 +278,8 @@ describe("providers' reports", () => {
       ['2026-01-31', 'PST', []],
       ['2026-01-31 23:30', 'UTC', []],
       ['2026-01-31 23:30', 'CET', ['--time-zone', 'Europe/Berlin']],
-    ])('does not matter for %s %s %j', (time, zone, options) => imported(rows(time, zone), ...BANK, ...options));
+    ])('can be declared unused for %s %s %j', (time, zone, options) =>
+ imported(rows(time, zone), ...BANK, ...options, '--unused', 'Time Zone'));
   });
 
   test.each(['', 'Debit - Month,Credit - Month,'])(
@@ -278,7 +324,7 @@ describe("providers' reports", () => {
       '--set',
       'effective_time=2025-12-31',
     ];
-    expect(await refusal(rows, ...options)).toContain('only the movements of a period');
+    expect(await refusal(rows, ...options)).toMatch(/Closing Balance.*is not read[^]*<CHOICE/);
     await imported(rows, ...options, '--map', 'amount=Closing Balance', '--credits', 'minus');
     expect(balances('Sales')).toEqual(['1500.00']);
   });

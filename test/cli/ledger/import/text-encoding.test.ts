@@ -36,7 +36,7 @@ test.each<[string, Buffer, string?]>([
 });
 
 test.each<[string, Buffer, RegExp, string?]>([
-  ['common umlauts', Buffer.from('name\nMüller\n', 'latin1'), /line 2 is not UTF-8; .*--encoding/],
+  ['common umlauts', Buffer.from('name\nMüller\n', 'latin1'), /line 2 is not UTF-8; .*--encoding .* says "Müller"/],
   ['a late byte', windows('a,b\n'.repeat(100_000)), /line 100001 is not UTF-8; .*--encoding/, 'utf-8'],
   ['half a character', Buffer.from(TEXT).subarray(0, -1), /line 1 is not UTF-8; .*--encoding/],
   ['a lone surrogate', Buffer.from('\ufeffa\n\ud800b', 'utf16le'), /line 2 is not UTF-16LE; .*--encoding/],

@@ -3,6 +3,7 @@ import { createWriteStream } from 'node:fs';
 import { type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { csvCell } from '../../../../text/csv-cell';
+import { printable } from '../../../../text/printable';
 import { escapeCellStart } from '../../../../text/spreadsheet-text';
 import { UsageError } from '../../../../errors/command-errors';
 import { type ImportProfile } from '../../profiles/import-profile';
@@ -22,7 +23,7 @@ export const BANK_TABLE_HEADER =
 /** The profile for reading the converted table. */
 export const BANK_TABLE_PROFILE: ImportProfile = {
   kind: 'transfers',
-  'ignore-columns': true,
+  'ignore-columns': ['Name', 'Counter Account', 'Type', 'Payer References'],
   decimal: 'point',
   dates: 'ymd',
   map: {
@@ -67,7 +68,7 @@ export async function writeBankTable(
       for await (const rows of READERS[format](input, options)) yield Buffer.concat(rows.map(recordOf));
     } catch (error) {
       if (error instanceof UsageError) throw error;
-      throw new UsageError(`import: the ${format} file can't be imported: ${(error as Error).message}`);
+      throw new UsageError(`import: the ${format} file can't be imported: ${printable((error as Error).message)}`);
     }
   }
   await pipeline(records, createWriteStream(path), { signal: options.signal });

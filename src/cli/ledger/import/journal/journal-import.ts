@@ -132,17 +132,14 @@ class CheckedJournal implements CheckedFile {
   }
 
   report(): Promise<ImportReport> {
-    const { fates, rowCount, columns, chequeNote } = this.paired;
+    const { fates, rowCount, columns } = this.paired;
     const plan = this.plan && summaryOf(this.plan.allSteps());
     // That a file has only some days is the rule once the trial balance has settled it, and no row is skipped for it.
     const isShown = ({ finding, lines }: PlanEntry): boolean =>
       this.context.options.dryRun ||
       finding === 'missing' ||
       (lines.length > 0 && finding !== 'new' && finding !== 'same');
-    const notes = [
-      ...(chequeNote === undefined ? [] : [chequeNote]),
-      ...(plan ?? []).filter(isShown).map(describeEntry),
-    ];
+    const notes = (plan ?? []).filter(isShown).map(describeEntry);
     if (!plan && this.context.options.dryRun) notes.push('plan: send all, because the accounts have no transfers yet');
     return Promise.resolve({ notes, columns, fileRows: fates.countsOf(rowCount), ...(plan && { plan }) });
   }
