@@ -1,8 +1,7 @@
 /** Decides from the start of a table whether it has journal entries, and which program wrote them. */
-import { csvFields, leadingRows } from '../formats/csv-fields';
-import { isCalendarDate } from '../formats/date-format';
+import { leadingRows } from '../formats/csv-fields';
 import { missingOption } from '../needs';
-import { isBlank, type MappingRules, splitCurrency } from '../profiles/column-mapping';
+import { type MappingRules, splitCurrency } from '../profiles/column-mapping';
 import { type ImportProfile, mappingOf, namedColumns, withFlags } from '../profiles/import-profile';
 import { ACCOUNT_COLUMNS, TRANSFER_COLUMNS } from '../row-columns';
 import { LABEL_PREFIX } from '../row-values';
@@ -13,8 +12,6 @@ type Field = keyof typeof ENTRY_TITLES;
 /** A table with one of these columns has transfers, or is a statement. */
 const OTHER_KINDS_FIELDS = ['from', 'to', 'own_account', 'pending_id', 'reverses'];
 const BOOKING_FIELDS = ['account', 'transaction', 'amount', 'debit', 'credit'] as const;
-/** A list of accounts can say when each was created, but has no other dates. */
-const BOOKING_DATE_TITLES = ENTRY_TITLES.effective_time.filter((title) => !/^(?:created|inserted)/.test(title));
 const FIELD_TITLES = new Set(Object.values(ENTRY_TITLES).flat().filter(Boolean));
 
 const KIND_CHOICES = {
@@ -61,8 +58,6 @@ const HLEDGER: ImportProfile = { map: { debit: '', credit: '' }, credits: 'minus
 
 interface Header {
   readonly names: readonly string[];
-  /** The rows below the header, as far as the start of the file has them. */
-  readonly rows: () => readonly (readonly string[])[];
   readonly dialect: ImportProfile | undefined;
   readonly has: (field: Field) => boolean;
 }
@@ -91,16 +86,18 @@ export function journalProfileOf(head: string, given: ImportProfile): ImportProf
   const resemblesJournal = isComplete(header) || (fitsEntries && (isJournal(header) || (hasNames && hasSides(header))));
   if (!resemblesJournal || OTHER_KINDS_FIELDS.some((field) => header.names.includes(field))) return undefined;
   // Accounting programs put the customer or supplier into `name`, which otherwise means a list of accounts.
-  const columns = journalColumnsOf(header, mapping);
-  if (hasNames && columns.length === 0 && !BOOKING_FIELDS.some((field) => hasRule(field, mapping))) return undefined;
-  if (hasNames && mayListAccounts(header)) {
-    if (columns.length === 0) return undefined;
-    const doubt = `the column name means a list of accounts, but with ${columns.join(', ')}, the rows look like journal entries`;
-    throw missingOption(doubt, KIND_CHOICES);
-  }
-  if (hasNames && !(header.has('account') && isJournal(header)))
-    throw missingOption('the file has debits and credits, so it is no list of accounts', KIND_CHOICES);
-  return entryProfileOf(header, given);
+  if (!hasNames) return entryProfileOf(header, given);
+  const named = namedColumns(mapping);
+  const isFree = (name: string): boolean => name !== '' && !named.has(name);
+  const isOpen = (field: Field): boolean =>
+    hasRule(field, mapping) || header.names.some((name) => isFree(name) && ENTRY_TITLES[field].includes(name));
+  if (!BOOKING_FIELDS.some(isOpen)) return undefined;
+  const hasMoney = hasSides(header) || header.has('amount');
+  // A list of accounts can say when each was created, but has no other dates.
+  const isDated = header.names.some((name) => isFree(name) && ENTRY_TITLES.effective_time.includes(name) && !/^(?:created|inserted)/.test(name));
+  if (header.has('account') && hasMoney && (isDated || (hasSides(header) && header.has('transaction'))))
+    return entryProfileOf(header, given);
+  throw missingOption('the column name means a list of accounts, but other columns mean payments', KIND_CHOICES);
 }
 
 function isComplete({ has }: Header): boolean {
@@ -116,36 +113,14 @@ function isJournal(header: Header): boolean {
 
 /** QuickBooks has no title above the accounts. */
 function isTrialBalance(header: Header): boolean {
-  const { has, names, rows } = header;
-  if (!hasSides(header) || !(has('account') || names[0] === '') || has('transaction') || has('effective_time'))
-    return false;
-  if (['name', ...OTHER_KINDS_FIELDS].some((field) => names.includes(field))) return false;
-  return !rows().some((cells) => cells.some((cell) => isCalendarDate(cell.trim())));
+  const { has, names } = header;
+  const isOtherTable = names.some((name) => ['name', ...OTHER_KINDS_FIELDS].includes(name) || /^date|(?<!to)_date$/.test(name));
+  const hasAccounts = has('account') || names[0] === '';
+  return hasSides(header) && hasAccounts && !has('transaction') && !has('effective_time') && !isOtherTable;
 }
 
 function hasSides({ has }: Header): boolean {
   return has('debit') && has('credit');
-}
-
-function mayListAccounts(header: Header): boolean {
-  const { names, has } = header;
-  const isDated = names.some((name) => name !== '' && BOOKING_DATE_TITLES.includes(name));
-  if (hasSides(header) && has('transaction')) return false;
-  if (isDated && (hasSides(header) || has('amount'))) return false;
-  if (!isComplete(header) && !hasSides(header)) return true;
-  const rows = header.rows();
-  const repeats = (column: number): boolean => {
-    const cells = rows.map((row) => row[column]?.trim() ?? '');
-    return column >= 0 && (cells.includes('') || new Set(cells).size < cells.length);
-  };
-  const transactionColumn = names.findIndex((name) => name !== '' && ENTRY_TITLES.transaction.includes(name));
-  return !repeats(names.indexOf('name')) && !repeats(transactionColumn);
-}
-
-function journalColumnsOf({ names }: Header, mapping: MappingRules): string[] {
-  const named = namedColumns(mapping);
-  const isFree = (name: string): boolean => name !== '' && !named.has(name);
-  return names.filter((name) => isFree(name) && BOOKING_FIELDS.some((field) => ENTRY_TITLES[field].includes(name)));
 }
 
 function entryProfileOf(header: Header, given: ImportProfile): ImportProfile {
@@ -185,22 +160,13 @@ export function headerOf(head: string, mapping: MappingRules): Header {
   const isKnown = (name: string): boolean =>
     [named, TRANSFER_COLUMNS, ACCOUNT_COLUMNS, FIELD_TITLES].some((known) => known.has(name)) ||
     !!meaningOfColumn(name);
-  const candidates = leadingRows(head).map((row) => ({
-    ...row,
-    names: row.names.map((name) => splitCurrency(name)?.name ?? name),
-  }));
-  const scores = candidates.map((row) => new Set(row.names.filter(isKnown)).size);
-  const { names, line, separator } = candidates[scores.indexOf(Math.max(...scores))]!;
+  const candidates = leadingRows(head).map((row) => row.names.map((name) => splitCurrency(name)?.name ?? name));
+  const scores = candidates.map((row) => new Set(row.filter(isKnown)).size);
+  const names = candidates[scores.indexOf(Math.max(...scores))]!;
   const dialect = dialectOf(names, mapping);
   const has = (field: Field): boolean =>
     hasRule(field, mapping) ||
     dialect?.map?.[field] !== undefined ||
     names.some((name) => name !== '' && ENTRY_TITLES[field].includes(name));
-  const rows = (): string[][] =>
-    head
-      .split(/\r?\n/)
-      .slice(line)
-      .map((row) => csvFields(row, separator))
-      .filter((cells): cells is string[] => Array.isArray(cells) && cells.length >= names.length && !isBlank(cells));
-  return { names, rows, dialect, has };
+  return { names, dialect, has };
 }

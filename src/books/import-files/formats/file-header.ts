@@ -3,7 +3,6 @@ import { UsageError } from '../../../errors/command-errors';
 import { requireUnstoredDescriptions } from '../descriptions';
 import { GRANT_COLUMNS } from '../grant-values';
 import { missingOption, type Need, throwIfNeeded } from '../needs';
-import { mapOption } from '../option-text';
 import { columnName, describeUnused, HeaderMapping, type MappingRules } from '../profiles/column-mapping';
 import { namedColumns } from '../profiles/import-profile';
 import { ACCOUNT_COLUMNS, type ImportKind, JSON_COLUMNS, TRANSFER_COLUMNS } from '../row-columns';
@@ -36,13 +35,6 @@ export const NO_MAPPING: MappingRules = {
   ignored: [],
   unused: [],
 };
-
-/** The titles that other systems give to the two accounts of a transfer. */
-const PARTY_TITLES = {
-  from: /^(?:sender|payer|(?:from|source|debit|sender|payer)_?account)$/,
-  to: /^(?:recipient|receiver|payee|(?:to|destination|credit|recipient|payee)_?account)$/,
-};
-const ID_TITLE = /id$|number|no\.?$|#|ref|key|order|invoice/;
 
 export interface HeaderOptions {
   /** If undefined, the kind is inferred from the columns. */
@@ -80,26 +72,16 @@ export function requireKnownFields(rows: string, fields: Columns, { map, set }: 
     throw new UsageError(`import: ${rows} have no field ${unknown}; they have ${[...fields.keys()].join(', ')}`);
 }
 
-/** Whether a column of `LATER_COLUMNS` sets the field of its name. It does not if options ignore it or use it otherwise. */
+/**
+ * Whether a column of `LATER_COLUMNS` sets the field of its name. It does not if an option uses it otherwise. The terms of
+ * a grant can never change, so a filter or a label does not take one away.
+ */
 function isOwnColumn(name: string, titles: readonly string[], mapping: MappingRules): boolean {
-  if (GRANT_COLUMNS.includes(name) && opensGrants(titles, mapping)) return true;
-  return (
-    LATER_COLUMNS.includes(name) && mapping.ignored.length === 0 && !namesColumn(namedColumns(mapping), name, titles)
-  );
-}
-
-/** The terms of a grant can never change, so a table that opens grants must not lose one of them to an option. */
-function opensGrants(titles: readonly string[], mapping: MappingRules): boolean {
-  if (mapping.map.has('grant_of') || mapping.set.get('grant_of')) return true;
-  const isOtherField =
-    mapping.set.has('grant_of') ||
-    namesColumn(new Set([...mapping.map.values(), mapping.unused].flat()), 'grant_of', titles);
-  return titles.map(columnName).includes('grant_of') && !isOtherField;
-}
-
-function namesColumn(references: ReadonlySet<string>, name: string, titles: readonly string[]): boolean {
   const number = titles.map(columnName).indexOf(name) + 1;
-  return [name, `${number}`, `#${number}`].some((reference) => references.has(reference));
+  const isTerm = GRANT_COLUMNS.includes(name);
+  const taken = isTerm ? new Set([...mapping.map.values()].flat()) : namedColumns(mapping);
+  const isOwn = isTerm || (LATER_COLUMNS.includes(name) && mapping.ignored.length === 0);
+  return isOwn && ![name, `${number}`, `#${number}`].some((reference) => taken.has(reference));
 }
 
 function kindOf(header: readonly string[], { map, set }: MappingRules): ImportKind {
@@ -111,9 +93,7 @@ function kindOf(header: readonly string[], { map, set }: MappingRules): ImportKi
 function checkTransfers(header: HeaderMapping, { namespace, table }: HeaderOptions): void {
   const { statement, mapping = NO_MAPPING } = table ?? {};
   const uses = header.columnUses();
-  const idle = uses.flatMap(({ column, usedAs }) => (usedAs.length === 0 ? column : []));
-  const titlesLike = (pattern: RegExp): string[] => idle.filter((title) => pattern.test(columnName(title)));
-  if (!statement) requireParties(header, mapping, titlesLike);
+  if (!statement) requireParties(header, mapping);
   const needs: Need[] = [];
   if (
     !header.has('id') &&
@@ -122,11 +102,8 @@ function checkTransfers(header: HeaderMapping, { namespace, table }: HeaderOptio
     !statement?.isBankFile &&
     !header.has('reference')
   ) {
-    const column = titlesLike(ID_TITLE).length > 0 && { '--map id=COLUMN': 'if a column has them' };
-    needs.push({
-      problem: 'the transfers have no ids',
-      choices: { ...column, '--derive-ids NAMESPACE': 'to make them' },
-    });
+    const remark = '--map id=COLUMN takes them from a column';
+    needs.push({ problem: 'the transfers have no ids', choices: { '--derive-ids NAMESPACE': 'to make them' }, remark });
   }
   if (statement && !header.has('counter_account')) {
     const remark = '--map counter_account=COLUMN takes it from a column';
@@ -147,28 +124,22 @@ function checkTransfers(header: HeaderMapping, { namespace, table }: HeaderOptio
 }
 
 /** Throws if a table that is not read as a statement lacks the accounts of its transfers. */
-function requireParties(
-  header: HeaderMapping,
-  { map, set }: MappingRules,
-  titlesLike: (pattern: RegExp) => string[],
-): void {
+function requireParties(header: HeaderMapping, { map, set }: MappingRules): void {
   const field = [...STATEMENT_COLUMNS.keys()].find((name) => name !== 'currency' && header.has(name));
   if (field !== undefined) throw missingOption(`${field} is for statements`, OWN_ACCOUNT_CHOICE);
   if (header.has('pending_id') || header.has('reverses')) return;
   const missing = (['from', 'to'] as const).filter((each) => !header.has(each));
   const remark = describeUnused(header.columnUses());
-  if (missing.length === 2 && missing.some((each) => titlesLike(PARTY_TITLES[each]).length === 0)) {
+  const titles = header.columns.map(({ name }) => name).join();
+  if (missing.length === 2 && !/sender|payer|from_|source_|debit_acc/.test(titles)) {
     const profile = map.size + set.size === 0 ? '--profile bank ' : '';
     const choices = { [`${profile}--own-account NAME`]: 'if the file is the statement of one account' };
     const otherwise = `otherwise use --map from=COLUMN --map to=COLUMN; ${remark}`;
     throwIfNeeded([{ problem: 'no columns have the accounts from and to', choices, remark: otherwise }]);
   }
-  throwIfNeeded(
-    missing.map((each) => {
-      const [title, other] = titlesLike(PARTY_TITLES[each]);
-      const problem = `no column is named ${each}`;
-      if (title !== undefined && other === undefined) return { problem, choices: { [mapOption(each, title)]: '' } };
-      return { problem, choices: { [`--map ${each}=COLUMN`]: '', [`--set ${each}=NAME`]: 'for one account' }, remark };
-    }),
-  );
+  const choicesFor = (each: string): Need['choices'] => ({
+    [`--map ${each}=COLUMN`]: '',
+    [`--set ${each}=NAME`]: 'for one account',
+  });
+  throwIfNeeded(missing.map((each) => ({ problem: `no column is named ${each}`, choices: choicesFor(each), remark })));
 }

@@ -5,8 +5,7 @@ import { type DecimalMark } from '../formats/amount-format';
 import { columnName, type MappingRules } from './column-mapping';
 import { DATE_ORDERS } from '../formats/date-format';
 import { LABEL_PREFIX } from '../row-values';
-import { SIGNS } from '../statement/column-sign';
-import { DIRECTIONS, STATUS_CHOICES } from '../statement/words';
+import { DIRECTIONS, SIGNS, STATUS_CHOICES } from '../statement/words';
 
 export const ROW_ORDERS = ['oldest-first', 'newest-first'] as const;
 export const COPIES_CHOICES = ['skip', 'take'] as const;

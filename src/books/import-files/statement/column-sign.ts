@@ -1,8 +1,6 @@
 /** Detects whether a debit, credit or fee column writes its normal amounts as 5.00 or as -5.00. */
 import { missingOption } from '../needs';
-
-export const SIGNS = ['plus', 'minus'] as const;
-export type Sign = (typeof SIGNS)[number];
+import { type Sign } from './words';
 
 export class ColumnSign {
   /** The first line with each sign. */

@@ -5,11 +5,11 @@ import { RowError } from '../row-values';
 import { missingOption, type Need } from '../needs';
 import { mapOption, quoted } from '../option-text';
 import { type HeaderMapping } from '../profiles/column-mapping';
-import { ColumnSign, type Sign } from './column-sign';
+import { ColumnSign } from './column-sign';
 import { parseExact, formatDecimal, ZERO } from './exact';
 import { MinorUnits } from './minor-units';
 import { CELL_SEPARATOR, type FieldTexts, hasComparableGross, MONEY_FIELDS, TYPE_TITLES } from './statement-fields';
-import { type Direction, type Vocabulary } from './words';
+import { type Direction, type Sign, type Vocabulary } from './words';
 
 export interface RowAmounts {
   /** Amount that the account receives before the fee. Negative if money is paid out. */

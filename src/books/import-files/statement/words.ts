@@ -4,6 +4,9 @@ import { patternOf } from '../profiles/column-mapping';
 export const DIRECTIONS = ['in', 'out'] as const;
 export type Direction = (typeof DIRECTIONS)[number];
 
+export const SIGNS = ['plus', 'minus'] as const;
+export type Sign = (typeof SIGNS)[number];
+
 export const STATUS_CHOICES = ['take', 'skip'] as const;
 /**
  * The status of a row. `take` and `skip` are chosen by the user. The other values are the meanings of built-in words.

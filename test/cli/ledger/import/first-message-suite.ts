@@ -25,7 +25,7 @@ async function attempt(content: string, options = '--ledger USD') {
       const answer = answers.shift()!;
       if (!word.startsWith('<CHOICE')) return word.replace(/<.*>/, own(answer));
       // Some choices are only named, because their values are the user's.
-      const isNamed = /^--(?:only|skip) /.test(answer) || stderr.includes('--map effective_time=COLUMN');
+      const isNamed = /^--(?:only|skip) /.test(answer) || stderr.includes(answer.replace(/=.*/, '=COLUMN'));
       expect(stderr).toContain(isNamed ? answer.split(' ')[0] : answer.split('@')[0]);
       return wordsOf(own(answer))!;
     });
@@ -68,7 +68,7 @@ describe('first message', () => {
           '@2;@a;@Zoë;7;06/06/2024;failed;USD;Tip;north|@3;@y;@z;50000;06/06/2024;paid;JPY;Tea;south',
         '',
       );
-      await follow('--encoding windows-1252', 'comma', 'dmy');
+      await follow('--encoding windows-1252', '--map from=Sender', '--map to=Recipient', 'comma', 'dmy');
       expect([...posted('@Zoë', '@z'), await timeOf('@1')]).toEqual(['1500.00', '50000', '2024-06-05T00:00']);
     });
 

@@ -216,7 +216,7 @@ describe('the columns that the titles choose are checked against the file', () =
     expect(await node.client.accountHandles([`${name}a`])).toHaveLength(1);
     expect(await run(text, '--ignore-columns')).toMatchObject({ exitCode: 2, stderr: matching('--kind accounts') });
     const statement = await run('Date,Name,Debit,Credit\n2025-03-03,@Ann,7,', '--ignore-columns');
-    expect(statement).toMatchObject({ exitCode: 2, stderr: matching('no list of accounts.*--own-account') });
+    expect(statement).toMatchObject({ exitCode: 2, stderr: matching('other columns mean payments.*--own-account') });
   });
 });
 
