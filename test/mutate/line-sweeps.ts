@@ -91,7 +91,7 @@ const SETTLEMENT: Record<string, Part[]> = {
 };
 
 const IMPORT: Record<string, Part[]> = {
-  'src/books/import-files/formats/file-header.ts': ['opensGrants', /GRANT_COLUMNS\.includes/],
+  'src/books/import-files/formats/file-header.ts': ['isOwnColumn', /GRANT_COLUMNS\.includes/],
   'src/books/import-files/grant-values.ts': ['withGrantColumns', 'grantOf'],
   'src/books/import-files/row-columns.ts': ['readGrantPriority'],
   'src/books/import-files/row-reader.ts': [/grant|flatEntries/i],

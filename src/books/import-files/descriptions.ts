@@ -2,7 +2,7 @@
 import { UsageError } from '../../errors/command-errors';
 import { type ImportRow } from './import-row';
 import { type ColumnUse, type HeaderMapping } from './profiles/column-mapping';
-import { PARTY_LABEL, REFERENCE_LABEL } from './statement/party';
+import { PARTY_LABEL, REFERENCE_LABEL } from './statement/statement-fields';
 
 /** The uses of a column that store nothing of it with `--omit-descriptions`. A reference is only hashed. */
 const UNSTORED_USES = ['metadata_text', 'metadata', 'reference', 'event_id', 'filter', 'status', 'direction'];

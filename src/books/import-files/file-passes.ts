@@ -3,8 +3,7 @@ import { Calendar } from '../../text/calendar';
 import { type ImportFile } from './import-input';
 import { type ImportRow } from './import-row';
 import { type InputRecord } from './input-records';
-import { type ReaderOptions, RowReader } from './row-reader';
-import { recordsOf } from './sources/record-source';
+import { type ReaderOptions, recordsOf, RowReader } from './row-reader';
 
 type Defaults = Pick<ReaderOptions, 'kind' | 'ledger' | 'namespace'>;
 

@@ -5,7 +5,7 @@ import { type Readable } from 'node:stream';
 import { exportColumnsOf, type ExportOmissions, writeExportAsJson } from './sources/export-reader';
 import { UsageError } from '../../errors/command-errors';
 import { type ImportProfile, profileForBankFile, rejectTableOptions, withFlags } from './profiles/import-profile';
-import { profileOfReport, rejectWiseHistory } from './profiles/provider-profiles';
+import { profileOfReport, rejectWiseHistory } from './profiles/built-in-profiles';
 import { type RecordForm } from './input-records';
 import { missingOption, type Need } from './needs';
 import { type ImportFormat } from './row-reader';
@@ -16,7 +16,7 @@ import {
   bankFormatOf,
   writeBankTable,
 } from './sources/bank/bank-table';
-import { StatedPeriods } from './sources/bank/stated-periods';
+import { StatedPeriods } from './sources/bank/bank-row';
 import { OWN_ACCOUNT_CHOICE } from './formats/file-header';
 import { tableOptions } from './formats/table-layout';
 import { type TableOptions } from './formats/table-options';

@@ -1,6 +1,6 @@
 import { type Freeze } from '../../ledger/commands/freezes';
 import { type Labels } from '../../ledger/labels/labels';
-import { type ImportedSpendingLimit, type Lock } from './control-values';
+import { type ImportedSpendingLimit, type Lock } from './row-columns';
 import { type ImportedGrant } from './grant-values';
 import { type InputRecord } from './input-records';
 import { type Need } from './needs';

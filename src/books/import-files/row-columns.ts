@@ -1,20 +1,77 @@
 /** Defines the columns of an import and how their values are parsed. Column names match the fields of the HTTP API. */
 import { type Calendar } from '../../text/calendar';
 import { readTime } from '../../text/time-text';
-import { readFreeze, readLock, readSpendingLimits } from './control-values';
 import {
   type Columns,
   LABEL_PREFIX,
   readJsonValue,
-  RowError,
   readText,
-  type ValueReader,
   readTrimmedText,
+  RowError,
+  type ValueReader,
 } from './row-values';
 import { type TableOptions } from './formats/table-options';
 import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
 import { MAX_GRANT_PRIORITY } from '../../ledger/grants/grant-terms';
 import { areWithinLimits, type Labels } from '../../ledger/labels/labels';
+import { z } from 'zod';
+import { type Freeze, FREEZES } from '../../ledger/commands/freezes';
+import {
+  isZoneName,
+  MAX_SPENDING_COUNT,
+  MAX_SPENDING_LIMITS,
+  SPENDING_PERIODS,
+  type SpendingPeriod,
+} from '../../ledger/spending/spending-limits';
+import { definedFields } from '../../platform/values';
+
+// Parses the columns `frozen`, `locked` and `spending_limits`.
+
+/** Matches the client's `SpendingLimit`. */
+export interface ImportedSpendingLimit {
+  readonly amount?: string;
+  readonly count?: number;
+  readonly per: SpendingPeriod;
+  readonly timeZone?: string;
+}
+
+const LIMITS_RULE = `must be a JSON list of at most ${MAX_SPENDING_LIMITS} limits, such as [{"amount":"500.00","count":20,"per":"day","time_zone":"UTC"}]`;
+const LIMIT_SCHEMA = z.strictObject({
+  amount: z
+    .string()
+    .regex(/^[\d.]{1,64}$/)
+    .optional(),
+  count: z.int().min(0).max(MAX_SPENDING_COUNT).optional(),
+  per: z.enum(SPENDING_PERIODS),
+  time_zone: z.string().refine(isZoneName).optional(),
+});
+const LIMITS_SCHEMA = z.array(LIMIT_SCHEMA).max(MAX_SPENDING_LIMITS);
+
+function readFreeze(value: unknown): Freeze {
+  const freeze = FREEZES.find((one) => one === value);
+  if (freeze === undefined) throw new RowError(`must be one of ${FREEZES.join(', ')}`);
+  return freeze;
+}
+
+const LOCKS = ['freeze', 'limits', 'all'] as const;
+/** The settings of an account that only an administrator can change. */
+export type Lock = (typeof LOCKS)[number];
+
+function readLock(value: unknown): Lock {
+  const lock = LOCKS.find((one) => one === value);
+  if (lock === undefined) throw new RowError(`must be one of ${LOCKS.join(', ')}`);
+  return lock;
+}
+
+/** Takes a list, or its JSON text. */
+function readSpendingLimits(value: unknown): ImportedSpendingLimit[] {
+  const { data } = LIMITS_SCHEMA.safeParse(readJsonValue(value, LIMITS_RULE));
+  if (data === undefined) throw new RowError(LIMITS_RULE);
+  return data.map(({ amount, count, per, time_zone }) => ({
+    per,
+    ...definedFields({ amount, count, timeZone: time_zone }),
+  }));
+}
 
 export type ImportKind = 'accounts' | 'transfers';
 

@@ -5,20 +5,28 @@ import { csvFields } from './formats/csv-fields';
 import { grantOf, type GrantValues, withGrantColumns } from './grant-values';
 import { lineId } from './ids/derived-ids';
 import { headerOf, MAPPED_ACCOUNT_COLUMNS, MAPPED_COLUMNS } from './formats/file-header';
-import { type ImportRow, type ImportedAccountFields, type NamedTransfer, type VerbatimIds } from './import-row';
-import { type InputRecord, type RecordForm } from './input-records';
+import { type ImportedAccountFields, type ImportRow, type NamedTransfer, type VerbatimIds } from './import-row';
+import {
+  type InputRecord,
+  JsonDocuments,
+  NumberedRecords,
+  type RecordForm,
+  type RecordSource,
+  RecordSplitter,
+  splitRecords,
+} from './input-records';
 import { type Calendar } from '../../text/calendar';
 import { definedFields } from '../../platform/values';
 import { ALL_AMOUNT, type ImportKind, JSON_COLUMNS, readValues } from './row-columns';
 import { type RowFate, RowFates } from './row-fates';
-import { ledgerOf } from './row-ledger';
-import { RowError } from './row-values';
+import { ledgerOf, RowError } from './row-values';
 import { exportColumnsOf } from './sources/export-reader';
 import { type StatementObserver, StatementReader } from './statement/statement-reader';
 import { type TableOptions } from './formats/table-options';
 import { hasTotalLabel, type TotalRow } from './formats/table-totals';
-import { zoneOfTitle } from './formats/title-zone';
-import { ID_COLUMNS, extractVerbatimIds } from './ids/verbatim-ids';
+import { zoneOfTitle } from './formats/time-zone';
+import { unescapeCellStart, unescapeFormula } from '../../text/spreadsheet-text';
+import { type Readable } from 'node:stream';
 
 export type ImportFormat = 'csv' | 'ndjson';
 
@@ -304,4 +312,40 @@ function rejectJournalEntry(entries: readonly (readonly [string, unknown])[]): v
   const [name] = entries.find(([field, value]) => /^account(?:_|$)/.test(field) && (value ?? '') !== '') ?? [];
   if (name === undefined) return;
   throw new RowError(`"${name}" is not a known column. Journal entries must be a table such as CSV, not JSON`);
+}
+
+// Finds a row's ids that parsing has changed, compared with their text in the file.
+
+/** The columns that hold ids, with their fields. */
+const ID_COLUMNS: ReadonlyMap<string, keyof VerbatimIds> = new Map([
+  ['id', 'id'],
+  ['request_id', 'id'],
+  ['pending_id', 'pendingId'],
+  ['reverses', 'reverses'],
+  ['transaction', 'transaction'],
+]);
+
+/** @param isTable whether the entries are cells of a table, from which version 0.6 removed quotes within an id too */
+function extractVerbatimIds(entries: Iterable<readonly [string, unknown]>, isTable = false): VerbatimIds | undefined {
+  let verbatimIds: VerbatimIds | undefined;
+  for (const [name, text] of entries) {
+    const field = ID_COLUMNS.get(name);
+    if (field === undefined || typeof text !== 'string') continue;
+    if (unescapeCellStart(text).trim() !== text) verbatimIds = { ...verbatimIds, [field]: text };
+    else if (isTable && unescapeFormula(text) !== text)
+      verbatimIds = { ...verbatimIds, [field]: unescapeFormula(text) };
+  }
+  return verbatimIds;
+}
+
+function recordSource({ format, records = 'lines', table }: ReaderOptions): RecordSource {
+  if (records === 'documents') return new JsonDocuments();
+  if (records === 'numbered') return new NumberedRecords();
+  const hasQuotes = format === 'csv' && table?.hasQuotes !== false;
+  return new RecordSplitter(hasQuotes, table?.layout.separator, records === 'sheet');
+}
+
+/** Yields the records of an input, one array for each read from the stream. */
+export function recordsOf(input: Readable, options: ReaderOptions): AsyncGenerator<InputRecord[]> {
+  return splitRecords(input, recordSource(options));
 }

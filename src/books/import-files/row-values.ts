@@ -1,5 +1,6 @@
 /** Parsers for the individual values of a row. */
 import { describeNeed, type Need } from './needs';
+import { currencyCode, isCurrencyOf } from './formats/amount-format';
 
 /** Thrown when a row cannot be parsed. The message says why. */
 export class RowError extends Error {
@@ -43,4 +44,21 @@ export function readJsonValue(value: unknown, rule: string): unknown {
 /** Parses a name or an id. Surrounding whitespace is removed, as the ledger does for names. */
 export function readTrimmedText(value: unknown): string {
   return readText(value).trim();
+}
+
+/**
+ * Returns the ledger of a row. Throws RowError if a currency does not match it.
+ * @param named the ledger of the row's own column, or else of `--ledger`
+ * @param currencies those of the row's column and of its amount
+ */
+export function ledgerOf(named: string | undefined, ...currencies: (string | undefined)[]): string | undefined {
+  let ledger = named;
+  for (const currency of currencies) {
+    if (currency === undefined) continue;
+    ledger ??= currencyCode(currency);
+    if (!isCurrencyOf(ledger, currency)) {
+      throw new RowError(`amount is in ${currencyCode(currency)}, the row in another ledger, ${ledger}`);
+    }
+  }
+  return ledger;
 }

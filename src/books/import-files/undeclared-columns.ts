@@ -4,8 +4,7 @@
  * declares a column unused, unless the column may matter, in which case it has a gap for the user's decision.
  */
 import { isCalendarDate } from './formats/date-format';
-import { type Need } from './needs';
-import { mapOption, quoted } from './option-text';
+import { mapOption, type Need, quoted } from './needs';
 import { type Column, CURRENCIES, type HeaderMapping } from './profiles/column-mapping';
 import { DIRECTION_WORDS, foldText, JOURNAL_STATUS_WORDS, type Status } from './statement/words';
 
@@ -110,17 +109,26 @@ export class UndeclaredColumns {
       return [mapOption('metadata_text', title), ''];
     if (kind === 'accounts') return undefined;
     const dates = header.columns.filter((each) => DATE_TITLE.test(each.name));
-    const zone = isStatement ? undefined : header.columns.find((each) => ZONE_TITLE.test(each.name) && this.cellsOf.get(each)?.size);
+    const zone = isStatement
+      ? undefined
+      : header.columns.find((each) => ZONE_TITLE.test(each.name) && this.cellsOf.get(each)?.size);
     const zoned = (date: string): string => `--set ${quoted(`effective_time={${date}} {${zone!.title}}`)}`;
     const date = header.columnOfField('effective_time');
     if (ZONE_TITLE.test(name) && isStatement) return [mapOption('time_zone', title), 'if the times are in that zone'];
     if (title === zone?.title && date) return [zoned(date.title), 'instead of a --map for that field'];
     if (title === zone?.title && dates.length === 1) return [zoned(dates[0]!.title), ''];
-    if (!header.isDecided('effective_time') && (isCalendarDate(cells[0]!) || /^date|date$/.test(name) || DATE_TITLE.test(name))) {
+    if (
+      !header.isDecided('effective_time') &&
+      (isCalendarDate(cells[0]!) || /^date|date$/.test(name) || DATE_TITLE.test(name))
+    ) {
       const isProven = DATE_TITLE.test(name) && dates.length === 1 && isCalendarDate(cells[0]!);
-      return [zone ? zoned(title) : mapOption('effective_time', title), isProven ? '' : 'if the rows count on that date'];
+      return [
+        zone ? zoned(title) : mapOption('effective_time', title),
+        isProven ? '' : 'if the rows count on that date',
+      ];
     }
-    if (kind === 'entries' && name === 'amount') return [mapOption('amount', title), 'instead of the debits and credits'];
+    if (kind === 'entries' && name === 'amount')
+      return [mapOption('amount', title), 'instead of the debits and credits'];
     if (header.isCandidate('transaction', name)) return [mapOption('transaction', title), 'if it has their ids'];
     if (!isStatement) return undefined;
     if (/^(?:fees?|gebühr(?:en)?|frais)$/.test(name))

@@ -1,5 +1,5 @@
 /** Recognizes the lines that a bank adds by itself. */
-import { monthNumberOf } from '../import-files/formats/month-names';
+import { monthNumberOf } from '../import-files/formats/date-format';
 import { sizeOf, type StatementLine } from './items';
 import { MAX_INSTALMENTS } from './match-labels';
 

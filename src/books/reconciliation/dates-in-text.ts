@@ -1,5 +1,5 @@
 /** Finds the dates, times and amounts in a bank's text, whose digits would otherwise be taken for a reference. */
-import { monthNumberOf } from '../import-files/formats/month-names';
+import { monthNumberOf } from '../import-files/formats/date-format';
 
 const DAY = String.raw`(?:0?[1-9]|[12]\d|3[01])`;
 const MONTH = '(?:0?[1-9]|1[0-2])';

@@ -3,7 +3,7 @@ import { type PastTransfer } from '../../partitions/history';
 import { isMatchLabel, labelSuffix } from '../../security/permissions/reconciled-label';
 import { parseMinorUnits } from '../../projection/history/number-parsing';
 import { isDerivedId, provenSide } from '../import-files/statement/money-in';
-import { PARTY_LABEL, REFERENCE_LABEL } from '../import-files/statement/party';
+import { PARTY_LABEL, REFERENCE_LABEL } from '../import-files/statement/statement-fields';
 import { openingId } from '../import-files/statement/statement-ids';
 import { type Calendar } from '../../text/calendar';
 import { mentionsCharge } from './bank-charges';

@@ -23,10 +23,9 @@ import {
 import { type ImportRow, type NamedTransfer, transfersOf } from '../import-files/import-row';
 import { describeNeed, MissingOptions, type Need } from '../import-files/needs';
 import { BUILT_IN_PROFILES } from '../import-files/profiles/built-in-profiles';
-import { type ImportProfile, withFlags } from '../import-files/profiles/import-profile';
-import { parseProfile } from '../import-files/profiles/profile-text';
+import { type ImportProfile, parseProfile, withFlags } from '../import-files/profiles/import-profile';
 import { statedDaysOf } from '../import-files/sources/bank/bank-table';
-import { type StatedPeriods } from '../import-files/sources/bank/stated-periods';
+import { type StatedPeriods } from '../import-files/sources/bank/bank-row';
 import { tableOf } from '../import-files/sources/opened-input';
 import { type IdleAccount } from '../import-files/statement/statement-audit';
 import { type Calendar, DAY_MICROS } from '../../text/calendar';

@@ -1,6 +1,6 @@
 /** The rows that `ledger transfers` and `ledger account list` print. */
 import { type AccountPage, type Labels, type ListedTransfer, type TransferView } from '../../client';
-import { type Lock } from '../../books/import-files/control-values';
+import { type Lock } from '../../books/import-files/row-columns';
 import { type Calendar } from '../../text/calendar';
 import { descriptionOf } from '../../text/description';
 import { jsonCell } from '../../text/spreadsheet-text';

@@ -94,7 +94,9 @@ export function journalProfileOf(head: string, given: ImportProfile): ImportProf
   if (!BOOKING_FIELDS.some(isOpen)) return undefined;
   const hasMoney = hasSides(header) || header.has('amount');
   // A list of accounts can say when each was created, but has no other dates.
-  const isDated = header.names.some((name) => isFree(name) && ENTRY_TITLES.effective_time.includes(name) && !/^(?:created|inserted)/.test(name));
+  const isDated = header.names.some(
+    (name) => isFree(name) && ENTRY_TITLES.effective_time.includes(name) && !/^(?:created|inserted)/.test(name),
+  );
   if (header.has('account') && hasMoney && (isDated || (hasSides(header) && header.has('transaction'))))
     return entryProfileOf(header, given);
   throw missingOption('the column name means a list of accounts, but other columns mean payments', KIND_CHOICES);
@@ -114,7 +116,9 @@ function isJournal(header: Header): boolean {
 /** QuickBooks has no title above the accounts. */
 function isTrialBalance(header: Header): boolean {
   const { has, names } = header;
-  const isOtherTable = names.some((name) => ['name', ...OTHER_KINDS_FIELDS].includes(name) || /^date|(?<!to)_date$/.test(name));
+  const isOtherTable = names.some(
+    (name) => ['name', ...OTHER_KINDS_FIELDS].includes(name) || /^date|(?<!to)_date$/.test(name),
+  );
   const hasAccounts = has('account') || names[0] === '';
   return hasSides(header) && hasAccounts && !has('transaction') && !has('effective_time') && !isOtherTable;
 }

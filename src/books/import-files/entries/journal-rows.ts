@@ -6,14 +6,17 @@ import { crc32 } from 'node:zlib';
 import { dateText } from '../../../text/time-text';
 import { isCalendarDate } from '../formats/date-format';
 import { type InputRecord } from '../input-records';
-import { MissingOptions, type Need } from '../needs';
+import { MissingOptions, type Need, quoted } from '../needs';
 import { columnName } from '../profiles/column-mapping';
-import { RowError } from '../row-values';
+import { LABEL_PREFIX, RowError } from '../row-values';
 import { ZERO } from '../statement/exact';
 import { type FieldTexts } from '../statement/statement-fields';
 import { ValidationErrors } from '../validation-errors';
 import { type EntryTable, type SkipObserver } from './entry-table';
 import { nameAt } from './transaction-ids';
+import { SeenTexts } from '../ids/seen-texts';
+import { foldText, JOURNAL_STATUS_WORDS, type Status, Vocabulary } from '../statement/words';
+import { STATUS_TITLES, VOID_MARKS } from './entry-columns';
 
 const NO_IDS: Need = {
   problem: 'the transactions have no ids',
@@ -213,4 +216,113 @@ function inherit(texts: Map<string, string>, heading: FieldTexts): void {
   if (date !== undefined && !texts.has('effective_time')) texts.set('effective_time', date);
   // GnuCash's currency is that of the whole transaction.
   if (currency?.startsWith('CURRENCY::') && !texts.has('currency')) texts.set('currency', currency);
+}
+
+/** Compares the totals of a printed journal with the entries above them. */
+export class JournalTotals {
+  /** The line of the first total that is not the sum of any rows. */
+  firstMismatch: number | undefined;
+  private debits = ZERO;
+  private credits = ZERO;
+  /** The sums at each row where a total can begin, which is the first row of any transaction. */
+  private readonly starts = new SeenTexts();
+  private run = -1;
+
+  constructor(private readonly table: EntryTable) {}
+
+  /** Throws RowError if the row has no valid amounts. */
+  add({ texts, run, line }: JournalRow): void {
+    if (run !== this.run) this.starts.add(`${this.debits.toFixed()} ${this.credits.toFixed()}`, line);
+    this.run = run;
+    this.debits = this.debits.plus(this.table.numberOf(texts.get('debit')));
+    this.credits = this.credits.plus(this.table.numberOf(texts.get('credit')));
+  }
+
+  check(texts: FieldTexts, line: number): void {
+    // The next row begins a new total even if it repeats the transaction above.
+    this.run = -1;
+    try {
+      const [debits, credits] = [this.table.numberOf(texts.get('debit')), this.table.numberOf(texts.get('credit'))];
+      // A workbook whose formulas were never calculated has totals of zero.
+      if (debits.isZero() || credits.isZero()) return;
+      const start = `${this.debits.minus(debits).toFixed()} ${this.credits.minus(credits).toFixed()}`;
+      if (this.starts.get(start) === undefined) this.firstMismatch ??= line;
+    } catch (error) {
+      if (!(error instanceof RowError)) throw error;
+      this.firstMismatch ??= line;
+    }
+  }
+}
+
+const UNMARKED_PATTERN = /^(?:|0|f|false|n|no|null|-)$/i;
+const MAX_REPORTED_WORDS = 20;
+
+/** Decides whether an entry counts, because exports keep the amounts of voided transactions and of drafts. */
+export class EntryStatus {
+  private readonly words: Vocabulary<Status>;
+  private readonly statusColumn: number;
+  private readonly voidReasonColumn: number;
+  private readonly reconcileColumn: number;
+  private readonly markColumns: readonly number[];
+  private readonly reported = new Set<string>();
+
+  constructor(private readonly table: EntryTable) {
+    const { names, header, options, profile } = table;
+    const uses = header?.columnUses() ?? [];
+    // An option that names the column has decided what it means, unless it only copies the column into a label.
+    const isUndecided = (name: string, i: number): boolean =>
+      uses[i]!.usedAs.every((field) => field.startsWith(LABEL_PREFIX)) && !options.mapping.unused.includes(name);
+    this.words = new Vocabulary(JOURNAL_STATUS_WORDS, profile.status);
+    this.statusColumn = names.findIndex(
+      (name, i) => STATUS_TITLES.includes(name) && (profile.status !== undefined || isUndecided(name, i)),
+    );
+    this.markColumns = names.flatMap((name, i) => (VOID_MARKS.has(name) && isUndecided(name, i) ? [i] : []));
+    this.voidReasonColumn = names.findIndex((name, i) => name === 'void_reason' && isUndecided(name, i));
+    this.reconcileColumn = this.voidReasonColumn < 0 ? -1 : names.indexOf('reconcile');
+  }
+
+  /** The columns that decide. */
+  get columns(): number[] {
+    return [this.statusColumn, ...this.markColumns, this.voidReasonColumn, this.reconcileColumn].filter(
+      (column) => column >= 0,
+    );
+  }
+
+  get hasStatusColumn(): boolean {
+    return this.statusColumn >= 0 || this.markColumns.length > 0;
+  }
+
+  isVoided(row: JournalRow): boolean {
+    if (this.voidReasonColumn >= 0 && (cellOf(row, this.voidReasonColumn) || cellOf(row, this.reconcileColumn) === 'v'))
+      return true;
+    return this.hasStatusColumn && this.words.meaningOf(this.wordOf(row)) === 'skip';
+  }
+
+  /** Throws RowError, once for each word, if the status of an entry that moves money may mean that it does not count. */
+  check(row: JournalRow): void {
+    if (!this.hasStatusColumn || this.reported.size >= MAX_REPORTED_WORDS) return;
+    const word = this.wordOf(row);
+    const meaning = this.words.meaningOf(word);
+    // hledger's marks, `*` and `!`, have no letters.
+    const isDoubtful = meaning === undefined ? /[\p{L}\d]/u.test(word) : meaning === 'failed' || meaning === 'pending';
+    if (!isDoubtful || this.reported.has(foldText(word))) return;
+    this.reported.add(foldText(word));
+    const [skip, take] = ['skip', 'take'].map((choice) => `--status ${quoted(`${word}=${choice}`)}`) as [
+      string,
+      string,
+    ];
+    const choices =
+      meaning === 'failed' ? { [skip]: '' } : { [skip]: 'to leave such entries out', [take]: 'if they count' };
+    throw new RowError({ problem: `the status is ${word}`, choices });
+  }
+
+  /** A mark such as `is_deleted` counts as the status `deleted`. */
+  private wordOf(row: JournalRow): string {
+    const marked = this.markColumns.find((column) => !UNMARKED_PATTERN.test(cellOf(row, column)));
+    return marked === undefined ? cellOf(row, this.statusColumn) : VOID_MARKS.get(this.table.names[marked]!)!;
+  }
+}
+
+function cellOf({ cells, headingCells }: JournalRow, column: number): string {
+  return cells[column]?.trim() || (headingCells[column]?.trim() ?? '');
 }

@@ -3,9 +3,8 @@ import { appendFileSync, createReadStream, statSync } from 'node:fs';
 import { type Calendar } from '../../../text/calendar';
 import { grownFor } from '../grown-array';
 import { type ImportFile } from '../import-input';
-import { splitRecords } from '../input-records';
+import { encodeNumberedRecord, NumberedRecords, splitRecords } from '../input-records';
 import { type Need } from '../needs';
-import { encodeNumberedRecord, NumberedRecords } from '../sources/numbered-records';
 
 const RECORDS_PER_WRITE = 1000;
 

@@ -1,8 +1,7 @@
 /** Maps the columns of a file to fields, and decides which rows are imported. */
 import { unescapeCellStart, unescapeFormula } from '../../../text/spreadsheet-text';
 import { UsageError } from '../../../errors/command-errors';
-import { missingOption } from '../needs';
-import { mapOption } from '../option-text';
+import { mapOption, missingOption } from '../needs';
 import { type Columns, RowError } from '../row-values';
 
 /** Normalizes a column name. For example, `From Account` and `from-account` both become `from_account`. */

@@ -6,6 +6,8 @@ import { columnName, type MappingRules } from './column-mapping';
 import { DATE_ORDERS } from '../formats/date-format';
 import { LABEL_PREFIX } from '../row-values';
 import { DIRECTIONS, SIGNS, STATUS_CHOICES } from '../statement/words';
+import { parse } from 'yaml';
+import { messageOf } from '../../../platform/error-text';
 
 export const ROW_ORDERS = ['oldest-first', 'newest-first'] as const;
 export const COPIES_CHOICES = ['skip', 'take'] as const;
@@ -227,4 +229,23 @@ function conditionsOf(texts: TextsByKey = {}): ReadonlyMap<string, readonly stri
 
 function listOf(value: string | readonly string[]): readonly string[] {
   return typeof value === 'string' ? [value] : value;
+}
+
+/**
+ * Parses a profile that is written in YAML or JSON.
+ * @param source the name of the profile in error messages
+ */
+export function parseProfile(text: string, source: string): ImportProfile {
+  let value: unknown;
+  try {
+    // The failsafe schema keeps every scalar as a string, so that 0012 is not converted to a number.
+    value = parse(text, { schema: 'failsafe' }) ?? {};
+  } catch (error) {
+    throw new UsageError(`${source} is not valid YAML: ${messageOf(error)}`);
+  }
+  const parsed = PROFILE_SCHEMA.safeParse(value);
+  if (parsed.success) return parsed.data;
+  const [issue] = parsed.error.issues;
+  const at = issue?.path.join('.') ?? '';
+  throw new UsageError(`${source}: ${at === '' ? '' : `${at}: `}${issue?.message ?? 'is not a valid profile'}`);
 }

@@ -2,7 +2,7 @@
 import { type Decimal } from 'decimal.js';
 import { type DateFormat } from '../formats/date-format';
 import { ZERO } from './exact';
-import { isBooked } from './row-status';
+import { isBooked } from './statement-fields';
 import { type StatementEntry, type StatementObserver } from './statement-reader';
 import { type SummaryRow } from './summary-rows';
 import { type Status, type Vocabulary } from './words';

@@ -1,17 +1,14 @@
 /** Checks that a statement is internally consistent, and adds up the money that the statement moves. */
 import { type Decimal } from 'decimal.js';
 import { UsageError } from '../../../errors/command-errors';
-import { missingOption } from '../needs';
-import { quoted } from '../option-text';
+import { missingOption, quoted } from '../needs';
 import { type HeaderMapping } from '../profiles/column-mapping';
 import { type ValidationErrors } from '../validation-errors';
-import { BalanceCheck } from './balance-check';
 import { formatDecimal, ZERO } from './exact';
-import { type FieldTexts, hasComparableGross } from './statement-fields';
+import { type FieldTexts, hasComparableGross, type MoneyField } from './statement-fields';
 import { type StatementEntry, type StatementObserver } from './statement-reader';
-import { labelOf } from './summary-labels';
+import { labelOf, type SummaryKind } from './summary-labels';
 import { type SummaryRow } from './summary-rows';
-import { Sums, TotalCheck } from './total-check';
 
 const MAX_ACCOUNTS = 200_000;
 const MAX_NAMED_LINES = 5;
@@ -219,5 +216,228 @@ export class StatementAudit implements StatementObserver {
       this.accountAudits.set(account, audit);
     }
     return (this.currentAudit = audit);
+  }
+}
+
+// Checks the rows of one account against the balances given in the statement.
+
+/**
+ * Maximum number of balances that are kept from the lines above the first row. A real statement has only a few such
+ * balances.
+ */
+const MAX_DEFERRED = 100;
+
+interface StatedBalance {
+  readonly line: number;
+  readonly kind: SummaryKind;
+  readonly value: Decimal;
+}
+
+/**
+ * Checks the balances of a statement. An opening balance can be computed from each stated balance, and the result must
+ * always be the same. Rows must be added oldest first.
+ */
+class BalanceCheck {
+  /** The sum of the rows so far. */
+  private sum = ZERO;
+  private rowCount = 0;
+  private impliedOpening: Decimal | undefined;
+  /** Line of the most recent stated balance, and the sum of the rows at that point. */
+  private anchor = { line: 0, sum: ZERO };
+  private hasOpening = false;
+  private readonly deferredBalances: StatedBalance[] = [];
+  /** The kinds of checks that were made. */
+  readonly checks = new Set<string>();
+
+  constructor(private readonly report: (line: number, message: string) => void) {}
+
+  get opening(): Decimal | undefined {
+    return this.impliedOpening;
+  }
+
+  get closing(): Decimal | undefined {
+    return this.impliedOpening?.plus(this.sum);
+  }
+
+  entry({ line, net, balance, isCounted }: StatementEntry): void {
+    if (isCounted) this.sum = this.sum.plus(net);
+    this.rowCount++;
+    if (balance) this.compare(line, balance, 'running balance');
+  }
+
+  stated(stated: StatedBalance): void {
+    const { line, kind, value } = stated;
+    const matchesCurrentBalance = this.closing?.equals(value) === true;
+    if (kind === 'opening' && !this.hasOpening && !matchesCurrentBalance) {
+      // Some banks write the opening balance below the rows.
+      this.hasOpening = true;
+      if (this.impliedOpening) this.compare(line, value.plus(this.sum), 'opening and closing balance', stated);
+      else [this.impliedOpening, this.anchor] = [value, { line, sum: ZERO }];
+    } else if (
+      kind !== 'opening' &&
+      this.rowCount === 0 &&
+      this.deferredBalances.length < MAX_DEFERRED &&
+      !matchesCurrentBalance
+    ) {
+      this.deferredBalances.push(stated);
+    } else {
+      this.hasOpening ||= kind === 'opening' && this.rowCount === 0;
+      this.compare(line, value, 'opening and closing balance');
+    }
+  }
+
+  finish(): void {
+    for (const { line, kind, value } of this.deferredBalances) {
+      if (kind === 'balance' && this.impliedOpening === undefined) continue;
+      if (kind === 'balance' && this.impliedOpening?.equals(value)) {
+        this.hasOpening = true;
+        this.checks.add('opening and closing balance');
+      } else this.compare(line, value, 'opening and closing balance');
+    }
+  }
+
+  /**
+   * Checks that a stated balance implies the same opening balance as the previous stated balance.
+   * @param opening the opening balance row, if `value` was computed from it
+   */
+  private compare(line: number, value: Decimal, check: string, opening?: StatedBalance): void {
+    const { impliedOpening, sum, anchor } = this;
+    const impliedBalance = value.minus(sum);
+    this.impliedOpening = impliedBalance;
+    this.anchor = { line, sum };
+    if (impliedOpening === undefined) return;
+    this.checks.add(check);
+    if (impliedBalance.equals(impliedOpening)) return;
+    if (opening) {
+      return this.report(
+        line,
+        `the opening balance is ${formatDecimal(opening.value)}, but the rows need ${formatDecimal(impliedOpening)}`,
+      );
+    }
+    const balanceBefore = impliedOpening.plus(anchor.sum);
+    const movedAmount = sum.minus(anchor.sum);
+    const sumsText = `${formatDecimal(balanceBefore)} in line ${anchor.line} and ${formatDecimal(movedAmount)} since then make ${formatDecimal(impliedOpening.plus(sum))}`;
+    const hasOppositeSign = value.equals(balanceBefore.minus(movedAmount));
+    const hint = hasOppositeSign
+      ? '. Either the direction is wrong, or the column has what you owe (--map owed=COLUMN)'
+      : '';
+    this.report(line, `the balance is ${formatDecimal(value)}, but ${sumsText}${hint}`);
+  }
+}
+
+/** Maximum number of unmatched totals to keep. A total may refer to rows further down. */
+const MAX_UNMATCHED_TOTALS = 1000;
+
+/** Checks the totals and subtotals of a statement against its rows. */
+class Sums {
+  received = ZERO;
+  paid = ZERO;
+  fees = ZERO;
+  /** Sum of the debit column. Unlike `paid`, this sum is reduced by refunds in that column. */
+  debits = ZERO;
+  /** Whether the rows have a debit or a credit column. */
+  hasSides = false;
+  rows = 0;
+
+  add({ gross, fee, texts }: StatementEntry): void {
+    if (gross.isNegative()) this.paid = this.paid.minus(gross);
+    else this.received = this.received.plus(gross);
+    if (!fee.isZero()) this.fees = this.fees.plus(fee);
+    if (/[1-9]/.test(texts.get('debit') ?? '')) this.debits = this.debits.minus(gross);
+    this.hasSides ||= texts.has('debit') || texts.has('credit');
+    this.rows++;
+  }
+
+  get gross(): Decimal {
+    return this.received.minus(this.paid);
+  }
+}
+
+/** Sums for a range of rows. A total may cover only the booked rows or all listed rows, so both are tracked. */
+class ScopeSums {
+  readonly counted = new Sums();
+  readonly listed = new Sums();
+
+  add(entry: StatementEntry): void {
+    if (entry.isCounted) this.counted.add(entry);
+    this.listed.add(entry);
+  }
+}
+
+class TotalCheck {
+  private readonly fileTotals = new ScopeSums();
+  private section = new ScopeSums();
+  private isSectionClosed = false;
+  private unmatchedTotals: SummaryRow[] = [];
+  private isUnsigned = false;
+  isUsed = false;
+
+  constructor(private readonly report: (line: number, message: string) => void) {}
+
+  /** The sum of the rows so far. */
+  get sums(): Sums {
+    return this.fileTotals.counted;
+  }
+
+  entry(entry: StatementEntry): void {
+    if (this.isSectionClosed) this.section = new ScopeSums();
+    this.isSectionClosed = false;
+    this.isUnsigned ||= entry.texts.has('direction');
+    this.fileTotals.add(entry);
+    this.section.add(entry);
+  }
+
+  total(total: SummaryRow): void {
+    if (Object.keys(total.totals).length === 0) return;
+    this.isUsed = true;
+    this.isSectionClosed = true;
+    this.unmatchedTotals.push(total);
+    if (this.section.listed.rows > 0) this.dropMatchedTotals([this.section, this.fileTotals]);
+    if (this.unmatchedTotals.length > MAX_UNMATCHED_TOTALS) this.finish([]);
+  }
+
+  /**
+   * Checks the remaining totals at the end of the file.
+   * @param accounts the sums of each account. They are needed because a file with several currencies has one total per
+   *   currency.
+   */
+  finish(accounts: readonly Sums[]): void {
+    this.dropMatchedTotals([this.section, this.fileTotals]);
+    for (const total of this.unmatchedTotals) {
+      if (accounts.some((sums) => this.describeMismatch(total, sums) === undefined)) continue;
+      this.report(total.line, this.describeMismatch(total, this.fileTotals.counted) ?? '');
+    }
+    this.unmatchedTotals = [];
+  }
+
+  private dropMatchedTotals(scopes: readonly ScopeSums[]): void {
+    const candidateSums = scopes.flatMap(({ counted, listed }) => [counted, listed]);
+    this.unmatchedTotals = this.unmatchedTotals.filter((total) =>
+      candidateSums.every((sums) => this.describeMismatch(total, sums) !== undefined),
+    );
+  }
+
+  private describeMismatch({ kind, totals }: SummaryRow, sums: Sums): string | undefined {
+    const statedTotals = Object.entries(totals) as [MoneyField, Decimal][];
+    for (const [field, figure] of statedTotals) {
+      const expected = this.expected(kind, field, sums, statedTotals.length === 1);
+      const isSigned = kind === 'total' && !this.isUnsigned && (field === 'amount' || field === 'net');
+      if (expected.some((sum) => (isSigned ? sum.equals(figure) : sum.abs().equals(figure.abs())))) continue;
+      if (kind !== 'total' && figure.isZero() && statedTotals.length > 1) continue;
+      return `the total is ${formatDecimal(figure)}, but the rows add up to ${formatDecimal(expected[0] ?? ZERO)}`;
+    }
+    return undefined;
+  }
+
+  /** Returns the values that a total in this column could legitimately have, the most likely one first. */
+  private expected(kind: SummaryRow['kind'], field: MoneyField, sums: Sums, isOnlyFigure: boolean): Decimal[] {
+    const { received, paid, fees, debits, gross } = sums;
+    if (field === 'fee') return [fees];
+    if (field === 'net') return [gross.minus(fees)];
+    if (kind === 'total-in') return sums.hasSides ? [received, gross.plus(debits)] : [received];
+    if (kind === 'total-out') return sums.hasSides ? [paid, debits] : [paid];
+    if (field === 'amount') return this.isUnsigned ? [gross, received.plus(paid)] : [gross];
+    const columnSum = field === 'debit' ? debits : gross.plus(debits);
+    return isOnlyFigure ? [columnSum, gross] : [columnSum];
   }
 }

@@ -1,8 +1,10 @@
 /** The fields that only statements have, and the column names that every statement may use for these fields. */
 import { currencyCode } from '../formats/amount-format';
-import { columnName, type MappingRules } from '../profiles/column-mapping';
+import { type Column, columnName, type HeaderMapping, type MappingRules } from '../profiles/column-mapping';
 import { namedColumns, splitNames } from '../profiles/import-profile';
 import { type Columns, readText, readTrimmedText } from '../row-values';
+import { type Decimal } from 'decimal.js';
+import { foldText, type Status, type Vocabulary } from './words';
 
 /** The text of each field in a row. Blank fields are omitted. */
 export type FieldTexts = ReadonlyMap<string, string>;
@@ -38,7 +40,9 @@ export const STATEMENT_COLUMNS: Columns = new Map([
 ]);
 
 /** These columns often have the kind of a payment, such as "Card", and sometimes its direction. */
-export const TYPE_TITLES = splitNames('type, transaction_type, transaction, typ, tipo, buchungsart, umsatzart, mutatiesoort');
+export const TYPE_TITLES = splitNames(
+  'type, transaction_type, transaction, typ, tipo, buchungsart, umsatzart, mutatiesoort',
+);
 
 const DEFAULT_COLUMNS: Readonly<Record<string, readonly string[]>> = {
   balance: splitNames(`Balance, Running Balance, Running Bal., Account Balance, Balance After, Closing Balance,
@@ -76,4 +80,58 @@ export function withDefaultColumns(rules: MappingRules): MappingRules {
 /** Whether the row states its amount before the fees in the currency of the account. */
 export function hasComparableGross(texts: FieldTexts): boolean {
   return texts.has('gross') && texts.get('gross_currency') === texts.get('currency');
+}
+
+// Decides whether a row of a statement has moved money.
+
+export interface StatusEvidence {
+  readonly texts: FieldTexts;
+  readonly net: Decimal;
+  /** The running balance in this row. `before` is the balance before this row. */
+  readonly balance: Decimal | undefined;
+  readonly before: Decimal | undefined;
+  readonly hasBalances: boolean;
+}
+
+/**
+ * Returns whether the running balance includes the row's amount. Returns undefined if the balances don't reveal the
+ * answer.
+ */
+export function isInBalance({ net, balance, before }: StatusEvidence): boolean | undefined {
+  if (balance === undefined) return undefined;
+  if (before === undefined) return balance.equals(net) ? true : undefined;
+  if (balance.equals(before.plus(net))) return true;
+  return balance.equals(before) ? false : undefined;
+}
+
+/** Returns whether the bank has booked the row, or undefined if the user must decide. */
+export function isBooked(evidence: StatusEvidence, statuses: Vocabulary<Status>): boolean | undefined {
+  const { texts, balance, hasBalances, net } = evidence;
+  const impact = texts.get('balance_impact');
+  if (impact !== undefined) return !/^(?:memo|promemoria|nota|none|no)\b/.test(foldText(impact));
+  const word = texts.get('status');
+  const status = word === undefined ? 'booked' : statuses.meaningOf(word);
+  if (status === 'booked' || status === 'take' || net.isZero()) return true;
+  const isCountedInBalance = isInBalance(evidence);
+  if (isCountedInBalance !== undefined) return isCountedInBalance;
+  if (status === 'failed' || status === 'skip') return false;
+  // Banks leave the balance empty until they book a row.
+  return status === 'pending' && hasBalances && balance === undefined ? false : undefined;
+}
+
+// The labels that tell equal payments apart in a file without ids.
+
+export const PARTY_LABEL = 'statement:party';
+/** The references of an entry of a bank file, if its id does not depend on them, as in MT940. */
+export const REFERENCE_LABEL = 'statement:reference';
+const MAX_PARTY_CHARACTERS = 100;
+const PARTY_COLUMN =
+  /^(?:name|payee|payer|counter_?party|beneficiary|merchant|auftraggeber|empfänger|beg(?:ü|ue)nstigter|naam|nom|nombre|nome)(?:$|[_/])/;
+
+export function partyColumn(header: HeaderMapping): Column | undefined {
+  return header.columns.find(({ name, index }) => PARTY_COLUMN.test(name) && header.isFree(index));
+}
+
+export function partyName(cell = ''): string {
+  return [...cell.replace(/[\s\p{C}]+/gu, ' ').trim()].slice(0, MAX_PARTY_CHARACTERS).join('');
 }

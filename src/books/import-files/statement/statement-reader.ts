@@ -6,28 +6,31 @@ import { isLocalTime } from '../formats/time-zone';
 import { MAPPED_COLUMNS } from '../formats/file-header';
 import { type ImportRow, type NamedTransfer } from '../import-row';
 import { type InputRecord } from '../input-records';
-import { quoted } from '../option-text';
+import { quoted } from '../needs';
 import { readValues } from '../row-columns';
-import { ledgerOf } from '../row-ledger';
+import { ledgerOf, RowError } from '../row-values';
 import { entryReferenceOf } from '../sources/bank/bank-table';
 import { type RowFate } from '../row-fates';
-import { RowError } from '../row-values';
 import { type StatementRules, type TableOptions } from '../formats/table-options';
 import { type RowAmounts } from './row-amounts';
-import { isBooked, isInBalance } from './row-status';
 import {
   CELL_SEPARATOR,
   type FieldTexts,
   INTERPRETED_FIELDS,
+  isBooked,
+  isInBalance,
   MONEY_FIELDS,
   NON_REFERENCE_FIELDS,
+  PARTY_LABEL,
+  partyColumn,
+  partyName,
+  REFERENCE_LABEL,
 } from './statement-fields';
 import { ContentIds } from './statement-ids';
 import { labelOf, type SummaryKind } from './summary-labels';
 import { balanceOfRow, soleFigure, summaryKindOf, type SummaryRow, type TableRow, totalsOfRow } from './summary-rows';
 import { derivedId } from '../../../ledger/commands/derived-id';
 import { formatId, normaliseId } from '../../../ledger/commands/identifiers';
-import { PARTY_LABEL, partyColumn, partyName, REFERENCE_LABEL } from './party';
 
 const MAX_METADATA_BYTES = 1024;
 /**

@@ -4,8 +4,7 @@ import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
 import { UsageError } from '../terminal';
 import { type InputRecord } from '../../../books/import-files/input-records';
 import { type ImportRow } from '../../../books/import-files/import-row';
-import { RowReader, type ReaderOptions } from '../../../books/import-files/row-reader';
-import { recordsOf } from '../../../books/import-files/sources/record-source';
+import { type ReaderOptions, recordsOf, RowReader } from '../../../books/import-files/row-reader';
 
 /**
  * Limits of one chunk. The server accepts 8,190 items per batch. The limit on input text is chosen so that a chunk fits

@@ -3,8 +3,7 @@
  * file is checked again with an assumed answer, until it passes or has a mistake that no option settles.
  */
 import { Command } from 'commander';
-import { describeNeed, FileMistakes, MissingOptions, type Need } from '../../../books/import-files/needs';
-import { printedWord } from '../../../books/import-files/option-text';
+import { describeNeed, FileMistakes, MissingOptions, type Need, printedWord } from '../../../books/import-files/needs';
 import { LedgerError } from '../../../client';
 import { REDACTED } from '../../../platform/redact';
 import { wordsOf } from '../command-line';

@@ -4,8 +4,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
 import { UsageError } from '../terminal';
 import { BUILT_IN_PROFILES } from '../../../books/import-files/profiles/built-in-profiles';
-import { type ImportProfile } from '../../../books/import-files/profiles/import-profile';
-import { parseProfile } from '../../../books/import-files/profiles/profile-text';
+import { type ImportProfile, parseProfile } from '../../../books/import-files/profiles/import-profile';
 
 /**
  * Loads an import profile.

@@ -1,5 +1,5 @@
 /** The commands with which a user undoes what an earlier import has booked. */
-import { quoted } from '../../../books/import-files/option-text';
+import { quoted } from '../../../books/import-files/needs';
 import { type LedgerClient, type TransferView } from '../../../client';
 import { printable } from '../../../text/printable';
 import { timeText } from '../output';

@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import { ofxTags } from '../../../../src/books/import-files/sources/bank/ofx-tags';
+import { ofxTags } from '../../../../src/books/import-files/sources/bank/ofx';
 import { camt, mt940, ofx } from './bank-files';
 import { type Statement } from './random-statement';
 import { StatementNode } from './statement-node';

@@ -219,7 +219,11 @@ describe('first message', () => {
     test.each([
       ['id,from,to,amount,Zorp|@,a,b,1,10.03.2020', '--map effective_time=Zorp'],
       ['id,from,to,amount,date|@,a,b,1,20200310'],
-      ['id,from,to,amount,created_at,paid_at|@,a,b,1,2020-03-01,2020-03-10', '--unused created_at', '--map effective_time=paid_at'],
+      [
+        'id,from,to,amount,created_at,paid_at|@,a,b,1,2020-03-01,2020-03-10',
+        '--unused created_at',
+        '--map effective_time=paid_at',
+      ],
       [
         'txn,account,debit,credit,posted_date|@,@a,1,,2020-03-10|@,@b,,1,2020-03-10',
         '--map effective_time=posted_date',

@@ -192,7 +192,14 @@ describe("providers' reports", () => {
 
     test('as the statement of a bank, it needs one further attempt', async () => {
       expect(await refusal(EXPORT, ...BANK)).toMatch(/--map fee=Fee[^]*--map net=Net/);
-      const unused = ['Order', 'Card Brand', 'Payout Status', 'Payout Date', 'Presentment Amount', 'Presentment Currency'];
+      const unused = [
+        'Order',
+        'Card Brand',
+        'Payout Status',
+        'Payout Date',
+        'Presentment Amount',
+        'Presentment Currency',
+      ];
       const fees = '--map fee=Fee --map net=Net --set fee_account=fees'.split(' ');
       await imported(EXPORT, ...BANK, ...fees, ...unused.map((title) => `--unused=${title}`));
       expect(balances('own')).toEqual(['105.63']);
@@ -214,7 +221,10 @@ describe("providers' reports", () => {
   });
 
   test.each([[[]], [['--profile', 'wise']], [BANK]])("Wise's history is named with %j", async (options) => {
-    const rows = ['ID,Status,Direction,Source amount (after fees),Target amount (after fees)', '1,COMPLETED,OUT,5.00,5.00'];
+    const rows = [
+      'ID,Status,Direction,Source amount (after fees),Target amount (after fees)',
+      '1,COMPLETED,OUT,5.00,5.00',
+    ];
     expect(await refusal(rows, ...options)).toContain('export the statement');
   });
 
@@ -279,7 +289,8 @@ describe("providers' reports", () => {
       ['2026-01-31 23:30', 'UTC', []],
       ['2026-01-31 23:30', 'CET', ['--time-zone', 'Europe/Berlin']],
     ])('can be declared unused for %s %s %j', (time, zone, options) =>
- imported(rows(time, zone), ...BANK, ...options, '--unused', 'Time Zone'));
+      imported(rows(time, zone), ...BANK, ...options, '--unused', 'Time Zone'),
+    );
   });
 
   test.each(['', 'Debit - Month,Credit - Month,'])(

@@ -1,5 +1,5 @@
 /** Random transactions with equal entries are copied in each way that an export does, and must come out as they were. */
-import { type PlacedEntry, withoutCopies } from '../../../../src/books/import-files/entries/copied-entries';
+import { type PlacedEntry, withoutCopies } from '../../../../src/books/import-files/entries/entry-pairs';
 import { ZERO } from '../../../../src/books/import-files/statement/exact';
 import { SeededRandom } from '../../../support/seeded-random';
 import { testSeed } from '../../../support/test-seed';

@@ -1,4 +1,4 @@
-import { quoted } from '../../../../src/books/import-files/option-text';
+import { quoted } from '../../../../src/books/import-files/needs';
 import { wordsOf } from '../../../../src/cli/ledger/command-line';
 import { SeededRandom } from '../../../support/seeded-random';
 import { testSeed } from '../../../support/test-seed';
@@ -102,7 +102,10 @@ test.each([
   ['Date,Amount,X|2025-05-02,10.00,free|2025-05-03,10.00,free|2025-05-04,10.00,0.50', 'X'],
   ['Date,Amount,X|2025-05-02,30,1500', 'X'],
   ['Date,Amount,X|2025-05-02,17.25,0.5|2025-05-03,12.75,|2025-05-04,-1,0.5|2025-05-05,1,', 'X'],
-  ['Date,Due,Amount,Left,Exchange Rate,Cheque|2025-05-02,2025-06-01,39.00,5.00,2.10,7|2025-05-03,2025-06-02,-9.00,14.00,0.40,8', 'Left'],
+  [
+    'Date,Due,Amount,Left,Exchange Rate,Cheque|2025-05-02,2025-06-01,39.00,5.00,2.10,7|2025-05-03,2025-06-02,-9.00,14.00,0.40,8',
+    'Left',
+  ],
   ['No,Cheque,Booking Date,Amount|17,18.0,2025-05-02,30.00', 'Cheque'],
   ['Date,Amount,Card No.,CheckId,A,B,C,D,E|2025-05-02,30.00,4417,12,INV 17,0017,88123456,30.00,19%', 'CheckId'],
   ['Date,Amount,A,B|2025-05-02,-8,8,|2025-05-03,42,0,42|2025-05-04,-4,4,', 'B'],
@@ -130,15 +133,31 @@ test.each([
   ['Date,Amount,X|2025-05-02,100.00,|2025-05-03,70.00,CR', '--map direction=X', '-30.00', '--direction =out'],
   ['Date Posted,Amount|2025-05-02,-30.00', "--map 'effective_time=Date Posted'", '-30.00'],
   ['Date Posted,Amount|2 May,-30.00', "--unused 'Date Posted'", '-30.00'],
-  ...['Tax', 'Foreign tax', 'Sales Tax', 'Merchant discount', 'Card levy', 'Currency conversion cost', 'FxRateMarkup'].map(
-    (title) => [`Date,Amount,${title}|2025-05-02,-30.00,2`, unused(title), '-30.00'],
-  ),
+  ...[
+    'Tax',
+    'Foreign tax',
+    'Sales Tax',
+    'Merchant discount',
+    'Card levy',
+    'Currency conversion cost',
+    'FxRateMarkup',
+  ].map((title) => [`Date,Amount,${title}|2025-05-02,-30.00,2`, unused(title), '-30.00']),
   ['Date,Amount,Surcharge|2025-05-02,-30.00,30.00', '--unused Surcharge', '-30.00'],
   ['Date,Amount,Tax,Balance|2025-05-02,30.00,2.10,30.00', '--unused Tax', '30.00'],
-  ['Date,Amount,Tax,X,Balance|2025-05-02,40.00,2.10,,40.00|2025-05-03,-10.00,,7,30.00', '--unused Tax', '30.00', '--unused X'],
+  [
+    'Date,Amount,Tax,X,Balance|2025-05-02,40.00,2.10,,40.00|2025-05-03,-10.00,,7,30.00',
+    '--unused Tax',
+    '30.00',
+    '--unused X',
+  ],
   ['Date,Amount,Tax included,Points|2025-05-02,30.00,2.10,3', unused('Tax included'), '30.00', '--unused Points'],
   ['Date,Amount,Fee,Levy|2025-05-02,-30.00,1.19,0.19', '--unused Levy', '-31.19', FEE],
-  ['Date,Amount,Fee,Balance|2025-05-02,40.00,,40.00|2025-05-03,-10.00,,30.00|2025-05-04,-5.00,1.00,', '--map fee=Fee', '24.00', FEE],
+  [
+    'Date,Amount,Fee,Balance|2025-05-02,40.00,,40.00|2025-05-03,-10.00,,30.00|2025-05-04,-5.00,1.00,',
+    '--map fee=Fee',
+    '24.00',
+    FEE,
+  ],
   [
     'Date,Amount,Status,Payment Status|2025-05-02,-30.00,Booked,Paid|2025-05-03,-5.00,Booked,Failed',
     "--map 'status=Payment Status'",
@@ -179,7 +198,16 @@ test.each([
 ])('the directions "%s" and "%s" in an unknown column stop the import', async (out, other, balance) => {
   const [own, lines] = [node.newName(), `Date,Amount,Zorp|2025-05-02,100.00,${out}|2025-05-03,70.00,${other}`];
   await stop(own, lines, `Zorp ("${out}"`);
-  await node.bank(own, fileOf(lines), '--map', 'direction=Zorp', '--direction', `${other}=in`, '--direction', `${out}=out`);
+  await node.bank(
+    own,
+    fileOf(lines),
+    '--map',
+    'direction=Zorp',
+    '--direction',
+    `${other}=in`,
+    '--direction',
+    `${out}=out`,
+  );
   expect(node.posted(own)).toBe(balance);
 });
 
@@ -196,7 +224,9 @@ test('a file without a known header gets the fields of its own kind, and the way
   const [own, lines] = [node.newName(), 'Wann;Wieviel|2025-05-02;30,00'];
   const { command } = await stop(own, lines, '--save-profile');
   const titles = ['Wann', 'Wieviel'];
-  expect(await ledger(command.map((word) => word.replace('<COLUMN>', () => titles.shift()!)))).toMatchObject({ exitCode: 0 });
+  expect(await ledger(command.map((word) => word.replace('<COLUMN>', () => titles.shift()!)))).toMatchObject({
+    exitCode: 0,
+  });
   expect(node.posted(own)).toBe('30.00');
 });
 

@@ -7,12 +7,11 @@ import { printable } from '../../../../text/printable';
 import { escapeCellStart } from '../../../../text/spreadsheet-text';
 import { UsageError } from '../../../../errors/command-errors';
 import { type ImportProfile } from '../../profiles/import-profile';
-import { encodeNumberedRecord } from '../numbered-records';
-import { type BankOptions, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
+import { encodeNumberedRecord } from '../../input-records';
+import { type BankOptions, type BankRow, MAX_TEXT_LENGTH, type StatedPeriods } from './bank-row';
 import { camtRows } from './camt';
 import { mt940Rows } from './mt940';
 import { ofxRows } from './ofx';
-import { type StatedPeriods } from './stated-periods';
 
 const READERS = { 'CAMT.053': camtRows, MT940: mt940Rows, OFX: ofxRows } as const;
 export type BankFormat = keyof typeof READERS;

@@ -3,8 +3,7 @@ import { type Readable } from 'node:stream';
 import { type Decimal } from 'decimal.js';
 import { ExactDecimal, formatDecimal, ZERO } from '../../statement/exact';
 import { visitXml, type XmlVisitor } from '../workbook/xml';
-import { BankFileError, type BankOptions, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
-import { dayAfter, dayOf, lastDayOf } from './stated-periods';
+import { BankFileError, type BankOptions, type BankRow, dayAfter, dayOf, lastDayOf, MAX_TEXT_LENGTH } from './bank-row';
 
 const MAX_DEPTH = 64;
 /**

@@ -1,8 +1,15 @@
 /** Reads SWIFT MT940 customer statements, with the envelopes and deviations that banks add. */
 import { type Readable } from 'node:stream';
 import { RecordSplitter, splitRecords } from '../../input-records';
-import { BankFileError, type BankOptions, type BankRow, MAX_TEXT_LENGTH } from './bank-row';
-import { dayAfter, dayOf, type StatedPeriods } from './stated-periods';
+import {
+  BankFileError,
+  type BankOptions,
+  type BankRow,
+  dayAfter,
+  dayOf,
+  MAX_TEXT_LENGTH,
+  type StatedPeriods,
+} from './bank-row';
 
 const TAG_PATTERN = /^:(13D?|2[01]|25P?|28[CD]?|34F|6[02][FM]?|6[145]|86|90[CD]|NS):/;
 /**

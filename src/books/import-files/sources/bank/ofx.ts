@@ -1,10 +1,9 @@
 /** Reads the statements of bank accounts and credit cards in OFX 1 and 2, and in QFX. */
 import { type Readable } from 'node:stream';
 import { labelOf } from '../../statement/summary-labels';
-import { BankFileError, type BankOptions, type BankRow } from './bank-row';
-import { OfxBalances, type OfxStatement } from './ofx-balances';
-import { type OfxTag, ofxTags } from './ofx-tags';
-import { dayOf, lastDayOf } from './stated-periods';
+import { BankFileError, type BankOptions, type BankRow, dayOf, lastDayOf } from './bank-row';
+import { type Decimal } from 'decimal.js';
+import { ExactDecimal, ZERO } from '../../statement/exact';
 
 const STATEMENT_TAGS = new Set(['STMTRS', 'CCSTMTRS', 'INVSTMTRS']);
 const AGGREGATE_TAGS = new Set(['STMTTRN', 'LEDGERBAL', 'STATUS']);
@@ -186,4 +185,148 @@ function dateOf(text: string, line: number): string {
   const minutes = { '5': '30', '50': '30', '75': '45' }[part] ?? part.padStart(2, '0');
   const zone = hours === undefined ? '' : `${sign || '+'}${hours.padStart(2, '0')}:${minutes}`;
   return `${year}-${month}-${day} ${hour}:${minute}:${second}${zone}`;
+}
+
+// Tokenizes OFX into tags. An XML parser cannot be used: version 1 is SGML without end tags for values, and many
+// version 2 files are not valid XML.
+
+const MAX_TAG_LENGTH = 1024 * 1024;
+const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'", nbsp: ' ' };
+/** Matches a comment, a CDATA section or a tag. Any other `<` is treated as text. */
+const TOKEN_PATTERN = /<!--.*?(?:-->|$)|<!\[CDATA\[(.*?)(?:\]\]>|$)|<(\/?[A-Za-z][\w.:-]*)(?:\s[^<>]*)?\/?>/gs;
+
+export interface OfxTag {
+  /** Tag name in upper case. The name of an end tag starts with a slash. */
+  readonly name: string;
+  readonly line: number;
+  /** The text up to the next tag. */
+  readonly value: string;
+}
+
+export async function* ofxTags(input: Readable): AsyncGenerator<OfxTag[]> {
+  const decoder = new TextDecoder();
+  let rest = { text: '', line: 1 };
+  for await (const part of input as AsyncIterable<Buffer>) {
+    const text = rest.text + decoder.decode(part, { stream: true });
+    const tags = parseTags(text, rest.line);
+    // Hold back the last tag, because its value may continue in the next part of the input.
+    const lastTag = tags.pop();
+    rest = lastTag ? { text: text.slice(lastTag.at), line: lastTag.line } : { text, line: rest.line };
+    if (rest.text.length > MAX_TAG_LENGTH) throw new BankFileError(rest.line, 'a value has more than 1 MiB');
+    yield tags;
+  }
+  yield parseTags(rest.text + decoder.decode(), rest.line);
+}
+
+function parseTags(text: string, firstLine: number): (OfxTag & { readonly at: number })[] {
+  const tags: { name: string; line: number; value: string; at: number }[] = [];
+  let line = firstLine;
+  let nextLineBreak = text.indexOf('\n');
+  let end = 0;
+  for (const { 0: whole, 1: data = '', 2: name, index } of text.matchAll(TOKEN_PATTERN)) {
+    const currentTag = tags.at(-1);
+    if (currentTag) currentTag.value += decodeEntities(text.slice(end, index)) + data;
+    end = index + whole.length;
+    for (; nextLineBreak >= 0 && nextLineBreak < index; nextLineBreak = text.indexOf('\n', nextLineBreak + 1)) line++;
+    if (name !== undefined) tags.push({ name: name.toUpperCase(), line, value: '', at: index });
+  }
+  for (const tag of tags) tag.value = tag.value.trim();
+  return tags;
+}
+
+function decodeEntities(text: string): string {
+  return text.replace(
+    /&(?:#(\d{1,6})|#x([\da-f]{1,5})|(amp|lt|gt|quot|apos|nbsp));/gi,
+    (_, ...groups: (string | undefined)[]) => {
+      const [decimal, hex = '', name] = groups;
+      if (name !== undefined) return ENTITIES[name.toLowerCase()] ?? '';
+      return String.fromCodePoint(decimal === undefined ? parseInt(hex, 16) : Number(decimal));
+    },
+  );
+}
+
+/** Maximum number of statements and daily sums that are kept until the end of the file. */
+const MAX_KEPT = 1_000_000;
+/** Maximum product of an account's balances and daily sums, because each balance is compared with each sum. */
+const MAX_COMPARISONS = 20_000_000;
+
+/** Days are counted from the Unix epoch. */
+export interface OfxStatement {
+  account: string;
+  currency: string;
+  /** Whether this is a card or a credit line, where a payment is money that comes in. */
+  isCredit: boolean;
+  firstDay?: number | undefined;
+  lastDay?: number | undefined;
+  balance?: { readonly line: number; readonly amount: string; readonly day: number | undefined };
+  readonly sumsByDay: Map<number, Decimal>;
+}
+
+/**
+ * Derives closing balances from the dated balances of an OFX file. LEDGERBAL is the balance at DTASOF, which is often
+ * the time of the download. It may therefore include entries of a later statement, or lack some of its own.
+ */
+class OfxBalances {
+  readonly statements: OfxStatement[] = [];
+  private kept = 0;
+
+  open(line: number, isCredit: boolean): OfxStatement {
+    this.count(line);
+    const statement: OfxStatement = { account: '', currency: '', isCredit, sumsByDay: new Map() };
+    this.statements.push(statement);
+    return statement;
+  }
+
+  addEntry({ sumsByDay }: OfxStatement, line: number, day: number, amount: string): void {
+    if (!sumsByDay.has(day)) this.count(line);
+    sumsByDay.set(day, (sumsByDay.get(day) ?? ZERO).plus(amount));
+  }
+
+  /** Returns each account's balance after all its entries. An account has several rows if its statements disagree. */
+  closingRows(): BankRow[] {
+    const byAccount = Map.groupBy(this.statements, ({ account, currency }) => `${account}\n${currency}`);
+    return [...byAccount.values()].flatMap(closingRowsOf);
+  }
+
+  private count(line: number): void {
+    if (++this.kept > MAX_KEPT) throw tooManyStatements(line);
+  }
+}
+
+function tooManyStatements(line: number): BankFileError {
+  return new BankFileError(line, 'the file has too many statements to check their balances; split it');
+}
+
+function closingRowsOf(statements: readonly OfxStatement[]): BankRow[] {
+  const stated = statements.filter(({ balance }) => balance !== undefined);
+  const sumCount = statements.reduce((count, { sumsByDay }) => count + sumsByDay.size + 1, 0);
+  if (stated.length * sumCount > MAX_COMPARISONS) throw tooManyStatements(stated[0]!.balance!.line);
+  // A balance from after the file's period may include entries that are not listed, so it is only the last resort.
+  const end = statements.reduce((day, { lastDay = Infinity }) => Math.max(day, lastDay), -Infinity);
+  const timely = stated.filter(({ balance }) => (balance!.day ?? end) <= end + 1);
+  const rows = new Map<string, BankRow>();
+  for (const statement of timely.length > 0 ? timely : stated) {
+    const { account, currency, balance } = statement;
+    const amount = new ExactDecimal(balance!.amount).plus(sumNotIncluded(statement, statements)).toFixed();
+    rows.set(amount, { account, currency, line: balance!.line, type: 'closing', amount });
+  }
+  return [...rows.values()];
+}
+
+/** Returns the sum of the file's entries that a statement's balance does not include. */
+function sumNotIncluded(own: OfxStatement, statements: readonly OfxStatement[]): Decimal {
+  const stated = own.balance!.day;
+  const firstDay = own.firstDay ?? [...own.sumsByDay.keys()].reduce((a, b) => Math.min(a, b), Infinity);
+  // A date from before the statement is a placeholder. The balance then applies where it stands in the file.
+  const asOf = stated !== undefined && stated >= firstDay - 1 ? stated : undefined;
+  let [sum, isBelow] = [ZERO, false];
+  for (const other of statements) {
+    for (const [day, amount] of other.sumsByDay) {
+      // The date cannot decide about a day that both statements list, so a repeated statement still fails the check.
+      const isUndecided = asOf === undefined || own.sumsByDay.has(day) || (day === asOf && other.balance?.day !== asOf);
+      if (day > (asOf ?? Infinity) || (isBelow && isUndecided)) sum = sum.plus(amount);
+    }
+    isBelow ||= other === own;
+  }
+  return sum;
 }

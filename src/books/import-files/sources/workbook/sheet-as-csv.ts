@@ -3,8 +3,7 @@ import { createWriteStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import { csvCell } from '../../../../text/csv-cell';
 import { UsageError } from '../../../../errors/command-errors';
-import { Archive, MAX_UNPACKED_BYTES, WorkbookError } from './archive';
-import { readParts, type SheetEntry } from './parts';
+import { Archive, MAX_UNPACKED_BYTES, readParts, type SheetEntry, WorkbookError } from './parts';
 import { SheetRows } from './sheet-rows';
 import { visitXml } from './xml';
 

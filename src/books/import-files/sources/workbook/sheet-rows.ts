@@ -1,5 +1,4 @@
-import { type WorkbookParts, CellText, isTrue, unescapeCellText } from './parts';
-import { WorkbookError } from './archive';
+import { CellText, isTrue, unescapeCellText, WorkbookError, type WorkbookParts } from './parts';
 import { numberText } from './number-text';
 import { type XmlVisitor } from './xml';
 

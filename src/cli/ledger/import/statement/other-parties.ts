@@ -1,6 +1,6 @@
 /** Finds the rows of a statement that seem paid, but may be further payments that look the same. */
 import { type Decimal } from 'decimal.js';
-import { PARTY_LABEL, REFERENCE_LABEL } from '../../../../books/import-files/statement/party';
+import { PARTY_LABEL, REFERENCE_LABEL } from '../../../../books/import-files/statement/statement-fields';
 import { comparableText, contentId, isAmbiguousKey } from '../../../../books/import-files/statement/statement-ids';
 import { type TransferView } from '../../../../client';
 import { midnightOf } from '../../../../text/calendar';
