@@ -1,16 +1,13 @@
 import { type LedgerClient, uuidV7 } from '../../../client';
-import { type FileCheck, type TransferAtLine } from '../../../books/import-files/file-check';
+import { type FileCheck } from '../../../books/import-files/file-check';
 import { otherReadings } from '../../../books/import-files/formats/text-encoding';
 import { missingOption } from '../../../books/import-files/needs';
 import { type ValidationErrors } from '../../../books/import-files/validation-errors';
 import { normaliseName } from '../../../ledger/commands/identifiers';
-import { existingNames, unlessDenied } from './account-lookup';
+import { existingNames, inParts, unlessDenied } from './account-lookup';
 import { scalesOfLedgers } from './ledger-scales';
+import { MAX_TRIED_ITEMS } from './known-ids';
 
-const MAX_LEDGERS = 1000;
-const LEDGER_CODE_PATTERN = /^[\w.-]{1,32}$/;
-/** Maximum number of transfers per dry run. This is well within a dry run's limits of 8,190 items and 1 MiB. */
-const MAX_DRY_RUN_TRANSFERS = 1000;
 const NOT_FOUND_RESULTS: ReadonlySet<string> = new Set([
   'debit_account_not_found',
   'credit_account_not_found',
@@ -48,71 +45,44 @@ export async function checkAccounts(
     const advice = 'correct --encoding, or open the account first if it is another or the older name is garbled';
     errors.add(accounts.get(name)!.line, `the new account ${name} is ${meant} in another code page; ${advice}`);
   }
-  const rowsWithUnknownAccounts = [
-    ...new Set([...accounts].filter(([name]) => !existing.has(name)).map(([, row]) => row)),
-  ];
-  const absentCodes = await absentLedgers(client, rowsWithUnknownAccounts, errors);
-  const rows = rowsWithUnknownAccounts.filter(
-    ({ transfer: { ledger } }) => ledger === undefined || !absentCodes.has(ledger),
+  const rows = [...new Set([...accounts].filter(([name]) => !existing.has(name)).map(([, row]) => row))];
+  // The dry run accepts unknown accounts if their ledger opens accounts automatically. The amount is irrelevant here,
+  // and has not been parsed yet.
+  const probes = rows.map(({ transfer: { debitAccount = '', creditAccount = '', ledger } }) => ({
+    id: uuidV7(),
+    amount: '1',
+    debitAccount,
+    creditAccount,
+    ...(ledger !== undefined && { ledger }),
+  }));
+  const outcomes = await inParts(
+    probes,
+    MAX_TRIED_ITEMS,
+    async (transfers) => (await client.dryRun({ transfers })).transfers,
   );
-  let isLedgerAdvised = false;
-  for (let i = 0; i < rows.length; i += MAX_DRY_RUN_TRANSFERS) {
-    const part = rows.slice(i, i + MAX_DRY_RUN_TRANSFERS);
-    // The dry run accepts unknown accounts if their ledger opens accounts automatically. The amount is irrelevant
-    // here, and has not been parsed yet.
-    const transfers = part.map(({ transfer: { debitAccount, creditAccount, ledger } }) => ({
-      id: uuidV7(),
-      amount: '1',
-      ...(ledger === undefined ? {} : { ledger }),
-      debitAccount: debitAccount ?? '',
-      creditAccount: creditAccount ?? '',
-    }));
-    const outcome = await client.dryRun({ transfers });
-    for (const [n, { result, message }] of outcome.transfers.entries()) {
-      const { line = 0, transfer } = part[n] ?? {};
-      if (!NOT_FOUND_RESULTS.has(result)) continue;
-      const name = result === 'credit_account_not_found' ? transfer?.creditAccount : transfer?.debitAccount;
-      const ledger = transfer?.ledger;
-      const problem = `${result}: ${message} (${name}${ledger === undefined ? '' : `, ${ledger}`})`;
+  const codes = outcomes.some(({ result }) => NOT_FOUND_RESULTS.has(result))
+    ? await scalesOfLedgers(client)
+    : new Map();
+  const advisedLedgers = new Set<string | undefined>();
+  for (const [i, { result, message }] of outcomes.entries()) {
+    if (!NOT_FOUND_RESULTS.has(result)) continue;
+    const [{ line }, { debitAccount, creditAccount, ledger }] = [rows[i]!, probes[i]!];
+    const isFirst = !advisedLedgers.has(ledger);
+    advisedLedgers.add(ledger);
+    const name = result === 'credit_account_not_found' ? creditAccount : debitAccount;
+    const problem = `${result}: ${message} (${name}${ledger === undefined ? '' : `, ${ledger}`})`;
+    if (ledger === undefined) {
       const choices = { '--ledger CODE': 'if the ledger opens accounts' };
-      errors.add(
-        line,
-        ledger === undefined && !isLedgerAdvised ? { problem, choices, remark: 'otherwise open it' } : problem,
-      );
-      isLedgerAdvised ||= ledger === undefined;
-      if (ledger !== undefined && result !== 'ledger_not_found') errors.hint ||= OPEN_HINT;
+      errors.add(line, isFirst ? { problem, choices, remark: 'otherwise open it' } : problem);
+    } else if (result !== 'ledger_not_found' && (codes.size === 0 || codes.has(ledger))) {
+      errors.add(line, problem);
+      errors.hint ||= OPEN_HINT;
+    } else if (isFirst) {
+      const advice = codes.has(ledger.toUpperCase())
+        ? `; if you mean ${ledger.toUpperCase()}, write it in capitals`
+        : '';
+      errors.add(line, `ledger_not_found: There is no ledger ${ledger}${advice}`);
     }
   }
   errors.throwIfAny();
-}
-
-/**
- * Returns the ledgers that don't exist. For each such ledger, records an error at the first line that mentions the
- * ledger.
- */
-async function absentLedgers(
-  client: LedgerClient<'return'>,
-  rows: readonly TransferAtLine[],
-  errors: ValidationErrors,
-): Promise<ReadonlySet<string>> {
-  const firstLineByLedger = new Map<string, number>();
-  for (const { line, transfer } of rows) {
-    const { ledger } = transfer;
-    if (ledger !== undefined && !firstLineByLedger.has(ledger) && firstLineByLedger.size < MAX_LEDGERS)
-      firstLineByLedger.set(ledger, line);
-  }
-  const codes = [...firstLineByLedger.keys()].filter((code) => LEDGER_CODE_PATTERN.test(code));
-  if (codes.length === 0) return new Set();
-  const candidates = [...new Set([...codes, ...codes.map((code) => code.toUpperCase())])];
-  // Check whether each ledger exists by opening an account in it in a dry run. Opening the account fails if the ledger
-  // does not exist.
-  const accounts = candidates.map((ledger) => ({ name: uuidV7(), ledger }));
-  const outcome = await client.dryRun({ accounts });
-  const absentCodes = new Set(candidates.filter((_, i) => outcome.accounts[i]?.result === 'ledger_not_found'));
-  for (const code of codes.filter((code) => absentCodes.has(code))) {
-    const upperCaseCode = code.toUpperCase();
-    const advice = absentCodes.has(upperCaseCode) ? '' : `; if you mean ${upperCaseCode}, write it in capitals`;
-    errors.add(firstLineByLedger.get(code) ?? 0, `ledger_not_found: There is no ledger ${code}${advice}`);
-  }
-  return absentCodes;
 }

@@ -1,4 +1,6 @@
 import { type AccountView, type BalanceView, type LedgerClient, LedgerError } from '../../../client';
+import { type AccountType } from '../../../ledger/accounting/chart';
+import { PatternList } from '../../../ledger/accounting/name-pattern';
 
 const NAMES_PER_CALL = 1000;
 const CONCURRENT_LOOKUPS = 100;
@@ -9,22 +11,33 @@ export async function balancesOf(
   client: LedgerClient<'return'>,
   names: readonly string[],
 ): Promise<Map<string, BalanceView>> {
-  const byName = new Map<string, BalanceView>();
-  for (let i = 0; i < names.length; i += NAMES_PER_CALL) {
-    const { balances } = await client.balances(names.slice(i, i + NAMES_PER_CALL));
-    for (const [n, balance] of balances.entries()) byName.set(names[i + n]!, balance);
-  }
-  return byName;
+  const balances = await inParts(names, NAMES_PER_CALL, async (part) => (await client.balances(part)).balances);
+  return new Map(balances.map((balance, i) => [names[i]!, balance]));
 }
 
-export async function existingNames(
+export async function existingNames(client: LedgerClient<'return'>, names: readonly string[]): Promise<Set<string>> {
+  return new Set((await inParts(names, NAMES_PER_CALL, (part) => client.accountHandles(part))).map(({ name }) => name));
+}
+
+/** Returns an account's type, which is `outside` if the chart lacks it, and undefined if the ledger has no chart. */
+export type TypeLookup = (account: string) => AccountType | 'outside' | undefined;
+
+/** Returns undefined if the caller may not read the chart, or with `account`, that account's entry in it. */
+export async function readChart(
   client: LedgerClient<'return'>,
-  names: readonly string[],
-): Promise<ReadonlySet<string>> {
-  const found = new Set<string>();
-  for (let i = 0; i < names.length; i += NAMES_PER_CALL)
-    for (const { name } of await client.accountHandles(names.slice(i, i + NAMES_PER_CALL))) found.add(name);
-  return found;
+  ledger: string,
+  account?: string,
+): Promise<TypeLookup | undefined> {
+  try {
+    const { accounts: entries } = await client.accounting.chart(ledger, account === undefined ? {} : { account });
+    const patterns = new PatternList(entries.map(({ pattern }) => pattern));
+    return (name) =>
+      entries[patterns.indexOf(name.normalize('NFC'))]?.type ?? (entries.length > 0 ? 'outside' : undefined);
+  } catch (error) {
+    if (error instanceof LedgerError && error.code === 'PERMISSION_DENIED') return undefined;
+    if (error instanceof LedgerError && error.code === 'NOT_FOUND') return () => undefined;
+    throw error;
+  }
 }
 
 /** Returns the accounts that exist and may be read. */
@@ -51,13 +64,21 @@ export function unlessDenied<T>(response: Promise<T>): Promise<T | undefined> {
   return ifReadable(response, ['INVALID_ARGUMENT']);
 }
 
-/** Calls the ledger for each item, with a limited number of calls in flight. */
-export async function inGroups<Item, Result>(
+/** Makes one call for each part of a list, one after the other, and joins the answers. */
+export async function inParts<Item, Result>(
+  items: readonly Item[],
+  size: number,
+  call: (part: Item[]) => Promise<readonly Result[]>,
+): Promise<Result[]> {
+  const results: Result[] = [];
+  for (let i = 0; i < items.length; i += size) results.push(...(await call(items.slice(i, i + size))));
+  return results;
+}
+
+/** Makes a call for each item, with a limited number in flight. */
+export function inGroups<Item, Result>(
   items: readonly Item[],
   call: (item: Item) => Promise<Result>,
 ): Promise<Result[]> {
-  const results: Result[] = [];
-  for (let i = 0; i < items.length; i += CONCURRENT_LOOKUPS)
-    results.push(...(await Promise.all(items.slice(i, i + CONCURRENT_LOOKUPS).map(call))));
-  return results;
+  return inParts(items, CONCURRENT_LOOKUPS, (part) => Promise.all(part.map(call)));
 }

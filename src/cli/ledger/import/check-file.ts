@@ -13,7 +13,8 @@ import { heldBalances } from './statement/opening-balance';
 import { CheckedStatement } from './statement/statement-import';
 import { VerbatimRows } from './verbatim-rows';
 import { UsageError } from '../terminal';
-import { withForcedRows } from './forced-rows';
+import { changingRows } from './row-sender';
+import { type ImportRow } from '../../../books/import-files/import-row';
 
 /** The options that were applied when the entries of a journal were paired. */
 const JOURNAL_OPTIONS = ['credits', 'direction', 'status', 'unused', 'minor-units', 'copies', 'clearing-account'];
@@ -50,7 +51,6 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
     passes,
     skipped,
     accounts: check.allAccounts,
-    throwIfInvalid: () => errors.throwIfAny(),
     // A resumed import checks again, because the ledger and the rest of the input may have changed.
     prepare: async (client) => {
       if (!options.controls) await requireLedger(client, check);
@@ -60,7 +60,7 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
       await requireNoConflicts(client, file, session.terminal.signal);
     },
     wrapSink: (client, sink) => {
-      const verbatim = new VerbatimRows(client, options.force ? withForcedRows(sink) : sink);
+      const verbatim = new VerbatimRows(client, options.force ? changingRows(sink, forced) : sink);
       return options.bookLate ? new LateBookings(client, verbatim) : verbatim;
     },
     report: () => Promise.resolve({ notes, ...(isMapped && { columns: check.columnUses }) }),
@@ -70,4 +70,11 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
 
 export function rejectBookLate({ bookLate }: ImportOptions): void {
   if (bookLate) throw new UsageError('import --book-late: the file must have journal entries, or be a statement');
+}
+
+/** No limit refuses a post, a void or a balancing transfer, and force would change how much they move. */
+function forced(row: ImportRow): ImportRow {
+  const { transfer } = row;
+  if (!transfer || transfer.kind === 'post' || transfer.kind === 'void' || transfer.balancing) return row;
+  return { ...row, transfer: { force: true, ...transfer } };
 }

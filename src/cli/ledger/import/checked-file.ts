@@ -38,8 +38,6 @@ export interface CheckedFile {
   readonly turn?: TurnScope;
   /** What `prepare` has decided, and needs again if the import is resumed. */
   readonly decisions?: Decisions;
-  /** Throws Refused if the checks that need no cluster have found errors. */
-  throwIfInvalid(): void;
   /** Runs the checks that need the cluster. Throws Refused if the file contains errors. */
   prepare(client: LedgerClient<'return'>, earlier?: Decisions): Promise<void>;
   /**

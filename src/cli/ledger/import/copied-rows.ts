@@ -5,11 +5,11 @@ import { isExpiry } from '../../../books/import-files/sources/export-reader';
 import { parseExact } from '../../../books/import-files/statement/exact';
 import { SINGLE_REFUNDS_VERSION } from '../../../ledger/commands/versions';
 import { CommandRefusedError } from '../terminal';
-import { unlessDenied } from './account-lookup';
+import { inParts, unlessDenied } from './account-lookup';
 import { type ImportOptions } from './import-options';
 import { type RowUnit } from './input-chunks';
 import { lookUp } from './known-ids';
-import { type RowResult, type RowSink } from './row-sender';
+import { type RowResult, type RowSink, withRows } from './row-sender';
 
 const UPDATES_PER_CALL = 1000;
 
@@ -49,7 +49,7 @@ export class CopiedRows implements RowSink {
       if (!transfer || !isAffected || transfer.kind === 'post' || transfer.kind === 'void') return row;
       return { ...row, transfer: { ...transfer, wholeTransaction: true } };
     };
-    return units.map((unit) => ({ ...unit, rows: unit.rows.map(mark) }));
+    return withRows(units, mark);
   }
 
   /** No limit refuses a post or a void. A post needs force only if an earlier import's hold has expired here. */
@@ -65,7 +65,7 @@ export class CopiedRows implements RowSink {
       if (!transfer || transfer.kind === 'void' || (transfer.kind === 'post' && !latePosts.has(row))) return row;
       return { ...row, transfer: { ...transfer, force: true } };
     };
-    return units.map((unit) => ({ ...unit, rows: unit.rows.map(force) }));
+    return withRows(units, force);
   }
 
   /** A post or reversal inherits labels, including those that its original got only afterwards in the source. */
@@ -93,16 +93,10 @@ export class CopiedRows implements RowSink {
     const changes = accounts.flatMap(({ name, ledger }) =>
       codes.has(ledger) ? { account: name, maxBalance: null } : [],
     );
-    for (let i = 0; i < changes.length; i += UPDATES_PER_CALL) {
-      for (const [n, { result, message }] of (
-        await this.client.updateAccounts(changes.slice(i, i + UPDATES_PER_CALL))
-      ).entries())
-        if (result !== 'ok')
-          throw new CommandRefusedError(
-            result,
-            `the maximum of ${changes[i + n]?.account} could not be removed: ${message}`,
-          );
-    }
+    const outcomes = await inParts(changes, UPDATES_PER_CALL, (part) => this.client.updateAccounts(part));
+    for (const [i, { result, message }] of outcomes.entries())
+      if (result !== 'ok')
+        throw new CommandRefusedError(result, `the maximum of ${changes[i]?.account} could not be removed: ${message}`);
   }
 
   /**

@@ -89,7 +89,6 @@ export async function checkedExport(
   return {
     passes,
     skipped,
-    throwIfInvalid: () => errors.throwIfAny(),
     prepare: async (client) => {
       const wrap = (sink: RowSink): RowSink => new CopiedRows(client, sink, { ...options, dryRun: true });
       if (need && !options.yes && !options.dryRun) {

@@ -11,14 +11,13 @@ import { ValidationErrors } from '../../../books/import-files/validation-errors'
 import { type LedgerClient, whyUnsendable } from '../../../client';
 import { CommandRefusedError, UsageError } from '../terminal';
 import { checkWithDryRun, LIMIT_RESULT } from './dry-run';
-import { isDryRunUnavailable, knownIds, lookUp } from './known-ids';
+import { isDryRunUnavailable, knownIds, lookUp, MAX_TRIED_ITEMS } from './known-ids';
 import { type ImportOptions } from './import-options';
 import { answerAt } from './overlap-answers';
 import { type RowResult, type RowSink } from './row-sender';
 
 /** The earlier file may have been longer. */
 const LINES_AFTER_END = 200;
-const LINES_PER_STEP = 1000;
 const MAX_VACATED_LINES = 200_000;
 
 export const SHIFTED_ADVICE =
@@ -128,7 +127,7 @@ async function vacatedLines(
   const vacated = new Map<string, number>();
   for (let line = 1; sample && line < hasRow.length;) {
     const lineById = new Map<string, number>();
-    for (; line < hasRow.length && lineById.size < LINES_PER_STEP; line++)
+    for (; line < hasRow.length && lineById.size < MAX_TRIED_ITEMS; line++)
       if (hasRow[line] === 0) lineById.set(lineId(namespace, line), line);
     const probes = [...lineById.keys()].map((id) => ({ ...sample, id }));
     const known = await knownIds(client, probes).catch((error: unknown) => {

@@ -26,7 +26,7 @@ import { rejectGaps, withAllNeeds } from './needed-options';
 import { saveProfile } from './profile-files';
 import { RefusedRows } from './refused-rows';
 import { type ReaderOptions } from '../../../books/import-files/row-reader';
-import { RowSender } from './row-sender';
+import { changingRows, RowSender } from './row-sender';
 import { withInput } from '../../../books/import-files/sources/opened-input';
 import { type WrittenSheet } from '../../../books/import-files/sources/workbook/sheet-as-csv';
 import { isUsedIdList } from '../../../books/import-files/sources/used-ids';
@@ -194,14 +194,7 @@ async function checkInput(
 function omittingDescriptions(checked: CheckedFile): CheckedFile {
   const [wrapSink, report] = [checked.wrapSink.bind(checked), checked.report.bind(checked)];
   return Object.assign(checked, {
-    wrapSink: (client, next) =>
-      wrapSink(client, {
-        submit: (units, isWholeInput) =>
-          next.submit(
-            units.map((unit) => ({ ...unit, rows: unit.rows.map(withoutDescription) })),
-            isWholeInput,
-          ),
-      }),
+    wrapSink: (client, next) => wrapSink(client, changingRows(next, withoutDescription)),
     report: async (client, isDone) => {
       const { columns, ...rest } = await report(client, isDone);
       return { ...rest, ...(columns && { columns: columns.map(withoutDescriptionUses) }) };

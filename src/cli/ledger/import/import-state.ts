@@ -1,36 +1,42 @@
 import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
-import { type InputPosition } from './input-chunks';
+import { z } from 'zod';
 import { UsageError } from '../terminal';
 
 const FORMAT_VERSION = 1;
 
+const count = z.number().nonnegative();
+
 /** What the comparison with the ledger has decided, and cannot find out again once some of its rows are booked. */
-export interface Decisions {
+const DECISIONS_SCHEMA = z.object({
   /** The new ids of the further payments that are identical to imported ones, by their derived ids. */
-  readonly newIds: Readonly<Record<string, string>>;
+  newIds: z.record(z.string(), z.string()),
   /** If `--overlap take` had no lines, the timestamp of the latest transfer that the rows were compared with. */
-  readonly takenUpTo?: number | undefined;
+  takenUpTo: count.optional(),
   /** The `FinalTurnover` of a journal, or of a statement with one answer for all rows. Empty if it was not known. */
-  readonly finalTurnover?: string | undefined;
-}
+  finalTurnover: z.stringFormat('amount', /^(?:\d+(?:\.\d+)?)?$/).optional(),
+});
 
 /** Saved progress of an import: everything a later run needs to resume it and to verify that it is the same import. */
-export interface ImportProgress {
-  readonly clusterId: string;
+const STATE_SCHEMA = z.object({
+  format: z.literal(FORMAT_VERSION),
+  clusterId: z.string(),
   /** The serialized parsing options. Different options could produce different transfers under the same ids. */
-  readonly reading: string;
+  reading: z.string(),
   /** Position in the input. All rows before it have a result. */
-  readonly place: InputPosition;
+  place: z.object({ bytes: count, line: count, sha256: z.string() }),
   /** Number of rows for each result. */
-  readonly results: Readonly<Record<string, number>>;
+  results: z.record(z.string(), count),
   /** Number of rows whose result was replayed from an earlier request. */
-  readonly repeats: number;
+  repeats: count,
   /** Length in bytes that the file of refused rows had when the import reached `place`. */
-  readonly refusedBytes: number;
+  refusedBytes: count,
   /** The CRC-32 of those bytes. State files of 0.7.0 and earlier lack it. */
-  readonly refusedCrc?: number;
-  readonly decisions?: Decisions | undefined;
-}
+  refusedCrc: count.optional(),
+  decisions: DECISIONS_SCHEMA.optional(),
+});
+
+export type Decisions = z.infer<typeof DECISIONS_SCHEMA>;
+export type ImportProgress = Omit<z.infer<typeof STATE_SCHEMA>, 'format'>;
 
 /**
  * The state file of an import, stored next to the input. Losing this file only costs time, because each row has an id
@@ -45,18 +51,13 @@ export class ImportState {
 
   /** Throws a UsageError if the file is not a valid state file. */
   read(): ImportProgress {
-    const invalidStateError = new UsageError(
-      `import: ${this.path} is not a valid import state file; remove it to start over`,
-    );
-    let value: unknown;
     try {
-      value = JSON.parse(readFileSync(this.path, 'utf8'));
-    } catch {
-      throw invalidStateError;
+      const { format: _format, ...progress } = STATE_SCHEMA.parse(JSON.parse(readFileSync(this.path, 'utf8')));
+      return progress;
+    } catch (error) {
+      if (!(error instanceof SyntaxError || error instanceof z.ZodError)) throw error;
+      throw new UsageError(`import: ${this.path} is not a valid import state file; remove it to start over`);
     }
-    if (!isStateFile(value)) throw invalidStateError;
-    const { format: _format, ...progress } = value;
-    return progress;
   }
 
   /** Replaces the file atomically, so that a reader sees either the old or the new state. */
@@ -68,22 +69,4 @@ export class ImportState {
   remove(): void {
     rmSync(this.path, { force: true });
   }
-}
-
-function isStateFile(value: unknown): value is ImportProgress & { readonly format: number } {
-  if (!isObject(value) || value['format'] !== FORMAT_VERSION) return false;
-  const { clusterId, reading, place, results, repeats, refusedBytes, decisions = { newIds: {} } } = value;
-  if (!isObject(place) || !isObject(results) || !isObject(decisions)) return false;
-  const { newIds, takenUpTo = 0, finalTurnover = '' } = decisions;
-  if (!isObject(newIds) || typeof finalTurnover !== 'string' || !/^(?:\d+(?:\.\d+)?)?$/.test(finalTurnover))
-    return false;
-  const counts = [place['bytes'], place['line'], repeats, refusedBytes, takenUpTo, ...Object.values(results)];
-  return (
-    [clusterId, reading, place['sha256'], ...Object.values(newIds)].every((text) => typeof text === 'string') &&
-    counts.every((count) => typeof count === 'number' && count >= 0)
-  );
-}
-
-function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null;
 }

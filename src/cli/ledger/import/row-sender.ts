@@ -16,7 +16,7 @@ import { type RowUnit } from './input-chunks';
 import { PackableRows } from './packable-rows';
 import { type Call, PartitionOrder } from './partition-order';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../../../books/import-files/import-row';
-import { canonicalId, labelBytes, transferBytes } from './known-ids';
+import { canonicalId } from './known-ids';
 
 /** The outcome of one row. */
 export interface RowResult {
@@ -37,6 +37,15 @@ const ZONE_BYTES = 1536;
 export interface RowSink {
   /** Returns the results in row order. `isWholeInput` is true if these are all the rows of the import. */
   submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]>;
+}
+
+export function withRows(units: readonly RowUnit[], change: (row: ImportRow) => ImportRow): RowUnit[] {
+  return units.map((unit) => ({ ...unit, rows: unit.rows.map(change) }));
+}
+
+/** Returns a sink that changes each row on its way to `next`. */
+export function changingRows(next: RowSink, change: (row: ImportRow) => ImportRow): RowSink {
+  return { submit: (units, isWholeInput) => next.submit(withRows(units, change), isWholeInput) };
 }
 
 /** Sends rows in order: a call is not sent until the previous one has a response. */
@@ -194,6 +203,15 @@ export function rowBytes(row: ImportRow): number {
   const bytes = textBytes + ROW_OVERHEAD_BYTES + ZONE_BYTES * (row.account?.spendingLimits?.length ?? 0);
   // A lock takes a change of its own.
   return row.controls?.lock ? 2 * bytes : bytes;
+}
+
+/** Estimates the size of a transfer in a request. */
+function transferBytes({ id, debitAccount = '', creditAccount = '', metadata, labels }: NamedTransfer): number {
+  return id.length + debitAccount.length + creditAccount.length + (metadata?.length ?? 0) + labelBytes(labels) + 60;
+}
+
+function labelBytes(labels: NamedTransfer['labels']): number {
+  return labels ? Buffer.byteLength(JSON.stringify(labels)) : 0;
 }
 
 /** Splits units into parts that each fit in one call. The id of a transaction must not appear twice in a call. */

@@ -1,8 +1,7 @@
 /** Adds the name of the account to `account_not_in_chart`. A profile can supply names that the row does not show. */
 import { type ImportRow, transfersOf } from '../../../books/import-files/import-row';
 import { type LedgerClient } from '../../../client';
-import { PatternList } from '../../../ledger/accounting/name-pattern';
-import { existingNames, ifReadable } from './account-lookup';
+import { existingNames, ifReadable, readChart, type TypeLookup } from './account-lookup';
 import { type RowResult, type RowSink } from './row-sender';
 
 export function withUnchartedAccounts(client: LedgerClient<'return'>, next: RowSink): RowSink {
@@ -12,13 +11,15 @@ export function withUnchartedAccounts(client: LedgerClient<'return'>, next: RowS
       const results = await next.submit(units, isWholeInput);
       const rows = results.filter(isUncharted).map(({ row }) => row);
       if (rows.length === 0) return results;
-      const charts = new Map<string, PatternList | undefined>();
-      for (const ledger of new Set(rows.map(ledgerOf))) charts.set(ledger, await patternsOf(client, ledger));
+      const charts = new Map<string, TypeLookup | undefined>();
+      for (const ledger of new Set(rows.map(ledgerOf))) if (ledger) charts.set(ledger, await readChart(client, ledger));
       const existing = await ifReadable(existingNames(client, [...new Set(rows.flatMap(namesOf))]));
       return results.map((one) => {
         if (!isUncharted(one)) return one;
         const chart = charts.get(ledgerOf(one.row));
-        const names = namesOf(one.row).filter((name) => !existing?.has(name) && (chart?.indexOf(name) ?? -1) < 0);
+        const names = namesOf(one.row).filter(
+          (name) => !existing?.has(name) && (chart?.(name) ?? 'outside') === 'outside',
+        );
         if (names.length === 0) return one;
         // A caller that may not read the chart or the accounts still learns which names are in question.
         return {
@@ -37,9 +38,4 @@ function ledgerOf({ account, transfer }: ImportRow): string {
 function namesOf(row: ImportRow): string[] {
   const names = transfersOf(row).flatMap(({ debitAccount, creditAccount }) => [debitAccount, creditAccount]);
   return [...new Set([row.account?.name, ...names].flatMap((name) => name?.normalize('NFC') ?? []))];
-}
-
-async function patternsOf(client: LedgerClient<'return'>, ledger: string): Promise<PatternList | undefined> {
-  const chart = ledger === '' ? undefined : await ifReadable(client.accounting.chart(ledger));
-  return chart && new PatternList(chart.accounts.map(({ pattern }) => pattern));
 }

@@ -7,7 +7,7 @@ import { type LedgerClient } from '../../../client';
 import { type ImportRow, type NamedTransfer } from '../../../books/import-files/import-row';
 import { type RowUnit } from './input-chunks';
 import { knownIds, lookUp } from './known-ids';
-import { type RowResult, type RowSink } from './row-sender';
+import { type RowResult, type RowSink, withRows } from './row-sender';
 
 export class VerbatimRows implements RowSink {
   constructor(
@@ -25,10 +25,7 @@ export class VerbatimRows implements RowSink {
     const references = [...new Set(rows.flatMap(({ verbatim }) => verbatim?.pendingId ?? verbatim?.reverses ?? []))];
     for (const [i, view] of (await lookUp(this.client, references)).entries())
       if (view) existingIds.add(references[i] ?? '');
-    const unitsWithKnownIds = units.map((unit) => ({
-      ...unit,
-      rows: unit.rows.map((row) => withKnownIds(row, existingIds)),
-    }));
+    const unitsWithKnownIds = withRows(units, (row) => withKnownIds(row, existingIds));
     return this.nextSink.submit(await this.withKnownTransactionIds(unitsWithKnownIds), isWholeInput);
   }
 

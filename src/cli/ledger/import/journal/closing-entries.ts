@@ -1,7 +1,6 @@
 /** Stops a journal at a closing entry of the old program, which would make the profit of its year zero. */
 import { type LedgerClient } from '../../../../client';
 import { MAX_SCALE } from '../../../../ledger/commands/amounts';
-import { PatternList } from '../../../../ledger/accounting/name-pattern';
 import { parseMinorUnits } from '../../../../projection/history/number-parsing';
 import { CLOSE_CAUSES } from '../../../../proto/close-causes';
 import {
@@ -11,7 +10,7 @@ import {
   type ProfitType,
 } from '../../../../service/accounting/closing-rule';
 import { CommandRefusedError } from '../../terminal';
-import { balancesOf, ifReadable } from '../account-lookup';
+import { balancesOf, ifReadable, readChart } from '../account-lookup';
 import { type RowResult, type RowSink } from '../row-sender';
 
 interface PlannedProfit {
@@ -65,9 +64,7 @@ export class ClosingEntries {
   }
 
   private async load(code: string): Promise<PlannedProfit> {
-    const entries = (await ifReadable(this.client.accounting.chart(code)))?.accounts ?? [];
-    const patterns = new PatternList(entries.map(({ pattern }) => pattern));
-    const typeOf = (account: string): string | undefined => entries[patterns.indexOf(account.normalize('NFC'))]?.type;
+    const typeOf = (await readChart(this.client, code)) ?? (() => undefined);
     const planned: PlannedProfit = { typeOf, postings: { income: new Map(), expense: new Map() }, flows: new Map() };
     this.ledgers.set(code, planned);
     return planned;

@@ -23,7 +23,7 @@ const PLACES_OF_ROWS: readonly ((time: number) => string | number)[] = [
 export interface BookedTransaction extends Readonly<Effect> {
   readonly id: string;
   /** The transaction of the file that has its id. */
-  readonly index: number | undefined;
+  readonly index?: number | undefined;
   /** The time and day of its first transfer. One that was booked late has those of the source. */
   readonly time: number;
   readonly day: number;
@@ -32,17 +32,17 @@ export interface BookedTransaction extends Readonly<Effect> {
   /** Whether an import of these books made it, an import of another journal with these accounts, or anything else. */
   readonly origin: 'books' | 'journal' | 'other';
   /** Whether it was imported together with a transaction that the file has. */
-  readonly wasSentWithFile: boolean;
+  readonly wasSentWithFile?: boolean;
   /** When the ledger got it. */
   readonly timestamp?: number;
   /** Whether it may come from a journal without ids. */
-  readonly isNumbered: boolean;
+  readonly isNumbered?: boolean;
   /** An import through a clearing account reads signed amounts the other way round. */
-  readonly mayBeMirrored: boolean;
+  readonly mayBeMirrored?: boolean;
   /** The ids of the reversals that undo all of it. */
   readonly reversals: readonly string[];
   /** The first day of its ledger that is not closed. */
-  readonly openDay: number;
+  readonly openDay?: number;
   /** For a statement: the transfer's description and transaction, and whether the statement of its other account made it. */
   readonly text?: string;
   readonly transaction?: string;
@@ -160,7 +160,7 @@ class Matching {
 
   /** Without ids, the position in a day means nothing, because an insertion shifts it. */
   private isSame(index: number, one: BookedTransaction): boolean {
-    const hasItsId = one.index === index || (!this.file.hasIds && one.origin === 'books' && one.isNumbered);
+    const hasItsId = one.index === index || (!this.file.hasIds && one.origin === 'books' && !!one.isNumbered);
     return hasItsId && one.daily === this.file.at(index).daily;
   }
 
@@ -246,7 +246,7 @@ class Matching {
 
   private compareById(index: number, one: BookedTransaction): void {
     const { day, sums } = this.file.at(index);
-    const isLate = day < one.openDay && day < one.day && this.isOpen(index);
+    const isLate = day < (one.openDay ?? 0) && day < one.day && this.isOpen(index);
     const finding = sums !== one.sums ? 'changed' : isLate ? 'late' : 'moved';
     this.ofRows.set(index, { finding, index, booked: one });
     this.unclaimed.delete(one);
@@ -381,7 +381,7 @@ class Matching {
   }
 
   /** Whether the file is a new export of one month, and the earlier export had this transaction. */
-  private isOfRepeatedMonth({ day, wasSentWithFile }: BookedTransaction): boolean {
+  private isOfRepeatedMonth({ day, wasSentWithFile = false }: BookedTransaction): boolean {
     const monthOf = (one: number): string => dateText(one * DAY_MICROS).slice(0, 7);
     return wasSentWithFile && [this.file.firstDay, this.file.lastDay].every((end) => monthOf(end) === monthOf(day));
   }

@@ -5,10 +5,8 @@
 import { type Decimal } from 'decimal.js';
 import { ZERO } from '../../../../books/import-files/statement/exact';
 import { type BalanceView, type LedgerClient } from '../../../../client';
-import { type AccountType } from '../../../../ledger/accounting/chart';
-import { PatternList } from '../../../../ledger/accounting/name-pattern';
 import { type Calendar } from '../../../../text/calendar';
-import { ifReadable, inGroups } from '../account-lookup';
+import { ifReadable, inGroups, readChart } from '../account-lookup';
 import { lateTransfers } from './late-entries';
 
 /** Each of these accounts takes a query of the history for each month that is tried. */
@@ -54,9 +52,8 @@ export async function* fiscalYearReadings(
   const { planned, changes, calendar, lastTime } = books;
   const [ledger, otherLedger] = books.ledgers;
   if (ledger === undefined || otherLedger !== undefined || !Number.isFinite(lastTime)) return;
-  const entries = (await ifReadable(client.accounting.chart(ledger)))?.accounts ?? [];
-  const patterns = new PatternList(entries.map(({ pattern }) => pattern));
-  const typeOf = (name: string): AccountType | undefined => entries[patterns.indexOf(name.normalize('NFC'))]?.type;
+  const typeOf = await readChart(client, ledger);
+  if (!typeOf) return;
   const retained =
     differing.find((name) => RETAINED_PATTERN.test(name)) ?? differing.find((name) => typeOf(name) === 'equity');
   const names = [...planned.keys()].filter(

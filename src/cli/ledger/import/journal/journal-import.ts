@@ -69,10 +69,6 @@ class CheckedJournal implements CheckedFile {
     this.skipped = paired.fates.of('zero');
   }
 
-  throwIfInvalid(): void {
-    this.transfers.throwIfInvalid();
-  }
-
   async prepare(client: LedgerClient<'return'>, earlier?: Decisions): Promise<void> {
     const { passes, paired, context } = this;
     const { overlap, trialBalance: path, dryRun, rowByRow, resume: isResumed } = context.options;

@@ -18,13 +18,12 @@ import { type Answers, Plan, type Step } from '../journal/plan';
 import { inGroups } from '../account-lookup';
 import { lookUp, reversalsInForce } from '../known-ids';
 import { answerAt } from '../overlap-answers';
-import { otherAccount, provenSideOf } from './account-sides';
+import { otherAccount, provenSideOf, swapped } from './account-sides';
 import { addedRow, manualOpening, type OpeningChange, openingChange } from './opening-balance';
 import { equalPayments } from './other-parties';
 import { type Account, MAX_COMPARED, netOf, type StatementRow } from './statement-rows';
 
 const MARGIN = MAX_SHIFT_DAYS * DAY_MICROS;
-const OF_JOURNALS = { wasSentWithFile: false, isNumbered: false, mayBeMirrored: false, openDay: 0 };
 
 /** A transfer of the account. Its amount has the sign of the statement, and its time is local. */
 export interface BookedPayment extends BookedTransaction {
@@ -39,7 +38,7 @@ export class AccountBooks {
   difference: Decimal | undefined;
   /** The transfers on and near the days of the file. Undefined if they are too many or cannot be read. */
   history: TransferView[] | undefined;
-  /** The rows that reverse the reversals of imported rows on their own dates, so that every past balance is right again. */
+  /** The rows that book reversed rows again. */
   readonly restored: ImportRow[] = [];
   private readonly name: string;
   private readonly file = new FileTransactions(true);
@@ -168,18 +167,9 @@ export class AccountBooks {
       if (reversals.length > 0)
         this.undone.push({ ...this.paymentOf(view), index, reversals: reversals.map(({ id }) => id) });
       for (const reversal of answerAt(options.overlap, line) === 'skip' ? [] : reversals) {
-        const {
-          id: reverses,
-          debitAccount: creditAccount,
-          creditAccount: debitAccount,
-          amountMoved: amount,
-        } = reversal;
-        const [id, effectiveTime] = [
-          hashedId(JSON.stringify(['restored', reverses])),
-          reversal.effectiveTime || reversal.timestamp,
-        ];
-        this.restored.push(addedRow(line, { id, reverses, debitAccount, creditAccount, amount, effectiveTime }));
-        this.adjust(this.paymentOf(reversal).amount.negated(), this.paymentOf(reversal).time);
+        this.restored.push(restoringRow(reversal, line));
+        const { amount, time } = this.paymentOf(reversal);
+        this.adjust(amount.negated(), time);
       }
     }
   }
@@ -324,29 +314,12 @@ export class AccountBooks {
   }
 
   private paymentOf(view: TransferView): BookedPayment {
-    const { id, creditAccount, amountMoved, timestamp, transaction } = view;
+    const { id, creditAccount, amountMoved, timestamp, transaction, metadata } = view;
     const amount = ZERO.plus(amountMoved || 0).times(this.account.sign * (creditAccount === this.name ? 1 : -1));
     const time = this.timeOf(view);
     const day = Math.floor(time / DAY_MICROS);
-    const facts = {
-      id,
-      view,
-      amount,
-      time,
-      day,
-      otherDay: day,
-      timestamp,
-      transaction,
-      text: view.metadata.toString('utf8'),
-    };
-    return {
-      ...facts,
-      ...OF_JOURNALS,
-      ...this.effectOf(amount, time),
-      index: undefined,
-      origin: 'other',
-      reversals: [],
-    };
+    const facts = { id, view, amount, time, day, otherDay: day, timestamp, transaction, text: metadata.toString() };
+    return { ...facts, ...this.effectOf(amount, time), origin: 'other', reversals: [] };
   }
 
   private timeOf(view: TransferView): number {
@@ -376,6 +349,19 @@ export class AccountBooks {
       : ' (--opening-balance none accepts that)';
     return `${this.name} would hold ${formatDecimal(closing.minus(difference!))}, but the statement closes at ${formatDecimal(closing)}; a row is wrong, or an earlier statement or the opening balance is missing${advice}`;
   }
+}
+
+/** Returns a row that reverses a reversal on its own date, so that every past balance is right again. */
+function restoringRow(reversal: TransferView, line: number): ImportRow {
+  const { id: reverses, debitAccount, creditAccount, amountMoved: amount, effectiveTime, timestamp } = reversal;
+  const transfer = {
+    id: hashedId(JSON.stringify(['restored', reverses])),
+    reverses,
+    debitAccount,
+    creditAccount,
+    amount,
+  };
+  return addedRow(line, swapped({ ...transfer, effectiveTime: effectiveTime || timestamp }));
 }
 
 /** Whether the finding is about a row that seems paid, but may be a further payment. */

@@ -1,7 +1,6 @@
 /** Decides on which side each account of a statement books money that comes in, and converts rows and balances. */
-import { type BalanceView, type LedgerClient, LedgerError, type TransferView } from '../../../../client';
+import { type BalanceView, type LedgerClient, type TransferView } from '../../../../client';
 import { type AccountType, MONEY_IN_LABEL } from '../../../../ledger/accounting/chart';
-import { PatternList } from '../../../../ledger/accounting/name-pattern';
 import { type ImportRow, type NamedTransfer } from '../../../../books/import-files/import-row';
 import { missingOption } from '../../../../books/import-files/needs';
 import { ExactDecimal } from '../../../../books/import-files/statement/exact';
@@ -15,7 +14,7 @@ import {
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
 import { openingId } from '../../../../books/import-files/statement/statement-ids';
 import { CommandRefusedError, UsageError } from '../../terminal';
-import { balancesOf, ifReadable, inGroups } from '../account-lookup';
+import { balancesOf, ifReadable, inGroups, readChart, type TypeLookup } from '../account-lookup';
 import { lookUp } from '../known-ids';
 
 interface UnrecordedSide {
@@ -26,9 +25,6 @@ interface UnrecordedSide {
   /** Whether it is what an account without a label uses. The label then keeps a later chart from making it an asset. */
   readonly isDefault: boolean;
 }
-
-/** Returns undefined if the ledger has no chart. */
-type TypeLookup = (account: string) => AccountType | 'outside' | undefined;
 
 export function hasTransfers(balance: BalanceView | undefined): balance is BalanceView {
   return balance !== undefined && /[1-9]/.test(balance.debitsPosted + balance.creditsPosted);
@@ -142,9 +138,9 @@ export class AccountSides {
     isNew: boolean,
   ): Promise<AccountType | undefined> {
     const isLedgerKnown = /^[\w.-]{1,32}$/.test(ledger);
-    if (isLedgerKnown && !this.charts.has(ledger)) this.charts.set(ledger, await readChart(client, ledger, {}));
-    const lookUpType = isLedgerKnown && (this.charts.get(ledger) ?? (await readChart(client, ledger, { account })));
-    const type = lookUpType ? lookUpType(account.normalize('NFC')) : 'unreadable';
+    if (isLedgerKnown && !this.charts.has(ledger)) this.charts.set(ledger, await readChart(client, ledger));
+    const lookUpType = isLedgerKnown && (this.charts.get(ledger) ?? (await readChart(client, ledger, account)));
+    const type = lookUpType ? lookUpType(account) : 'unreadable';
     if (type === 'outside' && !isNew) return undefined;
     if (type !== 'outside' && type !== 'unreadable') return type;
     const cause = type === 'outside' ? `${account} is not in the chart` : 'you may not read the chart';
@@ -173,24 +169,7 @@ async function recordSide(
   );
 }
 
-/** Returns undefined if the caller may not read the chart, or the account's entry in it. */
-async function readChart(
-  client: LedgerClient<'return'>,
-  ledger: string,
-  options: { account?: string },
-): Promise<TypeLookup | undefined> {
-  try {
-    const { accounts: entries } = await client.accounting.chart(ledger, options);
-    const patterns = new PatternList(entries.map(({ pattern }) => pattern));
-    return (name) => entries[patterns.indexOf(name)]?.type ?? (entries.length > 0 ? 'outside' : undefined);
-  } catch (error) {
-    if (error instanceof LedgerError && error.code === 'PERMISSION_DENIED') return undefined;
-    if (error instanceof LedgerError && error.code === 'NOT_FOUND') return () => undefined;
-    throw error;
-  }
-}
-
-function swapped(transfer: NamedTransfer): NamedTransfer {
+export function swapped(transfer: NamedTransfer): NamedTransfer {
   return { ...transfer, debitAccount: transfer.creditAccount ?? '', creditAccount: transfer.debitAccount ?? '' };
 }
 

@@ -104,10 +104,6 @@ export class CheckedStatement implements CheckedFile {
     this.rows = new StatementRows(this.sides, this.passes.calendar, isAnsweredSkip);
   }
 
-  throwIfInvalid(): void {
-    this.scanned.errors.throwIfAny();
-  }
-
   async prepare(client: LedgerClient<'return'>, earlier?: Decisions): Promise<void> {
     const { rows, books } = this;
     const { options } = this.context;

@@ -176,6 +176,8 @@ async function stateOfConflict(client: LedgerClient<'return'>, row: ImportRow): 
   const isSame = (one: NamedTransfer, view: TransferView | undefined): boolean =>
     view?.result === 'ok' &&
     view.kind === (one.kind ?? 'plain') &&
+    // Without a date, only the text tells one month's rent from the next.
+    (origin?.hasBankId || origin?.hasContentId || view.metadata.equals(one.metadata ?? Buffer.alloc(0))) &&
     view.debitAccount === normaliseName(one.debitAccount ?? '') &&
     view.creditAccount === normaliseName(one.creditAccount ?? '') &&
     // A provider's event has several times, and its id alone identifies it.
