@@ -1,7 +1,7 @@
 /** Statement imports that depend on the chart or on the account's history, on real nodes. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { LedgerClient, type ListedTransfer } from '../../../../src/client';
+import { LedgerClient, type ListedTransfer, type TransferInput } from '../../../../src/client';
 import { camt, mt940, ofx } from './bank-files';
 import { type Statement } from './random-statement';
 import { ledger } from '../run-command';
@@ -290,6 +290,37 @@ describe.each([1, 4].slice(0, testSize(1, 2)))('with %i partitions', (partitions
     const command = /undo it: ledger (.*)/.exec(advice)![1]!;
     expect(await run(...command.replaceAll("'", '').split(' '))).toMatchObject({ exitCode: 0 });
     await play(own, -1, [layout(later), balance, ...options], [layout(later), balance, ...options]);
+  });
+
+  test('the command to undo names the cluster, and works for an id that begins with a hyphen', async () => {
+    const own = `bank:${++count}`;
+    const later = identified('05-04,Meal,-24,-OWN');
+    const advice = await play(own, -1, [identified('05-04,Meal,-20,-OWN'), -20], [later, /lacks transfer -bank/]);
+    const words = /undo it: ledger (.*)/.exec(advice)![1]!.split(' ');
+    expect(words.slice(-4)).toEqual(['--addr', cluster.addresses[0], '--', `-${own}`]);
+    expect(await ledger(words)).toMatchObject({ exitCode: 0 });
+    await play(own, -1, [later, -24]);
+  });
+
+  // The file has the transfers that the command of 0.8.0 made of these statements, and the reversals in between.
+  test('what 0.8.0 has imported is recognized, also if it has renumbered, replaced or restored it', async () => {
+    const recorded = readFileSync(join(__dirname, 'imported-by-0.8.0.json'), 'utf8');
+    for (const { text, ...transfer } of JSON.parse(recorded) as (TransferInput & { text: string })[])
+      expect((await client.transfer({ ...transfer, ledger: 'home', metadata: Buffer.from(text) })).result).toBe('ok');
+    const may = '05-04,Fee,30,130|05-04,Fee,30,160|05-05,Balls,-5,155';
+    await play(
+      'plain:a',
+      1,
+      [running('05-04,Fee,30,130'), 155, ...OPENING],
+      [running('05-04,Fee,30,160|05-05,Balls,-5,155'), 155],
+      [running('04-02,Wages,60,100'), 155, ...OPENING],
+      [plain(may.replaceAll(/,\d{3}/g, '')), 155, '--overlap', 'take'],
+      [running(`${may}|05-06,Fee,30,185`), 185],
+    );
+    const corrected = '05-01,Wages,100,v8-1|05-04,Meal,-24,v8-2';
+    await play('plain:b', 1, [identified(corrected), 76], [identified(`${corrected}|05-05,Tea,-1,v8-3`), 75]);
+    const interest = numbered('05-09,Interest,3,3,v8-1');
+    await play('plain:c', 1, [interest, /but reversed by/], [interest, 3, '--overlap', 'take'], [interest, 3]);
   });
 
   test('a move between own accounts is made once', async () => {

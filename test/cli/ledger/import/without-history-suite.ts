@@ -31,7 +31,19 @@ test.each<[string, Step[]]>([
       ['@x,@y,1|@x,@,2', 2],
       ['@x,@z,5|@x,@y,1|@x,@,2', /line 2: exists_with.*\n.*line 3: exists_with[^]*new rows at the end/],
       ['@x,@z,5|@x,@y,1|@x,@,2', /line 2: exists_with/, '--row-by-row', '--overlap', 'take'],
-      ['@x,@y,1|@x,@,2|@x,@,5', 7],
+      ['@x,@y,1|@x,@,2|@x,@,5', 7, '--overlap', 'skip'],
+    ],
+  ],
+  [
+    'a file that may be that of the next month',
+    [
+      ['@x,@,9|@x,@y,8', 9],
+      ['@x,@,9|@x,@y,8', 9],
+      ['@x,@,9|@x,@y,8|@x,@,5', /line 2 was already imported .* line 4 is new.*--overlap skip/],
+      ['@x,@,9|@x,@y,8|@x,@,5', /line 4 is new/, '--row-by-row', '--overlap', 'take'],
+      ['@x,@,9', /the earlier file had further rows/],
+      ['@x,@,9', 9, '--overlap', 'skip'],
+      ['@x,@,9|@x,@y,8|@x,@,5', 14, '--overlap', 'skip'],
     ],
   ],
   [
@@ -90,6 +102,18 @@ test('a journal that the caller cannot dry-run as a whole is checked in parts', 
 
 const statement = (header: string) => (own: string, rows: string, options: string[]) =>
   node.bank(own, `${header}\n${rows.replace(/^/gm, '2025-')}\n`, ...options);
+
+test('a statement without dates is not taken for the one before it', () =>
+  play(
+    (own, rows, options) => node.bank(own, `Description,Amount\n${rows}`, ...options),
+    [
+      ['Rent for June,900', 900],
+      ['Rent for June,900', 900],
+      ['Rent for July,900', /line 2: exists_with_different_metadata/],
+      ['Rent for June,900|Deposit,5', /line 3 is new/, '--overlap=take'],
+      ['Rent for June,900|Deposit,5', 905, '--overlap=skip'],
+    ],
+  ));
 
 test('a statement must end at its closing balance', () =>
   play(statement('Date,Description,Amount,Balance'), [

@@ -120,8 +120,8 @@ export class CheckedStatement implements CheckedFile {
     trial.shifted.throwIfAny();
     // A dry run lists the refusals itself.
     if (!options.rowByRow && !options.dryRun) trial.refusals.throwIfAny();
-    await this.checkClosingBalances(client, trial);
     trial.reused.throwIfAny(options);
+    await this.checkClosingBalances(client, trial);
     const isCompared = statements.length > 0 && books.values().every((each) => each?.history);
     const finalTurnover = await trial.turnover?.check(client, earlier, isCompared ? undefined : RESUME_ADVICE);
     const history = books.values().flatMap((each) => each?.history ?? []);
@@ -348,13 +348,13 @@ export class CheckedStatement implements CheckedFile {
       const isRequired = checkBalance || isClosingGiven;
       const { line = 1, amount = ZERO } = additions.get(account) ?? {};
       const balance = balances?.get(account);
-      // The rows of an interrupted run may be all that was ever posted to the account.
+      // The rows of an interrupted run, or of a file that has grown since, may be all that was ever posted to the account.
       const isExplained =
         balance &&
         ZERO.plus(balance.debitsPosted)
           .plus(balance.creditsPosted)
           .equals(known.get(account) ?? 0);
-      if (resume && !isRequired && isExplained) continue;
+      if ((resume || (overlap?.rest === 'skip' && !closing)) && !isRequired && isExplained) continue;
       const posted = amount.plus(balance?.posted || 0);
       if (balances && closing?.equals(posted)) continue;
       if (balances && closing && (isRequired || openingBalance !== 'none' || overlap?.rest !== 'take'))
