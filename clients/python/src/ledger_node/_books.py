@@ -216,7 +216,13 @@ class BookCalls:
         m = response.preview
         totals = _totals_of(m.totals)
         return ClosePreview(
-            m.already_closed, m.accounts, m.uncovered_accounts, totals, m.unswept_grants, m.closing_entries, m.divided_day
+            m.already_closed,
+            m.accounts,
+            m.uncovered_accounts,
+            totals,
+            m.unswept_grants,
+            m.closing_entries,
+            m.divided_day,
         )
 
     async def closed_periods(
