@@ -6,6 +6,8 @@ import { type Moment } from '../group/moments';
 import { systemCommandsOf } from '../group/storage/system-commands';
 import { FIRST_STREAM_GROUP } from '../ledger/metadata/catalog-table';
 import { partitionNames } from '../ledger/metadata/partition-names';
+import { consumerOfWebhook } from '../ledger/metadata/webhook-rules';
+import { readHeader } from '../log/batch';
 import { type PartitionEnd } from '../partitions/consistent-cut';
 import { ArchiveError } from './archive-error';
 import { namedGroupsOf } from './archived-log';
@@ -82,22 +84,8 @@ export class ArchivedMoments {
 
   /** Returns the positions at a moment, for a restore that goes beyond that moment up to `lastIndex` in group 0. */
   async positionsAt(moment: Moment, lastIndex: number): Promise<SafePosition> {
-    const keyOf = (...parts: readonly (string | number)[]): string => JSON.stringify(parts);
-    const known = new Map<string, number>();
-    for (const { consumer, stream, offsets } of moment.positions)
-      for (const [partition, offset] of offsets.entries())
-        if (offset !== null) known.set(keyOf(consumer, stream, partition), offset);
-    // A consumer that has begun since then goes back to where it began.
-    for await (const { batch } of entriesAfter(this.first.log, moment.ends[0]!.lastIndex, lastIndex)) {
-      for (const command of systemCommandsOf(batch)) {
-        if (command.kind !== 'commit_positions') continue;
-        for (const { partition, nextOffset } of command.positions) {
-          const key = keyOf(command.consumer, command.stream, partition);
-          if (!known.has(key)) known.set(key, nextOffset);
-        }
-      }
-    }
-    return (...place) => known.get(keyOf(...place));
+    const entries = entriesAfter(this.first.log, moment.ends[0]!.lastIndex, lastIndex);
+    return safePositionOf(await positionsSince(moment, entries));
   }
 
   private isArchived({ ends }: Moment): boolean {
@@ -110,6 +98,56 @@ export class ArchivedMoments {
     // Only the records of a stream matter, so an election in an idle stream holds nothing back.
     return !last || (group < FIRST_STREAM_GROUP ? last.index >= lastIndex : last.nextOffset >= nextOffset);
   }
+}
+
+/**
+ * Returns the positions of a moment. A consumer that has begun since then, also under the name of a deleted one, goes back
+ * to where it began.
+ * @param later the entries of group 0 after the moment
+ */
+export async function positionsSince(
+  moment: Pick<Moment, 'positions'>,
+  later: AsyncIterable<{ readonly batch: Buffer }>,
+): Promise<Moment['positions']> {
+  const known = new Map(structuredClone(moment.positions).map((each) => [keyOf(each), each]));
+  // A deletion may have been refused, so the earlier position still counts.
+  const deleted = new Map<string, Set<number>>();
+  const note = (consumer: string, stream: string, partition: number, offset: number): void => {
+    const key = keyOf({ consumer, stream });
+    if (!known.has(key)) known.set(key, { consumer, stream, offsets: [] });
+    const [{ offsets }, begunAgain] = [known.get(key)!, deleted.get(key)];
+    while (offsets.length <= partition) offsets.push(null);
+    offsets[partition] ??= offset;
+    if (begunAgain?.has(partition) === false) offsets[partition] = Math.min(offsets[partition], offset);
+    begunAgain?.add(partition);
+  };
+  for await (const { batch } of later) {
+    for (const command of systemCommandsOf(batch)) {
+      if (command.kind === 'delete_consumer') deleted.set(keyOf(command), new Set());
+      else if (command.kind === 'delete_webhook')
+        deleted.set(keyOf({ consumer: consumerOfWebhook(command.name), stream: '' }), new Set());
+      else if (command.kind === 'delete_stream') {
+        for (const [key, { stream }] of known) if (stream === command.name) deleted.set(key, new Set());
+      } else if (command.kind === 'create_webhook') {
+        // Its first claim of a partition has the offset 0, from which it would deliver the whole history.
+        const starts = [command.from ?? readHeader(batch).baseOffset, ...(command.others ?? [])];
+        for (const [partition, start] of starts.entries()) note(consumerOfWebhook(command.name), '', partition, start);
+      } else if (command.kind === 'commit_positions') {
+        for (const { partition, nextOffset } of command.positions)
+          note(command.consumer, command.stream, partition, nextOffset);
+      }
+    }
+  }
+  return [...known.values()];
+}
+
+export function safePositionOf(positions: Moment['positions']): SafePosition {
+  const known = new Map(positions.map((each) => [keyOf(each), each.offsets]));
+  return (consumer, stream, partition) => known.get(keyOf({ consumer, stream }))?.[partition] ?? undefined;
+}
+
+function keyOf({ consumer, stream }: { readonly consumer: string; readonly stream: string }): string {
+  return `${stream}/${consumer}`;
 }
 
 /** Returns where a group ends at an archived moment, or undefined if it did not exist then. */

@@ -13,6 +13,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { NodeError } from '../errors/node-error';
+import { POSITIONS_SCHEMA } from '../raft/backup';
 import type { NodeId } from '../raft/core';
 import { ReplicaError } from '../raft/replica/errors';
 import { CallError, type PeerTransport } from '../raft/transport';
@@ -25,10 +26,13 @@ const END_SCHEMA = z.object({ group: COUNT, lastIndex: COUNT, nextOffset: COUNT 
 export const MOMENT_SCHEMA = z.object({
   /** The log time of group 0, in microseconds. */
   time: COUNT,
-  /** `lead` says by how many microseconds the group's log time was ahead of `time`, if that could be measured. */
-  ends: z.array(END_SCHEMA.extend({ lead: z.int().optional() })),
-  /** The positions of the consumers just before the moment. A partition that was never assigned has none. */
-  positions: z.array(z.object({ consumer: z.string(), stream: z.string(), offsets: z.array(COUNT.nullable()) })),
+  /**
+   * `lead` says by how many microseconds the group's log time was ahead of `time`, if that could be measured. Only
+   * `takePositions` gives the leader's `term`, which logs with uncommitted entries need.
+   */
+  ends: z.array(END_SCHEMA.extend({ lead: z.int().optional(), term: COUNT.optional() })),
+  /** The positions of the consumers just before the moment. */
+  positions: POSITIONS_SCHEMA,
   /** Whether timestamps order the entries of different groups, as they do in a cluster of one node. */
   hasOneClock: z.boolean(),
   /** Whether the cluster was stopping for lack of a majority, so that no write followed. */
@@ -51,6 +55,7 @@ const CONFIRMED_SCHEMA = z.object({
   committed: z.array(COUNT),
 });
 
+type Purpose = 'archive' | 'backup' | 'positions';
 type Request = z.output<typeof REQUEST_SCHEMA>;
 type NotedEnd = z.output<typeof NOTED_SCHEMA>[number];
 type Confirmation = z.output<typeof CONFIRMED_SCHEMA>;
@@ -73,7 +78,7 @@ const MAX_PAUSE_MS = 500;
 const PROBE_TIMEOUT_MS = 500;
 const COMMIT_TIMEOUT_MS = 2_000;
 const RETRY_PAUSE_MS = 200;
-/** Each member takes at most one moment for the archive and one for a backup at a time. */
+/** Each member takes at most one moment at a time for each of the archive, a backup and its positions. */
 const MAX_OPEN_NOTES = 64;
 const FIRST_GROUP = 0;
 
@@ -98,9 +103,9 @@ export class Moments {
    * group, or if a member runs a release that cannot take part. Rejects with NodeError.
    * @param timeoutMs no further attempt begins after this time
    */
-  async take(purpose: 'archive' | 'backup', timeoutMs: number): Promise<Moment | undefined> {
+  async take(purpose: Purpose, timeoutMs: number): Promise<Moment | undefined> {
     for (const deadline = performance.now() + timeoutMs; ; await sleep(RETRY_PAUSE_MS)) {
-      const result = await this.attempt(`${purpose} ${this.options.data.nodeId} ${++this.attempts}`);
+      const result = await this.attempt(purpose);
       if (typeof result !== 'number') return result;
       if (performance.now() + RETRY_PAUSE_MS < deadline) continue;
       const name = this.first.machine.reader.catalog.group(result);
@@ -110,6 +115,34 @@ export class Moments {
       const message = `No moment of the ledger and all streams can be fixed, because ${what} has no leader that answers in time. Start the nodes that have it.`;
       throw new NodeError('NOT_READY', message, { retryAfterMs: COMMIT_TIMEOUT_MS });
     }
+  }
+
+  /** Whether a member can lack entries of one group that came before those which it has of another. */
+  get mayLagUnevenly(): boolean {
+    return this.first.replica.status().configuration.servers.length > 1 && this.groupNumbers().length > 1;
+  }
+
+  /** Returns the positions that this node has applied, with the end of group 0 only. */
+  ownPositions(): Moment {
+    const { replica, machine } = this.first;
+    const end = { group: FIRST_GROUP, lastIndex: replica.appliedIndex, nextOffset: machine.nextOffset };
+    return { time: replica.logMicros(), ends: [end], positions: this.positions(), hasOneClock: false };
+  }
+
+  /**
+   * Like `ownPositions`, with ends of the other groups that contain every write which came before these positions. Those
+   * need not be one instant, so no write waits. Resolves and rejects like `take`.
+   */
+  async takePositions(): Promise<Moment | undefined> {
+    const own = this.ownPositions();
+    const later = await this.take('positions', 0);
+    return later && { ...own, ends: [...own.ends, ...later.ends.slice(1)] };
+  }
+
+  /** Whether the groups that are open on this node have reached a moment. */
+  hasApplied({ ends }: Moment): boolean {
+    const applied = new Map(this.options.groups().map(({ id, replica }) => [id, replica.appliedIndex]));
+    return ends.every(({ group, lastIndex }) => (applied.get(group) ?? Infinity) >= lastIndex);
   }
 
   /** Whether too few voters go on running to commit anything. Call this on a node that is stopping. */
@@ -139,7 +172,8 @@ export class Moments {
   }
 
   /** Resolves to the number of a group if the attempt has failed because of that group. */
-  private async attempt(id: string): Promise<Moment | number | undefined> {
+  private async attempt(purpose: Purpose): Promise<Moment | number | undefined> {
+    const id = `${purpose} ${this.options.data.nodeId} ${++this.attempts}`;
     const earlierGroups = this.groupNumbers();
     if (earlierGroups.length === 1) return undefined;
     const positions = this.positions();
@@ -151,7 +185,7 @@ export class Moments {
     const startedAt = performance.now();
     const noted = await this.askAll(
       leaders,
-      { step: 'note', id, pauses: leaders.length > 1 },
+      { step: 'note', id, pauses: leaders.length > 1 && purpose !== 'positions' },
       NOTED_SCHEMA,
       MAX_PAUSE_MS,
     );
@@ -166,7 +200,8 @@ export class Moments {
     const missing = groups.find((group) => !ends.has(group));
     if (missing !== undefined) return missing;
     const momentEnds = groups.map((group): Moment['ends'][number] => {
-      const { lastIndex, nextOffset, time } = ends.get(group)!;
+      const { lastIndex, nextOffset, time, term } = ends.get(group)!;
+      if (purpose === 'positions') return { group, lastIndex, nextOffset, term };
       const lead = time - first.time;
       return { group, lastIndex, nextOffset, ...(Math.abs(lead) > roundTripMicros && { lead }) };
     });

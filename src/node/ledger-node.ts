@@ -22,6 +22,7 @@ import { keepLogForConsumers } from './consumer-retention';
 import { openConsumerCoordinator } from './consumers';
 import { Moments } from '../group/moments';
 import type { CopyCheck } from './copies/copy-check';
+import { DuplicateGuard } from './copies/duplicate-guard';
 import { answerVouches, askForVouch, openCopyCheck } from './copies/vouching';
 import { createArchiver } from './archiving';
 import { NodeAudit } from './auditing';
@@ -34,7 +35,6 @@ import { deleteConfirmation } from './data/confirmation-file';
 import { ClusterEntry } from './membership/cluster-entry';
 import type { AskOperator } from './membership/confirmation';
 import { StrayGuard } from './membership/stray-guard';
-import { DuplicateGuard } from './membership/duplicate-guard';
 import { TopologyWatch } from '../group/topology';
 import { bootstrapMode, memberDetails } from './membership/introduction';
 import { JoinService } from './membership/join-service';
@@ -51,6 +51,7 @@ import { Lifecycle } from './lifecycle';
 import { MembershipLoop } from './membership/membership-loop';
 import { loadNodeKey, type NodeKey, temporaryNodeKey } from './data/node-key';
 import { ObservedAddressFile } from './data/observed-address-file';
+import { MomentRecorder } from './data/recorded-moments';
 import { OutlineFiles } from './data/outline-files';
 import { idMemoryFor } from './memory/id-budget';
 import { MemoryMonitor } from './memory/memory-monitor';
@@ -73,7 +74,7 @@ import { openRpcPort, type RpcPort } from './rpc-port';
 import type { IdMemory } from '../row-store/levels/id-memory';
 import { StartupError } from '../platform/startup-error';
 import { IntervalTimers } from '../platform/interval-timers';
-import { maintenanceTimers } from '../platform/maintenance-timers';
+import { maintenanceTimers, repeatWithoutOverlap } from '../platform/maintenance-timers';
 import { sleep, waitAtMost } from '../platform/waiting';
 import { CallMonitor } from './tracing/call-monitor';
 import { NodeTracer } from './tracing/node-tracer';
@@ -114,6 +115,7 @@ const ADDRESS_REFRESH_INTERVAL_MS = 200;
 const PEER_DETAILS_INTERVAL_MS = 500;
 const COPY_CHECK_INTERVAL_MS = 500;
 const ADDRESS_SAVE_INTERVAL_MS = 1_000;
+const MOMENT_STEP_INTERVAL_MS = 1_000;
 /** Each attempt costs the peer a TLS handshake, so giving up early would keep a slow peer busy with abandoned ones. */
 const PEER_DETAILS_TIMEOUT_MS = 5_000;
 const SERVER_CLOSE_GRACE_MS = 3_000;
@@ -288,7 +290,7 @@ export class LedgerNode {
     const archive = config.archive && (await Archive.open(config.archive, this.parts.environment ?? {}));
     const data = await this.unlessStopping(this.openData());
     const copyCheck = await this.unlessStopping(this.checkForCopy(data));
-    await this.unlessStopping(this.keepObservedAddresses(data));
+    await this.unlessStopping(this.keepObservedAddresses(data, copyCheck));
     const grpc = this.openGrpc();
     const rpc = await this.unlessStopping(this.openRpc(data, grpc, certificates));
     const http = await this.unlessStopping(this.openHttp(certificates));
@@ -324,6 +326,7 @@ export class LedgerNode {
     this.keepProjection(data, group, rpc);
     this.watchForConfirmation(copyCheck);
     this.startArchiver();
+    this.recordMoments(data, moments);
     this.startWebhooks(group);
     // The servers are registered last so that they are closed first. At that point, pending calls can still be
     // forwarded to the next leader.
@@ -436,16 +439,10 @@ export class LedgerNode {
 
   private readonly isIsolated = (): boolean => this.copyCheck?.mayContactPeers === false;
 
-  private async keepObservedAddresses(data: DataDirectory): Promise<void> {
+  private async keepObservedAddresses(data: DataDirectory, copyCheck: CopyCheck): Promise<void> {
     if (this.parts.memoryBytes !== undefined) return;
-    const { observed: addresses, events, config } = this;
-    const file = await ObservedAddressFile.open({
-      data,
-      clusterName: config.clusterName,
-      addresses,
-      clock: systemClock,
-      events,
-    });
+    const { observed: addresses, events } = this;
+    const file = await ObservedAddressFile.open({ data, copyCheck, addresses, clock: systemClock, events });
     const stopSaving = maintenanceTimers.every(ADDRESS_SAVE_INTERVAL_MS, () => void file.save().catch(this.fatal));
     this.lifecycle.started('addresses of peers', () => {
       stopSaving();
@@ -966,6 +963,15 @@ export class LedgerNode {
     const { archiver } = this;
     archiver?.start();
     if (archiver) this.lifecycle.started('archive', () => archiver.stop());
+  }
+
+  private recordMoments(data: DataDirectory, moments: Moments): void {
+    const recorder = new MomentRecorder({ data, moments, now: () => systemClock.monotonicMs(), events: this.events });
+    const stopSteps = repeatWithoutOverlap(MOMENT_STEP_INTERVAL_MS, () => recorder.step().catch(this.fatal));
+    this.lifecycle.started('positions for a recovery', () => {
+      stopSteps();
+      return recorder.stop();
+    });
   }
 
   private startWebhooks(group: GroupRuntime): void {

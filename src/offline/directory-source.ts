@@ -13,6 +13,7 @@ import { type Configuration, decodeConfiguration, EMPTY_CONFIGURATION } from '..
 import { systemClock } from '../platform/environment';
 import type { NodeIdentity } from '../raft/stable';
 import { groupFolder } from '../raft/stable/group-folders';
+import { earlierPositionsOf } from './earlier-positions';
 import type { Finding, OnFinding } from './finding';
 import { auditLog, listSegments, type SegmentFileInfo } from './log-audit';
 import { OutcomeFileReader } from './outcome-file-reader';
@@ -46,7 +47,7 @@ export class DirectorySource implements BackupSource {
     private readonly folder: string,
     private readonly segments: readonly SegmentFileInfo[],
     private readonly latestSnapshot: VerifiedSnapshot | undefined,
-    readonly header: BackupHeader,
+    public header: BackupHeader,
   ) {}
 
   /**
@@ -78,8 +79,14 @@ export class DirectorySource implements BackupSource {
     const choices = [...usable.choices, ...newest.slice(identity.partitions)];
     const ends = new Map([...lastAllowed, ...usable.ends.entries()]);
     const [first, ...rest] = choices.map(({ group, chosen }): GroupLocation => [group, chosen.dataDir]);
-    const source = await DirectorySource.openGroup(files, identity, [first!, ...rest], ends, report);
+    let isLookingAhead = false;
+    const reportOnce: OnFinding = (finding) => void (isLookingAhead || report(finding));
+    const source = await DirectorySource.openGroup(files, identity, [first!, ...rest], ends, reportOnce);
     source.choices = choices;
+    isLookingAhead = true;
+    const earlierPositions = await earlierPositionsOf(source, { files, choices, ends, report });
+    isLookingAhead = false;
+    if (earlierPositions) source.header = { ...source.header, earlierPositions };
     return source;
   }
 

@@ -145,7 +145,7 @@ export class ProjectionLog implements FetchSource {
 }
 
 /** Returns the boundary before the first entry, or undefined if the first segment's header is damaged. */
-async function startOfLog(
+export async function startOfLog(
   files: FileSystem,
   group: number,
   segments: readonly SegmentFileInfo[],

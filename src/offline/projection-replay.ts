@@ -1,19 +1,24 @@
 /** Replays the log of a stopped node up to the last entry that the node's projection has applied. */
 import { join } from 'node:path';
+import type { GroupHistory } from '../group/storage/group-archive';
 import { type BatchHeader, readHeader } from '../log/batch';
+import type { LogBoundary } from '../log/log-store';
 import type { FileSystem } from '../platform/files';
 import { groupFolder } from '../raft/stable/group-folders';
 import type { OnProgress } from './finding';
 import { auditLog, listSegments, type SegmentFileInfo } from './log-audit';
+import { startOfLog } from './projection-log';
 import { ReadOnlyFiles } from './read-only-files';
 import { scratchMachine } from './scratch-machine';
 import { auditSnapshot, restoreMachine, listSnapshotFiles } from './snapshot-audit';
+
+const ARCHIVED_READ_BYTES = 4 << 20;
 
 type Machine = ReturnType<typeof scratchMachine>;
 
 /**
  * Where the replay starts. `oldest` covers as much of the log as possible: it starts at the first entry, or at the
- * oldest snapshot if the start of the log was dropped. `newest` starts at the last snapshot before the target entry.
+ * oldest snapshot if no archive has the dropped entries. `newest` starts at the last snapshot before the target entry.
  */
 export type ReplayStart = 'oldest' | 'newest';
 
@@ -37,21 +42,28 @@ export class ProjectionReplay {
     readonly machine: Machine,
     /** Index of the last entry that the state machine has applied. */
     public appliedIndex: number,
+    /** The source of the entries before the first segment. */
+    private readonly history?: GroupHistory,
   ) {}
 
   static async open(
     options: ProjectionReplayOptions,
     targetIndex: number,
     start: ReplayStart,
+    openHistory?: (localStart: LogBoundary) => GroupHistory,
   ): Promise<ProjectionReplay> {
     const files = new ReadOnlyFiles(options.files);
     const { group } = options;
     const folder = groupFolder(options.dataDir, group);
     const { segments } = await listSegments(files, join(folder, 'log'));
-    const createReplay = (machine: Machine, appliedIndex: number): ProjectionReplay =>
-      new ProjectionReplay(files, group, segments, targetIndex, options.onProgress, machine, appliedIndex);
+    const createReplay = (machine: Machine, appliedIndex: number, history?: GroupHistory): ProjectionReplay =>
+      new ProjectionReplay(files, group, segments, targetIndex, options.onProgress, machine, appliedIndex, history);
     const first = segments[0]?.firstIndex ?? 1;
     const snapshotDirectory = join(folder, 'snapshots');
+    const localStart = first > 1 && start === 'oldest' ? await startOfLog(files, group, segments) : undefined;
+    const history = localStart && openHistory?.(localStart);
+    if (history && (await history.batches(1, 1)).length > 0)
+      return createReplay(scratchMachine(files, snapshotDirectory, group), 0, history);
     const snapshotFiles = first === 1 && start === 'oldest' ? [] : await listSnapshotFiles(files, snapshotDirectory);
     const usableSnapshots = snapshotFiles.filter(
       ({ index }) => index <= targetIndex && (start === 'newest' || index >= first - 1),
@@ -70,20 +82,32 @@ export class ProjectionReplay {
    * replay got.
    */
   async run(onBatch: OnBatch): Promise<void> {
-    const { group, machine, segments, targetIndex } = this;
+    const { machine, targetIndex } = this;
     if (this.appliedIndex >= targetIndex) return;
-    for await (const item of auditLog({ files: this.files, group, segments })) {
-      if (item.kind !== 'batch' || item.header.index <= this.appliedIndex) continue;
-      if (item.header.index !== this.appliedIndex + 1) return;
-      const header = readHeader(item.bytes);
-      await onBatch(item.bytes, header, async () => {
-        await machine.prepare(item.bytes, header);
-        return machine.apply(item.bytes, header);
+    for await (const batch of this.batches()) {
+      const header = readHeader(batch);
+      if (header.index <= this.appliedIndex) continue;
+      if (header.index !== this.appliedIndex + 1) return;
+      await onBatch(batch, header, async () => {
+        await machine.prepare(batch, header);
+        return machine.apply(batch, header);
       });
       this.appliedIndex = header.index;
       this.onProgress(this.appliedIndex, targetIndex, 'entries');
       if (this.appliedIndex === targetIndex) return;
     }
+  }
+
+  private async *batches(): AsyncGenerator<Buffer, void, undefined> {
+    const { files, group, history, segments } = this;
+    const firstLocalIndex = segments[0]?.firstIndex ?? 1;
+    for (let index = history ? 1 : firstLocalIndex; index < firstLocalIndex;) {
+      const archived = await history!.batches(index, ARCHIVED_READ_BYTES);
+      if (archived.length === 0) return;
+      for (const { batch } of archived.slice(0, firstLocalIndex - index)) yield batch;
+      index += archived.length;
+    }
+    for await (const item of auditLog({ files, group, segments })) if (item.kind === 'batch') yield item.bytes;
   }
 
   close(): Promise<void> {

@@ -67,9 +67,7 @@ export async function rebuildProjection(options: ProjectionOptions, archive?: Ar
   const source: PartitionLogs = { fetch: (fromIndex, maxBytes, group) => logs[group]!.fetch(fromIndex, maxBytes) };
   try {
     for (let group = 0; group < partitions; group++) {
-      const openHistory =
-        archive &&
-        ((start: LogBoundary) => new ArchivedHistory(new ArchivedLog(archive, clusterId, group), () => start));
+      const openHistory = archive && historyIn(archive, clusterId, group);
       logs.push(await ProjectionLog.open(files, dataDir, group, onProgress, openHistory));
     }
     const identity = { clusterId, projector: nodeName };
@@ -89,6 +87,10 @@ export async function rebuildProjection(options: ProjectionOptions, archive?: Ar
   }
 }
 
+function historyIn(archive: Archive, clusterId: string, group: number): (localStart: LogBoundary) => ArchivedHistory {
+  return (localStart) => new ArchivedHistory(new ArchivedLog(archive, clusterId, group), () => localStart);
+}
+
 interface ProjectionReport extends Comparison {
   /**
    * Index of the last log entry that the projection has applied. With several partitions, this is the index in the
@@ -106,8 +108,13 @@ interface ProjectionCheck extends ProjectionReport {
   readonly unchecked: readonly string[];
 }
 
+interface CheckOptions extends ProjectionOptions {
+  /** Contains the entries that the data directory has dropped. */
+  readonly archive?: Archive | undefined;
+}
+
 /** One partition of the stopped node. */
-interface ComparedPartition extends ProjectionOptions {
+interface ComparedPartition extends CheckOptions {
   readonly clusterId: string;
   readonly group: number;
   readonly partitions: number;
@@ -121,7 +128,7 @@ const LOG_GAP = Symbol('gap');
  * @returns undefined if there is nothing to compare: the database has no tables of this version, or the embedded
  * database was not closed cleanly
  */
-export async function checkProjection(options: ProjectionOptions): Promise<ProjectionCheck | undefined> {
+export async function checkProjection(options: CheckOptions): Promise<ProjectionCheck | undefined> {
   const { clusterId, nodeName, partitions } = await readIdentity(options.files, options.dataDir);
   const database = await openProjectionDatabase(await releasedTarget(options, nodeName));
   if (!database) return undefined;
@@ -138,8 +145,10 @@ export async function checkProjection(options: ProjectionOptions): Promise<Proje
       if (!report && group === 0) return undefined;
       reports.push(report ?? singleDifferenceReport('The tables are missing.', 0));
     }
-    const unchecked = reports.flatMap(({ index, found, hasGap }, group) => {
+    const unchecked = reports.flatMap(({ index, found, hasGap, comparedFrom }, group) => {
       if (hasGap) return `The log of partition ${group} has a gap. Start the node, which repairs it, and check again.`;
+      if (comparedFrom > 0)
+        return `The log of partition ${group} before offset ${comparedFrom} is missing, so of its earlier rows only the sums were compared. Give an archive that has it in --archive-url.`;
       if (missingPartitions.includes(group))
         return `Partition ${group} is on other nodes, so its rows were not compared. Run "ledger audit" for all partitions.`;
       return index === 0 && found === 0
@@ -202,7 +211,8 @@ async function compareFrom(
   const owner = rows[0]?.['cluster_id'] ?? clusterId;
   if (owner !== clusterId)
     return singleDifferenceReport(`The rows belong to cluster ${owner}, not to ${clusterId}.`, index);
-  const replay = await ProjectionReplay.open(partition, index, start);
+  const { archive } = partition;
+  const replay = await ProjectionReplay.open(partition, index, start, archive && historyIn(archive, clusterId, group));
   try {
     return await compareWithLog(queries, partition, replay, index, start);
   } finally {

@@ -1,6 +1,7 @@
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import type { SafePosition } from '../archive/restore-moment';
+import { type SafePosition, safePositionOf } from '../archive/restore-moment';
+import { timeText } from '../archive/restore-point';
 import type { Command } from '../ledger/commands/commands';
 import type { NamedGroup } from '../ledger/metadata/partition-names';
 import type { LedgerReader } from '../ledger/reader';
@@ -29,7 +30,7 @@ export interface RestoreOptions {
   readonly copy?: boolean | undefined;
   /** Whether the webhooks wait for an operator, because nothing says that the original has stopped for good. */
   readonly pausesWebhooks?: boolean;
-  /** Limits the positions of consumers, if the source's groups may not end at one moment. */
+  /** Limits the positions of consumers, if the source's groups may not end at one moment. Default: as its header says. */
   readonly safePosition?: SafePosition | undefined;
   /** The system commands of group 0 after the restore point, if the source has them. */
   readonly laterCommands?: AsyncIterable<Command>;
@@ -61,6 +62,8 @@ export interface RestoreResult extends NewDirectory {
   readonly hasNewerPolicy: boolean;
   /** Whether the cluster allows only administration until `ledger-node confirm`. */
   readonly needsConfirmation: boolean;
+  /** The time to whose positions consumers go back, or `unknown` if they may have to. Omitted if the header has neither. */
+  readonly positionsFrom?: string;
   /** Describes each seal that does not match the log. Omitted if there are none. */
   readonly wrongSeals?: readonly string[];
   /** Omitted if the backup has no section for the embedded Postgres. */
@@ -106,7 +109,10 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
       },
     });
     const history = await options.restoreHistory?.(join(directory, PROJECTION_FOLDER));
-    const deliveries = new RestoredDeliveries(options);
+    const { earlierPositions } = source.header;
+    const earlier = typeof earlierPositions === 'object' ? earlierPositions : undefined;
+    const safePosition = options.safePosition ?? (earlier && safePositionOf(earlier.positions));
+    const deliveries = new RestoredDeliveries({ ...options, safePosition });
     const keys = new RestoredKeys();
     let streamGroups: readonly NamedGroup[] = [];
     const { verified, wrongSeals } = await verifyOrThrow(directory, options, (reader) => {
@@ -130,6 +136,8 @@ export async function createVerifiedDirectory(options: RestoreOptions, directory
       accessKeys: keys.keys,
       hasNewerPolicy: keys.hasNewerPolicy,
       needsConfirmation,
+      ...(earlierPositions &&
+        deliveries.hasConsumers && { positionsFrom: earlier ? timeText(earlier.time) : 'unknown' }),
       ...(history && { history }),
       ...(wrongSeals.length > 0 && { wrongSeals }),
     };

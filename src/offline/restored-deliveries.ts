@@ -76,6 +76,10 @@ export class RestoredDeliveries {
     }
   }
 
+  get hasConsumers(): boolean {
+    return this.consumers.length > 0;
+  }
+
   get webhooks(): RestoredWebhook[] {
     return this.storedWebhooks.map(({ name, url, state }) => ({
       name,

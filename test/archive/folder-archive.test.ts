@@ -119,7 +119,12 @@ test(
       const rows = ['--data-dir', join(folder, 'second'), '--database-url', postgres.url];
       expect((await runOffline(['rebuild-projection', ...rows])).stderr).toContain('--archive-url');
       expect(await runOffline(['rebuild-projection', ...rows, '--archive-url', archive])).toMatchObject({ code: 0 });
-      expect(await runOffline(['verify', ...rows, '--projection'])).toMatchObject({ code: 0 });
+      const verify = ['verify', ...rows, '--projection'];
+      expect(await runOffline(verify)).toMatchObject({ code: 1, stdout: expect.stringContaining('INCOMPLETE') });
+      expect(await runOffline([...verify, '--archive-url', archive])).toMatchObject({
+        code: 0,
+        stdout: expect.stringMatching(/^rows at .* equal\n$/),
+      });
     } finally {
       await postgres.stop();
     }

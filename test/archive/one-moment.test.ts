@@ -2,7 +2,7 @@
  * A worker consumes commands, pays and produces outcomes, on three nodes whose groups have different clocks. Meanwhile the
  * archive is copied and backups are taken. Whatever is restored, the worker must be able to go on.
  */
-import { cpSync, existsSync, linkSync, mkdirSync, readdirSync } from 'node:fs';
+import { cpSync, existsSync, linkSync, mkdirSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { Archive } from '../../src/archive/archive';
@@ -13,6 +13,8 @@ import { writeBackupToTarget } from '../../src/cli/offline/backup-file';
 import { onlineBackup } from '../../src/cli/offline/online-backup';
 import { type LedgerClient, partitionOfKey } from '../../src/client';
 import { Rules } from '../../src/ledger/rules-versions';
+import { MOMENTS_FILE, readRecordedMoments } from '../../src/node/data/recorded-moments';
+import { NodeFiles } from '../../src/platform/node-files';
 import { LogTime } from '../../src/raft/replica/log-time';
 import { NodesInProcess } from '../node/node-in-process';
 import { runOffline } from '../offline/run-offline';
@@ -37,6 +39,8 @@ const [PAYEE = '', PAYER = ''] = [0, 1].map((number) => ACCOUNTS.find((name) => 
 const random = new SeededRandom(SEED);
 const scratch = new NodesInProcess();
 const live = join(scratch.folder, 'archive');
+/** The directory of a member that is behind in the outcomes, and those of two others that have everything. */
+const [BEHIND = '', ...MAJORITY] = ['behind', 'a', 'b'].map((name) => join(scratch.folder, name));
 const copies: string[] = [];
 const backups: string[] = [];
 let clusterId: string;
@@ -45,6 +49,8 @@ let handledCount = 0;
 /** A time of group 0 at which the outcomes had records that the copy "lagging" lacks. */
 let laggingTime: number;
 let midTime: number;
+let outcomesGroup: number;
+let finalPaidCount: number;
 
 const open = (path: string): Promise<Archive> =>
   Archive.open({ location: { kind: 'folder', path }, keyFile: undefined }, {});
@@ -66,6 +72,8 @@ async function valuesOf(client: Client, stream: string): Promise<string[]> {
   return values;
 }
 
+const paidCountOf = async (client: Client): Promise<number> => -Number((await client.balance(PAYER)).posted) + 0;
+
 async function positionOf(client: Client): Promise<number> {
   return (await client.describeStream('commands')).positions[0]?.nextOffset ?? 0;
 }
@@ -82,6 +90,11 @@ function copyFolder(from: string, to: string): void {
       if (existsSync(source)) throw error;
     }
   }
+}
+
+/** A running node may rename or delete a file meanwhile. */
+function copyDirectory(from: string, to: string): void {
+  cpSync(from, to, { recursive: true, filter: (path) => !/(\/lock|\/ballast|\.new|\.spare)$/.test(path) });
 }
 
 /** Gives each replica a clock of its own, and so each leader. */
@@ -129,11 +142,20 @@ async function saveUnderLoad(nodes: NodesInProcess, client: Client): Promise<voi
       onlineBackup(nodes.address(NAMES[i % NAMES.length]!), () => undefined),
     );
   }
-  await saveLaggingArchive((await client.describeStream('outcomes')).partitions[0]!.group);
+  const member = join(nodes.folder, 'c');
+  await until('recorded positions', async () => {
+    const moments = await readRecordedMoments(new NodeFiles(), member);
+    return moments !== 'damaged' && moments.slice(0, -1).length > 0 && moments.at(-1)!.positions.length > 0;
+  });
+  copyDirectory(member, BEHIND);
+  outcomesGroup = (await client.describeStream('outcomes')).partitions[0]!.group;
+  const countAtCopy = handledCount;
+  await saveLaggingArchive();
+  await until('a position beyond the copied outcomes', async () => (await positionOf(client)) > countAtCopy + 2);
 }
 
 /** The copy "lagging" has the outcomes of the last copy, and the later uploads of all other groups. */
-async function saveLaggingArchive(outcomesGroup: number): Promise<void> {
+async function saveLaggingArchive(): Promise<void> {
   const [old, outcomes] = [copies.at(-1)!, join(clusterId, String(outcomesGroup))];
   const extentOf = async (path: string, group: number) =>
     (await new ArchivedLog(await open(path), clusterId, group).extent())!;
@@ -176,8 +198,19 @@ beforeAll(async () => {
     await load;
     // The last uploads of a stopping node have a time limit, so scripted-moments.test.ts covers them.
     await pointOf(live, 'all commands', ({ commands }) => commands === producedCount);
+    finalPaidCount = await paidCountOf(client);
+    await until('equal logs', async () => {
+      const logs = (await client.status()).map(({ status }) => status?.groups.map(({ appliedIndex }) => appliedIndex));
+      return new Set(logs.map(String)).size === 1;
+    });
     await client.close();
     await Promise.all(NAMES.map((name) => nodes.stop(name)));
+    for (const [i, path] of MAJORITY.entries()) copyDirectory(join(nodes.folder, NAMES[i]!), path);
+    for (const group of [0, 1, outcomesGroup - 1]) {
+      const path = join('groups', String(group));
+      rmSync(join(BEHIND, path), { recursive: true });
+      copyDirectory(join(nodes.folder, 'c', path), join(BEHIND, path));
+    }
   } finally {
     await nodes.close();
     clocks.mockRestore();
@@ -185,41 +218,46 @@ beforeAll(async () => {
 }, 600_000);
 afterAll(() => scratch.close());
 
-/** Restores, lets the worker finish, and returns what the command has printed and the number of restored commands. */
-async function restoreAndGoOn(from: string, ...flags: string[]): Promise<{ printed: string; count: number }> {
+interface Continued {
+  readonly printed: string;
+  /** The numbers of commands and payments before the worker goes on. */
+  readonly count: number;
+  readonly paid: number;
+}
+
+function restoreAndGoOn(from: string, ...flags: string[]): Promise<Continued> {
+  const restore = (dataDir: string) => ['restore', '--from', from, '--data-dir', dataDir, '--node-name', 'c', ...flags];
+  return goOnAfter(restore, { from, isOneMoment: flags.length === 0 && !from.endsWith('.uneven') });
+}
+
+/** Runs the command that creates a directory, and lets the worker finish there. */
+async function goOnAfter(
+  command: (dataDir: string) => string[],
+  { from, isOneMoment }: { readonly from: string; readonly isOneMoment: boolean },
+): Promise<Continued> {
   const nodes = new NodesInProcess();
   try {
-    const ended = await runOffline([
-      'restore',
-      '--from',
-      from,
-      '--data-dir',
-      join(nodes.folder, 'r'),
-      '--node-name',
-      'r',
-      ...flags,
-    ]);
-    expect(ended).toMatchObject({ code: 0, stderr: '' });
-    await nodes.start('r', new Rules());
-    const client = await nodes.client('r');
+    const ended = await runOffline(command(join(nodes.folder, 'c')));
+    expect(ended).toMatchObject({ code: 0, ...(isOneMoment && { stderr: '' }) });
+    await nodes.start('c', new Rules());
+    const client = await nodes.client('c');
     const stop = new AbortController();
     try {
-      const paidCount = async (): Promise<number> => -Number((await client.balance(PAYER)).posted) + 0;
       const [commands, outcomes] = [await valuesOf(client, 'commands'), await valuesOf(client, 'outcomes')];
       // The worker takes these steps in this order, so at any one moment no step is ahead of the one before it.
-      const steps = [await positionOf(client), outcomes.length, await paidCount(), commands.length];
-      if (flags.length === 0) expect({ from, steps }).toEqual({ from, steps: steps.toSorted((a, b) => a - b) });
+      const steps = [await positionOf(client), outcomes.length, await paidCountOf(client), commands.length];
+      if (isOneMoment) expect({ from, steps }).toEqual({ from, steps: steps.toSorted((a, b) => a - b) });
       if (steps[0]! < commands.length)
         await work(client, stop.signal, (id) => void (id === commands.at(-1) && stop.abort()));
-      const [finalOutcomes, paid] = [await valuesOf(client, 'outcomes'), await paidCount()];
+      const [finalOutcomes, paid] = [await valuesOf(client, 'outcomes'), await paidCountOf(client)];
       // A cut by time is only as exact as the comparison of the clocks, so it may have the results of later commands.
-      const end = flags.length === 0 ? Infinity : commands.length;
+      const end = isOneMoment ? Infinity : commands.length;
       expect({ from, outcomes: finalOutcomes.slice(0, end), paid: Math.min(paid, end) }).toEqual({
         from,
         outcomes: commands,
         paid: commands.length,
       });
-      return { printed: ended.stdout, count: commands.length };
+      return { printed: ended.stdout, count: commands.length, paid: steps[2]! };
     } finally {
       stop.abort();
       await client.close();
@@ -256,6 +294,34 @@ describe(`LEDGER_SEED=${SEED}`, () => {
     await expect(planRestore(await open(lagging), clusterId, { time: laggingTime })).rejects.toThrow(
       /may lack records.*"outcomes"/,
     );
+  }, 600_000);
+
+  test('a member that is behind in one stream keeps every payment, and its consumer goes back', async () => {
+    const [uneven, whole] = [join(scratch.folder, 'backup.uneven'), join(scratch.folder, 'backup.whole')];
+    const backup = (to: string, dataDir: string, ...flags: string[]) =>
+      runOffline(['backup', '--to', to, '--data-dir', dataDir, ...flags]);
+    expect(await backup(uneven, BEHIND)).toMatchObject({ code: 0 });
+    expect(await backup(whole, MAJORITY[0]!, '--partitions-from', MAJORITY[1]!)).toMatchObject({ code: 0 });
+    const recover = (dataDir: string): string[] => {
+      copyDirectory(BEHIND, dataDir);
+      return ['recover', '--force-new-cluster', '--yes', '--data-dir', dataDir];
+    };
+    const [recovered, restored, ofMajority] = await Promise.all([
+      goOnAfter(recover, { from: BEHIND, isOneMoment: false }),
+      restoreAndGoOn(uneven),
+      restoreAndGoOn(whole),
+    ]);
+    const everything = { count: producedCount, paid: finalPaidCount };
+    for (const continued of [recovered, restored])
+      expect(continued).toEqual({ ...everything, printed: expect.stringContaining('go back to their positions at') });
+    expect(ofMajority).toEqual({ ...everything, printed: expect.not.stringMatching(/go back|reset it/) });
+
+    const divided = join(scratch.folder, 'divided');
+    const refused = await runOffline(['repartition', '--from', uneven, '--partitions', '1', '--data-dir', divided]);
+    expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('Restore it') });
+    rmSync(join(BEHIND, MOMENTS_FILE));
+    const { stdout } = await runOffline(recover(join(scratch.folder, 'of-0.8.0')));
+    expect(stdout).toContain('reset it to an earlier time');
   }, 600_000);
 
   test.each(['2026-03-02T09:30:00', '2026-03-02 09:30', '2026-03-02', '20260302T0930'])(

@@ -12,7 +12,7 @@ import { ArchivingNode, INTERVAL_MS, ScriptedGroup } from './archiving-node';
 
 const RESTART = { term: 2, time: 1_000_000 };
 const CLEAN = [true, 'clean'];
-const UNCERTAIN = [true, 'UNCERTAIN: it may mix two histories'];
+const UNCERTAIN = [false, 'UNCERTAIN: it may mix two histories'];
 
 // Only an older release leaves two histories, and its heads do not say that they were checked.
 beforeEach(() => {
@@ -24,11 +24,11 @@ beforeEach(() => {
 afterEach(() => jest.restoreAllMocks());
 
 /** Returns whether `verify --from` succeeds, and its last line. */
-async function verdictOn({ archive }: ArchivingNode, strict = false): Promise<[boolean, string | undefined]> {
+async function verdictOn({ archive }: ArchivingNode): Promise<[boolean, string | undefined]> {
   jest.spyOn(Archive, 'open').mockResolvedValueOnce(archive);
   const lines: string[] = [];
   const printer = { print: (_: unknown, text: string) => lines.push(...text.split('\n')), progress: () => undefined };
-  return [await printArchiveCheck('/archive', { strict }, printer as unknown as Printer), lines.at(-1)];
+  return [await printArchiveCheck('/archive', {}, printer as unknown as Printer), lines.at(-1)];
 }
 
 function dependingOn(partition: number, nextOffset: number): NextBatch {
@@ -133,7 +133,6 @@ test.each([
   const { historyWarning } = await planRestore(node.archive, node.clusterId, undefined);
   expect([await node.damage(), historyWarning !== undefined]).toEqual([[], hasWarning]);
   expect(await verdictOn(node)).toEqual(hasWarning ? UNCERTAIN : CLEAN);
-  expect((await verdictOn(node, true))[0]).toBe(!hasWarning);
 });
 
 test.each([

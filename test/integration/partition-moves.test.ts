@@ -184,7 +184,7 @@ test(
     const alone = await runOffline(['recover', '--force-new-cluster', '--yes', '--data-dir', first]);
     expect(alone).toMatchObject({ code: 1, stderr: expect.stringContaining('with --partitions-from') });
     const verified = await runOffline(['verify', '--data-dir', first]);
-    expect(verified).toMatchObject({ code: 0, stdout: expect.stringContaining('because they are on other nodes') });
+    expect(verified).toMatchObject({ code: 0, stdout: expect.stringContaining('\nclean in this directory only') });
     const together = await runOffline(['backup', '--data-dir', first, '--to', offline, '--partitions-from', ...others]);
     expect(together).toMatchObject({ code: 0 });
     for (const [name, file] of Object.entries({ online, offline })) {

@@ -6,13 +6,8 @@ import { FIRST_STREAM_GROUP } from '../../ledger/metadata/catalog-table';
 import { type ArchiveOptions, withArchive } from './archive-options';
 import type { Printer } from './printer';
 
-export interface ArchiveCheckOptions extends ArchiveOptions {
-  /** Whether an archive that may mix two histories fails the check. */
-  readonly strict?: boolean;
-}
-
 /** Checks an archive and prints the result. Resolves to true if it is intact. */
-export function printArchiveCheck(from: string, options: ArchiveCheckOptions, printer: Printer): Promise<boolean> {
+export function printArchiveCheck(from: string, options: ArchiveOptions, printer: Printer): Promise<boolean> {
   return withArchive('--from', from, options, async (archive) => {
     const clusterId = await chooseCluster(archive, options.cluster);
     const damage = new Set<string>();
@@ -33,8 +28,7 @@ export function printArchiveCheck(from: string, options: ArchiveCheckOptions, pr
       throw new ArchiveUnavailableError(`${cause.message} The check is incomplete; run it again.`, { cause });
     });
     notes.push(...gaps, ...doubts);
-    const isWhole = damage.size === 0 && gaps.length === 0;
-    const isClean = isWhole && doubts.length === 0;
+    const isClean = damage.size === 0 && gaps.length === 0 && doubts.length === 0;
     const lack = gaps.length > 0 ? 'INCOMPLETE: it lacks older history' : 'UNCERTAIN: it may mix two histories';
     const failure = damage.size > 0 ? `DAMAGED: ${damage.size} faults` : lack;
     const range = damage.size === 0 ? restorableRange(groups) : undefined;
@@ -49,8 +43,7 @@ export function printArchiveCheck(from: string, options: ArchiveCheckOptions, pr
       { type: 'summary', clean: isClean, damaged: damage.size, clusterId, ...range, groups, notes },
       lines.join('\n'),
     );
-    // A healthy archive can be uncertain just after an election, so by default that fails no scheduled check.
-    return options.strict ? isClean : isWhole;
+    return isClean;
   });
 }
 

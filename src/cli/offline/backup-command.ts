@@ -56,6 +56,7 @@ async function backup(options: BackupOptions): Promise<void> {
       bytes: doneBytes,
       ...header,
       before: undefined,
+      earlierPositions: undefined,
       firstIndex: header.before.index + 1,
     },
     `saved node ${nodeName} of cluster ${clusterId}: entries ${header.before.index + 1} to ${lastIndex}, next offset ${nextOffset}, ` +

@@ -22,7 +22,7 @@ export async function printBackupCheck(file: string, printer: Printer): Promise<
     if (problem !== undefined) printer.print({ type: 'note', what: problem }, `note: ${problem}`);
     printer.print(
       { type: 'summary', clean: problem === undefined, damaged: 0, clusterId, nodeName },
-      `backup of node ${nodeName} of cluster ${clusterId}\n${problem === undefined ? 'clean' : 'INCOMPLETE: it may lack the history of the trimmed log'}`,
+      `backup of node ${nodeName} of cluster ${clusterId}; its checksums were compared, but only a restore replays it\n${problem === undefined ? 'clean' : 'INCOMPLETE: it may lack the history of the trimmed log'}`,
     );
     return problem === undefined;
   } catch (error) {

@@ -158,6 +158,7 @@ export function newClusterLines(restored: RestoreResult, dataDir: string, flags 
     `new cluster ${clusterId}, of which "${nodeName}" is the only voter`,
     `entries ${verified.firstIndex} to ${verified.lastIndex}, next offset ${verified.replayed.nextOffset}, state ${verified.replayed.stateHash}`,
     ...missingGroupLines(restored),
+    ...positionLines(restored),
     ...wrongSeals.map((what) => `WRONG SEAL: ${what} It was kept; see "A wrong seal" in docs/offline.md.`),
     `start it with: ledger-node --node-name ${nodeName} --data-dir ${shellWord(dataDir)}${flags}`,
     ...(restored.needsConfirmation
@@ -168,6 +169,17 @@ export function newClusterLines(restored: RestoreResult, dataDir: string, flags 
       : []),
     ...olderRulesLines(verified.replayed.rulesVersion),
     'then add others with --start-join-addrs, each on an empty directory',
+  ];
+}
+
+function positionLines({ positionsFrom }: RestoreResult): string[] {
+  if (positionsFrom === undefined) return [];
+  return [
+    positionsFrom === 'unknown'
+      ? 'the directories may be behind in some groups, and have recorded no positions that fit, as with releases up to 0.8.0: ' +
+        'a consumer may have passed records whose results are missing, so reset it to an earlier time'
+      : `consumers and webhooks go back to their positions at ${positionsFrom}, and get the later records again, ` +
+        'because the directories may lack the results of those records',
   ];
 }
 

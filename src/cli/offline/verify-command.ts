@@ -1,10 +1,11 @@
 import type { Command } from 'commander';
+import type { Archive } from '../../archive/archive';
 import { NodeFiles } from '../../platform/node-files';
 import { withDirectoryLock } from '../../offline/locked-directory';
 import { verifyDirectory, type VerifyReport } from '../../offline/verify';
 import { OptionError } from '../../node/config/units';
-import { addArchiveOptions } from './archive-options';
-import { type ArchiveCheckOptions, printArchiveCheck } from './archive-verify';
+import { addArchiveOptions, type ArchiveOptions, withArchive } from './archive-options';
+import { printArchiveCheck } from './archive-verify';
 import { isBackupFile, printBackupCheck } from './backup-verify';
 import { addDatabaseOption, databaseOf, requireDatabase } from './database-option';
 import { addOutputOptions, type OutputOptions, Printer } from './printer';
@@ -17,7 +18,9 @@ interface VerifyArguments extends OutputOptions {
   readonly databaseUrl?: string;
 }
 
-interface VerifyOptions extends Omit<VerifyArguments, 'dataDir'>, ArchiveCheckOptions {
+interface VerifyOptions extends Omit<VerifyArguments, 'dataDir'>, ArchiveOptions {
+  readonly strict?: boolean;
+  readonly archiveUrl?: string;
   readonly dataDir?: string;
   readonly from?: string;
 }
@@ -30,12 +33,18 @@ export function addVerifyCommand(program: Command): void {
     )
     .option('--data-dir <DIR>', 'the data directory')
     .option('--from <DIR|URL|FILE>', 'the archive or backup')
-    .option('--strict', 'also exit with 1 if the archive may mix two histories')
-    .option('--projection', 'compare the rows in Postgres with the log instead', false);
+    .option('--strict', 'exit with 1 if the archive may mix two histories, which is the default')
+    .option('--projection', 'compare the rows in Postgres with the log instead', false)
+    .option(
+      '--archive-url <DIR|URL>',
+      'with --projection: the archive, if the node has dropped the beginning of its log',
+    );
   addOutputOptions(addArchiveOptions(addDatabaseOption(command))).action((options: VerifyOptions) => run(options));
 }
 
-async function run({ dataDir, from, ...options }: VerifyOptions): Promise<void> {
+async function run({ dataDir, from, archiveUrl, ...options }: VerifyOptions): Promise<void> {
+  if (archiveUrl !== undefined && !options.projection)
+    throw new OptionError('verify: --archive-url needs --projection. To check an archive, use --from');
   if (from !== undefined) {
     if (dataDir !== undefined || options.projection || options.databaseUrl !== undefined) {
       throw new OptionError(
@@ -54,12 +63,14 @@ async function run({ dataDir, from, ...options }: VerifyOptions): Promise<void> 
     return;
   }
   if (dataDir === undefined) throw new OptionError('verify: give --data-dir DIR, or --from URL for an archive');
-  if (options.cluster !== undefined || options.archiveKeyFile !== undefined) {
+  if (options.cluster !== undefined || (options.archiveKeyFile !== undefined && archiveUrl === undefined)) {
     throw new OptionError('verify: --cluster and --archive-key-file need --from');
   }
   if (options.strict) throw new OptionError('verify: --strict needs --from');
   if (options.databaseUrl !== undefined && !options.projection)
     throw new OptionError('verify: add --projection to compare the rows of --database-url, or leave that option out');
+  if (archiveUrl !== undefined)
+    return withArchive('--archive-url', archiveUrl, options, (archive) => verifyRows({ ...options, dataDir }, archive));
   return options.projection ? verifyRows({ ...options, dataDir }) : verifyData({ ...options, dataDir });
 }
 
@@ -83,12 +94,12 @@ async function verifyData({ dataDir, ...output }: VerifyArguments): Promise<void
   if (!clean) process.exitCode = EXIT_DAMAGED;
 }
 
-async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments): Promise<void> {
+async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments, archive?: Archive): Promise<void> {
   const printer = new Printer(output);
   const database = databaseOf(databaseUrl);
   const { checkProjection } = await import('../../offline/projection.js');
   const report = await withDirectoryLock(dataDir, () =>
-    checkProjection({ dataDir, files: new NodeFiles(), database, onProgress: printer.progress }),
+    checkProjection({ dataDir, files: new NodeFiles(), database, archive, onProgress: printer.progress }),
   );
   if (!report) {
     await requireDatabase(database, dataDir, () => 'start and stop the node first');
@@ -101,10 +112,6 @@ async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments):
   }
   const { accounts, comparedFrom, differences, found, index, transfers, unchecked } = report;
   for (const description of differences) printer.print({ type: 'damage', what: description }, `damage: ${description}`);
-  if (comparedFrom > 0) {
-    const description = `The log before offset ${comparedFrom} is missing or damaged, so for earlier rows only the sums were compared with the snapshot at that offset.`;
-    printer.print({ type: 'note', what: description }, `note: ${description}`);
-  }
   for (const what of unchecked) printer.print({ type: 'note', what }, `note: ${what}`);
   const isClean = found === 0 && unchecked.length === 0;
   const differenceCountText = found === 1 ? '1 place' : `${found} places`;
@@ -123,8 +130,10 @@ async function verifyRows({ databaseUrl, dataDir, ...output }: VerifyArguments):
 
 function summaryOf(report: VerifyReport, isComplete: boolean): string {
   const { nodeName, clusterId, replayed, torn, damaged } = report;
+  const elsewhere = report.elsewhere?.join(', ');
+  const scope = elsewhere ? ` in this directory only; check groups ${elsewhere} on the nodes that have them` : '';
   const intact = isComplete
-    ? `clean${torn > 0 ? `, with ${torn} torn writes that are repaired at the next start` : ''}`
+    ? `clean${scope}${torn > 0 ? `, with ${torn} torn writes that are repaired at the next start` : ''}`
     : 'INCOMPLETE: not everything could be checked. Start the node, let it catch up, stop it, and check again';
   const lines = [
     `node ${nodeName || '?'} of cluster ${clusterId || 'none'}`,
@@ -137,9 +146,8 @@ function summaryOf(report: VerifyReport, isComplete: boolean): string {
       ({ group, firstIndex, lastIndex, records }) =>
         `group ${group}: entries ${firstIndex} to ${lastIndex}, ${records} records`,
     ),
-    ...(report.elsewhere
-      ? [`not checked, because they are on other nodes: groups ${report.elsewhere.join(', ')}`]
-      : []),
+    ...(elsewhere ? [`not checked, because they are not in this directory: groups ${elsewhere}`] : []),
+    'not checked: the rows in Postgres, which --projection compares',
     damaged > 0 ? `DAMAGED: ${damaged} faults` : intact,
   ];
   return lines.join('\n');

@@ -136,6 +136,17 @@ export class CopyCheck {
     return { clusterName, machine: place.host, directory: place.directory };
   }
 
+  /** The place as release 0.8.0 records it with the addresses of its peers. */
+  get addressOwner(): string {
+    const { clusterName, place } = this.options;
+    return `${place.directory.split(' ')[0]}@${clusterName}`;
+  }
+
+  /** Saved addresses would lead a copy to the original's peers. In a directory of 0.8.0, only their owner may show a move. */
+  mayUseAddressesOf(owner: string): boolean {
+    return this.hasPast ? this.mayContactPeers && this.record.doubt?.kind !== 'name' : owner === this.addressOwner;
+  }
+
   /** Whether `step` has nothing to do. */
   get isSettled(): boolean {
     return this.isOriginal && this.savedText === JSON.stringify(this.record);

@@ -1,4 +1,3 @@
-import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { z } from 'zod';
 import type { ObservedAddresses } from '../../discovery/observed-addresses';
@@ -15,7 +14,8 @@ const FILE_SCHEMA = z.object({ owner: z.string(), changedAt: z.number(), address
 export interface ObservedAddressFileOptions {
   /** The data directory, which must be on a disk. */
   readonly data: { readonly files: FileSystem; readonly path: string };
-  readonly clusterName: string | undefined;
+  /** The node's check of whether it may be a copy. */
+  readonly copyCheck: { readonly addressOwner: string; mayUseAddressesOf(owner: string): boolean };
   readonly addresses: ObservedAddresses;
   readonly clock: Pick<Clock, 'wallMicros'>;
   readonly events: EventLog;
@@ -27,7 +27,7 @@ export interface ObservedAddressFileOptions {
  * again once the caches expire, so a failure of the disk is only logged.
  *
  * A cluster that runs on copies of the disks must not find the original cluster through this file. The file is
- * therefore used only for a few minutes, in the directory in which it was written, and under the same cluster name.
+ * therefore used only for a few minutes, and only if the check for copies allows it.
  */
 export class ObservedAddressFile {
   private readonly path: string;
@@ -36,18 +36,13 @@ export class ObservedAddressFile {
   private isSaving = false;
   private hasFailed = false;
 
-  private constructor(
-    private readonly options: ObservedAddressFileOptions,
-    private readonly owner: string,
-  ) {
+  private constructor(private readonly options: ObservedAddressFileOptions) {
     this.path = join(options.data.path, FILE_NAME);
   }
 
   /** Adds the saved addresses to `options.addresses`. */
   static async open(options: ObservedAddressFileOptions): Promise<ObservedAddressFile> {
-    // A copied directory has another inode.
-    const { ino } = await stat(options.data.path);
-    const file = new ObservedAddressFile(options, `${ino}@${options.clusterName ?? ''}`);
+    const file = new ObservedAddressFile(options);
     await file.load().catch((error: unknown) => isMissing(error) || file.report(error, 'read'));
     return file;
   }
@@ -59,11 +54,12 @@ export class ObservedAddressFile {
   }
 
   private async load(): Promise<void> {
-    const { data, addresses, clock, events } = this.options;
+    const { data, addresses, copyCheck, clock, events } = this.options;
     const text = (await readFileStart(data.files, this.path, MAX_FILE_BYTES)).toString();
     const saved = FILE_SCHEMA.safeParse(tryParseJson(text)).data;
     if (!saved) events.warn({ file: this.path }, 'the saved addresses of the peers are damaged, and are not used');
-    if (saved?.owner !== this.owner || Math.abs(wallMs(clock) - saved.changedAt) > MAX_AGE_MS) return;
+    if (!saved || !copyCheck.mayUseAddressesOf(saved.owner) || Math.abs(wallMs(clock) - saved.changedAt) > MAX_AGE_MS)
+      return;
     for (const [advertised, ip] of Object.entries(saved.addresses)) addresses.observe(advertised, ip);
     this.savedText = JSON.stringify(saved.addresses);
   }
@@ -73,7 +69,8 @@ export class ObservedAddressFile {
     if (text === this.savedText) return;
     this.isSaving = true;
     try {
-      const content = JSON.stringify({ owner: this.owner, changedAt: wallMs(this.options.clock), addresses });
+      const { copyCheck, clock } = this.options;
+      const content = JSON.stringify({ owner: copyCheck.addressOwner, changedAt: wallMs(clock), addresses });
       await replaceFile(this.options.data.files, this.path, Buffer.from(content));
       this.savedText = text;
       this.hasFailed = false;

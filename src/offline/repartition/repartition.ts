@@ -41,6 +41,10 @@ export interface RepartitionResult extends RestoreResult {
  */
 export async function repartition(options: RepartitionOptions): Promise<RepartitionResult> {
   const { source, dataDir, files, partitions: count } = options;
+  if (typeof source.header.earlierPositions === 'object') {
+    const problem = 'the backup is of directories that may be behind the others, so its consumers have to go back';
+    throw new StartupError(`${problem}. Restore it, and give a backup of the result`, 1);
+  }
   const directory = resolve(dataDir);
   const folder = (await staysInPlace(files, directory))
     ? join(directory, REPARTITION_FOLDER)

@@ -73,6 +73,11 @@ export interface BackupHeader {
   readonly sections?: number | undefined;
   /** Always written as true. Otherwise release 0.8.0 takes the backup for one of 0.7.0, and its node may refuse to serve. */
   readonly isAccessChecked?: boolean | undefined;
+  /**
+   * In group 0, if the groups may not end at one moment: the positions to which consumers go back, and their log time.
+   * It is `unknown` if the directories have recorded none that the logs reach.
+   */
+  readonly earlierPositions?: z.output<typeof EARLIER_POSITIONS_SCHEMA> | undefined;
 }
 
 interface BackedUpSnapshot {
@@ -197,6 +202,11 @@ export const BOUNDARY_SCHEMA = z.object({
     encode: (bytes) => bytes.toString('hex'),
   }),
 });
+/** The positions of consumers. A partition that was never assigned has none. */
+export const POSITIONS_SCHEMA = z.array(
+  z.object({ consumer: z.string(), stream: z.string(), offsets: z.array(countSchema.nullable()) }),
+);
+const EARLIER_POSITIONS_SCHEMA = z.object({ time: countSchema, positions: POSITIONS_SCHEMA }).or(z.literal('unknown'));
 const headerSchema = z.object({
   clusterId: z.string().regex(/^[0-9a-f]{32}$/),
   nodeName: z.string().min(1),
@@ -211,6 +221,7 @@ const headerSchema = z.object({
   configuration: z.unknown(),
   sections: countSchema.optional(),
   isAccessChecked: z.boolean().optional(),
+  earlierPositions: EARLIER_POSITIONS_SCHEMA.optional(),
   snapshot: z
     .object({
       index: countSchema,

@@ -1,5 +1,5 @@
 /** Backups of one group. See docs/internals/on-disk-layout.md. */
-export { BackupError, BOUNDARY_SCHEMA, snapshotBytes, type BackupHeader } from './backup-format';
+export { BackupError, BOUNDARY_SCHEMA, POSITIONS_SCHEMA, snapshotBytes, type BackupHeader } from './backup-format';
 export { BackupReader } from './backup-reader';
 export type { BackedUpEntries, BackupSource } from './backup-source';
 export { writeBackup, writeGroup } from './backup-writer';

@@ -2,6 +2,8 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ObservedAddresses } from '../../../src/discovery/observed-addresses';
+import { CopyCheck } from '../../../src/node/copies/copy-check';
+import { PLACE_FILE, placeOf } from '../../../src/node/copies/place';
 import { ObservedAddressFile } from '../../../src/node/data/observed-address-file';
 import { NodeFiles } from '../../../src/platform/node-files';
 import { Lines } from '../../discovery/nodes';
@@ -12,10 +14,23 @@ let folder: string;
 async function open({ directory = 'data', clusterName = 'prod', ms = 0 } = {}) {
   const addresses = new ObservedAddresses(() => 0);
   const events = new Lines();
-  const data = { files: new NodeFiles(), path: join(folder, directory) };
+  const data = { files: new NodeFiles(), path: join(folder, directory), clusterId: 'a'.repeat(32) };
+  const copyCheck = await CopyCheck.open({
+    data,
+    place: await placeOf(data.path),
+    clusterName,
+    advertisedHost: undefined,
+    renamedTo: undefined,
+    codes: [],
+    doubtsEveryHost: false,
+    isVouchedFor: async () => false,
+    onChange: () => undefined,
+    now: () => ms,
+    events,
+  });
   const file = await ObservedAddressFile.open({
     data,
-    clusterName,
+    copyCheck,
     addresses,
     clock: { wallMicros: () => ms * 1_000 },
     events,
@@ -46,6 +61,15 @@ test.each([{ directory: 'copy' }, { clusterName: 'staging' }, { ms: 3_600_000 }]
     expect((await open(clone)).addresses.toRecord()).toEqual({});
   },
 );
+
+test('a directory of 0.8.0, which has no record of its place, keeps the addresses, and its copy does not', async () => {
+  rmSync(join(folder, 'data', PLACE_FILE));
+  cpSync(join(folder, 'data'), join(folder, 'copy'), { recursive: true });
+  expect([(await open()).addresses.toRecord(), (await open({ directory: 'copy' })).addresses.toRecord()]).toEqual([
+    SAVED,
+    {},
+  ]);
+});
 
 test('a damaged file is reported and replaced', async () => {
   writeFileSync(join(folder, 'data', 'peer-addresses.json'), '{"owner');

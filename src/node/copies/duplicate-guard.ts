@@ -6,9 +6,9 @@ import { maintenanceTimers } from '../../platform/maintenance-timers';
 import { StartupError } from '../../platform/startup-error';
 import { sleep } from '../../platform/waiting';
 import type { Server } from '../../raft/core';
-import type { CopyCheck } from '../copies/copy-check';
 import type { DataDirectory } from '../data/data-directory';
 import type { RpcPort } from '../rpc-port';
+import type { CopyCheck } from './copy-check';
 
 interface DuplicateGuardOptions {
   readonly data: Pick<DataDirectory, 'clusterId' | 'nodeId' | 'nodeName' | 'knownPeers' | 'path'>;
