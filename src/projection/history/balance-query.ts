@@ -68,15 +68,16 @@ const BALANCE_BY_POSTING: HistoryStatement = { name: 'history balance by posting
  * Returns SQL that corrects the debit or credit total. The sums per day, hour and moment cannot tell individual
  * transfers apart, so the correction reads the affected transfers row by row.
  */
-function correctionSql(side: 'debit' | 'credit'): string {
+function correctionSql(side: 'debit' | 'credit', hasOffsets: boolean): string {
   const accountFilter = `t.${side}_account = a.handle AND t.result = 'ok'`;
-  return `
- CROSS JOIN LATERAL (
-    SELECT coalesce((SELECT sum(t.amount_moved) FROM ledger.transfers t
+  const withinMoment = `coalesce((SELECT sum(t.amount_moved) FROM ledger.transfers t
                       WHERE p.last_offset >= 0 AND ${accountFilter} AND t.effective_time = p.moment
                         AND t.log_offset <= least(p.last_offset, v.reflected)), 0)
          - coalesce((SELECT sum(t.amount_moved) FILTER (WHERE t.effective_time IS NOT NULL) FROM ledger.transfers t
-                      WHERE p.undated > p.whole AND ${accountFilter} AND t.log_offset > p.whole AND t.log_offset <= p.undated), 0)
+                      WHERE p.undated > p.whole AND ${accountFilter} AND t.log_offset > p.whole AND t.log_offset <= p.undated), 0)`;
+  return `
+ CROSS JOIN LATERAL (
+    SELECT ${hasOffsets ? withinMoment : '0'}
          - coalesce((SELECT sum(later.amount) FROM ledger.dated_totals d
                        JOIN ledger.batches r ON r.partition = c.partition AND r.time = d.at
                       CROSS JOIN LATERAL (
@@ -115,6 +116,9 @@ function datedShiftSql(...spans: readonly (readonly [level: number, first: strin
      WHERE n.first_day IS NOT NULL)`;
 }
 
+const UNDATED_SQL = `CASE WHEN m.last_offset <= m.whole THEN m.whole
+  ELSE least(v.reflected, greatest(m.whole, least(${offsetAtSql('m.moment', 'c.partition')}, m.last_offset))) END`;
+
 const justBefore = (moment: string): string => `${moment} - interval '1 microsecond'`;
 
 /**
@@ -132,7 +136,7 @@ const justBefore = (moment: string): string => `${moment} - interval '1 microsec
  * Parameters: $1 partition, $2 account, $3 the times, $4 their offsets, $5 the last visible offset, or null for everything
  * that has been projected.
  */
-const byEffectiveTimeSql = (accountJoins: string): string => `
+const byEffectiveTimeSql = (accountJoins: string, hasOffsets = true): string => `
 SELECT c.raft_index::text, c.log_offset::text AS reflected, v.reflected::text AS at_offset,
        (a.opened_offset <= v.reflected)::text AS is_open, l.scale::text, p.place::text,
        (b.debits_posted + earlier.debits + since.debits + debit.debits)::text AS debits_posted,
@@ -153,8 +157,7 @@ SELECT c.raft_index::text, c.log_offset::text AS reflected, v.reflected::text AS
       FROM ${datedShiftSql([2, "CASE WHEN n.is_recent THEN v.day ELSE '-infinity' END", `CASE WHEN n.is_recent THEN 'infinity' ELSE ${justBefore('v.day')} END`])} x
     OFFSET 0) earlier
  CROSS JOIN LATERAL (
-    SELECT m.*, CASE WHEN m.last_offset <= m.whole THEN m.whole
-                     ELSE least(v.reflected, greatest(m.whole, least(${offsetAtSql('m.moment', 'c.partition')}, m.last_offset))) END AS undated
+    SELECT m.*, ${hasOffsets ? UNDATED_SQL : 'm.whole'} AS undated
       FROM (SELECT u.*, least(v.reflected, ${offsetBeforeSql('u.moment', 'c.partition')}) AS whole
               FROM (SELECT place, last_offset, ${timestampOfSql('micros')} AS moment,
                            ${startSql('micros', DAY_MICROS)} AS day, ${startSql('micros', HOUR_MICROS)} AS hour
@@ -164,12 +167,18 @@ SELECT c.raft_index::text, c.log_offset::text AS reflected, v.reflected::text AS
     OFFSET 0) p
  CROSS JOIN LATERAL ledger.totals_at(a.handle, p.moment, p.last_offset, p.undated, v.reflected, true) b
  CROSS JOIN LATERAL ${datedShiftSql([2, 'v.day', justBefore('p.day')], [1, 'p.day', justBefore('p.hour')], [0, 'p.hour', justBefore('p.moment')])} since
-  ${correctionSql('debit')}
-  ${correctionSql('credit')}
+  ${correctionSql('debit', hasOffsets)}
+  ${correctionSql('credit', hasOffsets)}
  WHERE c.partition = $1::text::integer`;
 const BALANCES_BY_EFFECTIVE_TIME: HistoryStatement = {
   name: 'history balance by effect',
   sql: byEffectiveTimeSql(ACCOUNT_JOINS),
+};
+
+/** The ends of a range lie before all transfers of their moment. Postgres would still set up the scans for those. */
+const BALANCES_AT_EFFECTIVE_ENDS: HistoryStatement = {
+  name: 'history balance at ends',
+  sql: byEffectiveTimeSql(ACCOUNT_JOINS, false),
 };
 
 /** The same statements with a row for each account of the array $2. */
@@ -228,10 +237,9 @@ export async function balancesAtPlaces(
   const isEnd = ({ time, offset }: ListCursor): boolean =>
     (time === 0 && offset < 0) || (time >= INFINITE_TIME && offset === MAX_OFFSET);
   const inner = places.filter((place) => !isEnd(place));
+  const statement = inner.every(({ offset }) => offset < 0) ? BALANCES_AT_EFFECTIVE_ENDS : BALANCES_BY_EFFECTIVE_TIME;
   const innerRows =
-    inner.length === 0
-      ? undefined
-      : database.rows(BALANCES_BY_EFFECTIVE_TIME, [...owner, ...arraysOf(inner), lastOffset]);
+    inner.length === 0 ? undefined : database.rows(statement, [...owner, ...arraysOf(inner), lastOffset]);
   const rowAt = async (place: ListCursor): Promise<TextRow | undefined> =>
     isEnd(place)
       ? (await database.rows(BALANCE_BY_POSTING, [...owner, null, String(place.offset), lastOffset]))[0]
