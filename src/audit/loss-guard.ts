@@ -4,7 +4,7 @@
  * until it has checked the partitions, and refuses them from the moment that it knows of a loss.
  */
 import { NodeError } from '../errors/node-error';
-import { type LeaderWrite } from '../group/leader-write';
+import { type LeaderWrite } from '../group/write';
 import { type Timeouts, pause } from '../platform/timers';
 import { type Ledger } from '../partitions/ledger';
 import { ChangeSignal } from '../platform/change-signal';

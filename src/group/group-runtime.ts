@@ -59,8 +59,14 @@ import { StorageMaintenance } from './storage/storage-maintenance';
 import { readStoredEntries, type StoredEntry } from './storage/stored-entries';
 import { SyncMonitor } from './storage/sync-monitor';
 import { TransferProofs } from './integrity/transfer-proofs';
-import { WriteForwarding } from './write-forwarding';
-import { type LeaderWrite, leaderWrite, type ResumeTraces } from './leader-write';
+import {
+  guardedWrite,
+  type LeaderGuards,
+  type LeaderWrite,
+  leaderWrite,
+  type ResumeTraces,
+  WriteForwarding,
+} from './write';
 
 export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   readonly config: GroupStorageOptions['config'] & {
@@ -87,9 +93,8 @@ export interface GroupOptions extends Omit<GroupStorageOptions, 'space'> {
   /** The node's peer monitor, if there is one already. Otherwise the group creates one and runs its steps. */
   readonly peerMonitor?: PeerMonitor | undefined;
   readonly memoryShortage?: FindShortage | undefined;
-  /** Wraps the leader's write function. A ledger partition uses this to complete its cross-partition transfers. */
-  readonly wrapWrite?: ((write: LeaderWrite) => LeaderWrite) | undefined;
-  /** While this returns false, the leader releases no expired holds. `wrapWrite` holds back the other writes. */
+  readonly guards?: LeaderGuards | undefined;
+  /** While this returns false, the leader releases no expired holds. A guard holds back the other writes. */
   readonly allowsWrites?: (() => boolean) | undefined;
   /**
    * Opens the group's part of the archive. `localStart` returns the start of the local log. This option is undefined if
@@ -176,7 +181,7 @@ export class GroupRuntime {
     readonly space: WatchedDisk,
     private readonly repairCalls: RepairCalls,
   ) {
-    const { group, data, transport, events, nameOf, livePeers, wrapWrite, resumeTraces } = options;
+    const { group, data, transport, events, nameOf, livePeers, guards, resumeTraces } = options;
     const { log, machine, outcomes } = storage;
     const { environment = systemEnvironment } = options;
     this.environment = environment;
@@ -198,8 +203,7 @@ export class GroupRuntime {
     const leaderChange = (ms: number): Promise<void> => this.leaderSignal.next(ms);
     const rulesVersion = (): number => machine.rulesVersion;
     const tracing = resumeTraces && { group, now, committedAt: () => replica.committedAt };
-    const plainWrite = leaderWrite({ replica, nameOf, tracing });
-    const write = wrapWrite?.(plainWrite) ?? plainWrite;
+    const write = guardedWrite(leaderWrite({ replica, nameOf, tracing }), guards);
     this.write = write;
     this.writes = new WriteForwarding({ replica, write, call, nameOf, now, rulesVersion, leaderChange, resumeTraces });
     this.barrier = new ReadBarrier(replica, group, () => data.clusterId, this.peerMonitor);
@@ -448,16 +452,12 @@ export class GroupRuntime {
     const handle = (method: number, handler: CallHandler): void =>
       void this.options.transport.handleInGroup(this.id, method, handler);
     const remainingMs = (deadline: number): number => Math.max(1, deadline - this.now());
-    const serveSubmit = (call: IncomingCall) => this.writes.serve(call.body, remainingMs(call.deadline));
     const records = (call: IncomingCall) => peerRecords.serveRecords(this.records, call.body);
     const batches = (call: IncomingCall) => peerRecords.serveBatches(this.projectionFeed, call.body);
-    handle(PEER_CALLS.submit, quarantine.guardHandler(serveSubmit));
-    const serveTracedSubmit = (call: IncomingCall) => this.writes.serveTraced(call.body, remainingMs(call.deadline));
-    handle(PEER_CALLS.submitTraced, quarantine.guardHandler(serveTracedSubmit));
-    const serveInTurn = (call: IncomingCall) => this.writes.serveInTurn(call.body, remainingMs(call.deadline));
-    handle(PEER_CALLS.submitInTurn, quarantine.guardHandler(serveInTurn));
-    const serveFence = (call: IncomingCall) => this.writes.serveFence(remainingMs(call.deadline));
-    handle(PEER_CALLS.fence, quarantine.guardHandler(serveFence));
+    for (const method of [PEER_CALLS.submit, PEER_CALLS.submitTraced, PEER_CALLS.submitInTurn, PEER_CALLS.fence]) {
+      const serveWrite = (call: IncomingCall) => this.writes.serve(method, call.body, remainingMs(call.deadline));
+      handle(method, quarantine.guardHandler(serveWrite));
+    }
     handle(PEER_CALLS.records, quarantine.guardHandler(records));
     handle(PEER_CALLS.batches, quarantine.guardHandler(batches));
     handle(

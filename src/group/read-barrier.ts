@@ -3,7 +3,7 @@ import { type Consistency } from './node-port';
 import { ReplicaError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
 import { decodeToken, invalidTokenError } from '../placement/consistency-token';
-import { nodeErrorOf } from './write-forwarding';
+import { nodeErrorOf } from './write';
 
 /** Maximum time that a stale read waits for a nearby leader when this node's state is older than the read allows. */
 const REFRESH_TIMEOUT_MS = 500;

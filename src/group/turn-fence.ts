@@ -4,7 +4,7 @@ import { type Deadline } from '../platform/deadline';
 import { type Timeouts, waitAtMostOn } from '../platform/timers';
 import { ReplicaError } from '../raft/replica/errors';
 import type { Replica } from '../raft/replica/replica';
-import { type LeaderWrite } from './leader-write';
+import { type LeaderWrite } from './write';
 import { type Committed, NOTHING_COMMITTED, type SubmitRequest } from './node-port';
 
 type FencedReplica = Pick<Replica, 'isLeader' | 'term' | 'status' | 'waitApplied' | 'linearizable'>;
@@ -25,12 +25,14 @@ export class TurnFence {
 
   constructor(private readonly options: TurnFenceOptions) {}
 
-  /** @param write must queue its request before it returns, so that the term cannot change in between */
+  /**
+   * Takes fences and the writes that have a turn.
+   * @param write must queue its request before it returns, so that the term cannot change in between
+   */
   guard(write: LeaderWrite): LeaderWrite {
     return (request, deadline) => {
       if (request.kind === 'fence') return this.awaitEarlierWrites(deadline);
-      if (request.turn === undefined) return write(request, deadline);
-      const writing = this.writeInTurn(request.turn, request, deadline, write);
+      const writing = this.writeInTurn(request.turn as string, request, deadline, write);
       this.underWay.add(writing);
       return writing.finally(() => this.underWay.delete(writing));
     };

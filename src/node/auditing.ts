@@ -1,25 +1,22 @@
 import { Auditor } from '../audit/auditor';
 import { type AuditedNode } from '../audit/audit-context';
 import { LossGuard } from '../audit/loss-guard';
-import type { GroupOptions } from '../group/group-runtime';
 import { systemTimeouts as time } from '../platform/timers';
 import { type EventLog, systemClock } from '../platform/environment';
 import { STANDBY_REASON } from '../projection/source';
 import type { NodeBackend } from './backend/node-backend';
 import type { NodeConfig } from './config/node-config';
 
-type WriteOptions = Pick<GroupOptions, 'wrapWrite' | 'allowsWrites'>;
-
 const MIN_ELECTION_MS = 2_000;
 
 /** Connects the audit and the guard against lost entries to a node. */
 export class NodeAudit {
   readonly auditor: Auditor;
-  private readonly guard: LossGuard | undefined;
+  readonly guard: LossGuard | undefined;
 
   constructor(
     private readonly backend: NodeBackend,
-    private readonly partitions: number,
+    partitions: number,
     config: NodeConfig,
     events: EventLog,
   ) {
@@ -41,17 +38,6 @@ export class NodeAudit {
       },
       projection: () => this.projection(),
     });
-  }
-
-  /** Adds the guard to the options of a ledger partition. */
-  guarded(group: number, options: WriteOptions = {}): WriteOptions {
-    const { guard } = this;
-    if (!guard || group >= this.partitions) return options;
-    return {
-      ...options,
-      wrapWrite: (write) => guard.guard(options.wrapWrite?.(write) ?? write),
-      allowsWrites: () => guard.allowsWrites,
-    };
   }
 
   /** Call this once the node serves. Returns a function that stops the audit. */

@@ -68,6 +68,7 @@ import { expectProjection, idleHistoryForBackup, type NodeProjection, startProje
 import { shareSeenCertificates } from './peers/seen-certificates';
 import { fenceAll, ReconciliationLocks } from './peers/reconciliation-locks';
 import { TurnFence } from '../group/turn-fence';
+import { type LeaderGuards } from '../group/write';
 import { systemTimeouts } from '../platform/timers';
 import { repairPeers } from './peers/repair-peers';
 import { openRpcPort, type RpcPort } from './rpc-port';
@@ -621,7 +622,7 @@ export class LedgerNode {
     const scheduler = new IntervalTimers();
     const optionsOf = (number: number): GroupOptions => ({
       group: number,
-      ...this.audit?.guarded(number, this.fencedWrites(number, data.partitions, ledgerGroups)),
+      ...(number < data.partitions && this.guardsOf(number, ledgerGroups)),
       scheduler,
       config: this.config,
       data,
@@ -673,20 +674,21 @@ export class LedgerNode {
     return group;
   }
 
-  /** Returns the options with which a partition's leader checks turns and completes cross-partition requests. */
-  private fencedWrites(
-    group: number,
-    partitions: number,
-    ledgerGroups?: LedgerGroups,
-  ): Pick<GroupOptions, 'wrapWrite'> {
-    if (group >= partitions) return {};
+  /** Returns the guards of a partition's leader. group/write.ts has their order. */
+  private guardsOf(group: number, ledgerGroups?: LedgerGroups): Pick<GroupOptions, 'guards' | 'allowsWrites'> {
     const fence = new TurnFence({
       replica: () => this.backend.state.runtime(group)?.replica,
       confirm: async (key) => this.memberParts?.reconciliationLocks?.confirmWrite(key),
       finishSteps: ledgerGroups && ((deadline) => ledgerGroups.finishSteps(group, deadline)),
       time: systemTimeouts,
     });
-    return { wrapWrite: (write) => fence.guard(ledgerGroups?.optionsOf(group).wrapWrite?.(write) ?? write) };
+    const losses = this.audit?.guard;
+    const guards: LeaderGuards = {
+      losses: losses && ((next) => losses.guard(next)),
+      turns: (next) => fence.guard(next),
+      ...ledgerGroups?.guardsOf(group),
+    };
+    return { guards, allowsWrites: losses && (() => losses.allowsWrites) };
   }
 
   private startLedgerGroups(ledgerGroups: LedgerGroups): void {

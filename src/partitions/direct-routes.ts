@@ -33,6 +33,11 @@ export interface DirectPart {
   readonly ledgers: Set<string>;
 }
 
+export function newDirectPart(partition: number, bytes = 256): DirectPart {
+  const records = new WireWriter(Math.ceil(bytes));
+  return { partition, callIndexes: [], records, crossTransfers: [], ledgers: new Set() };
+}
+
 /** The accounts of a transfer, and the ledger if the transfer names a ledger. */
 export type Parties = Pick<TransferCommand, 'debit' | 'credit' | 'ledger' | 'group'>;
 
@@ -101,7 +106,10 @@ export class DirectRoutes {
     // The upper bits are dropped, because a Set is faster with small integers.
     const fingerprint = (word(fields.id.words, 3) & 0x3fff_ffff) ^ (word(fields.id.words, 2) >>> 2);
     if (from !== this.homeOfIdAt(range.start + ID_AT) || to < 0 || this.fingerprints.has(fingerprint)) return false;
-    const part = (this.partsByPartition[from] ??= this.newPart(from));
+    const part = (this.partsByPartition[from] ??= newDirectPart(
+      from,
+      (2 * records.length) / this.placement.partitions,
+    ));
     if (from !== to || from !== uncopied.partition) this.copyLocalTransfers();
     uncopied.partition = from;
     uncopied.end = end;
@@ -139,11 +147,6 @@ export class DirectRoutes {
     const { partition, start, end } = this.uncopied;
     if (end > start) this.partsByPartition[partition]?.records.rawRange(this.records, start, end - start);
     this.uncopied.start = end;
-  }
-
-  private newPart(partition: number): DirectPart {
-    const records = new WireWriter(Math.ceil((2 * this.records.length) / this.placement.partitions));
-    return { partition, callIndexes: [], records, crossTransfers: [], ledgers: new Set() };
   }
 
   private partitionOf({ nameStart, nameLength }: AccountFields): number {

@@ -6,6 +6,7 @@
  */
 import { type FindShortage } from '../group/memory-shortage';
 import {
+  type Committed,
   type DryRun,
   type DryRunStart,
   type GroupPort,
@@ -24,7 +25,9 @@ import { type GrowthRefusals } from './growth-check';
 import { type TransferId } from '../ledger/commands/identifiers';
 import { type Deadline } from '../platform/deadline';
 import { type Timeouts } from '../platform/timers';
-import { type WriteWindow } from './write-window';
+import { type ProducedRecord } from '../log/produced-record';
+import { type Answer } from '../platform/answer';
+import { type Lanes, type Turn, type WriteWindow } from './admission';
 
 /**
  * The number of requests that a node has routed, by the way they were decided: by one partition, by one partition after
@@ -50,25 +53,41 @@ export interface WriteOptions {
   /** See `SubmitRequest.turn`. */
   readonly turn?: string | undefined;
   readonly waits?: WaitRecorder | undefined;
-  /**
-   * Called with the size of each encoded chunk before anything is written. The callback can refuse the write by
-   * throwing.
-   */
+  /** If this is given, the writes wait until it runs its task, and share a chunk with those that have come by then. */
+  readonly defer?: ((task: () => void) => void) | undefined;
+  /** The size up to which writes are combined. It must pass `checkSize`. */
+  readonly maxBytes?: number | undefined;
+  /** Called with the size of each encoded chunk before anything is written. It refuses the write by throwing. */
   readonly checkSize?: ((bytes: number) => void) | undefined;
-  /**
-   * Called after each commit. From then on, an error of the write no longer means that nothing was done.
-   * @param call the index of the call of `submitCombined` that the commit concerns
-   */
-  readonly onCommit?: ((call?: number) => void) | undefined;
+  /** Called after each commit. From then on, an error of the write no longer means that nothing was done. */
+  readonly onCommit?: (() => void) | undefined;
+}
+
+/** What one call writes, in any encoding. */
+export interface Write {
+  /** With several partitions, `records` must be transfers between accounts without reserved names. */
+  readonly form: 'commands' | 'records' | 'rows' | 'values' | 'keyed values';
+  readonly count: number;
+  /** Writes with the same destination and form may share a chunk. Without one, the write shares none. */
+  readonly destination: Destination | undefined;
+  /** The records of a producer, which take the place of `bytes`, and their partition. */
+  readonly produced?: { readonly port: GroupPort; readonly records: readonly ProducedRecord[] } | undefined;
+  /** Returns packed rows, or ledger records that are each preceded by their length. */
+  bytes(): Buffer;
+  /** Decodes the write if it is encoded, which is costly. */
+  commands(): readonly Command[];
 }
 
 /** The outcome of a command, or the reason why it was refused before it reached a log. */
 export type Outcome = OutcomeRow | ResultInfo;
 
-/** Result of submitting commands. */
-export interface CommandResults {
-  /** One outcome per command, in order. */
+export interface Written {
+  /** One outcome per command, in order. Packed rows and produced records have none. */
   readonly outcomes: readonly Outcome[];
+  /** One outcome row per packed row, in the same order. */
+  readonly rows?: Buffer | undefined;
+  /** Where the leader has found produced records that were in the log already. */
+  readonly replay?: Committed | undefined;
   readonly token: string;
   /** Offset of the last command in its partition's log; -1 if it has none. */
   readonly offset: number;
@@ -78,15 +97,22 @@ export interface CommandResults {
   readonly time: number;
 }
 
-/** Result of submitting encoded records. */
-export interface RecordResults extends Pick<CommandResults, 'token' | 'baseOffset' | 'time'> {
-  readonly outcomes: readonly OutcomeRow[];
-}
-
-/** Result of submitting packed rows. */
-export interface PackedResult extends Pick<CommandResults, 'token' | 'baseOffset' | 'time'> {
-  /** One outcome row per submitted row, in the same order. */
-  readonly outcomes: Buffer;
+/** The way of all writes to their logs; see outbox.ts. */
+export interface Outbox {
+  /** Undefined with one partition, where `admit` decides instead. */
+  readonly window: WriteWindow | undefined;
+  /**
+   * Takes the next place among the writes of a connection. The caller must end the turn, whatever becomes of the write.
+   * @param findLanes is called at most once, and only if the write overlaps with another
+   */
+  takeTurn(owner: string, findLanes: () => Lanes): Turn;
+  /**
+   * Returns undefined if a write may be submitted now. If the result is a promise, await it and ask again. Throws
+   * OVERLOADED if so many writes to the only partition are unanswered that this one would probably be late.
+   */
+  admit(deadline: Deadline): Promise<void> | undefined;
+  /** Commits writes of one form, and never rejects. Commands whose payers are in the same partition are applied in order. */
+  submit(writes: readonly Write[], options: WriteOptions): Promise<Answer<Written>[]>;
 }
 
 /**
@@ -107,8 +133,7 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   /** These stay zero with one partition, which needs no routing. */
   readonly pathCounts: Readonly<PathCounts>;
   readonly memoryShortage: FindShortage;
-  /** Undefined with one partition, where `admit` is enough. */
-  readonly writeWindow: WriteWindow | undefined;
+  readonly outbox: Outbox;
 
   /**
    * Returns the number of the partition that an account is in, or would be in if it existed. Throws a NodeError while
@@ -155,36 +180,10 @@ export interface Ledger extends ReadPort, Pick<GroupPort, 'reader' | 'barrier' |
   checkLedgerCount(commands: readonly Command[]): void;
   /** See `refusalsOfGrowth`. Returns undefined, without asking for the commands, unless memory is short. */
   checkGrowth(commands: () => readonly Command[], timeoutMs: number): Promise<GrowthRefusals | undefined> | undefined;
-  /**
-   * Returns undefined if a write may be handed to the only partition now. If the result is a promise, await it and ask again.
-   * Throws OVERLOADED if so many writes are unanswered that this one would probably be late.
-   */
-  admit(deadline: Deadline): Promise<void> | undefined;
-
-  /** Returns the route of the commands in the `writeWindow`. */
+  /** Returns the route of the commands in the outbox's window. */
   routeOf(commands: readonly Command[]): number;
-
-  /** Commits each command in its partition. Commands whose payers are in the same partition are applied in order. */
-  submit(commands: readonly Command[], options: WriteOptions): Promise<CommandResults>;
-  /**
-   * Like `submit`, for commands that are already encoded. If the ledger has several partitions, the commands must be
-   * transfers, and no account may have a reserved name.
-   * @param records parts of a chunk's body, which together contain `count` records
-   */
-  submitRecords(records: readonly Buffer[], count: number, options: WriteOptions): Promise<RecordResults>;
   /** Returns the destination of a call that is one send or transaction, if the call may be combined with others. */
   destinationOf(commands: readonly Command[]): Destination | undefined;
-  /**
-   * Writes calls with the same `destinationOf` as one chunk, for their partition or for the coordinator. A call that needs
-   * further steps gets a promise, so that it does not delay the others.
-   */
-  submitCombined(
-    destination: Destination,
-    calls: readonly (readonly Command[])[],
-    options: WriteOptions,
-  ): Promise<readonly (CommandResults | Promise<CommandResults>)[]>;
-  /** Like `submit`, for packed rows whose format has already been validated. */
-  submitRows(rows: Buffer, options: WriteOptions): Promise<PackedResult>;
 
   /**
    * Temporarily applies transfers and new accounts to this node's state, within one turn of the event loop. While

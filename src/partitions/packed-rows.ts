@@ -71,7 +71,7 @@ export function shareAccount(rows: Buffer, first: readonly number[], second: rea
   return second.some((rowIndex) => accountsOfRow(rows, rowIndex).some((handle) => accounts.has(handle)));
 }
 
-function accountsOfRow(rows: Buffer, rowIndex: number): [number, number] {
+export function accountsOfRow(rows: Buffer, rowIndex: number): [number, number] {
   const handleAt = (partitionAt: number): number => {
     const at = rowIndex * PACKED_ROW_BYTES + partitionAt;
     return joinWords(rows.readUInt32LE(at - 4), rows.readUInt32LE(at));

@@ -2,9 +2,6 @@ import { decodePositions, encodePositions, invalidTokenError } from '../placemen
 import { type Consistency, type GroupPort, type GroupPosition } from '../group/node-port';
 import { type LedgerReader } from '../ledger/reader';
 import { PartitionedReader, type PartitionStates } from './ledger-reader';
-import { tooLateError } from '../errors/node-error';
-import { Backlog } from './backlog';
-import { type Deadline } from '../platform/deadline';
 import { type Timeouts } from '../platform/timers';
 import { type Attempt, QueryAttempts, resultOf } from './reads/query-attempts';
 import { RecentAccounts } from './reads/recent-accounts';
@@ -38,8 +35,6 @@ export class PartitionSet {
     (partition, nextOffset) => this.port(partition).hasSameAccountsAs?.(nextOffset) === true,
   );
   readonly servedRules: ServedRules = new ServedRules(this);
-  /** Used only with one partition. Several have a `WriteWindow` instead. */
-  readonly backlog: Backlog;
   private allHaveLedgers = false;
   private isKnownToClaim = false;
   /** The ledgers that each partition is known to have. */
@@ -51,7 +46,6 @@ export class PartitionSet {
     readonly source: PartitionSource,
     readonly time: Timeouts,
   ) {
-    this.backlog = new Backlog(time);
     this.states = {
       get partitionCount() {
         return source.partitionCount;
@@ -92,14 +86,6 @@ export class PartitionSet {
 
   port(partition: number): GroupPort {
     return this.source.port(partition);
-  }
-
-  /** See `Ledger.admit`. Without a leader, the caller should hear of that instead, and try another node. */
-  admit(deadline: Deadline): Promise<void> | undefined {
-    if (this.port(0).leaderId() === '') return undefined;
-    const { backlog } = this;
-    if (backlog.isTooLate(deadline)) throw tooLateError();
-    return backlog.waitForRoom(deadline);
   }
 
   reader(partition: number): LedgerReader {

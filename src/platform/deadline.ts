@@ -19,3 +19,12 @@ export class Deadline {
     return Math.max(1, this.at - this.clock.now());
   }
 }
+
+/**
+ * Calls whose time budgets differ by at most this fraction may be handled together, under the first call's deadline.
+ */
+const BUDGET_TOLERANCE = 0.02;
+
+export function canShareDeadline(firstMs: number, otherMs: number): boolean {
+  return Math.abs(otherMs - firstMs) <= otherMs * BUDGET_TOLERANCE;
+}

@@ -1,8 +1,8 @@
+import { type Turn } from '../partitions/admission';
 import { type Access } from '../security/access';
 import { type Caller } from '../security/caller';
 import { type CallTrace } from './call-trace';
 import { type Budget, remainingWorkMs } from './deadline';
-import { type Turn } from './write-queue';
 
 /** Per-call information that a handler receives along with the request. */
 export interface CallContext {

@@ -81,13 +81,6 @@ export class CallTimeline implements WaitRecorder {
   }
 
   /** Ends the timeline when `work` settles. */
-  endWith(work: Promise<unknown>): void {
-    work.then(
-      () => this.end(),
-      (error: unknown) => this.end(error),
-    );
-  }
-
   end(error?: unknown): void {
     this.onEnd(this, error);
   }

@@ -15,6 +15,7 @@ import { encodePackedRows } from '../support/record-bytes';
 import { call, failureOf, GrpcTestServer, HttpTestServer } from '../support/api-servers';
 import { SingleNodePort } from '../support/single-node-port';
 import { follow, openStream } from './grpc/streams';
+import { submitCommands } from '../support/ledger-writes';
 
 const POLICY = `
 p, shop, debit/USD/shop:*, transfer
@@ -525,7 +526,8 @@ describe('account permissions', () => {
       await root(LEDGER.OpenAccounts, { accounts: [{ name: 'other:1', ledger: 'USD' }] });
       await root(LEDGER.CreateTransfers, { transfers: [pay('held', 'alice', 'other:1', { kind: 1 })] });
       const entry = { type: 'asset', autoOpen: true, defaultMinBalance: 0n, defaultMaxBalance: undefined } as const;
-      await port.backend.ledger.submit(
+      await submitCommands(
+        port.backend.ledger,
         [
           { kind: 'set_chart', ledger: 'USD', strict: true, entries: [{ pattern: 'other:*', ...entry }], revision: 0 },
           { kind: 'close_period', ledger: 'USD', before: BEFORE, salt: Buffer.alloc(32) },

@@ -70,8 +70,9 @@ class FaultyNode {
   private watched<T extends object>(part: T, isPort = false): T {
     const get = (_: T, name: string): unknown => {
       const value: unknown = part[name];
+      if (name === 'outbox') return this.watched(value as object);
       if (typeof value !== 'function') return value;
-      const call = (...args: unknown[]) => {
+      return (...args: unknown[]) => {
         const losesAnswer = this.plan?.fault === LOST_ANSWER;
         if (!losesAnswer) this.step(name, isPort);
         const result = value.apply(part, args);
@@ -85,8 +86,6 @@ class FaultyNode {
           return committed;
         });
       };
-      // The real method can only reject. It is called from the event loop, where nothing would catch an exception.
-      return name === 'submitCombined' ? async (...args: unknown[]) => call(...args) : call;
     };
     return new Proxy(part, { get });
   }

@@ -6,7 +6,7 @@ import { CallBatcher } from '../../src/client/batching/call-batcher';
 import { type ServerConnection, systemEnvironment } from '../../src/client/environment';
 import { tooLateError } from '../../src/errors/node-error';
 import { settleWrites } from '../../src/errors/settle-writes';
-import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
+import { NodeOutbox } from '../../src/partitions/outbox';
 import { systemTimeouts } from '../../src/platform/timers';
 import { clientDefinition, serverDefinition } from '../../src/proto/load';
 import { failureOfCall } from '../../src/service/call-failure';
@@ -44,7 +44,7 @@ beforeEach(async () => {
     })),
   );
   isOverloaded = jest.fn(() => false);
-  jest.spyOn(PartitionedLedger.prototype, 'admit').mockImplementation(() => {
+  jest.spyOn(NodeOutbox.prototype, 'admit').mockImplementation(() => {
     if (isOverloaded()) throw tooLateError();
     return undefined;
   });

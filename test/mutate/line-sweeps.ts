@@ -49,7 +49,7 @@ const SERVICE: Record<string, Part[]> = {
 };
 
 const GRPC: Record<string, Part[]> = {
-  'src/api/grpc/combined-calls/send-combiner.ts': [/hasOutdatedGrants|sendWithCurrentGrants/],
+  'src/api/grpc/list-handlers.ts': [/hasOutdatedGrants|sendWithCurrentGrants|isCurrent/],
   'src/api/grpc/ledger-codec.ts': [/grant|spendable/i],
   'src/api/grpc/ledger-service.ts': [/grants|readOwner|unswept/i],
 };
@@ -76,7 +76,6 @@ const EVENTS: Record<string, Part[]> = {
 };
 
 const CLIENT: Record<string, Part[]> = {
-  'src/api/grpc/combined-calls/balance-combiner.ts': [/\.grants/],
   'src/client/arguments.ts': [/readTimeInput\(value as Time\)\) === 0|'expired'/],
   'src/client/control-fields.ts': [/rule\.later|SPECIAL_LISTS\./],
   'src/client/flows/flow-messages.ts': ['sourceToWire', 'destinationToWire'],

@@ -26,6 +26,7 @@ import { CreditHistory } from '../ledger/credits/credit-history';
 import { createLedger, linked, openAccount, pending, post, transfer, uuid, voids } from '../ledger/ledger-under-test';
 import { recordsOf, sendOf } from '../ledger/money-flows/flow-drawer';
 import { oldLog } from '../old-data/old-data';
+import { submitCommands } from '../support/ledger-writes';
 
 const SEED = testSeed('LEDGER_SEED') % 100_000;
 const NEWEST = RULES_VERSIONS.length;
@@ -185,7 +186,7 @@ test('a payment that is in flight at midnight counts in its week, but not in the
   const midnight = Date.UTC(2026, 0) * 1000;
   const world = new World(newPartitions({}), midnight - PHASE);
   const submit = (...commands: Command[]) =>
-    world.run(world.ledger.submit(commands, { subject: '', timeoutMs: 8_000 }));
+    world.run(submitCommands(world.ledger, commands, { subject: '', timeoutMs: 8_000 }));
   await submit(createLedger('USD'));
   await submit(
     {
@@ -212,7 +213,8 @@ test.each([undefined, 1])(
   'a long transaction with ids for partition %s is separated only if they are not placed',
   async (home) => {
     const world = new World(newPartitions({ partitions: 1 }), Date.UTC(2026, 0) * 1000);
-    const submit = (commands: Command[]) => world.run(world.ledger.submit(commands, { subject: '', timeoutMs: 8_000 }));
+    const submit = (commands: Command[]) =>
+      world.run(submitCommands(world.ledger, commands, { subject: '', timeoutMs: 8_000 }));
     await submit([createLedger('USD'), openAccount('a', { min: 'none' }), openAccount('b')]);
     const [id, size] = [{ kind: 'text', text: 'payroll' } as const, 1_001];
     const payment = transfer({ id: uuid(1), from: 'a', to: 'b', amount: '1' });
@@ -256,7 +258,8 @@ describe.each([
     ['a late post that took from one hold', [whole('void'), whole('post', '20', true)], [400n, 600n]],
   ])('a forced post of a transaction is divided in the same way after %s', async (_, steps, amounts) => {
     const world = new World(newPartitions({ partitions: from }), Date.UTC(2026, 0) * 1000);
-    const submit = (commands: Command[]) => world.run(world.ledger.submit(commands, { subject: '', timeoutMs: 8_000 }));
+    const submit = (commands: Command[]) =>
+      world.run(submitCommands(world.ledger, commands, { subject: '', timeoutMs: 8_000 }));
     await submit([createLedger('USD')]);
     await submit(targets.flatMap(({ debit, credit }) => [openAccount(debit, { min: 'none' }), openAccount(credit)]));
     const holds = targets.map(({ debit, credit, leg }) =>
@@ -283,7 +286,8 @@ test.each([
   [4, 1],
 ])('from %i to %i partitions and back, transactions that moved nothing keep their answers', async (from, to) => {
   const world = new World(newPartitions({ partitions: from }), Date.UTC(2026, 0) * 1000);
-  const submit = (commands: Command[]) => world.run(world.ledger.submit(commands, { subject: '', timeoutMs: 8_000 }));
+  const submit = (commands: Command[]) =>
+    world.run(submitCommands(world.ledger, commands, { subject: '', timeoutMs: 8_000 }));
   const idOf = (text: string) => ({ kind: 'text', text }) as const;
   await submit([createLedger('USD')]);
   await submit([openAccount('a', { min: 'none' }), openAccount('b'), openAccount('c'), openAccount('empty')]);

@@ -1,4 +1,4 @@
-import { Backlog, LONG_BACKLOG } from '../../src/partitions/backlog';
+import { Backlog, LONG_BACKLOG } from '../../src/partitions/admission';
 import { Deadline } from '../../src/platform/deadline';
 
 let now: number;

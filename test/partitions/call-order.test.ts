@@ -12,6 +12,7 @@ import { testSize } from '../support/test-size';
 import { until } from '../support/until';
 import { FundedPartitions, pay } from './funded-partitions';
 import { nameOf } from './in-memory-partitions';
+import { submitRecords, submitRows } from '../support/ledger-writes';
 
 const SEED = testSeed('LEDGER_SEED');
 const OPTIONS = { subject: '', timeoutMs: 20_000 };
@@ -49,12 +50,12 @@ const handleOf = (name: string): number => partitions.ledger.reader.account(name
 const WAYS: Record<string, (batch: readonly Payment[]) => Promise<readonly Outcome[]>> = {
   commands: (batch) => partitions.submit(...commandsOf(batch)),
   'encoded records': async (batch) =>
-    (await partitions.ledger.submitRecords([encodeCommands(commandsOf(batch))], batch.length, OPTIONS)).outcomes,
+    (await submitRecords(partitions.ledger, [encodeCommands(commandsOf(batch))], batch.length, OPTIONS)).outcomes,
   async 'packed rows'(batch) {
     const rows = batch.map(([number, from, to, amount]) =>
       packed(number, handleOf(from), handleOf(to), BigInt(100 * amount)),
     );
-    return decodeRows((await partitions.ledger.submitRows(encodePackedRows(rows), OPTIONS)).outcomes);
+    return decodeRows((await submitRows(partitions.ledger, encodePackedRows(rows), OPTIONS)).outcomes);
   },
 };
 

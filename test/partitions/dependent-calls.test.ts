@@ -29,6 +29,7 @@ import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
 import { FundedPartitions } from './funded-partitions';
 import { remoteNodeOf } from './remote-node';
+import { submitCommands, submitRecords } from '../support/ledger-writes';
 
 const SEED = testSeed('LEDGER_SEED');
 const OPTIONS = { subject: '', timeoutMs: 60_000 };
@@ -168,8 +169,8 @@ async function runCalls(seed: number, four: FundedPartitions, seen: Set<string>)
     if (dependent.filter(crosses).length > 1) seen.add('several');
     const [node, commands] = [random.pick([four.ledger, remoteNodeOf(four)]), requests.flatMap((one) => one.commands)];
     const { outcomes } = await (random.chance(0.5)
-      ? node.submit(commands, OPTIONS)
-      : node.submitRecords([encodeCommands(commands)], commands.length, OPTIONS));
+      ? submitCommands(node, commands, OPTIONS)
+      : submitRecords(node, [encodeCommands(commands)], commands.length, OPTIONS));
     const what = `call ${round} of seed ${seed}, ${textOf(requests.map(({ legs }) => legs))}`;
     expectEqual(summaryOf(outcomes.map(modelOutcomeOf)), expected.join(), what);
     const balances = model.facts.accounts.map(

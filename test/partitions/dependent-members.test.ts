@@ -24,6 +24,7 @@ import { testSeed } from '../support/test-seed';
 import { testSize } from '../support/test-size';
 import { FundedPartitions, pay } from './funded-partitions';
 import { remoteNodeOf } from './remote-node';
+import { submitCommands, submitRecords } from '../support/ledger-writes';
 
 const SEED = testSeed('LEDGER_SEED');
 const LINEARIZABLE = { level: 'LINEARIZABLE' } as const;
@@ -82,7 +83,7 @@ describe(`LEDGER_SEED=${SEED}`, () => {
         const { value: dry } = await node.read(LINEARIZABLE, 60_000, () =>
           node.dryRun(commands, (outcomes) => outcomes.map(nameOf)),
         );
-        const real = (await node.submit(commands, OPTIONS)).outcomes.map(nameOf);
+        const real = (await submitCommands(node, commands, OPTIONS)).outcomes.map(nameOf);
         const retry = (await four.submit(...commands)).map(nameOf);
         expect({ members, dry, real, retry }).toEqual({ members, dry: expected, real: expected, retry: expected });
         await four.untilIdle();
@@ -110,7 +111,7 @@ test('every encoded record gets a row, even if no time is left to write it', asy
   const four = await FundedPartitions.start();
   const hasTime = jest.spyOn(RoutedWriter.prototype, 'hasTime', 'get').mockReturnValue(false);
   const commands = linked('late', pay('1', 'a', 'b'), pay('2', 'b', 'c'));
-  const { outcomes } = await four.ledger.submitRecords([encodeCommands(commands)], 2, OPTIONS).finally(() => {
+  const { outcomes } = await submitRecords(four.ledger, [encodeCommands(commands)], 2, OPTIONS).finally(() => {
     hasTime.mockRestore();
     return four.finish();
   });

@@ -7,6 +7,7 @@ import { partitionOfAccount, partitionOfEncodedName } from '../../src/placement/
 import { DirectRoutes } from '../../src/partitions/direct-routes';
 import { createLedger, openAccount, transfer, update } from '../ledger/ledger-under-test';
 import { InMemoryPartitions, nameOf } from './in-memory-partitions';
+import { submitRecords } from '../support/ledger-writes';
 
 const PLACEMENT = { partitions: 4, hasKeys: false };
 let partitions: InMemoryPartitions;
@@ -27,7 +28,7 @@ function pay(from: string, to: string, amount = '1', id = uuidForPartition(parti
 
 async function submitEncoded(...commands: Command[]): Promise<readonly OutcomeRow[]> {
   const options = { subject: '', timeoutMs: 20_000 };
-  return (await partitions.ledger.submitRecords([encodeCommands(commands)], commands.length, options)).outcomes;
+  return (await submitRecords(partitions.ledger, [encodeCommands(commands)], commands.length, options)).outcomes;
 }
 
 test.each([

@@ -3,7 +3,9 @@ import { NodeError } from '../../src/errors/node-error';
 import { encodeCommands } from '../../src/ledger/codecs/command-codec';
 import { PACKED_ROW_BYTES, writePackedRow } from '../../src/ledger/codecs/packed-rows';
 import { CrossTransferDriver } from '../../src/partitions/cross/cross-transfer-driver';
+import { commandsWrite } from '../../src/partitions/outbox';
 import { FundedPartitions, pay } from './funded-partitions';
+import { submitCommands, submitRecords, submitRows, submitWrite } from '../support/ledger-writes';
 
 const onCommit = jest.fn();
 const OPTIONS = { subject: '', timeoutMs: 60_000, onCommit };
@@ -32,10 +34,10 @@ function packedPayment(): Buffer {
 }
 
 const WRITES: [string, () => Promise<unknown>][] = [
-  ['commands', () => partitions.ledger.submit([pay(ID, 'd', 'h')], OPTIONS)],
-  ['local calls', () => partitions.ledger.submitCombined(1, [[pay(ID, 'd', 'h')]], OPTIONS)],
-  ['records', () => partitions.ledger.submitRecords([encodeCommands([pay(ID, 'd', 'h')])], 1, OPTIONS)],
-  ['packed rows', () => partitions.ledger.submitRows(packedPayment(), OPTIONS)],
+  ['commands', () => submitCommands(partitions.ledger, [pay(ID, 'd', 'h')], OPTIONS)],
+  ['local calls', () => submitWrite(partitions.ledger, commandsWrite([pay(ID, 'd', 'h')], 1), OPTIONS)],
+  ['records', () => submitRecords(partitions.ledger, [encodeCommands([pay(ID, 'd', 'h')])], 1, OPTIONS)],
+  ['packed rows', () => submitRows(partitions.ledger, packedPayment(), OPTIONS)],
 ];
 
 /** Like a node that has stopped serving, it refuses the ports of all partitions but the first. */

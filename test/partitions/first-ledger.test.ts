@@ -3,6 +3,7 @@ import { Deadline } from '../../src/platform/deadline';
 import { createLedger, openAccount } from '../ledger/ledger-under-test';
 import { InMemoryPartitions, nameOf } from './in-memory-partitions';
 import { remoteNodeOf } from './remote-node';
+import { submitCommands } from '../support/ledger-writes';
 
 test('a write in a new cluster first copies the first ledger, which only partition 0 has so far', async () => {
   const partitions = new InMemoryPartitions(4);
@@ -22,7 +23,8 @@ test.each(['holds all partitions', 'holds only partition 0'])(
     const request = { type: 1, kind: 'records', chunk: chunkOf([createLedger('EUR')]), count: 1, subject: '' } as const;
     await partitions.groups[0]!.submit(request, new Deadline(performance, options.timeoutMs));
     const ledger = kind === 'holds all partitions' ? partitions.ledger : remoteNodeOf(partitions);
-    const { outcomes } = await ledger.submit(
+    const { outcomes } = await submitCommands(
+      ledger,
       [openAccount('d', { ledger: 'EUR' }), openAccount('c', { ledger: 'GBP' })],
       options,
     );

@@ -14,7 +14,7 @@ import { type DecidedTransaction, partiesOf } from '../../src/service/transactio
 import { send } from '../../src/service/transactions/send';
 import { infoOf, type ItemError } from '../../src/service/ledger/item-error';
 import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
-import { TransferWrites } from '../../src/service/ledger/transfer-writes';
+import { TransferWrites } from '../../src/service/write';
 import { createLedger, linked, openAccount, transfer } from '../ledger/ledger-under-test';
 import { FlowDrawer } from '../ledger/money-flows/flow-drawer';
 import { clusterOfSeed } from '../support/new-cluster';

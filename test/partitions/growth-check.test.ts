@@ -12,7 +12,9 @@ import { type Backend } from '../../src/service/backend';
 import { budgetOf } from '../../src/service/deadline';
 import { ItemError } from '../../src/service/ledger/item-error';
 import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
-import { TransferWrites } from '../../src/service/ledger/transfer-writes';
+import { onlyAnswer } from '../../src/platform/answer';
+import { rowsWrite } from '../../src/service/encode';
+import { TransferWrites, write } from '../../src/service/write';
 import {
   createLedger,
   linked,
@@ -71,7 +73,7 @@ class CheckedPartitions extends InMemoryPartitions {
   }
 
   submitRows(rows: Buffer): Promise<unknown> {
-    return this.service.submitRows(rows, this.context);
+    return write(this.service, [rowsWrite(this.ledger, rows, this.context)], this.context).then(onlyAnswer);
   }
 }
 

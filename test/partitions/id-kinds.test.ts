@@ -16,6 +16,7 @@ import { sendRequest } from '../ledger/money-flows/send-texts';
 import { encodePackedRows } from '../support/record-bytes';
 import { FundedPartitions, pay } from './funded-partitions';
 import { letRequestsAdvance, nameOf } from './in-memory-partitions';
+import { submitRows } from '../support/ledger-writes';
 
 const REFUSED = 'exists_with_different_kind';
 
@@ -103,7 +104,7 @@ describe('with four partitions', () => {
     const routes = ROUTES.flatMap((route) => ROUTES.map((next) => [route, next] as const));
     for (const [i, [route]] of routes.entries()) await partitions.submit(...requestOf('send', uuid(1 + 5 * i), route));
     const rows = routes.map(([, [from = '', to = '']], i) => packed(1 + 5 * i, handleOf(from), handleOf(to), 1n));
-    const { outcomes } = await ledger.submitRows(encodePackedRows(rows), { subject: '', timeoutMs: 20_000 });
+    const { outcomes } = await submitRows(ledger, encodePackedRows(rows), { subject: '', timeoutMs: 20_000 });
     expect(decodeRows(outcomes).map(nameOf)).toEqual(rows.map(() => REFUSED));
   });
 

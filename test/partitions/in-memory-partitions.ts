@@ -19,6 +19,7 @@ import { NotDoneWrites } from '../support/not-done-writes';
 import { SingleNodePort } from '../support/single-node-port';
 import { COORDINATOR_VERSION } from '../../src/ledger/commands/versions';
 import { WatchedLedger } from './watched-ledger';
+import { submitCommands } from '../support/ledger-writes';
 
 const DEADLINE_MS = 20_000;
 const QUIET = { debug: () => undefined, info: () => undefined, warn: () => undefined };
@@ -89,7 +90,7 @@ export class InMemoryPartitions {
   }
 
   async submit(...commands: Command[]): Promise<readonly Outcome[]> {
-    return (await this.ledger.submit(commands, { subject: '', timeoutMs: DEADLINE_MS })).outcomes;
+    return (await submitCommands(this.ledger, commands, { subject: '', timeoutMs: DEADLINE_MS })).outcomes;
   }
 
   /** Submits the commands, and returns the names of their results. Replays are marked. */

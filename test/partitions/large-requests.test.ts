@@ -14,6 +14,7 @@ import { createLedger, EXPIRE, linked, pending } from '../ledger/ledger-under-te
 import { resultsOf, serviceOf } from '../support/service-calls';
 import { FundedPartitions, pay } from './funded-partitions';
 import { nameOf } from './in-memory-partitions';
+import { submitCommands } from '../support/ledger-writes';
 
 const MAX_ENTRY_BYTES = 4 << 20;
 const DEADLINE_MS = 300_000;
@@ -36,7 +37,7 @@ const longName = (role: string, i: number): string => `${role} ${i} `.padEnd(128
 
 async function distinctResults(commands: Command[]): Promise<string[]> {
   expect(chunkOf(commands).length).toBeLessThanOrEqual(DEFAULT_LIMITS.batchBytes);
-  const { outcomes } = await partitions.ledger.submit(commands, { subject: 'shop', timeoutMs: DEADLINE_MS });
+  const { outcomes } = await submitCommands(partitions.ledger, commands, { subject: 'shop', timeoutMs: DEADLINE_MS });
   return [...new Set(outcomes.map(nameOf))];
 }
 

@@ -21,7 +21,7 @@ import {
   transferWithParts,
 } from '../../src/service/ledger/part-pages';
 import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
-import { TransferWrites } from '../../src/service/ledger/transfer-writes';
+import { TransferWrites } from '../../src/service/write';
 import {
   createLedger,
   linked,

@@ -19,6 +19,7 @@ import {
 } from '../ledger/ledger-under-test';
 import { encodePackedRows } from '../support/record-bytes';
 import { InMemoryPartitions } from './in-memory-partitions';
+import { submitRecords, submitRows } from '../support/ledger-writes';
 
 /** The accounts of each of four partitions. */
 const ACCOUNTS = ['ae', 'dh', 'cg', 'bf'];
@@ -62,10 +63,10 @@ const FORMS: Readonly<Record<string, Submit>> = {
   'packed rows': async ({ ledger }, payments) => {
     const handleOf = (name: string): number => ledger.reader.account(name)!.handle;
     const rows = payments.map(({ id, from, to, amount }) => packed(id, handleOf(from), handleOf(to), amount));
-    return decodeRows((await ledger.submitRows(encodePackedRows(rows), OPTIONS)).outcomes);
+    return decodeRows((await submitRows(ledger, encodePackedRows(rows), OPTIONS)).outcomes);
   },
   'encoded transfers': async ({ ledger }, payments) =>
-    (await ledger.submitRecords([encodeCommands(payments.map(commandOf))], payments.length, OPTIONS)).outcomes,
+    (await submitRecords(ledger, [encodeCommands(payments.map(commandOf))], payments.length, OPTIONS)).outcomes,
 };
 
 class Comparison {

@@ -4,7 +4,7 @@ import { type OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { RoutedWriter } from '../../src/partitions/routed-writer';
 import { uniformAnswer, Verdict } from '../../src/partitions/coordinator/answers';
-import * as directWrite from '../../src/partitions/direct-write';
+import * as routing from '../../src/partitions/routing';
 import * as olderRequests from '../../src/partitions/legacy/older-requests';
 import { linked, pending } from '../ledger/ledger-under-test';
 import { oldHistories, oldLog, upgraded } from '../old-data/old-data';
@@ -83,7 +83,7 @@ test.each(['LEGACY_RETRY', 'AMBIGUOUS_ID', 'TOO_LARGE'] as const)(
     coordinate.mockResolvedValueOnce(uniformAnswer(ResultCode.TRANSFER_UNDER_WAY, 1, 1));
     coordinate.mockResolvedValueOnce(uniformAnswer(Verdict[verdict], 1));
     // The direct route and the stored rows give no decision, and the time is up after the second answer.
-    jest.spyOn(directWrite, 'writeDirectly').mockResolvedValue();
+    jest.spyOn(routing, 'directRequests').mockReturnValue([]);
     jest.spyOn(olderRequests, 'answerFromStoredRows').mockResolvedValue();
     jest.spyOn(RoutedWriter.prototype, 'pauseBetweenRounds').mockResolvedValueOnce(true).mockResolvedValue(false);
     const [outcome] = await partitions.submit(pay('slow', 'a', 'b'));

@@ -30,6 +30,7 @@ import { recordsOf, sendOf } from '../ledger/money-flows/flow-drawer';
 import { FundedPartitions, pay } from './funded-partitions';
 import { letRequestsAdvance, nameOf } from './in-memory-partitions';
 import { Deadline } from '../../src/platform/deadline';
+import { submitRows } from '../support/ledger-writes';
 
 let partitions: FundedPartitions;
 
@@ -109,7 +110,7 @@ describe('an id', () => {
       { id: bytes, debitHandle, creditHandle, amount: 1n, userData: 0n, code: 0, flags: 0 },
     ]);
     const held = partitions.holdBack(0, 'transfer');
-    const late = partitions.ledger.submitRows(rows, { subject: '', timeoutMs: 60_000 });
+    const late = submitRows(partitions.ledger, rows, { subject: '', timeoutMs: 60_000 });
     await held.arrived;
     expect(await partitions.results(pay(id, 'd', 'h'))).toEqual(['ok']);
     held.release();

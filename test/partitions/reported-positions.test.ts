@@ -9,6 +9,7 @@ import { systemTimeouts } from '../../src/platform/timers';
 import { createLedger, linked, openAccount } from '../ledger/ledger-under-test';
 import { recordedEvents } from '../node/recorded-events';
 import { FundedPartitions, pay } from './funded-partitions';
+import { submitCommands, submitRecords } from '../support/ledger-writes';
 
 const OPTIONS = { subject: '', timeoutMs: 60_000 };
 const LINEARIZABLE = { level: 'LINEARIZABLE' } as const;
@@ -26,7 +27,7 @@ test('a write reports the offset of its last command, and needs the coordinator 
   for (const [home, from] of PAYERS.entries())
     for (const [other, to] of PAYEES.entries()) {
       const commands = [1, 2].flatMap(() => linked(uuidForPartition(home), pay(uuidForPartition(home), from, to)));
-      const { outcomes, offset } = await four.ledger.submit(commands, OPTIONS);
+      const { outcomes, offset } = await submitCommands(four.ledger, commands, OPTIONS);
       expect(outcomes.at(-1)).toMatchObject({ result: ResultCode.OK, offset });
       expect(decide.mock.calls.length > 0).toBe(home !== other);
       decide.mockClear();
@@ -85,6 +86,6 @@ test('one partition logs encoded records of any kind as they are, in one chunk',
     pay('x', 'a', 'in-transit:a'),
   ];
   const records = commands.map((command) => encodeCommands([command]));
-  await one.ledger.submitRecords(records, commands.length, OPTIONS).finally(() => one.finish());
+  await submitRecords(one.ledger, records, commands.length, OPTIONS).finally(() => one.finish());
   expect(one.groups[0]!.submitted.map(({ chunk }) => chunk.includes(Buffer.concat(records)))).toEqual([true]);
 });

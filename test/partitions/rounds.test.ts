@@ -23,6 +23,7 @@ import { letRequestsAdvance, nameOf } from './in-memory-partitions';
 import { remoteNodeOf } from './remote-node';
 import { until } from '../support/until';
 import { oldLog, upgraded } from '../old-data/old-data';
+import { submitCommands, submitRows } from '../support/ledger-writes';
 
 const HOUR_MS = 3_600_000;
 const UNTOUCHED = '10000/0/0';
@@ -86,7 +87,7 @@ test("a hold can be posted while its creation is on the way to the payee's parti
 
 test("the token of a repeated three-step transfer covers the payee's partition", async () => {
   const submit = async () => {
-    const { outcomes, token } = await partitions.ledger.submit([pay('x', 'd', 'c')], {
+    const { outcomes, token } = await submitCommands(partitions.ledger, [pay('x', 'd', 'c')], {
       subject: '',
       timeoutMs: 60_000,
     });
@@ -221,13 +222,13 @@ describe('a cross-partition hold', () => {
 
 describe('packed rows', () => {
   /** Each payment has a payer, a payee and an amount in cents. */
-  async function submitRows(...payments: string[]): Promise<string[]> {
+  async function payRows(...payments: string[]): Promise<string[]> {
     const handle = (name: string): number => partitions.ledger.reader.account(name)?.handle ?? 99;
     const rows = payments
       .map((text) => text.split(' '))
       .map(([from, to, cents], i) => packed(i, handle(from!), handle(to!), BigInt(cents!)));
     const outcomes = decodeRows(
-      (await partitions.ledger.submitRows(encodePackedRows(rows), { subject: '', timeoutMs: 60_000 })).outcomes,
+      (await submitRows(partitions.ledger, encodePackedRows(rows), { subject: '', timeoutMs: 60_000 })).outcomes,
     );
     for (const [i, { debitHandle, creditHandle, amount }] of rows.entries())
       if (nameOf(outcomes[i]!).startsWith('ok'))
@@ -246,15 +247,15 @@ describe('packed rows', () => {
       'credit_account_not_found',
       'debit_account_not_found',
     ];
-    expect(await submitRows(...payments)).toEqual(results);
-    expect(await submitRows(...payments)).toEqual(results.map((result) => `${result} again`));
+    expect(await payRows(...payments)).toEqual(results);
+    expect(await payRows(...payments)).toEqual(results.map((result) => `${result} again`));
     expect(await partitions.balances('a', 'c', 'g')).toEqual(['9997/0/0', '10002/0/0', UNTOUCHED]);
   });
 
   test('cannot spend money that a round has locked', async () => {
     let rows;
     const order = linked('order', pay('x', 'd', 'c', '60'));
-    await delayed(0, 'commit_round', order, () => void (rows = submitRows('d h 6000', 'd h 4000', 'b f 1')));
+    await delayed(0, 'commit_round', order, () => void (rows = payRows('d h 6000', 'd h 4000', 'b f 1')));
     expect([await rows, await partitions.balances('d')]).toEqual([['insufficient_funds', 'ok', 'ok'], ['0/0/0']]);
   });
 
@@ -262,7 +263,7 @@ describe('packed rows', () => {
     await partitions.submit(update('c', { max: '100' }));
     let rows;
     const doomed = pay(uuidForPartition(1), 'd', 'c', '60');
-    await delayed(2, 'reserve_crossing', [doomed], () => void (rows = submitRows('d h 6000', 'd h 4001')));
+    await delayed(2, 'reserve_crossing', [doomed], () => void (rows = payRows('d h 6000', 'd h 4001')));
     expect(await rows).toEqual(['ok', 'insufficient_funds']);
   });
 });

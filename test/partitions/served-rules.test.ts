@@ -4,6 +4,7 @@ import { oldLog, upgraded } from '../old-data/old-data';
 import { NEWEST_RULES_VERSION } from '../../src/ledger/rules-versions';
 import { FundedPartitions, pay } from './funded-partitions';
 import { letRequestsAdvance } from './in-memory-partitions';
+import { submitCommands, submitRows } from '../support/ledger-writes';
 
 let partitions: FundedPartitions;
 
@@ -21,13 +22,13 @@ afterEach(() => {
 const handleOf = (name: string): number => partitions.ledger.reader.account(name)!.handle;
 
 describe.each<[string, (timeoutMs: number) => Promise<unknown>]>([
-  ['a transfer', (timeoutMs) => partitions.ledger.submit([pay('x', 'a', 'd')], { subject: '', timeoutMs })],
-  ['a new account', (timeoutMs) => partitions.ledger.submit([openAccount('l')], { subject: '', timeoutMs })],
+  ['a transfer', (timeoutMs) => submitCommands(partitions.ledger, [pay('x', 'a', 'd')], { subject: '', timeoutMs })],
+  ['a new account', (timeoutMs) => submitCommands(partitions.ledger, [openAccount('l')], { subject: '', timeoutMs })],
   [
     'a packed row',
     (timeoutMs) => {
       const rows = encodePackedRows([packed(1, handleOf('d'), handleOf('h'), 1n)]);
-      return partitions.ledger.submitRows(rows, { subject: '', timeoutMs });
+      return submitRows(partitions.ledger, rows, { subject: '', timeoutMs });
     },
   ],
 ])('%s for a partition with older rules', (_, write) => {

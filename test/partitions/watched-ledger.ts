@@ -1,12 +1,10 @@
 import { endingOfReason, UNAVAILABLE_RESULT } from '../../src/errors/endings';
 import { NodeError } from '../../src/errors/node-error';
-import { decodeCommands } from '../../src/ledger/codecs/command-codec';
-import { PACKED_ROW_BYTES } from '../../src/ledger/codecs/packed-rows';
 import { type Command } from '../../src/ledger/commands/commands';
 import { decodeOutcomeRow, OUTCOME_ROW_BYTES } from '../../src/ledger/records/outcome-row';
-import { type Destination, type Outcome, type WriteOptions } from '../../src/partitions/ledger';
+import { type Outcome, type Written } from '../../src/partitions/ledger';
 import { PartitionedLedger } from '../../src/partitions/ledger-partitions';
-import { transferAt } from '../../src/partitions/packed-rows';
+import { onlyAnswer } from '../../src/platform/answer';
 import { idsOf, type NotDoneWrites, resultOf } from '../support/not-done-writes';
 
 /** One call's attempt at its commands. */
@@ -34,49 +32,27 @@ class WatchedCall {
 
 /** The real ledger, which also notes each write that it tells its caller to try again because nothing was done. */
 export class WatchedLedger extends PartitionedLedger {
-  constructor(
-    options: ConstructorParameters<typeof PartitionedLedger>[0],
-    private readonly writes: NotDoneWrites,
-  ) {
+  constructor(options: ConstructorParameters<typeof PartitionedLedger>[0], writes: NotDoneWrites) {
     super(options);
-  }
-
-  override submit(commands: readonly Command[], options: WriteOptions) {
-    const call = new WatchedCall(this.writes, commands);
-    const results = super.submit(commands, reportingTo([call], options));
-    call.endWith(results.then(({ outcomes }) => outcomes));
-    return results;
-  }
-
-  override submitRecords(records: readonly Buffer[], count: number, options: WriteOptions) {
-    const call = new WatchedCall(this.writes, decodeCommands(Buffer.concat(records)));
-    const results = super.submitRecords(records, count, reportingTo([call], options));
-    call.endWith(results.then(({ outcomes }) => outcomes));
-    return results;
-  }
-
-  override submitRows(rows: Buffer, options: WriteOptions) {
-    const commands = Array.from({ length: rows.length / PACKED_ROW_BYTES }, (_, i) => transferAt(rows, i));
-    const call = new WatchedCall(this.writes, commands);
-    const results = super.submitRows(rows, reportingTo([call], options));
-    call.endWith(
-      results.then(({ outcomes }) => commands.map((_, i) => decodeOutcomeRow(outcomes, i * OUTCOME_ROW_BYTES))),
-    );
-    return results;
-  }
-
-  override submitCombined(destination: Destination, lists: readonly (readonly Command[])[], options: WriteOptions) {
-    const calls = lists.map((commands) => new WatchedCall(this.writes, commands));
-    const results = super.submitCombined(destination, lists, reportingTo(calls, options));
-    for (const [i, call] of calls.entries()) call.endWith(results.then(async (all) => (await all[i]!).outcomes));
-    return results;
+    const submit = this.outbox.submit.bind(this.outbox);
+    this.outbox.submit = (all, given) => {
+      if (all[0]!.produced) return submit(all, given);
+      const calls = all.map((write) => new WatchedCall(writes, write.commands()));
+      const onCommit = (): void => {
+        for (const call of calls) call.hasCommitted = true;
+        given.onCommit?.();
+      };
+      const answers = submit(all, { ...given, onCommit });
+      for (const [i, call] of calls.entries())
+        call.endWith(answers.then((list) => onlyAnswer([list[i]!])).then(outcomesOf));
+      return answers;
+    };
   }
 }
 
-function reportingTo(calls: readonly WatchedCall[], options: WriteOptions): WriteOptions {
-  const onCommit = (...index: [call?: number]): void => {
-    for (const [i, call] of calls.entries()) call.hasCommitted ||= (index[0] ?? i) === i;
-    options.onCommit?.(...index);
-  };
-  return { ...options, onCommit };
+function outcomesOf({ outcomes, rows }: Written): readonly Outcome[] {
+  if (!rows) return outcomes;
+  return Array.from({ length: rows.length / OUTCOME_ROW_BYTES }, (_, i) =>
+    decodeOutcomeRow(rows, i * OUTCOME_ROW_BYTES),
+  );
 }

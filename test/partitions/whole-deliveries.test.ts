@@ -19,6 +19,7 @@ import { KINDS } from './races/kinds';
 import { Scene } from './races/scene';
 import { until } from '../support/until';
 import { Deadline } from '../../src/platform/deadline';
+import { submitCommands } from '../support/ledger-writes';
 
 const SEED = testSeed('LEDGER_SEED');
 const SCENES = testSize(4, 60);
@@ -127,7 +128,7 @@ test('a partition that cannot apply a delivery stops until it can, and the other
   });
   const order = linked('order', pay('first leg', 'd', 'c', '10'), pay('second leg', 'd', 'c', '5'));
   const briefly = async (...commands: typeof order): Promise<string[]> =>
-    (await partitions.ledger.submit(commands, { subject: '', timeoutMs: 300 })).outcomes.map(nameOf);
+    (await submitCommands(partitions.ledger, commands, { subject: '', timeoutMs: 300 })).outcomes.map(nameOf);
   const first = partitions.results(...order);
   await until('the delivery is refused', () => status().refusedDelivery > 0);
   const { reader } = partitions.groups[2]!;

@@ -1,6 +1,6 @@
 import { type NodeError } from '../../src/errors/node-error';
-import { type EndWrite } from '../../src/partitions/backlog';
-import { FREE_COMMANDS, ORDER_MS, ORDINARY_LOAD, TICK_COMMANDS, WriteWindow } from '../../src/partitions/write-window';
+import { type EndWrite } from '../../src/partitions/admission';
+import { FREE_COMMANDS, ORDER_MS, ORDINARY_LOAD, TICK_COMMANDS, WriteWindow } from '../../src/partitions/admission';
 import { Deadline } from '../../src/platform/deadline';
 
 const COMMANDS = 4;

@@ -5,8 +5,11 @@ import { Permissions } from '../../src/security/permissions/permissions';
 import { Policy } from '../../src/security/permissions/policy';
 import { RefusedError } from '../../src/security/refused';
 import { budgetOf, callBudget } from '../../src/service/deadline';
-import { runWrite } from '../../src/service/ledger/write-sequence';
-import { ONLY_PARTITION, WriteQueue } from '../../src/service/write-queue';
+import { ONLY_PARTITION, Turn } from '../../src/partitions/admission';
+import { commandsWrite } from '../../src/partitions/outbox';
+import { NEWEST_RULES_VERSION } from '../../src/ledger/rules-versions';
+import { write } from '../../src/service/write';
+import { createLedger } from '../ledger/ledger-under-test';
 
 const HOUR = 3_600_000;
 const CALLER = { subject: 'shop', by: 'key' } as const;
@@ -33,35 +36,30 @@ async function writeWaitingFor(place: (typeof WAITS)[number]) {
     isRead: false,
   });
   const window = waitFor('the window');
+  const submit = jest.fn(async () => [{ outcomes: [], token: 'written' }]);
   const ledger = {
     partitionCount: window ? 4 : 1,
-    writeWindow: window && { enter: () => window.then(() => jest.fn()) },
+    outbox: { window: window && { enter: () => window.then(() => jest.fn()) }, admit: () => waitFor('room'), submit },
+    reader: { rulesVersion: () => NEWEST_RULES_VERSION },
     routeOf: () => 1,
+    checkLedgerCount: () => undefined,
     checkGrowth: () => waitFor('the memory check'),
-    admit: () => waitFor('room'),
   } as unknown as Ledger;
-  const queue = new WriteQueue();
+  const newest = new Map<string, Turn>();
   if (place === 'its turn') {
-    const predecessor = queue.take(() => ONLY_PARTITION);
+    const predecessor = new Turn(newest, '', () => ONLY_PARTITION);
     release = () => predecessor.end();
   }
-  const path = {
-    isEncoded: true,
-    commandCount: 1,
-    describe: () => [],
-    commands: () => [],
-    authorize: () => {
-      if (!access.grants.allows('admin', '*')) throw new Error('denied');
-    },
-    submit: jest.fn(async () => undefined),
-    respond: () => 'written',
+  const authorize = (): undefined => {
+    if (!access.grants.allows('admin', '*')) throw new Error('denied');
   };
   const budget = callBudget({ now: () => 0 }, budgetOf(Infinity, HOUR), undefined);
-  const turn = queue.take(() => ONLY_PARTITION);
-  const result = runWrite(ledger, path, { caller: CALLER, access, budget, turn, quotaOwner: '', receivedAt: 0 });
+  const turn = new Turn(newest, '', () => ONLY_PARTITION);
+  const context = { caller: CALLER, access, budget, turn, quotaOwner: '', receivedAt: 0 };
+  const result = write({ ledger }, [{ ...commandsWrite([createLedger('USD')]), authorize }], context);
   await nextIteration();
-  expect(path.submit).not.toHaveBeenCalled();
-  return { caller, result, submit: path.submit, release: release! };
+  expect(submit).not.toHaveBeenCalled();
+  return { caller, result, submit, release: release! };
 }
 
 describe.each(WAITS)('a write that waits for %s', (place) => {
@@ -85,7 +83,7 @@ describe.each(WAITS)('a write that waits for %s', (place) => {
     const { caller, result, submit, release } = await writeWaitingFor(place);
     caller.grants = grantsUnder('p, shop, *, admin\np, other, *, admin');
     release();
-    expect(await result).toBe('written');
+    expect(await result).toMatchObject([{ position: { token: 'written' } }]);
     expect(submit).toHaveBeenCalledTimes(1);
   });
 });

@@ -10,6 +10,7 @@ import { isRow } from './cross-transfer-client';
 import type { Simulation } from './simulation';
 import { violated } from './violation';
 import { MILLISECOND } from './virtual-time';
+import { submitCommands } from '../support/ledger-writes';
 
 const BOOKS_CHANCE = 0.5;
 const MAX_DEADLINE_MS = 1_500;
@@ -121,7 +122,7 @@ export class BooksClient {
       const node = drawer.flows.pick(sim.nodes.filter(({ duty }) => duty !== 'spare'));
       const timeoutMs = 20 + random.below(MAX_DEADLINE_MS);
       const attempt = await sim.requests.attempt(node, timeoutMs + 50, ({ service }) =>
-        service.ledger.submit(commands, { subject: '', timeoutMs }),
+        submitCommands(service.ledger, commands, { subject: '', timeoutMs }),
       );
       if (attempt.kind === 'answer') {
         const { outcomes } = attempt.value;

@@ -1,4 +1,5 @@
-import type { CommandResults } from '../../src/partitions/ledger';
+import { submitCommands } from '../support/ledger-writes';
+import type { Written } from '../../src/partitions/ledger';
 import type { Command } from '../../src/ledger/codecs/command-codec';
 import type { OutcomeRow } from '../../src/ledger/records/outcome-row';
 import { ResultCode, resultName } from '../../src/ledger/commands/result-codes';
@@ -84,17 +85,17 @@ export class CrossTransferClient {
    * Submits commands once, to any node that is in service.
    * @returns undefined if there was no response
    */
-  async attempt(commands: readonly Command[]): Promise<CommandResults['outcomes'] | undefined> {
+  async attempt(commands: readonly Command[]): Promise<Written['outcomes'] | undefined> {
     const node = this.pick(this.world.nodes.filter(({ duty }) => duty !== 'spare'));
     const timeoutMs = 20 + this.random.below(MAX_DEADLINE_MS);
     const denials = commands.map((command) => this.world.history.writes.begin(idsOf(command)));
     const budget = { stepMs: timeoutMs, graceMs: Infinity, progress: { hasWritten: false } };
     const attempt = await this.world.requests.attempt(node, timeoutMs + 50, ({ service }) =>
-      service.ledger
-        .submit(commands, { subject: '', timeoutMs, onCommit: () => noteCommit(budget) })
-        .catch((error: unknown) => {
+      submitCommands(service.ledger, commands, { subject: '', timeoutMs, onCommit: () => noteCommit(budget) }).catch(
+        (error: unknown) => {
           throw failureOfCall(error, budget);
-        }),
+        },
+      ),
     );
     if (attempt.kind === 'refused') for (const deny of denials) deny(attempt.reason);
     if (attempt.kind !== 'answer') return undefined;
@@ -235,7 +236,7 @@ export class CrossTransferClient {
   }
 }
 
-type Outcome = CommandResults['outcomes'][number];
+type Outcome = Written['outcomes'][number];
 
 export function isRow(outcome: Outcome): outcome is OutcomeRow {
   return 'result' in outcome;

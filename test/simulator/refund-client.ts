@@ -17,7 +17,7 @@ import {
 import { send } from '../../src/service/transactions/send';
 import { infoOf, ItemError } from '../../src/service/ledger/item-error';
 import { RefusalQuota } from '../../src/service/ledger/refusal-quota';
-import { TransferWrites } from '../../src/service/ledger/transfer-writes';
+import { TransferWrites } from '../../src/service/write';
 import { endingOfId } from '../support/not-done-writes';
 import type { SeededRandom } from '../support/seeded-random';
 import type { CrossTransferClientWorld } from './cross-transfer-client';

@@ -7,7 +7,7 @@ import type { PackedTransfer } from '../../src/ledger/codecs/packed-rows';
 import { encodeRows, encodeValues } from '../../src/log/chunk';
 import { ReadBarrier } from '../../src/group/read-barrier';
 import { encodeToken } from '../../src/placement/consistency-token';
-import { nodeErrorOf } from '../../src/group/write-forwarding';
+import { nodeErrorOf } from '../../src/group/write';
 import { EntryKind } from '../../src/raft/core';
 import { ReplicaError } from '../../src/raft/replica/errors';
 import { encodePackedRows } from '../support/record-bytes';

@@ -9,7 +9,7 @@ import type { ConsumerCoordinator } from '../../src/streams/consumer-coordinator
 import type { NodeGroups } from '../../src/node/groups/node-groups';
 import type { NodeBackend } from '../../src/node/backend/node-backend';
 import { StartupError } from '../../src/platform/startup-error';
-import type { WriteForwarding } from '../../src/group/write-forwarding';
+import type { WriteForwarding } from '../../src/group/write';
 import type { Configuration, Message, NodeId } from '../../src/raft/core';
 import { NoUsableSnapshotError } from '../../src/raft/replica/snapshotter';
 import { SnapshotError } from '../../src/raft/snapshot';

@@ -86,7 +86,7 @@ export class SimProcess {
     const scheduler = new IntervalTimers(life.scheduler);
     const optionsOf = (group: number): GroupOptions => ({
       ...this.groupOptions(group, data, addresses),
-      ...ledgerGroups?.optionsOf(group),
+      guards: ledgerGroups?.guardsOf(group),
       scheduler,
     });
     const first = await GroupRuntime.open(optionsOf(FIRST_GROUP));

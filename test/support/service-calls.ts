@@ -1,7 +1,7 @@
 /** Calls the handlers of the gRPC API directly, without a socket or a real timer. */
-import { SendCombiner } from '../../src/api/grpc/combined-calls/send-combiner';
 import { GrpcApi, requireDecoded } from '../../src/api/grpc/grpc-api';
 import { unaryLedgerMethods } from '../../src/api/grpc/ledger-service';
+import { sendHandler } from '../../src/api/grpc/list-handlers';
 import { endingOfReason } from '../../src/errors/endings';
 import { NodeError } from '../../src/errors/node-error';
 import { DEFAULT_LIMITS } from '../../src/group/limits';
@@ -46,9 +46,9 @@ export function apiOf(ledger: Ledger, defer: (task: () => void) => void): GrpcAp
 }
 
 /** Handles sends as one group of a BatchCalls message. A send that takes longer than the others gets a promise. */
-export function sendTogether(ledger: Ledger, requests: readonly object[]): Promise<Answer[]> {
-  const [group, access] = [new SendCombiner(apiOf(ledger, setImmediate)), fullAccess()];
-  const sends = requests.map((request) => group.decode(CLIENT.Send.requestSerialize(request), access)!);
+export function sendTogether(ledger: Ledger, requests: readonly object[]): Promise<readonly Answer[]> {
+  const [group, access] = [sendHandler(apiOf(ledger, setImmediate)), fullAccess()];
+  const sends = requests.map((request) => group.decode!(CLIENT.Send.requestSerialize(request), access)!);
   const budget = { stepMs: 60_000, graceMs: Infinity };
   return group.handle(sends, { caller: ANONYMOUS, access, quotaOwner: '', budget, receivedAt: performance.now() });
 }

@@ -2,7 +2,7 @@
 import { EventEmitter } from 'node:events';
 import { Metadata } from '@grpc/grpc-js';
 import { type GrpcApi } from '../../src/api/grpc/grpc-api';
-import { submitBatches, withTranscodedBatches } from '../../src/api/grpc/streams/submit-batches';
+import { submitBatches, withTranscodedBatches } from '../../src/api/grpc/write-streams';
 import { PACKED_ROW_BYTES, writePackedRow } from '../../src/ledger/codecs/packed-rows';
 import { TransferFlag } from '../../src/ledger/codecs/transfer-fields';
 import { parseUuid } from '../../src/ledger/commands/identifiers';

@@ -1,7 +1,6 @@
 /** The ways to make one request. None of them may change its decision. */
-import { FailedCall, type CallCombiner } from '../../src/api/grpc/combined-calls/call-combiner';
-import { SendCombiner } from '../../src/api/grpc/combined-calls/send-combiner';
-import { TransferCombiner } from '../../src/api/grpc/combined-calls/transfer-combiner';
+import { type ListHandler } from '../../src/api/grpc/grpc-api';
+import { sendHandler, transfersHandler } from '../../src/api/grpc/list-handlers';
 import { clientDefinition, serverDefinition } from '../../src/proto/load';
 import { type Access } from '../../src/security/access';
 import { hasId } from '../partitions/races/kinds';
@@ -63,18 +62,17 @@ function amongNeighbours({ method, request }: Call, key: string): object[] {
 /** Handles the call behind another one, as BatchCalls does. */
 async function inGroup(call: Call, attempt: Attempt): Promise<string> {
   const [{ method }, { stage, access, key }] = [call, attempt];
-  const group: CallCombiner<any, any> =
-    method === 'Send' ? new SendCombiner(stage.api) : new TransferCombiner(stage.api);
+  const group: ListHandler<any, any> = method === 'Send' ? sendHandler(stage.api) : transfersHandler(stage.api);
   const [from, to] = Object.values(BYSTANDERS[0]!).map((account) => [{ account }]);
   const neighbour = method === 'Send' ? { id: key, amount: '1', from, to } : { transfers: [NEIGHBOURS[method]!(key)] };
   const messages = [neighbour, call.request].map((request) => CLIENT[method]!.requestSerialize(request));
   const [first, own] = messages.map(
     (bytes) => group.decode!(bytes, access) ?? SERVER[method]!.requestDeserialize(bytes),
   );
-  if (!group.canJoin(own, own)) return plainly(call, attempt);
-  const joins = group.canJoin(first, own) && group.partitionOf?.(first) === group.partitionOf?.(own);
+  if (!group.canJoin!(own, own)) return plainly(call, attempt);
+  const joins = group.canJoin!(first, own) && group.destinationOf?.(first) === group.destinationOf?.(own);
   const answer = await (await group.handle(joins ? [first, own] : [own], contextOf(WORK_MS, access))).at(-1);
-  if (answer instanceof FailedCall) throw answer.error;
+  if (answer instanceof Error) throw answer;
   return decisionOf(answer);
 }
 

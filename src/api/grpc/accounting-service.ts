@@ -25,7 +25,7 @@ import { accountOrParent, getDailyBalances, getStatement, parsePoint, parseTimes
 import { decodeConsistency } from './ledger-codec';
 import { parseRange, parseReportRequest } from './report-request';
 import { setTimeZone, zonesOfRequests } from '../../service/accounting/ledger-zones';
-import { checkCount } from '../../service/ledger/submit-items';
+import { checkCount } from '../../service/encode';
 
 export function accountingService(api: GrpcApi): UntypedServiceImplementation {
   return { ...accountingStreams(api), ...api.unaryMethods(accountingCalls(api)) };

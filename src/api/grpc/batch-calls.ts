@@ -1,68 +1,41 @@
 /**
- * `ledger.v1.Ledger.BatchCalls`: many unary calls on one stream, without the cost of an HTTP/2 stream for each. Each
- * call runs its method's handler and has its own permissions, quotas, deadline and result. Results are sent as soon as
- * they are ready, so a slow call does not delay the others. Only writes wait for earlier ones, to reach the log in
- * order. Consecutive similar calls may be handled together; see combined-calls/call-combiner.ts.
+ * `ledger.v1.Ledger.BatchCalls`: many unary calls on one stream, without the cost of an HTTP/2 stream for each. Each call
+ * has its own permissions, quotas, deadline and result, and a slow one does not delay the others. Only writes keep an order.
  */
+import { hash } from 'node:crypto';
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { type Destination } from '../../partitions/ledger';
 import { isOverloaded, tooLateError } from '../../errors/node-error';
-import { Deadline } from '../../platform/deadline';
-import {
-  type BatchCallsRequest,
-  type BatchCallsResponseOut,
-  type BatchedCall,
-  type BatchedResult,
-} from '../../proto/generated/ledger-v1';
+import { canShareDeadline, Deadline } from '../../platform/deadline';
+import { asError } from '../../platform/error-text';
+import type * as wire from '../../proto/generated/ledger-v1';
 import { type ProduceRequest } from '../../proto/generated/log-v1';
 import { serverDefinition } from '../../proto/load';
 import { MalformedRequest } from '../../proto/malformed';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../../service/call-context';
 import { failureOfCall } from '../../service/call-failure';
-import { type Budget, callBudget, canShareDeadline, remainingWorkMs } from '../../service/deadline';
+import { type Budget, callBudget, remainingWorkMs } from '../../service/deadline';
 import { ApiError } from '../../service/errors';
 import { CallMemory } from '../../service/limits/call-memory';
 import { type Lease, SMALL_MESSAGE_BYTES } from '../../service/limits/lease';
 import { truncateEcho } from '../../service/text/echoed-text';
-import { type Turn } from '../../service/write-queue';
-import { ledgerLanes } from './write-lanes';
-import {
-  FailedCall,
-  type CallCombiner,
-  MAX_COMBINED_CALLS,
-  MAX_COMBINED_REQUEST_BYTES,
-} from './combined-calls/call-combiner';
+import { type Lanes } from '../../partitions/admission';
+import { ledgerLanes } from './list-handlers';
 import { DuplexSession } from './calls/duplex-session';
 import { heapBytesOf } from './calls/request-reader';
-import { type ArrivedCall, RETRY_WAIT_MS, RetryOrder } from './calls/retry-order';
 import { StreamEnded } from './calls/stream-writer';
 import { type ServedMethod, servedMethod } from './calls/served-method';
-import { encodeFailure, type GrpcApi, requireDecoded } from './grpc-api';
+import { encodeFailure, type GrpcApi, type ListHandler, requireDecoded } from './grpc-api';
 import { hasNoDeduplication, OWN_KEY_ADVICE } from './record-codec';
 
 /** The methods that can be batched. They are the ones that programs call at a high rate. */
-const BATCHED_METHODS = {
-  'log.v1.Log': ['Produce', 'Consume'],
-  'ledger.v1.Ledger': [
-    'CreateTransfers',
-    'Send',
-    'PostTransaction',
-    'VoidTransaction',
-    'ReverseTransaction',
-    'LabelTransfer',
-    'GetAccount',
-    'GetBalance',
-    'GetBalances',
-    'GetTransfer',
-    'GetTransaction',
-  ],
-} as const;
-
-/**
- * Once the queued results reach this size, they are sent as one response. The stream also stops reading requests while
- * this many bytes are waiting to be sent.
- */
+const BATCHED_METHODS = `Produce Consume CreateTransfers Send PostTransaction VoidTransaction ReverseTransaction
+  LabelTransfer GetAccount GetBalance GetBalances GetTransfer GetTransaction`.split(/\s+/);
+/** The limits of a list of calls. They ensure that it blocks the event loop only briefly. */
+const MAX_COMBINED_CALLS = 256;
+const MAX_COMBINED_REQUEST_BYTES = 1024;
+/** Queued results of this size are sent as one response, and the stream reads no requests while so many are waiting. */
 const MAX_RESPONSE_BYTES = 256 * 1024;
 /** Estimated heap size of a result, beyond the bytes of its response. */
 const RESULT_OVERHEAD_BYTES = 256;
@@ -71,42 +44,48 @@ const MAX_WAIT_FRACTION = 0.5;
 /** A shorter wait is no sign of overload, however short the timeout is. */
 const MIN_WAIT_MS = 10;
 const EMPTY_BUFFER = Buffer.alloc(0);
+/** The places are given up this long after the last refusal. The clients pause for at most half as long. */
+const RETRY_WAIT_MS = 1_000;
+/** This bounds the memory. A client has at most 2,048 writes in flight. */
+const MAX_PLACES = 8_192;
 
-type Call = ServerDuplexStream<BatchCallsRequest, BatchCallsResponseOut>;
-
-interface BatchedMethod extends ServedMethod {
-  /** The name without the service, such as `Produce`. */
-  readonly shortName: string;
+export interface ArrivedCall {
+  readonly call: wire.BatchedCall;
+  readonly path: string;
+  readonly arrivedAt: number;
+  /** Whether the call's message has already counted it against the rate limit. */
+  readonly isRateCounted: boolean;
+  /** The position among the writes of the stream, which a retry takes over. Undefined for a call without an order. */
+  place: number | undefined;
 }
+
+type Answers = readonly unknown[];
+type Call = ServerDuplexStream<wire.BatchCallsRequest, wire.BatchCallsResponseOut>;
+
+/** `shortName` lacks the service, as in `Produce`. */
+type BatchedMethod = ServedMethod & { readonly shortName: string };
 
 /** A call that is within the caller's quotas, and whose request has been decoded. */
 interface ActiveCall {
   readonly arrived: ArrivedCall;
-  readonly call: BatchedCall;
   readonly method: BatchedMethod;
-  /**
-   * The decoded request. This field is cleared when the handler starts, so that only the handler keeps the request in
-   * memory.
-   */
+  readonly handler: ListHandler<unknown, unknown>;
+  /** This is cleared when the handler starts, so that only the handler keeps the request in memory. */
   request: unknown;
-  /** Whether the method's combiner has decoded the request. */
-  readonly isDecodedByCombiner: boolean;
+  readonly isDecodedByHandler: boolean;
   readonly lease: Lease | undefined;
 }
 
 export function batchCalls(api: GrpcApi): (call: Call) => void {
   const methods = new Map<string, BatchedMethod>();
-  for (const [service, names] of Object.entries(BATCHED_METHODS)) {
-    const definitions = serverDefinition(service as keyof typeof BATCHED_METHODS);
-    for (const shortName of names) {
-      const definition = definitions[shortName]!;
-      methods.set(definition.path, { ...servedMethod(definition, api.limits), shortName });
-    }
-  }
+  for (const service of ['log.v1.Log', 'ledger.v1.Ledger'] as const)
+    for (const [shortName, method] of Object.entries(serverDefinition(service)))
+      if (BATCHED_METHODS.includes(shortName))
+        methods.set(method.path, { ...servedMethod(method, api.limits), shortName });
   return (call) => new CallSession(api, call, methods).serve();
 }
 
-class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut> {
+class CallSession extends DuplexSession<wire.BatchCallsRequest, wire.BatchCallsResponseOut> {
   /** The stream's lease. Results count against this lease until they have been sent. */
   private readonly lease: Lease | undefined;
   private readonly order = new RetryOrder();
@@ -116,7 +95,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   /** The calls without a result, including those that wait in `order`. */
   private runningCallCount = 0;
   private hasStartedCalls = false;
-  private results: BatchedResult[] = [];
+  private results: wire.BatchedResult[] = [];
   private resultBytes = 0;
   private onResults: (() => void) | undefined;
 
@@ -130,19 +109,17 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
   }
 
   /** The stream reads on within the caller's quota, because the wait of an unread call would not count against its time. */
-  protected override hold(request: BatchCallsRequest): () => void {
+  protected override hold(request: wire.BatchCallsRequest): () => void {
     const { lease } = this;
     // A request that could not be decoded has no calls.
     if (!lease || !Array.isArray(request.calls)) return super.hold(request);
-    const bytes = request.calls.reduce(
-      (sum, call) => sum + call.request.length + call.method.length + call.traceparent.length,
-      heapBytesOf(request),
-    );
+    let bytes = heapBytesOf(request);
+    for (const call of request.calls) bytes += call.request.length + call.method.length + call.traceparent.length;
     lease.claim(bytes);
     return () => lease.release(bytes);
   }
 
-  protected enqueue({ calls }: BatchCallsRequest, waitedMs: number): void {
+  protected enqueue({ calls }: wire.BatchCallsRequest, waitedMs: number): void {
     const arrivedAt = this.api.time.now() - waitedMs;
     // With several partitions, the refusals of one must not hold up the writes to the others.
     const hasOrder = this.api.node.ledger.partitionCount === 1;
@@ -170,8 +147,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       for (const combination of combinations.values()) void this.runCalls(combination, sharedContext);
       combinations.clear();
     };
-    let isBehindRefusal = false;
-    let cheapRefusals = 0;
+    let [isBehindRefusal, cheapRefusals] = [false, 0];
     for (const arrived of calls) {
       const { arrivedAt, call, place } = arrived;
       const isOrdered = keepsPlaces && place !== undefined;
@@ -185,9 +161,9 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       }
       const activeCall = this.open(arrived, sharedContext.access);
       if (activeCall === undefined) continue;
-      const destination = this.combinerOf(activeCall.method)?.destinationOf?.(activeCall.request);
+      const destination = activeCall.handler.destinationOf?.(activeCall.request);
       const combination = combinations.get(destination);
-      if (combination && this.canCombine(combination, activeCall)) combination.push(activeCall);
+      if (combination && canCombine(combination, activeCall)) combination.push(activeCall);
       else {
         if (combination || destination === undefined || combinations.has(undefined)) runCombinations();
         combinations.set(destination, [activeCall]);
@@ -202,14 +178,14 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
    * each write, because the waiting ones may need other partitions.
    */
   private isCrowdedOut({ path }: ArrivedCall, { quotaOwner }: CallContext): boolean {
-    if (!this.api.intake.isBusy || !this.api.node.ledger.writeWindow?.isCrowded(quotaOwner)) return false;
+    if (!this.api.intake.isBusy || !this.api.node.ledger.outbox.window?.isCrowded(quotaOwner)) return false;
     const method = this.methods.get(path);
     return method?.isUnaryRead === false && method.shortName !== 'Produce';
   }
 
-  private refuse({ id }: BatchedCall): void {
-    const { api } = this;
-    this.refusal ??= encodeFailure(api.apiError(api.node.ledger.writeWindow?.refusal ?? tooLateError(), 'BatchCalls'));
+  private refuse({ id }: wire.BatchedCall): void {
+    const { window } = this.api.node.ledger.outbox;
+    this.refusal ??= encodeFailure(this.api.apiError(window?.refusal ?? tooLateError(), 'BatchCalls'));
     this.addResult({ id, response: EMPTY_BUFFER, status: this.refusal });
   }
 
@@ -236,10 +212,9 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       this.throwIfDisconnected();
       this.api.accessOf(this.call).revalidate();
     } catch (error) {
-      for (const { call } of waiting) {
+      for (const { call } of waiting)
         if (error instanceof StreamEnded) this.refuse(call);
         else this.addFailure(call, error, 'BatchCalls');
-      }
       return;
     }
     // These calls keep no places if they are refused, because a caller that never retries would be delayed each time.
@@ -264,8 +239,7 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
       if (this.runningCallCount === 0) return false;
       await new Promise<void>((resolve) => (this.onResults = resolve));
     }
-    let bytes = 0;
-    let count = 0;
+    let [bytes, count] = [0, 0];
     while (count < this.results.length && bytes < MAX_RESPONSE_BYTES) bytes += sizeOf(this.results[count++]!);
     const results = this.results.splice(0, count);
     this.resultBytes -= bytes;
@@ -279,24 +253,25 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     this.call.write({ closing_status: encodeFailure(this.api.apiError(error, 'BatchCalls')) });
   }
 
-  /**
-   * Admits one call and decodes its request. Returns undefined if that fails, in which case the error is already
-   * queued.
-   */
+  /** Admits one call and decodes its request. If that fails, it queues the error and returns undefined. */
   private open(arrived: ArrivedCall, access: Access): ActiveCall | undefined {
     const { call, path, isRateCounted } = arrived;
     const method = this.methods.get(path);
     let lease: Lease | undefined;
     try {
-      if (!method) throw notBatchableError(path);
+      if (!method) {
+        const message = `${JSON.stringify(truncateEcho(path))} cannot be called through BatchCalls. Call it directly.`;
+        throw new ApiError('METHOD_NOT_BATCHED', message);
+      }
       lease = this.lease?.openCall(isRateCounted);
-      const combinedRequest = mayBeCombined(call) ? this.combinerOf(method)?.decode?.(call.request, access) : undefined;
-      const request = combinedRequest ?? method.decode(call.request);
+      const handler = this.api.listHandlers.get(method.shortName)!;
+      const decoded = mayBeCombined(call) ? handler.decode?.(call.request, access) : undefined;
+      const request = decoded ?? method.decode(call.request);
       if (method.shortName === 'LabelTransfer') this.refuseIdempotencyKey('Call LabelTransfer by itself.');
       if (method.shortName === 'Produce' && hasNoDeduplication(request as ProduceRequest))
         this.refuseIdempotencyKey(OWN_KEY_ADVICE);
       lease?.claim(call.request.length + heapBytesOf(request));
-      return { arrived, call, method, request, isDecodedByCombiner: combinedRequest !== undefined, lease };
+      return { arrived, method, handler, request, isDecodedByHandler: decoded !== undefined, lease };
     } catch (error) {
       lease?.close();
       this.addFailure(call, error, method?.shortName ?? 'BatchCalls');
@@ -304,121 +279,69 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     }
   }
 
-  private canCombine(combination: readonly ActiveCall[], next: ActiveCall): boolean {
-    const first = combination[0]!;
-    if (next.method !== first.method || combination.length === MAX_COMBINED_CALLS) return false;
-    const handler = this.combinerOf(first.method);
-    return (
-      handler !== undefined &&
-      isCombinable(first) &&
-      isCombinable(next) &&
-      canShareDeadline(
-        first.call.timeout_ms + (first.arrived.arrivedAt - next.arrived.arrivedAt),
-        next.call.timeout_ms,
-      ) &&
-      handler.canJoin(first.request, next.request)
-    );
-  }
-
-  private combinerOf({ shortName }: BatchedMethod): CallCombiner<unknown, unknown> | undefined {
-    return this.api.combiners.get(shortName);
-  }
-
-  /** Runs a single call or a combination, and queues the results. Never rejects. */
-  private async runCalls(calls: readonly ActiveCall[], sharedContext: CallContext): Promise<void> {
-    const first = calls[0]!;
-    let responses: readonly unknown[];
-    let memory: CallMemory | undefined;
-    let { access } = sharedContext;
-    const { traceparent, timeout_ms: timeoutMs } = first.call;
-    const timeline = this.api.observer?.begin(first.method.name, traceparent === '' ? undefined : [traceparent]);
-    const waitedMs = this.api.time.now() - first.arrived.arrivedAt;
-    const allowed = this.api.budgetFor(timeoutMs === 0 ? Infinity : timeoutMs - waitedMs);
-    let budget: Budget = allowed;
-    const turn = this.turnOf(first);
+  /** Runs a list of calls, and queues the results. Never rejects. */
+  private async runCalls(calls: ActiveCall[], shared: CallContext): Promise<void> {
+    const [{ api }, first] = [this, calls[0]!];
+    const { traceparent, timeout_ms: timeoutMs } = first.arrived.call;
+    const timeline = api.observer?.begin(first.method.name, traceparent === '' ? undefined : [traceparent]);
+    const allowed = api.budgetFor(timeoutMs === 0 ? Infinity : timeoutMs - (api.time.now() - first.arrived.arrivedAt));
+    const isAlone = calls.length === 1 && !first.isDecodedByHandler;
+    // The responses of combined calls are small, so only a single call is charged for its response.
+    const memory = isAlone && first.lease ? new CallMemory(first.lease, first.method.isUnaryRead) : undefined;
+    const budget = callBudget(api.time, allowed, timeline, memory);
+    const isWrite = !first.method.isUnaryRead && !(first.request instanceof MalformedRequest);
+    const turn = isWrite ? this.takeTurn(lanesOf(api, first)) : undefined;
+    const { caller, quotaOwner, receivedAt, importTurn } = shared;
+    let { access } = shared;
+    let responses: Answers;
     this.runningCallCount += calls.length;
     try {
-      const isAlone = calls.length === 1 && !first.isDecodedByCombiner;
-      // The responses of combined calls are small, so only a single call is charged for its response.
-      if (isAlone && first.lease) memory = new CallMemory(first.lease, first.method.isUnaryRead);
-      budget = callBudget(this.api.time, allowed, timeline, memory);
-      const context = this.contextOf(first.method, budget, sharedContext, turn);
-      ({ access } = context);
-      responses = isAlone ? [await this.handleAlone(first, context)] : await this.handleCombined(calls, context);
+      // This throws if the caller may not call the method.
+      access = access.forCall(first.method.name);
+      const context = { caller, access, quotaOwner, budget, receivedAt, trace: timeline?.trace, turn, importTurn };
+      if (isAlone) timeline?.noteRequest(first.request);
+      responses = await first.handler.handle(calls.map(takeRequest), context);
+      if (isAlone && responses[0] instanceof Promise) responses = [await responses[0]];
     } catch (error) {
-      responses = calls.map(() => new FailedCall(error));
+      responses = new Array(calls.length).fill(asError(error));
     }
     // The places are kept before anything is awaited, so that no later write starts in between.
     calls.forEach(({ arrived }, i) => {
-      const response = responses[i];
-      if (arrived.place === undefined || !isFailed(response) || !isOverloaded(response.error)) return;
+      if (arrived.place === undefined || !isOverloaded(responses[i])) return;
       turn?.refuse();
       this.awaitRetryOf(arrived);
     });
     turn?.end();
     const failure = await this.answer(calls, responses, access, budget);
-    timeline?.end(failure?.error);
+    timeline?.end(failure);
     memory?.close();
   }
 
-  /** Returns the turn of a write. The calls of a combination have the same lanes. */
-  private turnOf({ method, request }: ActiveCall): Turn | undefined {
-    if (method.isUnaryRead || request instanceof MalformedRequest) return undefined;
-    if (method.shortName === 'Produce') return this.takeTurn(() => new Set([(request as ProduceRequest).stream]));
-    return this.takeTurn(() => ledgerLanes(this.api.node.ledger, request));
-  }
-
   /** Queues each result as soon as it is ready. Resolves to the first failure when all are queued. Never rejects. */
-  private async answer(
-    calls: readonly ActiveCall[],
-    answers: readonly unknown[],
-    access: Access,
-    budget: Budget,
-  ): Promise<FailedCall | undefined> {
-    const late: Promise<FailedCall | undefined>[] = [];
-    const ready: ActiveCall[] = [];
-    let responses: unknown[] = [];
-    calls.forEach((call, i) => {
-      const answer = answers[i];
-      if (answer instanceof Promise)
-        return void late.push(answer.then((one: unknown) => this.answer([call], [one], access, budget)));
-      ready.push(call);
-      responses.push(answer);
-    });
+  private async answer(calls: ActiveCall[], answers: Answers, access: Access, budget: Budget): Promise<unknown> {
+    const late: Promise<unknown>[] = [];
+    for (const [i, answer] of answers.entries())
+      if (answer instanceof Promise) late.push(answer.then((one) => this.answer([calls[i]!], [one], access, budget)));
+    const isReady = (_: unknown, i: number): boolean => !(answers[i] instanceof Promise);
+    const ready = late.length === 0 ? calls : calls.filter(isReady);
+    let responses = late.length === 0 ? answers : answers.filter(isReady);
     try {
       if (!responses.every(isFailed)) await access.checkBeforeResponse();
     } catch (error) {
-      responses = ready.map(() => new FailedCall(error));
+      responses = ready.map(() => asError(error));
     }
-    if (responses.some(isFailed)) responses = await this.recheck(responses, budget);
+    const recheck = async (error: Error): Promise<Error> =>
+      asError(failureOfCall(await this.api.admission.recheck(error, remainingWorkMs(budget)), budget));
+    if (responses.some(isFailed))
+      responses = await Promise.all(responses.map(async (one) => (isFailed(one) ? recheck(one) : one)));
     ready.forEach((call, i) => this.finish(call, responses[i]));
     this.runningCallCount -= ready.length;
     return (late.length === 0 ? responses : [...responses, ...(await Promise.all(late))]).find(isFailed);
   }
 
-  private recheck(responses: readonly unknown[], budget: Budget): Promise<unknown[]> {
-    const { admission } = this.api;
-    return Promise.all(
-      responses.map(async (one) =>
-        isFailed(one)
-          ? new FailedCall(failureOfCall(await admission.recheck(one.error, remainingWorkMs(budget)), budget))
-          : one,
-      ),
-    );
-  }
-
-  private handleCombined(calls: readonly ActiveCall[], context: CallContext): Promise<readonly unknown[]> {
-    return this.combinerOf(calls[0]!.method)!.handle(calls.map(takeRequest), context);
-  }
-
-  private handleAlone(activeCall: ActiveCall, context: CallContext): unknown {
-    context.budget.timeline?.noteRequest(activeCall.request);
-    return this.api.handlerOf(activeCall.method.shortName)(requireDecoded(takeRequest(activeCall)), context);
-  }
-
-  private finish({ call, method, lease }: ActiveCall, result: unknown): void {
+  private finish({ arrived: { call }, method, lease }: ActiveCall, result: unknown): void {
     try {
-      if (result instanceof FailedCall) throw result.error;
+      if (result instanceof Error) throw result;
       const response = Buffer.isBuffer(result) ? result : method.encode(result);
       if (method.isUnaryRead && response.length > SMALL_MESSAGE_BYTES) lease?.requireSpace();
       this.addResult({ id: call.id, response, status: EMPTY_BUFFER });
@@ -429,68 +352,112 @@ class CallSession extends DuplexSession<BatchCallsRequest, BatchCallsResponseOut
     }
   }
 
-  private addFailure({ id }: BatchedCall, error: unknown, where: string): void {
+  private addFailure({ id }: wire.BatchedCall, error: unknown, where: string): void {
     this.addResult({ id, response: EMPTY_BUFFER, status: encodeFailure(this.api.apiError(error, where)) });
   }
 
-  /** Builds the context of one call. Throws a RefusedError if the caller may not call the method. */
-  private contextOf(
-    method: BatchedMethod,
-    budget: Budget,
-    { access, caller, quotaOwner, receivedAt, importTurn }: CallContext,
-    turn: Turn | undefined,
-  ): CallContext {
-    return {
-      caller,
-      access: access.forCall(method.name),
-      quotaOwner,
-      budget,
-      receivedAt,
-      trace: budget.timeline?.trace,
-      turn,
-      importTurn,
-    };
-  }
-
-  private addResult(result: BatchedResult): void {
+  private addResult(result: wire.BatchedResult): void {
     const bytes = sizeOf(result);
     this.results.push(result);
     this.resultBytes += bytes;
     this.lease?.claim(bytes);
-    const { onResults } = this;
-    this.onResults = undefined;
     // The next tick runs after all pending promise callbacks, so calls that finish together share one response.
-    if (onResults) process.nextTick(onResults);
+    if (this.onResults) process.nextTick(this.onResults);
+    this.onResults = undefined;
   }
 }
 
-function isFailed(response: unknown): response is FailedCall {
-  return response instanceof FailedCall;
+const isFailed = (response: unknown): response is Error => response instanceof Error;
+
+/** The calls of a list have the same lanes. */
+function lanesOf({ node }: GrpcApi, { method, request }: ActiveCall): () => Lanes {
+  const isRecord = method.shortName === 'Produce';
+  return () => (isRecord ? new Set([(request as ProduceRequest).stream]) : ledgerLanes(node.ledger, request));
 }
 
 function takeRequest(activeCall: ActiveCall): unknown {
   const { request } = activeCall;
   activeCall.request = undefined;
-  return request;
+  return requireDecoded(request);
 }
 
-function mayBeCombined({ traceparent, request }: BatchedCall): boolean {
+function mayBeCombined({ traceparent, request }: wire.BatchedCall): boolean {
   return traceparent === '' && request.length <= MAX_COMBINED_REQUEST_BYTES;
 }
 
-function isCombinable({ call, request }: ActiveCall): boolean {
-  return mayBeCombined(call) && !(request instanceof MalformedRequest);
+function canCombine(combination: readonly ActiveCall[], next: ActiveCall): boolean {
+  const first = combination[0]!;
+  if (next.method !== first.method || combination.length === MAX_COMBINED_CALLS) return false;
+  const [a, b] = [first.arrived, next.arrived];
+  if (!mayBeCombined(a.call) || !mayBeCombined(b.call)) return false;
+  if (first.request instanceof MalformedRequest || next.request instanceof MalformedRequest) return false;
+  const hasSameDeadline = canShareDeadline(a.call.timeout_ms + (a.arrivedAt - b.arrivedAt), b.call.timeout_ms);
+  return hasSameDeadline && first.handler.canJoin?.(first.request, next.request) === true;
 }
 
 function waitingBytesOf({ call }: ArrivedCall): number {
   return RESULT_OVERHEAD_BYTES + call.request.length + call.traceparent.length;
 }
 
-function sizeOf({ response, status }: BatchedResult): number {
+function sizeOf({ response, status }: wire.BatchedResult): number {
   return RESULT_OVERHEAD_BYTES + response.length + status.length;
 }
 
-function notBatchableError(method: string): ApiError {
-  const message = `${JSON.stringify(truncateEcho(method))} cannot be called through BatchCalls. Call it directly.`;
-  return new ApiError('METHOD_NOT_BATCHED', message);
+/**
+ * Keeps the writes of a stream in order although some are refused with OVERLOADED. A refused write keeps its place. Later
+ * writes wait until the caller has sent the same request again, so a spending cannot overtake its top-up. This needs
+ * nothing from a client except that it retries, and the retries may arrive in any order.
+ */
+export class RetryOrder {
+  private nextPlace = 0;
+  /** The places of the refused writes, by their requests. Produced records can be equal. */
+  private readonly placesByRequest = new Map<string, number[]>();
+  private readonly emptyPlaces = new Set<number>();
+  private waiting: ArrivedCall[] = [];
+
+  /** Gives the write its place. Returns false if it has to wait until `takeReady` or `takeAll` returns it. */
+  admit(write: ArrivedCall): boolean {
+    const isFree = this.emptyPlaces.size === 0 && this.waiting.length === 0;
+    write.place = (isFree ? undefined : this.reclaimPlace(write)) ?? this.nextPlace++;
+    if (!isFree) this.waiting.push(write);
+    return isFree;
+  }
+
+  keepPlace(refused: ArrivedCall): void {
+    const { place } = refused;
+    if (place === undefined || this.emptyPlaces.size >= MAX_PLACES) return;
+    const key = keyOf(refused);
+    if (this.placesByRequest.get(key)?.push(place) === undefined) this.placesByRequest.set(key, [place]);
+    this.emptyPlaces.add(place);
+  }
+
+  /** Removes and returns the waiting writes that have no empty place before them, in order. */
+  takeReady(): ArrivedCall[] {
+    if (this.waiting.length === 0) return [];
+    const firstEmpty = Math.min(...this.emptyPlaces);
+    const ready = this.waiting.filter(({ place }) => place! < firstEmpty);
+    this.waiting = this.waiting.filter(({ place }) => place! > firstEmpty);
+    return ready.sort((a, b) => a.place! - b.place!);
+  }
+
+  takeAll(): ArrivedCall[] {
+    return this.waiting.splice(0);
+  }
+
+  giveUpPlaces(): void {
+    this.placesByRequest.clear();
+    this.emptyPlaces.clear();
+  }
+
+  private reclaimPlace(write: ArrivedCall): number | undefined {
+    const key = keyOf(write);
+    const place = this.placesByRequest.get(key)?.shift();
+    if (this.placesByRequest.get(key)?.length === 0) this.placesByRequest.delete(key);
+    if (place !== undefined) this.emptyPlaces.delete(place);
+    return place;
+  }
+}
+
+function keyOf({ call, path }: ArrivedCall): string {
+  return path + hash('sha256', call.request, 'base64');
 }

@@ -2,12 +2,9 @@
 import { type UntypedServiceImplementation } from '@grpc/grpc-js';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { systemClock } from '../../platform/environment';
-import { type CreateTransfersResponse } from '../../proto/generated/ledger-v1';
-import { type Int64 } from '../../proto/generated/log-v1';
 import { createLedgerCommand } from '../../service/ledger/account-item';
 import { formatFunds } from '../../service/ledger/account-selection';
 import { listAccounts } from '../../service/ledger/account-pages';
-import { type CallContext } from '../../service/call-context';
 import { dryRun } from '../../service/ledger/dry-run';
 import { invalid } from '../../service/errors';
 import { readLateChanges } from '../../service/history/late-changes';
@@ -17,11 +14,9 @@ import { accountOpeningItems } from '../../service/ledger/account-openings';
 import { checkedId, findReadableAccount, readableAccount } from '../../service/ledger/readable';
 import { portOfAccount, readAt } from '../../service/ledger/reads';
 import { sagasOf } from '../../service/ledger/sagas';
-import { checkCount, submitItems } from '../../service/ledger/submit-items';
-import { type TransferBatch, transferBatch } from '../../service/ledger/transfer-batch';
-import { balanceCombiner } from './combined-calls/balance-combiner';
-import { SendCombiner } from './combined-calls/send-combiner';
-import { TransferCombiner } from './combined-calls/transfer-combiner';
+import { checkCount } from '../../service/encode';
+import { submitItems } from '../../service/write';
+import { balanceHandler, sendHandler, transfersHandler } from './list-handlers';
 import { batchCalls } from './batch-calls';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 import { dryRunToWire } from './dry-run-codec';
@@ -30,30 +25,26 @@ import {
   accountToWire,
   balanceToWire,
   decodeConsistency,
-  transactionResult,
   itemResult,
   emptyBalance,
   grantBalanceToWire,
   openAccountResult,
   transferToWire,
-  transferResult,
 } from './ledger-codec';
 import { accountOrParent, getPastBalance, listTransfers, parseSide } from './history-calls';
 import { proofCalls } from './proofs';
-import { submitBatches } from './streams/submit-batches';
+import { submitBatches } from './write-streams';
 import { watchBalancesStream } from './streams/watch-balances';
 import { labelFilterOf } from '../../service/ledger/label-items';
 import { transactionCalls } from './transaction-calls';
 import { requestedPage, transferWithParts } from '../../service/ledger/part-pages';
 import { accountUpdateItems } from '../../service/ledger/account-updates';
-import { remainingWorkMs } from '../../service/deadline';
 
 export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
-  api.combiners.set('CreateTransfers', new TransferCombiner(api));
-  api.combiners.set('Send', new SendCombiner(api));
-  api.combiners.set('GetBalance', balanceCombiner(api.node.ledger));
+  const unaryMethods = unaryLedgerMethods(api);
+  api.listHandlers.set('GetBalance', balanceHandler(api));
   return {
-    ...unaryLedgerMethods(api),
+    ...unaryMethods,
     DryRunStream: dryRunStream(api),
     WatchBalances: watchBalancesStream(api),
     SubmitBatches: submitBatches(api),
@@ -64,6 +55,7 @@ export function ledgerService(api: GrpcApi): UntypedServiceImplementation {
 /** Registers the unary methods with `api`, and returns their implementations. */
 export function unaryLedgerMethods(api: GrpcApi): UntypedServiceImplementation {
   return {
+    ...api.listMethods({ CreateTransfers: transfersHandler(api), Send: sendHandler(api) }),
     ...api.unaryMethods(writeHandlers(api)),
     ...api.unaryMethods(accountReadHandlers(api)),
     ...api.unaryMethods(accountListHandlers(api)),
@@ -98,31 +90,10 @@ function writeHandlers(api: GrpcApi): UnaryHandlers {
       return { results: outcomes.map(itemResult), position };
     },
 
-    // This handler is not async, because an async function would keep the decoded request in memory, where the garbage
-    // collector copies it repeatedly.
-    CreateTransfers(request, context) {
-      checkCount(request.transfers.length, limits, 'transfers');
-      return ledger
-        .lookUp(remainingWorkMs(context.budget), (reader) => transferBatch(request.transfers, reader))
-        .then((batch) => submitTransfers(api, batch, context));
-    },
-
     async DryRun(request, context) {
       return dryRunToWire(await dryRun(ledger, limits, request, decodeConsistency(request.consistency), context));
     },
   };
-}
-
-function submitTransfers(
-  api: GrpcApi,
-  { commands, groups }: TransferBatch,
-  context: CallContext,
-): Promise<CreateTransfersResponse<Int64>> {
-  return api.transfers.submit(commands, 'transfers', context).then(({ outcomes, position }) => ({
-    results: outcomes.map(transferResult),
-    position,
-    groups: groups.map((group) => transactionResult(group, outcomes)),
-  }));
 }
 
 function accountReadHandlers(api: GrpcApi): UnaryHandlers {

@@ -7,26 +7,19 @@ import { type Budget, remainingTimeoutMs, remainingWorkMs, withTimeout } from '.
 import { invalid } from '../../service/errors';
 import { catchUp } from '../../service/ledger/reads';
 import { offsetOutOfRange } from '../../service/streams/log-range';
-import { FailedCall } from './combined-calls/call-combiner';
 import { confirmIdentity, consumeStream, partitionToRead } from './streams/consume-stream';
 import { type GrpcApi, type UnaryHandlers } from './grpc-api';
 import { joinConsumer } from './streams/join-consumer';
-import { ProduceCombiner } from './combined-calls/produce-combiner';
-import { produceStream } from './streams/produce-stream';
+import { produceHandler } from './list-handlers';
+import { produceStream } from './write-streams';
 import { offsetOf, recordToWire } from './record-codec';
 import { streamCalls } from './stream-calls';
 import { webhookCalls } from './webhook-calls';
 
 export function logService(api: GrpcApi): UntypedServiceImplementation {
-  const produceCombiner = new ProduceCombiner(api);
-  api.combiners.set('Produce', produceCombiner);
   return {
+    ...api.listMethods({ Produce: produceHandler(api) }),
     ...api.unaryMethods({
-      async Produce(request, context) {
-        const [response] = await produceCombiner.handle([request], context);
-        if (response instanceof FailedCall) throw response.error;
-        return response!;
-      },
       async Consume(request, { access, budget }) {
         const { offset, filter, stream } = request;
         access.authorize('consume', streamObject(stream));

@@ -1,10 +1,10 @@
 /** Converts log records between their protobuf form and the node's internal form. */
 import { type ProduceRequest, type ProduceResponseOut, type RecordOut } from '../../proto/generated/log-v1';
 import { type ProducedRecord, type ProducerSequence } from '../../log/produced-record';
-import { checkProduced } from '../../service/streams/append-records';
+import { checkProduced } from '../../service/encode';
 import { invalid } from '../../service/errors';
 import { type RecordDestination } from '../../service/streams/partitions';
-import { type AppendedRecord } from '../../group/append-once';
+import { type AppendedRecord } from '../../service/write';
 import { type Limits } from '../../group/limits';
 import { type LogRecordView } from '../../group/node-port';
 

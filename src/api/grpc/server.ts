@@ -20,7 +20,7 @@ import { eventsService } from './events-service';
 import { GrpcApi } from './grpc-api';
 import { withDryRunsAsBytes } from './dry-run-codec';
 import { Health } from './health';
-import { withTranscodedBatches } from './streams/submit-batches';
+import { withTranscodedBatches } from './write-streams';
 import { ledgerService } from './ledger-service';
 import { logService } from './log-service';
 import { addReflection } from './reflection';

@@ -1,4 +1,4 @@
-/** Handlers for sends, whole transactions and the labels of transfers. */
+/** Handlers for whole transactions and the labels of transfers. */
 import { formatId, normaliseId } from '../../ledger/commands/identifiers';
 import { resultName } from '../../ledger/commands/result-codes';
 
@@ -6,7 +6,6 @@ import { type TransactionResponseOut, type GetTransactionResponseOut } from '../
 import { followUp } from '../../service/transactions/follow-up';
 import { labelTransaction, labelTransfer } from '../../service/transactions/label-transfer';
 import { type DecidedTransaction, type WriteServices, partiesOf } from '../../service/transactions/run-transaction';
-import { send } from '../../service/transactions/send';
 import { settle } from '../../service/transactions/settle';
 import { readableTransaction, type TransactionState } from '../../service/transactions/transaction-state';
 import { labelList } from '../../service/ledger/label-items';
@@ -26,7 +25,6 @@ export function transactionCalls(api: GrpcApi): UnaryHandlers<'partial'> {
   const { ledger } = api.node;
   const services: WriteServices = { ledger, transfers: api.transfers };
   return {
-    Send: async (request, context) => decidedToWire(await send(services, request, context)),
     PostTransaction: async (request, context) => decidedToWire(await followUp(services, 'post', request, context)),
     VoidTransaction: async (request, context) => decidedToWire(await followUp(services, 'void', request, context)),
     ReverseTransaction: async (request, context) =>

@@ -20,7 +20,7 @@ import {
 import { type CallMember, decodeBody, encodeJson, PEER_CALLS, PeerBodyError } from './peer-calls';
 import { PeerRecords } from './peer-records';
 import { encodeToken, invalidTokenError } from '../../placement/consistency-token';
-import { WriteForwarding } from '../write-forwarding';
+import { WriteForwarding } from '../write';
 import { ACCESS_CONTROL_VERSION } from '../../ledger/commands/versions';
 import { type Deadline } from '../../platform/deadline';
 

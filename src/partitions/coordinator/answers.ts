@@ -3,7 +3,7 @@ import { OutcomeFlag, decodeOutcomeRow, type OutcomeRow } from '../../ledger/rec
 import { ResultCode, type ResultInfo, VALIDATION_ERRORS } from '../../ledger/commands/result-codes';
 import { OUTCOME_ROW_BYTES } from '../../log/outcome-size';
 import { type Outcome } from '../ledger';
-import { mustRepeat, NOT_WRITTEN_OUTCOME } from '../write-request';
+import { mustRepeat, NOT_WRITTEN_OUTCOME } from '../routed-writer';
 
 /** Answers that no rule gives. They take the place of the result code, and never reach a log. */
 export const Verdict = {

@@ -1,5 +1,5 @@
 import { NodeError } from '../../errors/node-error';
-import { type LeaderWrite } from '../../group/leader-write';
+import { type LeaderWrite } from '../../group/write';
 import { accessOf } from '../../ledger/commands/definitions';
 import { type TransferId, formatId } from '../../ledger/commands/identifiers';
 import { invariant } from '../../ledger/invariant';

@@ -5,16 +5,14 @@ import { mapKeyOf } from '../../ledger/commands/identifiers';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { commandOfRecordValue } from '../../ledger/records/record-value';
-import { type CallWriter } from '../call-writer';
 import { scratchLedgerOf } from '../coordinator/scratch-ledger';
 import { type Outcome } from '../ledger';
-import { type RoutedWriter } from '../routed-writer';
-import { NOT_WRITTEN_OUTCOME, type WriteRequest, mayHaveOtherIds } from '../write-request';
+import { NOT_WRITTEN_OUTCOME, type RoutedWriter, type WriteRequest, mayHaveOtherIds } from '../routed-writer';
 import { type StoredAnswer, failingAtFirst, storedAnswer } from './stored-answers';
 import { hasLooseLeg, withStoredIds } from './stored-ids';
 
 /** Gives a retry the ids of its first attempt, if the id of its transaction cannot keep it from being made twice. */
-export async function adoptStoredIds(requests: readonly WriteRequest[], writer: CallWriter): Promise<void> {
+export async function adoptStoredIds(requests: readonly WriteRequest[], writer: RoutedWriter): Promise<void> {
   const { partitions } = writer;
   if (!partitions.placesIds) return;
   const adopted = await partitions.lookUp(writer.remainingMs(), () =>
@@ -70,7 +68,7 @@ async function confirmed(
 /** Returns the refused requests that differ from a stored transaction in their derived ids. They will move no money. */
 export async function reopenWithStoredIds(
   requests: readonly WriteRequest[],
-  writer: CallWriter,
+  writer: RoutedWriter,
 ): Promise<WriteRequest[]> {
   const { partitions } = writer;
   const refused = requests.filter(({ outcomes }) => outcomes.some(mayHaveOtherIds));

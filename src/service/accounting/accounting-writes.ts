@@ -2,11 +2,13 @@
 import { type AccountingCommand } from '../../ledger/accounting/accounting-commands';
 import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode, resultInfo } from '../../ledger/commands/result-codes';
+import { commandsWrite } from '../../partitions/outbox';
+import { onlyAnswer } from '../../platform/answer';
 import { type Backend } from '../backend';
 import { type CallContext } from '../call-context';
 import { noteCommit, remainingTimeoutMs, remainingWorkMs, withTimeout } from '../deadline';
 import { errorForResult } from '../errors';
-import { checkCommands } from '../ledger/write-sequence';
+import { checkCommands } from '../write';
 
 /**
  * Commits a change to a chart or a period. Resolves when every partition has the change, and this node has applied it.
@@ -17,9 +19,10 @@ export async function writeAccounting(
   command: AccountingCommand,
   { budget, caller }: Pick<CallContext, 'budget' | 'caller'>,
 ): Promise<OutcomeRow> {
-  await checkCommands(node.ledger, { commands: () => [command] }, budget);
+  const writes = [commandsWrite([command])];
+  await checkCommands(node.ledger, writes, budget);
   const options = { subject: caller.subject, timeoutMs: remainingWorkMs(budget), onCommit: () => noteCommit(budget) };
-  const submitted = node.ledger.submit([command], options);
+  const submitted = node.ledger.outbox.submit(writes, options).then(onlyAnswer);
   const { outcomes, token } = await withTimeout(submitted, remainingTimeoutMs(budget), 'write');
   const [outcome] = outcomes;
   if (outcome === undefined) throw new Error(`The node returned no outcome for the command ${command.kind}.`);

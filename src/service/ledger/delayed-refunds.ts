@@ -12,7 +12,7 @@ import { SideBit, TransferFlag } from '../../ledger/codecs/transfer-fields';
 import { type LedgerReader, type TransferOutline } from '../../ledger/reader';
 import { MAX_TARGETS, type SplitRequest } from '../../ledger/splits/split';
 import { NO_PARTS } from '../../ledger/transfer-parts';
-import { type CommandResults, type Ledger, type Outcome } from '../../partitions/ledger';
+import { type Written, type Ledger, type Outcome } from '../../partitions/ledger';
 import { mergedToken } from '../../placement/consistency-token';
 import { type Grants } from '../../security/permissions/permissions';
 import { type CallContext } from '../call-context';
@@ -50,7 +50,7 @@ interface HeldRefund {
 type Step = readonly Command[] | Outcome;
 /** Plans some commands of a call on a newer state. Resolves to undefined if that still lacks their sales. */
 type Replanner = (commands: readonly Command[]) => Promise<PlannedCall | undefined>;
-type Submit = (commands: readonly Command[]) => Promise<CommandResults>;
+type Submit = (commands: readonly Command[]) => Promise<Written>;
 
 /** The commands of one call as they are written. */
 export class PlannedCall {
@@ -68,7 +68,7 @@ export class PlannedCall {
    * Sends the refunds again that a concurrent write has overtaken since the plan was made.
    * @param written the commands of the plan that have these results
    */
-  async withLateRetries(written: readonly Command[], results: CommandResults, submit: Submit): Promise<CommandResults> {
+  async withLateRetries(written: readonly Command[], results: Written, submit: Submit): Promise<Written> {
     const givenAt = new Map(this.steps.flatMap((step, at) => ('length' in step ? [[step[0], at] as const] : [])));
     const givenOf = (at: number): Command => this.given[givenAt.get(written[at]) ?? -1] ?? (written[at] as Command);
     const endedWith = (result: ResultCode): number[] =>
@@ -90,7 +90,7 @@ export class PlannedCall {
   }
 
   /** Returns one outcome for each given command. If all are refused already, the position stays that of `earlier`. */
-  private async write(submit: Submit, earlier: CommandResults): Promise<CommandResults> {
+  private async write(submit: Submit, earlier: Written): Promise<Written> {
     const { commands } = this;
     const results =
       commands.length === 0 ? earlier : await this.withLateRetries(commands, await submit(commands), submit);
@@ -107,7 +107,7 @@ export class PlannedCall {
 }
 
 /** @param places where the outcomes of `retried` belong */
-function withRetried(results: CommandResults, places: readonly number[], retried: CommandResults): CommandResults {
+function withRetried(results: Written, places: readonly number[], retried: Written): Written {
   const outcomes = [...results.outcomes];
   for (const [i, at] of places.entries()) outcomes[at] = retried.outcomes[i] as Outcome;
   return { ...results, outcomes, token: mergedToken(results.token, retried.token) ?? retried.token };

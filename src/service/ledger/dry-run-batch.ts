@@ -9,7 +9,7 @@ import { openAccountCommand } from './account-item';
 import { ItemError } from './item-error';
 import { type Limits } from '../../group/limits';
 import { type AccountState, type ReadPosition, stateOf } from './reads';
-import { checkBytes } from './submit-items';
+import { checkBytes } from '../encode';
 import { type TransactionSpan, transferBatch } from './transfer-batch';
 import { type TransferItem } from './transfer-item';
 

@@ -19,7 +19,7 @@ import { chunkOf } from '../../partitions/requests';
 import { withReleases } from './delayed-refunds';
 import { ItemError } from './item-error';
 import { type ReadPosition } from './reads';
-import { checkCount, mergeOutcomes } from './submit-items';
+import { checkCount, mergeOutcomes } from '../encode';
 
 const INITIAL_CAPACITY = 1024;
 

@@ -23,7 +23,7 @@ import { type Consistency } from '../../group/node-port';
 import { type Read, readAt } from './reads';
 import { checkRulesOf } from './require-rules';
 import { loadTimeZonesOf } from './spending-items';
-import { checkCount, writesOfItems, mergeOutcomes } from './submit-items';
+import { checkCount, writesOfItems, mergeOutcomes } from '../encode';
 import { type Ledger } from '../../partitions/ledger';
 import { DryRunConflictError } from '../../partitions/ledger-dry-run';
 import { type Budget, remainingWorkMs } from '../deadline';

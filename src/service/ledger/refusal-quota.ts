@@ -2,8 +2,15 @@
  * Every refusal that uses up an id is stored permanently, so a caller that provokes refusals could fill the memory of
  * every node. Each caller therefore has an hourly quota per node, implemented as a token bucket.
  */
-import { type OutcomeRow } from '../../ledger/records/outcome-row';
-import { burnsId } from '../../ledger/commands/result-codes';
+import { wordsOf } from '../../ledger/codecs/words';
+import {
+  FRESH_OK_WORD,
+  OUTCOME_ROW_BYTES,
+  OUTCOME_ROW_WORDS,
+  OutcomeFlag,
+  type OutcomeRow,
+} from '../../ledger/records/outcome-row';
+import { burnsId, ResultCode } from '../../ledger/commands/result-codes';
 import { setRecent } from '../../platform/values';
 import { type Caller } from '../../security/caller';
 import { ApiError } from '../errors';
@@ -67,6 +74,23 @@ export class RefusalQuota {
 export function countIdConsumingRefusals(outcomes: readonly (OutcomeRow | ItemError)[]): number {
   return outcomes.filter((outcome) => !(outcome instanceof ItemError) && !outcome.replayed && burnsId(outcome.result))
     .length;
+}
+
+/**
+ * Like `countIdConsumingRefusals`, for encoded outcomes. Nearly all outcomes are successful, and a successful outcome
+ * is skipped after a single comparison.
+ */
+export function countIdConsumingRows(outcomes: Buffer): number {
+  const words = wordsOf(outcomes, outcomes.length);
+  let count = 0;
+  for (let row = 0; row < words.length / OUTCOME_ROW_WORDS; row++) {
+    if (words[row * OUTCOME_ROW_WORDS] === FRESH_OK_WORD) continue;
+    const at = row * OUTCOME_ROW_BYTES;
+    const result: ResultCode = outcomes.readUInt8(at);
+    if (result === ResultCode.OK || (outcomes.readUInt16LE(at + 2) & OutcomeFlag.REPLAYED) !== 0) continue;
+    if (burnsId(result)) count++;
+  }
+  return count;
 }
 
 /**

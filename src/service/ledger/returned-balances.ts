@@ -14,7 +14,7 @@ import { accountObject } from '../../security/permissions/objects';
 import { type CallContext } from '../call-context';
 import { type ExplainedOutcome, ItemError } from './item-error';
 import { readAt } from './reads';
-import { type Items, type SubmittedItems } from './submit-items';
+import { type Items, type Submitted } from '../encode';
 import { type TransferItem } from './transfer-item';
 
 type Outcome = ExplainedOutcome | ItemError;
@@ -48,9 +48,9 @@ export function asksForBalances(item: Command | ItemError): boolean {
 export async function withReturnedBalances(
   ledger: Ledger,
   items: Items,
-  submitted: SubmittedItems,
+  submitted: Submitted,
   { access, budget }: CallContext,
-): Promise<SubmittedItems> {
+): Promise<Submitted> {
   const requests = items.flatMap((item, i) => requestAt(i, item, submitted.outcomes[i]) ?? []);
   if (requests.length === 0) return submitted;
   const { value } = await readAt(

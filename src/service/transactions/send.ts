@@ -13,12 +13,13 @@ import {
 import { type SendRequest } from '../../proto/generated/ledger-v1';
 import { type Access } from '../../security/access';
 import { type CallContext } from '../call-context';
+import { infoOf } from '../ledger/item-error';
 import { missingVersion } from '../ledger/require-rules';
-import { knownState } from '../ledger/submit-items';
+import { knownState } from '../encode';
 import { splitRecords } from '../ledger/transfer-item';
 import { coverableSourcesOf, coversOf } from './grant-covers';
-import { submitSplit } from './submit-split';
-import { type DecidedTransaction, type WriteServices } from './run-transaction';
+import { retryOfComputedSplit } from './legacy/computed-split-retry';
+import { type DecidedTransaction, runSplit, type WriteServices } from './run-transaction';
 import { grantListerOf, sendWithGrants } from './send-grants';
 import { type CheckedOrder, orderOf } from './send-order';
 import { fieldError, sharedFieldsOf } from './split-request';
@@ -64,6 +65,32 @@ export async function send(
   const submit = ownerOf(finalOrder.order) === undefined ? submitSplit : sendWithGrants;
   const covered = split.force ? await withCovers(services.ledger, split, request.dry_run, context) : split;
   return submit(services, covered, request.dry_run, context);
+}
+
+export async function submitSplit(
+  services: WriteServices,
+  request: SplitRequest,
+  isDryRun: boolean,
+  context: CallContext,
+): Promise<DecidedTransaction> {
+  const result = await runSplit(services, request, isDryRun, context);
+  return answerOfOlderSplit(services, request, result, isDryRun, context) ?? result;
+}
+
+/**
+ * Checks whether a refused split is the retry of one that older rules have stored as an ordinary transaction. Returns
+ * undefined if its result rules that out.
+ */
+export function answerOfOlderSplit(
+  services: WriteServices,
+  request: SplitRequest,
+  result: DecidedTransaction,
+  isDryRun: boolean,
+  context: CallContext,
+): Promise<DecidedTransaction> | undefined {
+  if (services.ledger.partitionCount === 1 || infoOf(result.outcome).name !== 'exists_with_different_transfers')
+    return undefined;
+  return retryOfComputedSplit(services, request, isDryRun, context).then((older) => older ?? result);
 }
 
 /** Adds the owners of the sources that are grants to a forced send. */

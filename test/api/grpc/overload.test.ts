@@ -4,7 +4,9 @@ import { decodeRpcStatus } from '../../../src/proto/rpc-status';
 import { fullAccess } from '../../../src/security/access';
 import { budgetOf, callBudget } from '../../../src/service/deadline';
 import { systemTimeouts } from '../../../src/platform/timers';
-import { runWrite, writeOptions } from '../../../src/service/ledger/write-sequence';
+import { commandsWrite } from '../../../src/partitions/outbox';
+import { write } from '../../../src/service/write';
+import { createLedger } from '../../ledger/ledger-under-test';
 import { GrpcTestServer } from '../../support/api-servers';
 import { contextOf } from '../../support/service-calls';
 import { SingleNodePort } from '../../support/single-node-port';
@@ -47,23 +49,18 @@ test('the intake refuses many requests in one iteration, however slow the machin
 });
 
 test('a write gets what its earlier waits have left of its time, and is refused if that is nothing', async () => {
-  const given: number[] = [];
+  const { ledger } = new SingleNodePort().backend;
+  const submit = jest.spyOn(ledger.outbox, 'submit');
   const writeAfter = (waitMs: number): Promise<unknown> => {
     let now = 0;
     const budget = callBudget({ now: () => now }, budgetOf(Infinity, HOUR), undefined);
     const context = { ...contextOf(HOUR, fullAccess()), budget };
-    const path = {
-      describe: () => [],
-      commands: () => [],
-      authorize: () => void (now += waitMs),
-      submit: async () => given.push(writeOptions(context).timeoutMs),
-      respond: () => undefined,
-    };
-    return runWrite(new SingleNodePort().backend.ledger, path, context);
+    const authorize = (): undefined => void (now += waitMs);
+    return write({ ledger }, [{ ...commandsWrite([createLedger('USD')]), authorize }], context);
   };
   await writeAfter(HOUR - 500);
   await expect(writeAfter(HOUR)).rejects.toMatchObject({ reason: 'OVERLOADED' });
-  expect(given).toEqual([500]);
+  expect(submit.mock.calls.map(([, { timeoutMs }]) => timeoutMs)).toEqual([500]);
 });
 
 test('a batched call that has waited for half of its timeout is refused, and so are the later writes of its message', async () => {

@@ -1,6 +1,6 @@
 /** No write of a stream overtakes an earlier one that was refused for overload. */
-import { type ArrivedCall, RetryOrder } from '../../../src/api/grpc/calls/retry-order';
-import { ONLY_PARTITION, WriteQueue } from '../../../src/service/write-queue';
+import { type ArrivedCall, RetryOrder } from '../../../src/api/grpc/batch-calls';
+import { ONLY_PARTITION, Turn } from '../../../src/partitions/admission';
 
 const writeOf = (text: string) => ({ path: '/Produce', call: { request: Buffer.from(text) } }) as ArrivedCall;
 const textOf = (writes: ArrivedCall[]): string => writes.map(({ call }) => call.request.toString()).join('');
@@ -40,8 +40,8 @@ test('once its place is given up, a retry follows the writes that have waited', 
 });
 
 test('a refusal stops every later write that is in preparation, and no earlier one', () => {
-  const queue = new WriteQueue();
-  const turns = Array.from({ length: 5 }, () => queue.take(() => ONLY_PARTITION));
+  const newest = new Map<string, Turn>();
+  const turns = Array.from({ length: 5 }, () => new Turn(newest, '', () => ONLY_PARTITION));
   turns[0]!.end();
   for (const at of [0, 2]) turns[at]!.refuse();
   expect(turns.map(({ isBehindRefusal }) => isBehindRefusal)).toEqual([false, false, false, true, true]);

@@ -7,8 +7,6 @@ import { Admission } from '../../../src/security/admission';
 import { Authentication } from '../../../src/security/authentication';
 import { Permissions } from '../../../src/security/permissions/permissions';
 import { Policy } from '../../../src/security/permissions/policy';
-import { budgetOf } from '../../../src/service/deadline';
-import { WriteQueue, WriteQueues } from '../../../src/service/write-queue';
 import { packed } from '../../ledger/ledger-under-test';
 import { letRequestsAdvance } from '../../partitions/in-memory-partitions';
 import { GrpcTestServer } from '../../support/api-servers';
@@ -169,9 +167,9 @@ test('produced records keep their order too', async () => {
 });
 
 test('a write waits for all earlier writes within its partitions, and for no others', async () => {
-  const [queue, budget, passed] = [new WriteQueue(), budgetOf(60_000, 0), new Array<number>()];
-  const turns = [[1], [2], [1, 2], [1], [], [3]].map((lanes) => queue.take(() => new Set(lanes)));
-  const waits = turns.map((turn, i) => turn.wait(budget)?.then(() => passed.push(i)));
+  const [{ outbox }, passed] = [port.backend.ledger, new Array<number>()];
+  const turns = [[1], [2], [1, 2], [1], [], [3]].map((lanes) => outbox.takeTurn('', () => new Set(lanes)));
+  const waits = turns.map((turn, i) => turn.wait()?.then(() => passed.push(i)));
   expect(waits.map(Boolean)).toEqual([false, false, true, true, false, false]);
   turns[1]!.end();
   await letRequestsAdvance();
@@ -180,15 +178,15 @@ test('a write waits for all earlier writes within its partitions, and for no oth
   await Promise.all(waits.filter((wait) => wait !== undefined));
   expect(passed.toSorted()).toEqual([2, 3]);
   for (const turn of turns) turn.end();
-  expect(queue.last).toBeUndefined();
+  expect(outbox['newestTurns'].size).toBe(0);
 });
 
 test('a queue is forgotten once its last write has ended, and callers do not wait for each other', () => {
-  const [queues, budget] = [new WriteQueues(), budgetOf(60_000, 0)];
-  const [first, second, other] = ['a', 'a', 'b'].map((owner) => queues.take(owner, () => new Set([0])));
-  expect(other!.wait(budget)).toBeUndefined();
+  const { outbox } = port.backend.ledger;
+  const [first, second, other] = ['a', 'a', 'b'].map((owner) => outbox.takeTurn(owner, () => new Set([0])));
+  expect(other!.wait()).toBeUndefined();
   for (const turn of [second, other]) turn!.end();
-  expect([...queues['queues'].keys()]).toEqual(['a']);
+  expect([...outbox['newestTurns'].keys()]).toEqual(['a']);
   first!.end();
-  expect(queues['queues'].size).toBe(0);
+  expect(outbox['newestTurns'].size).toBe(0);
 });

@@ -7,6 +7,7 @@ import { statusOf } from '../../../src/proto/rpc-status';
 import { GrpcTestServer, HttpTestServer } from '../../support/api-servers';
 import { SingleNodePort } from '../../support/single-node-port';
 import { openAccount } from '../../ledger/ledger-under-test';
+import { submitCommands } from '../../support/ledger-writes';
 
 jest.mock('../../../src/books/reconciliation/account-reads');
 
@@ -52,7 +53,7 @@ describe.each(Object.keys(APIS))('over %s', (api) => {
   ])('a stop %s the booking ends with %s', async (_, expected, bookings) => {
     const port = new SingleNodePort();
     port.createUsd({ autoOpen: true, noMinimum: true });
-    await port.backend.ledger.submit([openAccount('till')], { subject: '', timeoutMs: GRACE_MS });
+    await submitCommands(port.backend.ledger, [openAccount('till')], { subject: '', timeoutMs: GRACE_MS });
     const { offset } = port.position();
     let reads = 0;
     // The account is read once before the bookings, and once after them.

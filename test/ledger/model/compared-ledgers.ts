@@ -12,6 +12,7 @@ import { availableOf } from './conditions';
 import { keyOf, textOf } from './facts';
 import { Model } from './model';
 import { leftOf } from './spending';
+import { submitCommands } from '../../support/ledger-writes';
 
 /** Builds a request for the ledger with this reader, because offsets and handles depend on the partitions. */
 export type CommandsFor = (reader: LedgerReader) => Command[];
@@ -63,7 +64,7 @@ export class ComparedLedgers {
     expectEqual(this.accountsIn(one.state.reader), accounts, () => `after ${textOf(sent)}`);
     if (this.usesFour) {
       const commands = commandsFor(four.ledger.reader).map((command) => this.withHandlesOfFour(command));
-      const { outcomes } = await four.run(four.ledger.submit(commands, { subject: '', timeoutMs: 8_000 }));
+      const { outcomes } = await four.run(submitCommands(four.ledger, commands, { subject: '', timeoutMs: 8_000 }));
       await four.settle();
       const summary = (row: OutcomeRow) => [row.result, row.replayed, row.amount, row.effect];
       const what = (): string => `four partitions on ${textOf(commands)}`;

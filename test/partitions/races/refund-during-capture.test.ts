@@ -6,16 +6,11 @@ import { World } from './world';
 
 /** Lets another request overtake the next write, whether or not that write is combined with others. */
 function beforeNextWrite({ ledger }: World, overtake: () => Promise<unknown>): void {
-  const wait = (): Promise<unknown> => {
-    for (const spy of spies) spy.mockRestore();
-    return overtake();
-  };
-  const spies: { mockRestore(): void }[] = [
-    jest.spyOn(ledger, 'submit').mockImplementation((...write) => wait().then(() => ledger.submit(...write))),
-    jest
-      .spyOn(ledger, 'submitCombined')
-      .mockImplementation((...write) => wait().then(() => ledger.submitCombined(...write))),
-  ];
+  const spy = jest.spyOn(ledger.outbox, 'submit').mockImplementation(async (...write) => {
+    spy.mockRestore();
+    await overtake();
+    return ledger.outbox.submit(...write);
+  });
 }
 
 test.each([1, 4])('a full refund includes a capture that overtakes it, with %i partitions', async (partitions) => {

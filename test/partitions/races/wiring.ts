@@ -1,6 +1,6 @@
 /** Everything that the race test knows about how the product runs requests across partitions. */
 import { type GroupRuntime } from '../../../src/group/group-runtime';
-import { type LeaderWrite } from '../../../src/group/leader-write';
+import { guardedWrite, type LeaderWrite } from '../../../src/group/write';
 import { type GroupPort } from '../../../src/group/node-port';
 import { normaliseId } from '../../../src/ledger/commands/identifiers';
 import { type LedgerReader, type TransferView } from '../../../src/ledger/reader';
@@ -43,7 +43,7 @@ export function newDriver(
     events: { debug: ignore, info: ignore, warn: ignore, error: (fields, text) => onError(fields['err'] ?? text) },
   });
   return {
-    wrapWrite: (partition, write) => groups.optionsOf(partition).wrapWrite!(write),
+    wrapWrite: (partition, write) => guardedWrite(write, groups.guardsOf(partition)),
     start: () => groups.start(),
     stop: () => groups.stop(),
   };

@@ -2,7 +2,7 @@
 import { NodeError, tooLateError } from '../../../src/errors/node-error';
 import { decodeToken, encodeToken } from '../../../src/placement/consistency-token';
 import { expiryRecords } from '../../../src/group/hold-expiry';
-import { type LeaderWrite } from '../../../src/group/leader-write';
+import { type LeaderWrite } from '../../../src/group/write';
 import {
   type Committed,
   type Consistency,
@@ -10,7 +10,7 @@ import {
   type GroupPosition,
   type SubmitRequest,
 } from '../../../src/group/node-port';
-import { nodeErrorOf } from '../../../src/group/write-forwarding';
+import { nodeErrorOf } from '../../../src/group/write';
 import { decodeCommand } from '../../../src/ledger/codecs/command-codec';
 import { iterateChunks } from '../../../src/log/chunk';
 import { type Ledger } from '../../../src/partitions/ledger';

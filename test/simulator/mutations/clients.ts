@@ -23,9 +23,9 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     breaks: "A tenant's later batch overtakes one that waits for its permissions.",
     edits: [
       {
-        file: 'src/service/write-queue.ts',
+        file: 'src/partitions/admission.ts',
         original: `if (this.predecessor() === undefined) return undefined;`,
-        replacement: `if (remainingTimeoutMs(budget) > 0) return undefined;`,
+        replacement: `if (this.waiters.length >= 0) return undefined;`,
       },
     ],
   },
@@ -147,7 +147,7 @@ export const CLIENT_MUTATIONS: readonly Mutation[] = [
     breaks: 'A write that may have reached the leader is treated as unsent.',
     edits: [
       {
-        file: 'src/group/write-forwarding.ts',
+        file: 'src/group/write.ts',
         original: `!error.sent || (error.remote`,
         replacement: `!error.remote || (error.remote`,
       },

@@ -80,11 +80,11 @@ export const READ_MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: 'src/api/grpc/batch-calls.ts',
-        original: `      const context = this.contextOf(first.method, budget, sharedContext, turn);`,
-        replacement: `      const context = this.contextOf(first.method, budget, sharedContext, turn);
+        original: `      if (isAlone) timeline?.noteRequest(first.request);`,
+        replacement: `      if (isAlone) timeline?.noteRequest(first.request);
       if (first.method.shortName === 'GetBalance' && first.request.consistency.level === 0) {
         const api: typeof this.api & { confirming?: Promise<void> } = this.api;
-        const confirm = () => api.node.ledger.barrier({ level: 'LINEARIZABLE' }, context.budget.deadline!.remainingMs());
+        const confirm = () => api.node.ledger.barrier({ level: 'LINEARIZABLE' }, budget.deadline.remainingMs());
         await (api.confirming ??= confirm().finally(() => (api.confirming = undefined)));
         for (const { request } of calls) request.consistency.level = 2;
       }`,

@@ -5,7 +5,7 @@
 import { type ServerDuplexStream } from '@grpc/grpc-js';
 import { OversizedRequest } from '../../../proto/oversized';
 import { invalid, shuttingDownError } from '../../../service/errors';
-import { type Lanes, type Turn } from '../../../service/write-queue';
+import { type Lanes, type Turn } from '../../../partitions/admission';
 import { requireDecoded, type GrpcApi, failStream } from '../grpc-api';
 import { waitForDrain, lifetimeOf, StreamEnded } from './stream-writer';
 import { undecodedRequestError } from './undecoded-request';
@@ -89,7 +89,7 @@ export abstract class DuplexSession<Request, Response> {
 
   /** Takes a turn among the caller's writes on this connection. A client sends transfers and other calls on two streams. */
   protected takeTurn(findLanes: () => Lanes): Turn {
-    return this.api.writeQueues.take(this.owner, findLanes);
+    return this.api.node.ledger.outbox.takeTurn(this.owner, findLanes);
   }
 
   /** Runs a task after a pause, behind the requests that have arrived by then. The task must not throw. */

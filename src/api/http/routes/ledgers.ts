@@ -11,7 +11,7 @@ import { createLedgerCommand } from '../../../service/ledger/account-item';
 import { errorForResult, refusalInfo } from '../../../service/errors';
 import { singleOutcome, unwrapOrThrow } from '../../../service/ledger/item-error';
 import { readAt } from '../../../service/ledger/reads';
-import { submitItems } from '../../../service/ledger/submit-items';
+import { submitItems } from '../../../service/write';
 import { formatLimit } from '../json/account-json';
 import * as field from '../fields';
 import { ok, replayHeaders } from '../reply';

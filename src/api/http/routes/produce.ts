@@ -4,7 +4,8 @@ import { z } from 'zod';
 import { type ProducedRecord } from '../../../log/produced-record';
 import { needsOnListedObjects } from '../../../security/permissions/call-permissions';
 import { streamObject } from '../../../security/permissions/objects';
-import { appendRecords, checkProduced } from '../../../service/streams/append-records';
+import { checkProduced } from '../../../service/encode';
+import { appendRecords } from '../../../service/write';
 import { invalid } from '../../../service/errors';
 import { type RecordDestination } from '../../../service/streams/partitions';
 import { invalidIdempotencyKey, withIdempotencyKey } from '../idempotency-key';
@@ -105,11 +106,11 @@ async function produce(
   const groups = Map.groupBy(chosenPartitions.keys(), (i) => chosenPartitions[i]!.group);
   await settleWrites(
     [...groups.values()].map(async (indexes) => {
-      const { port: to, partition } = chosenPartitions[indexes[0]!]!;
+      const to = chosenPartitions[indexes[0]!]!;
       const batch = indexes.map((i) => records[i]!);
-      const results = await appendRecords(node, to, batch, request);
+      const results = await appendRecords({ ledger: node.ledger }, to, batch, request);
       for (const [n, { offset, replayed }] of results.entries()) {
-        recordPlaces[indexes[n]!] = { partition, offset, ...(replayed && { replayed }) };
+        recordPlaces[indexes[n]!] = { partition: to.partition, offset, ...(replayed && { replayed }) };
       }
     }),
   );

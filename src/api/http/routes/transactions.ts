@@ -16,7 +16,7 @@ import { dryRun } from '../../../service/ledger/dry-run';
 import { type ItemError, unwrapOrThrow, storedIdOf } from '../../../service/ledger/item-error';
 import { labelsOf } from '../../../service/ledger/label-items';
 import { readAt, type Read } from '../../../service/ledger/reads';
-import { checkCount } from '../../../service/ledger/submit-items';
+import { checkCount } from '../../../service/encode';
 import {
   decidingMember,
   type TransactionSpan,

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { type OutcomeRow } from '../../../ledger/records/outcome-row';
 import { TRANSFER_ON_BOTH_ACCOUNTS } from '../../../security/permissions/call-permissions';
 import { infoOf, ItemError } from '../../../service/ledger/item-error';
-import { checkCount } from '../../../service/ledger/submit-items';
+import { checkCount } from '../../../service/encode';
 import { transferBatch } from '../../../service/ledger/transfer-batch';
 import { truncateEcho } from '../../../service/text/echoed-text';
 import { RETURNED_BALANCES_VIEW } from '../json/account-json';

@@ -20,7 +20,7 @@ import { type Budget, remainingWorkMs } from '../../../service/deadline';
 import { type ApiError, errorForResult, refusalInfo } from '../../../service/errors';
 import { infoOf, ItemError, singleOutcome, unwrapOrThrow } from '../../../service/ledger/item-error';
 import { catchUp, readAt } from '../../../service/ledger/reads';
-import { refuseItem, type SubmittedItems } from '../../../service/ledger/submit-items';
+import { refuseItem, type Submitted } from '../../../service/encode';
 import { asLeg, commandFromParts, transferCommand, type TransferItem } from '../../../service/ledger/transfer-item';
 import { RETURNED_BALANCES_VIEW } from '../json/account-json';
 import { DEFAULT_LEDGER, ledgerOfAccounts } from '../payment-ledger';
@@ -240,7 +240,7 @@ async function detailedReply(
   node: Backend,
   context: CallContext,
   command: TransferItem,
-  { outcomes, position }: SubmittedItems,
+  { outcomes, position }: Submitted,
 ): Promise<DetailedReply> {
   const outcome = singleOutcome(outcomes);
   const replayedHeaders = replayHeaders(outcome.replayed);

@@ -123,7 +123,7 @@ describe.each([1, 4])('with %i partitions, a write', (partitions) => {
 
   test('that reaches its leader after another import is refused', async () => {
     const { key, pay } = await firstImport('delayed');
-    const forwarding = prototypeOf('group/write-forwarding', 'WriteForwarding');
+    const forwarding = prototypeOf('group/write', 'WriteForwarding');
     const { reached, release } = hold(forwarding, 'submit', 'before', ({ turn }: SubmitRequest) => turn === key);
     const payment = pay();
     await reached;

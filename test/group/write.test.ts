@@ -7,13 +7,13 @@ import {
   encodeSubmit,
   encodeTracedSubmit,
 } from '../../src/group/peers/peer-calls';
-import { WriteForwarding } from '../../src/group/write-forwarding';
+import { WriteForwarding } from '../../src/group/write';
 import { EntryKind } from '../../src/raft/core';
 import { ReplicaError, type ReplicaErrorReason } from '../../src/raft/replica/errors';
 import type { Applied } from '../../src/raft/replica/proposal-queue';
 import { CallError } from '../../src/raft/transport';
 import { idOf, nameOf } from '../node/membership/members';
-import { leaderWrite } from '../../src/group/leader-write';
+import { leaderWrite } from '../../src/group/write';
 import { Deadline } from '../../src/platform/deadline';
 
 const REQUEST: SubmitRequest = {
@@ -261,7 +261,10 @@ describe('WriteForwarding', () => {
       world.own.push(APPLIED);
       world.traces.set('p,q', trace);
       const body = encodeTracedSubmit(['p', 'q'], encodeSubmit(REQUEST));
-      expect(decodeCommitted(await world.path.serveTraced(body, 300))).toEqual({ ...APPLIED, leader: nameOf(1) });
+      expect(decodeCommitted(await world.path.serve(PEER_CALLS.submitTraced, body, 300))).toEqual({
+        ...APPLIED,
+        leader: nameOf(1),
+      });
       expect(wrote).toEqual([[5, APPLIED.index]]);
     });
   });
@@ -271,20 +274,26 @@ describe('WriteForwarding', () => {
 
     test('from its own replica', async () => {
       world.own.push(APPLIED);
-      expect(decodeCommitted(await world.path.serve(body, 300))).toEqual({ ...APPLIED, leader: nameOf(1) });
+      expect(decodeCommitted(await world.path.serve(PEER_CALLS.submit, body, 300))).toEqual({
+        ...APPLIED,
+        leader: nameOf(1),
+      });
       expect(world.submitted).toMatchObject([{ deadline: 300 }]);
     });
 
     test('and never forwards it a second time', async () => {
       world.leaderId = idOf(2);
       world.own.push(refused('NOT_LEADER'));
-      await expect(world.path.serve(body, 300)).rejects.toMatchObject({ code: 'UNAVAILABLE', reason: 'NOT_LEADER' });
+      await expect(world.path.serve(PEER_CALLS.submit, body, 300)).rejects.toMatchObject({
+        code: 'UNAVAILABLE',
+        reason: 'NOT_LEADER',
+      });
       expect(world.calls).toEqual([]);
       expect(world.submitted).toHaveLength(1);
     });
 
     test('nothing malformed reaches the log', async () => {
-      await expect(world.path.serve(Buffer.from('?'), 300)).rejects.toMatchObject({
+      await expect(world.path.serve(PEER_CALLS.submit, Buffer.from('?'), 300)).rejects.toMatchObject({
         reason: 'FORWARDED_WRITE_MALFORMED',
       });
       expect(world.submitted).toEqual([]);

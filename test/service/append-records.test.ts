@@ -1,9 +1,11 @@
-import { appendOnce } from '../../src/group/append-once';
 import { NodeError } from '../../src/errors/node-error';
-import { type Committed, type SubmitRequest } from '../../src/group/node-port';
+import { type Committed, type GroupPort, type SubmitRequest } from '../../src/group/node-port';
 import { iterateChunks } from '../../src/log/chunk';
 import { decodeProducedRecord, NO_KEY, type ProducedRecord } from '../../src/log/produced-record';
-import { Deadline } from '../../src/platform/deadline';
+import { fullAccess } from '../../src/security/access';
+import { appendRecords } from '../../src/service/write';
+import { contextOf } from '../support/service-calls';
+import { SingleNodePort } from '../support/single-node-port';
 
 const record = (text: string): ProducedRecord => ({ value: Buffer.from(text), key: NO_KEY, idempotencyKey: text });
 const refused = (reason: NodeError['reason']): NodeError => new NodeError(reason, 'no');
@@ -34,8 +36,14 @@ function port(): { readonly calls: string[]; submit(request: SubmitRequest): Pro
   };
 }
 
+const { ledger } = new SingleNodePort().backend;
 const append = (to: ReturnType<typeof port>, ...texts: string[]) =>
-  appendOnce(to, texts.map(record), '', new Deadline(performance, 1_000));
+  appendRecords(
+    { ledger },
+    { group: 0, port: to as unknown as GroupPort },
+    texts.map(record),
+    contextOf(1_000, fullAccess()),
+  );
 
 test('new records are appended together', async () => {
   const log = port();

@@ -1,15 +1,194 @@
-/**
- * Bounds the writes that a node with several partitions works on. If a whole burst were started, none of it would end in
- * time, and the retries that could settle those outcomes would be refused with all the others. So a write starts only if
- * it will probably be answered. Until then it waits untouched, and can therefore still be refused.
- *
- * The writes that need the same partitions form a route, and each route has as much room as its own rate has earned.
- * A partition that is down therefore stops only its own routes, and nobody has to tell it from a slow one.
- */
+/** When the outbox takes a write: in its `Turn`, and if the `Backlog` or the `WriteWindow` has room for it. */
 import { NodeError, tooLateError } from '../errors/node-error';
 import { type Deadline } from '../platform/deadline';
-import { type Timeouts } from '../platform/timers';
-import { BACKLOG_FRACTION, type EndWrite, OVERLOAD_MEMORY_MS, WriteMeter } from './backlog';
+import { type Timeouts, waitAtMostOn } from '../platform/timers';
+
+/** The partitions of the ledger or the streams that a write uses. It is empty if they are unknown. */
+export type Lanes = ReadonlySet<number | string>;
+
+export const ONLY_PARTITION: Lanes = new Set([0]);
+
+/**
+ * Keeps the writes of one connection in the order of their arrival. A write takes its turn when it arrives, and is prepared
+ * at the same time as the others. It is handed to its log only after its predecessors were handed over or have failed.
+ */
+export class Turn {
+  /** Whether an earlier write was refused for overload, and is expected again. */
+  isBehindRefusal = false;
+  private previous: Turn | undefined;
+  private next: Turn | undefined;
+  private lanes: Lanes | undefined;
+  private readonly waiters: (() => void)[] = [];
+
+  /** @param newest the newest turn of each owner that has not ended. Each such turn is linked to its neighbours */
+  constructor(
+    private readonly newest: Map<string, Turn>,
+    private readonly owner: string,
+    private findLanes: (() => Lanes) | undefined,
+  ) {
+    this.previous = newest.get(owner);
+    if (this.previous) this.previous.next = this;
+    newest.set(owner, this);
+  }
+
+  /** Resolves once the write may be handed over. Returns undefined if it may be handed over now. */
+  wait(): Promise<void> | undefined {
+    if (this.predecessor() === undefined) return undefined;
+    return new Promise((resolve) => {
+      const check = (): unknown => this.predecessor()?.waiters.push(check) ?? resolve();
+      check();
+    });
+  }
+
+  /** Tells the writes that are in preparation behind this one that it was refused. */
+  refuse(): void {
+    // The marked turns are the older ones, so the search from the end visits each turn once.
+    let other = this.next && this.newest.get(this.owner);
+    for (; other && other !== this && !other.isBehindRefusal; other = other.previous) other.isBehindRefusal = true;
+  }
+
+  /** Lets the successors go on. Further calls do nothing. */
+  end(): void {
+    if (this.findLanes === undefined) return;
+    const { previous, next } = this;
+    if (previous) previous.next = next;
+    if (next) next.previous = previous;
+    else if (previous) this.newest.set(this.owner, previous);
+    else this.newest.delete(this.owner);
+    this.previous = this.next = this.findLanes = undefined;
+    for (const wake of this.waiters.splice(0)) wake();
+  }
+
+  /** A write waits only for writes whose lanes it uses itself, so a slow partition delays no write that avoids it. */
+  private predecessor(): Turn | undefined {
+    let other = this.previous;
+    while (other && !other.isWithin(this.lanesOf())) other = other.previous;
+    return other;
+  }
+
+  private isWithin(lanes: Lanes): boolean {
+    const own = this.lanesOf();
+    for (const lane of own) if (!lanes.has(lane)) return false;
+    return own.size > 0;
+  }
+
+  private lanesOf(): Lanes {
+    return (this.lanes ??= this.findLanes?.() ?? new Set());
+  }
+}
+
+/** With less than either of these waiting, a delay comes from a fault or a pause, and holding writes back would not help. */
+export const LONG_BACKLOG = { writes: 4, bytes: 128 << 10 };
+/** An ordinary client has this many writes in flight. More writes form a long backlog even if each is small. */
+const ORDINARY_WRITES = 256;
+/** A write is handed over once the backlog takes at most this part of its time. Until then it can still be refused. */
+const BACKLOG_FRACTION = 1 / 4;
+/** Refusals shorten the backlog, but the calls that remain are still nearly late, and the refused ones come back. */
+const OVERLOAD_MEMORY_MS = 3_000;
+/** The next write may take longer than the last one. */
+const SAFETY_FACTOR = 2;
+
+/** Reports the end of a write. A write that has failed without an answer says nothing about the rate. */
+export type EndWrite = (isAnswered?: boolean) => void;
+
+/** Measures writes that take the same route, to predict the time of the next one. All sizes have the caller's unit. */
+class WriteMeter {
+  /** The total size of the writes that have not ended. */
+  size = 0;
+  /** How long the last write took, and how much was answered in that time. */
+  last = { ms: 1, size: 0 };
+  private readonly writes = new Set<{ readonly startedAt: number }>();
+  private answered = 0;
+  /** When the newest of the answered writes was started. */
+  private answeredUpTo = -Infinity;
+
+  constructor(private readonly time: Pick<Timeouts, 'now'>) {}
+
+  get count(): number {
+    return this.writes.size;
+  }
+
+  /** The time that a new write should have left. An idle route always gets a write, which measures it again. */
+  get neededMs(): number {
+    const [oldest] = this.writes;
+    if (oldest === undefined) return 0;
+    // A write that others have overtaken waits for something of its own, such as a locked account.
+    const silentMs = this.time.now() - Math.max(oldest.startedAt, this.answeredUpTo);
+    return SAFETY_FACTOR * Math.max(this.last.ms, silentMs);
+  }
+
+  add(size: number): EndWrite {
+    const [write, answeredBefore] = [{ startedAt: this.time.now() }, this.answered];
+    this.writes.add(write);
+    this.size += size;
+    return (isAnswered = true) => {
+      const ms = Math.max(1, this.time.now() - write.startedAt);
+      this.writes.delete(write);
+      this.size -= size;
+      if (isAnswered) {
+        this.answered += size;
+        this.answeredUpTo = Math.max(this.answeredUpTo, write.startedAt);
+      }
+      if (isAnswered || ms > this.last.ms) this.last = { ms, size: this.answered - answeredBefore };
+    };
+  }
+
+  /** Returns how long this size takes at the last rate, which falls while the route is silent. Infinity if there is none. */
+  msFor(size: number): number {
+    return (size * Math.max(this.last.ms, this.neededMs / SAFETY_FACTOR)) / this.last.size;
+  }
+
+  /** Returns how much is answered in this time at the last rate. */
+  answeredIn(ms: number): number {
+    return (this.last.size / this.last.ms) * ms;
+  }
+}
+
+/**
+ * Tracks the bytes that this node has handed to the only partition, to tell which further calls would be late.
+ * The node that receives a call decides this, and not the leader. Only that node knows whether the call has already done
+ * something, and which calls must stay behind it.
+ */
+export class Backlog {
+  private readonly meter: WriteMeter;
+  private readonly waiters = new Set<() => void>();
+  private overloadedUntil = -Infinity;
+
+  constructor(private readonly time: Timeouts) {
+    this.meter = new WriteMeter(time);
+  }
+
+  /** Returns the function to call when the write has ended. */
+  add(bytes: number): () => void {
+    const end = this.meter.add(bytes);
+    return () => {
+      end();
+      for (const wake of this.waiters) wake();
+    };
+  }
+
+  /** Whether the partition is overloaded, and a write that starts now would probably not be answered in time. */
+  isTooLate(deadline: Deadline): boolean {
+    const now = this.time.now();
+    if (this.isLong) this.overloadedUntil = now + OVERLOAD_MEMORY_MS;
+    return now < this.overloadedUntil && this.meter.neededMs > deadline.remainingMs();
+  }
+
+  /** Returns undefined if a write may be handed over now, and otherwise resolves when it is worth asking again. */
+  waitForRoom(deadline: Deadline): Promise<void> | undefined {
+    if (!this.isLong) return undefined;
+    const allowedMs = Math.ceil(deadline.remainingMs() * BACKLOG_FRACTION);
+    if (this.meter.size <= this.meter.answeredIn(allowedMs)) return undefined;
+    let wake = (): void => undefined;
+    const ended = new Promise<void>((resolve) => this.waiters.add((wake = resolve)));
+    return waitAtMostOn(this.time, allowedMs, ended).finally(() => this.waiters.delete(wake));
+  }
+
+  private get isLong(): boolean {
+    const { count, size } = this.meter;
+    return count > ORDINARY_WRITES || (count >= LONG_BACKLOG.writes && size >= LONG_BACKLOG.bytes);
+  }
+}
 
 /** Unless it is overloaded, a node starts this many commands whatever it has measured. */
 export const FREE_COMMANDS = 128;
@@ -60,6 +239,14 @@ interface Route {
   bookedUntil: number;
 }
 
+/**
+ * Bounds the writes that a node with several partitions works on. If a whole burst were started, none of it would end in
+ * time, and the retries that could settle those outcomes would be refused with all the others. So a write starts only if
+ * it will probably be answered. Until then it waits untouched, and can therefore still be refused.
+ *
+ * The writes that need the same partitions form a route, and each route has as much room as its own rate has earned.
+ * A partition that is down therefore stops only its own routes, and nobody has to tell it from a slow one.
+ */
 export class WriteWindow {
   /** Shared, because a stack trace for each write would cost more than the rest of its refusal. */
   private readonly refusals = new Map<number, NodeError>();

@@ -2,21 +2,26 @@ import { type TransferCommand } from '../../src/ledger/commands/commands';
 import { normaliseId } from '../../src/ledger/commands/identifiers';
 import { ResultCode } from '../../src/ledger/commands/result-codes';
 import { type WriteOptions } from '../../src/partitions/ledger';
-import { checkBytes } from '../../src/service/ledger/submit-items';
+import { checkBytes } from '../../src/service/encode';
 import { DEFAULT_LIMITS } from '../../src/group/limits';
-import { TransferCoalescer } from '../../src/service/ledger/transfer-coalescer';
+import { commandsWrite } from '../../src/partitions/outbox';
+import { submitWrite } from '../support/ledger-writes';
 import { SingleNodePort } from '../support/single-node-port';
 
 let port: SingleNodePort;
-let coalescer: TransferCoalescer;
 
 beforeEach(() => {
   port = new SingleNodePort();
   port.createUsd({ autoOpen: true, noMinimum: true });
-  coalescer = new TransferCoalescer(port.backend.ledger);
 });
 
-function pay(id: string, fields: Partial<TransferCommand> = {}, options: Partial<WriteOptions> = {}) {
+const OPTIONS = { subject: '', timeoutMs: 60_000, defer: setImmediate };
+const SMALL = {
+  maxBytes: 500,
+  checkSize: (bytes: number) => checkBytes(bytes, { ...DEFAULT_LIMITS, batchBytes: 500 }, 'transfer'),
+};
+
+function payment(id: string, fields: Partial<TransferCommand> = {}) {
   const command: TransferCommand = {
     kind: 'transfer',
     id: normaliseId(id)!,
@@ -30,7 +35,11 @@ function pay(id: string, fields: Partial<TransferCommand> = {}, options: Partial
     flags: 0,
     ...fields,
   };
-  return coalescer.submit([command], { subject: '', timeoutMs: 60_000, ...options });
+  return commandsWrite([command], 0);
+}
+
+function pay(id: string, fields: Partial<TransferCommand> = {}, options: Partial<WriteOptions> = {}) {
+  return submitWrite(port.backend.ledger, payment(id, fields), { ...OPTIONS, ...options });
 }
 
 const chunks = () => port.submitted.map(({ subject, count }) => [subject, count]);
@@ -77,13 +86,29 @@ test('a chunk has at most 1,024 commands', async () => {
 });
 
 test('only a call that is too large by itself is refused for its size', async () => {
-  const checkSize = (bytes: number) => checkBytes(bytes, { ...DEFAULT_LIMITS, batchBytes: 500 }, 'transfer');
-  const calls = [400, 1000, 400].map((bytes, i) => pay(`id-${i}`, { metadata: Buffer.alloc(bytes) }, { checkSize }));
+  const calls = [400, 1000, 400].map((bytes, i) => pay(`id-${i}`, { metadata: Buffer.alloc(bytes) }, SMALL));
   expect(await Promise.allSettled(calls)).toMatchObject([
     { value: { outcomes: [{ result: ResultCode.OK, replayed: false }] } },
     { reason: { reason: 'BATCH_TOO_LARGE' } },
     { value: { outcomes: [{ result: ResultCode.OK, replayed: false }] } },
   ]);
+});
+
+test('that also holds within a list, whose other writes keep their order', async () => {
+  const writes = [100, 100, 1000, 100, 400].map((bytes, i) => payment(`id-${i}`, { metadata: Buffer.alloc(bytes) }));
+  const first = port.position().offset + 1;
+  expect(await port.backend.ledger.outbox.submit(writes, { ...OPTIONS, ...SMALL })).toMatchObject([
+    { offset: first },
+    { offset: first + 1 },
+    { reason: 'BATCH_TOO_LARGE' },
+    { offset: first + 2 },
+    { offset: first + 3 },
+  ]);
+});
+
+test('a write that shares no chunk does not overtake the waiting ones', async () => {
+  const [waiting, alone] = await Promise.all([pay('a'), pay('b', {}, { defer: undefined })]);
+  expect([chunks().length, alone.offset - waiting.offset]).toEqual([2, 1]);
 });
 
 test('every call gets the error of a failed write', async () => {
