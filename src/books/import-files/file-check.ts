@@ -6,9 +6,8 @@ import { csvFields } from './formats/csv-fields';
 import { grownFor } from './grown-array';
 import { type ImportRow, type NamedTransfer } from './import-row';
 import { type InputRecord } from './input-records';
-import { mapOption, MissingOptions, type Need } from './needs';
+import { mapOption, MissingOptions, type Need, type ValidationErrors } from './needs';
 import { type ColumnUse, type HeaderMapping } from './profiles/column-mapping';
-import { type ValidationErrors } from './validation-errors';
 import { EMPTY_AMOUNT, type ReaderOptions, RowReader } from './row-reader';
 import { SeenTexts } from './ids/seen-texts';
 import { type StatementObserver } from './statement/statement-reader';
@@ -49,7 +48,6 @@ export class FileCheck {
   hasAccountRows = false;
   columnUses: readonly ColumnUse[] = [];
   hasTotals = false;
-  isRefusedRowsFile = false;
   /** The highest line number that has a transfer. */
   lastLine = 0;
 
@@ -79,9 +77,9 @@ export class FileCheck {
     for await (const records of batches) {
       for (const record of records) {
         // Check skipped rows too, because a stray quote in a skipped row may have joined other rows to it.
-        const isRow = format === 'csv' && record.line >= (table?.layout.headerLine ?? 1) && reader.width > 0;
+        const header = format === 'csv' && record.line >= (table?.layout.headerLine ?? 1) && reader.header;
         const row = reader.read(record);
-        if (isRow && checksQuotes) this.rejectJoinedRows(record, row?.parseError, reader.width);
+        if (header && checksQuotes) this.rejectJoinedRows(record, row?.parseError, header.width);
         // The rows after a missing post or refund could end its hold, or spend its money.
         if (row?.parseError !== undefined && (statement || row.parseError === EMPTY_AMOUNT))
           this.errors.add(record.line, row.mistake ?? row.parseError);
@@ -94,7 +92,6 @@ export class FileCheck {
     this.dateNeeds = dateNeedsOf(reader);
     this.lineWithoutLedger = reader.lineWithoutLedger;
     this.hasAccountRows = reader.kind === 'accounts';
-    this.isRefusedRowsFile = reader.isRefusedRowsFile;
   }
 
   /** The names of all accounts, or undefined if there are too many. */

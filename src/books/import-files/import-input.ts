@@ -21,9 +21,8 @@ import { OWN_ACCOUNT_CHOICE } from './formats/file-header';
 import { tableOptions } from './formats/table-layout';
 import { type TableOptions } from './formats/table-options';
 import { checkText, headOf, openAsUtf8 } from './formats/text-encoding';
-import { messageOf } from '../../platform/error-text';
 import { Calendar } from '../../text/calendar';
-import { journalProfileOf } from './entries/journal-header';
+import { journalProfileOf } from './entries/entry-columns';
 
 export interface ImportInput {
   readonly stream: Readable;
@@ -124,7 +123,7 @@ export interface InputText {
 
 /** Throws a UsageError unless the whole file decodes. */
 export async function openText(path: string, givenEncoding: string | undefined, isSheet: boolean): Promise<InputText> {
-  const bytes = sizeOf(path);
+  const bytes = statSync(path).size;
   const file = await checkText(path, isSheet ? 'utf-8' : givenEncoding);
   const head = isSheet ? withRowsAsLines(await headOf(file)) : await headOf(file);
   const hasMacLines = head.includes('\r') && !head.includes('\n');
@@ -142,8 +141,7 @@ async function prepareExportFile(
 ): Promise<ImportFile> {
   const path = join(form.folder, 'export');
   const omissions = await writeExportAsJson(columns, () => open().stream, path, form);
-  const bytes = sizeOf(path);
-  const openJson = (): ImportInput => ({ stream: createReadStream(path), bytes });
+  const openJson = (): ImportInput => openTemporary(path);
   return { format: 'ndjson', records: 'lines', table: undefined, hasExactIds: true, omissions, open: openJson };
 }
 
@@ -163,14 +161,7 @@ async function prepareBankFile(
   const checksSums = profile['ignore-balances'] !== true;
   const periods = new StatedPeriods();
   await writeBankTable(format, open().stream, path, { checksSums, isDirectionDecided, periods, signal });
-  const bytes = sizeOf(path);
-  return {
-    format: 'csv',
-    records: 'numbered',
-    table,
-    periods,
-    open: () => ({ stream: createReadStream(path), bytes }),
-  };
+  return { format: 'csv', records: 'numbered', table, periods, open: () => openTemporary(path) };
 }
 
 function rejectUnsupportedFormats(head: string): void {
@@ -188,14 +179,9 @@ function withRowsAsLines(csv: string): string {
   return csv.replace(/"[^"]*"/g, (text) => text.replaceAll('\n', ' '));
 }
 
-function sizeOf(file: string): number {
-  try {
-    const stats = statSync(file);
-    if (!stats.isDirectory()) return stats.size;
-  } catch (error) {
-    throw new UsageError(`import: ${messageOf(error)}`);
-  }
-  throw new UsageError(`import: ${file} is a folder`);
+/** Opens a file that the import has written itself. */
+function openTemporary(path: string): ImportInput {
+  return { stream: createReadStream(path), bytes: statSync(path).size };
 }
 
 /**

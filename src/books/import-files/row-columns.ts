@@ -15,7 +15,7 @@ import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
 import { MAX_GRANT_PRIORITY } from '../../ledger/grants/grant-terms';
 import { areWithinLimits, type Labels } from '../../ledger/labels/labels';
 import { z } from 'zod';
-import { type Freeze, FREEZES } from '../../ledger/commands/freezes';
+import { FREEZES } from '../../ledger/commands/freezes';
 import {
   isZoneName,
   MAX_SPENDING_COUNT,
@@ -47,21 +47,17 @@ const LIMIT_SCHEMA = z.strictObject({
 });
 const LIMITS_SCHEMA = z.array(LIMIT_SCHEMA).max(MAX_SPENDING_LIMITS);
 
-function readFreeze(value: unknown): Freeze {
-  const freeze = FREEZES.find((one) => one === value);
-  if (freeze === undefined) throw new RowError(`must be one of ${FREEZES.join(', ')}`);
-  return freeze;
+/** Returns a reader that accepts only these values. */
+function oneOf(choices: readonly unknown[]): ValueReader {
+  return (value) => {
+    if (choices.includes(value)) return value;
+    throw new RowError(`must be one of ${choices.join(', ')}`);
+  };
 }
 
 const LOCKS = ['freeze', 'limits', 'all'] as const;
 /** The settings of an account that only an administrator can change. */
 export type Lock = (typeof LOCKS)[number];
-
-function readLock(value: unknown): Lock {
-  const lock = LOCKS.find((one) => one === value);
-  if (lock === undefined) throw new RowError(`must be one of ${LOCKS.join(', ')}`);
-  return lock;
-}
 
 /** Takes a list, or its JSON text. */
 function readSpendingLimits(value: unknown): ImportedSpendingLimit[] {
@@ -205,8 +201,8 @@ export const JSON_COLUMNS: Readonly<Record<ImportKind, Columns>> = {
     ['grant_expires_at', ['grantExpiryTime', readTimeValue]],
     ['grant_priority', ['grantPriority', readGrantPriority]],
     ['closed', ['closed', readBoolean]],
-    ['locked', ['lock', readLock]],
-    ['frozen', ['frozen', readFreeze]],
+    ['locked', ['lock', oneOf(LOCKS)]],
+    ['frozen', ['frozen', oneOf(FREEZES)]],
     ['spending_limits', ['spendingLimits', readSpendingLimits]],
   ]),
   transfers: new Map([...TRANSFER_COLUMNS, ['labels', ['labels', readLabels]], ['force', ['force', readBoolean]]]),

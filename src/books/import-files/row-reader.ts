@@ -80,22 +80,9 @@ export class RowReader {
     return this.detectedKind ?? 'transfers';
   }
 
-  /** Number of columns in the table, or 0 before the header has been read. */
-  get width(): number {
-    return this.header?.width ?? 0;
-  }
-
-  get isRefusedRowsFile(): boolean {
-    return this.header?.isRefusedRowsFile === true;
-  }
-
   /** Empty unless the user's file is a table. */
   columnUses(): ColumnUse[] {
     return (!this.options.table?.statement?.isBankFile && (this.statement ?? this.header)?.columnUses()) || [];
-  }
-
-  has(field: string): boolean {
-    return this.header?.has(field) === true;
   }
 
   /** Number of rows that the mapping excluded or that move no money. */

@@ -10,8 +10,7 @@ import { DIRECTION_WORDS, foldText, JOURNAL_STATUS_WORDS, type Status } from './
 
 export type RowKind = 'transfers' | 'accounts' | 'entries' | 'statement' | 'balances';
 
-const MAX_KEPT_CELLS = 40;
-const MAX_NAMED_CELLS = 10;
+const MAX_KEPT_CELLS = 20;
 const MAX_SHOWN_CHARACTERS = 30;
 
 const DATE_TITLE = /^(?:date|timestamp|(?:created|paid|posted|booked)_?(?:at|on|date)?)(?:_\(?utc\)?)?$/;
@@ -22,6 +21,9 @@ const WEIGHTY_TITLE = new RegExp(
     'refund|revers|void|cancel|delet|fail|pending|live_?mode|limit|frozen|locked|closed|force|grant|ytd|_balance|^code$',
 );
 const OTHER_WAYS = 'a column that changes the books needs --map FIELD=COLUMN, --only or --skip instead';
+
+/** An option that reads a column, and the case in which it is right. There is none if the title proves it. */
+type Reading = readonly [option: string, condition?: string | false];
 
 export class UndeclaredColumns {
   /** The first different cells of each column. */
@@ -40,7 +42,7 @@ export class UndeclaredColumns {
     const isOpen = ({ index, name, usedAs, isDeclared }: Column): boolean => {
       if (isDeclared || readElsewhere.includes(index) || header.isSelected(index)) return false;
       // A template only fills the empty cells of a mapped column, so it does not add the zone to the others.
-      if (ZONE_TITLE.test(name) && usedAs.join() === 'effective_time') return header.isMapped('effective_time');
+      if (ZONE_TITLE.test(name) && usedAs.join() === 'effective_time') return header.rules.map.has('effective_time');
       // `--skip` and a label leave it open what the remaining statuses mean.
       return usedAs.every((use) => STATUS_TITLE.test(name) && /^(?:filter|label:.*)$/.test(use));
     };
@@ -52,123 +54,101 @@ export class UndeclaredColumns {
     for (const [{ index }, kept] of this.cellsOf) {
       const text = cells[index]?.trim() ?? '';
       // A rare failure must show even in a column with many different cells.
-      const hasRoom = kept.size < MAX_KEPT_CELLS || JOURNAL_STATUS_WORDS.has(text.toLowerCase());
-      if (text !== '' && hasRoom && kept.size < 2 * MAX_KEPT_CELLS) kept.add(text);
+      const room = JOURNAL_STATUS_WORDS.has(text.toLowerCase()) ? 2 * MAX_KEPT_CELLS : MAX_KEPT_CELLS;
+      if (text !== '' && kept.size < room) kept.add(text);
     }
   }
 
   needs(): Need[] {
-    const needs: Need[] = [];
-    const others: Column[] = [];
+    const [needs, others] = [[] as Need[], new Map<Column, string>()];
     for (const [column, kept] of this.cellsOf) {
-      if (kept.size === 0) continue;
-      const choices = this.choicesFor(column, [...kept]);
-      const remark = choices && Object.keys(choices).length === 1 && Object.values(choices)[0] ? OTHER_WAYS : undefined;
-      if (choices) needs.push({ problem: `the column ${this.describe(column)} is not read`, choices, remark });
-      else if (column.usedAs.length === 0) others.push(column);
+      const { name, title, usedAs } = column;
+      // Of a column that an option names, only the statuses that mean no payment are still open.
+      const cells = [...kept].filter((cell) => usedAs.length === 0 || this.isUnbooked(cell));
+      if (cells.length === 0) continue;
+      const samples = cells.slice(0, 2).map((cell) => JSON.stringify(cell.slice(0, MAX_SHOWN_CHARACTERS)));
+      const subject = `${title} (${samples.join(', ')})`;
+      const problem = `the column ${subject} is not read`;
+      const [option, condition] = this.readingOf(column, cells) ?? [];
+      const otherwise = usedAs.length === 0 ? unusedOption(column) : filterOptions('--only', column, [...kept]);
+      const unused = { [otherwise]: 'if it does not change the books' };
+      if (option) needs.push({ problem, choices: condition ? { [option]: condition, ...unused } : { [option]: '' } });
+      // A separator within an unquoted cell pushes the last cell of its row into a column without a title.
+      else if (name === '' || WEIGHTY_TITLE.test(name)) needs.push({ problem, choices: unused, remark: OTHER_WAYS });
+      else others.set(column, subject);
     }
-    if (others.length === 0) return needs;
-    const problem = `no field reads ${others.map((column) => this.describe(column)).join(', ')}`;
-    const hasNumbers = others.some(({ title }) => /^\d+$/.test(title));
+    if (others.size === 0) return needs;
+    const hasNumbers = others.keys().some(({ title }) => /^\d+$/.test(title));
     const remark = hasNumbers ? '--columns names the columns of a file without a header' : OTHER_WAYS;
-    return [...needs, { problem, choices: { [others.map(unusedOption).join(' ')]: '' }, remark }];
+    const choices = { [[...others.keys()].map(unusedOption).join(' ')]: '' };
+    return [...needs, { problem: `no field reads ${[...others.values()].join(', ')}`, choices, remark }];
   }
 
-  private describe(column: Column): string {
-    const cells = [...this.cellsOf.get(column)!].slice(0, 2);
-    return `${column.title} (${cells.map((cell) => JSON.stringify(cell.slice(0, MAX_SHOWN_CHARACTERS))).join(', ')})`;
-  }
-
-  private choicesFor(column: Column, cells: readonly string[]): Need['choices'] | undefined {
-    const { name, usedAs } = column;
-    const unused = { [unusedOption(column)]: 'if it does not change the books' };
-    const orUnused = (option: string, condition: string): Need['choices'] => ({ [option]: condition, ...unused });
-    if (this.kind === 'balances')
-      return WEIGHTY_TITLE.test(name)
-        ? orUnused('--map debit=COLUMN --map credit=COLUMN', 'or --map amount=COLUMN to choose the figures')
-        : undefined;
-    if (STATUS_TITLE.test(name) || cells.some((cell) => this.statusOf(cell) === 'failed'))
-      return this.statusChoices(column, cells, usedAs.length === 0 ? unused : undefined);
-    const [option, condition] = this.readingOf(column, cells) ?? [];
-    if (option !== undefined) return condition ? orUnused(option, condition) : { [option]: '' };
-    // A separator within an unquoted cell pushes the last cell of its row into a column without a title.
-    return name === '' || WEIGHTY_TITLE.test(name) ? unused : undefined;
-  }
-
-  /** Returns an option that would read the column, and the case in which it is right, unless the title proves it. */
-  private readingOf({ name, title }: Column, cells: readonly string[]): [string, string] | undefined {
+  private readingOf(column: Column, cells: readonly string[]): Reading | undefined {
     const { header, kind, ledger } = this;
-    const isStatement = kind === 'statement';
+    const { name, title } = column;
+    const map = (field: string): string => mapOption(field, title);
+    if (kind === 'balances')
+      return WEIGHTY_TITLE.test(name) ? ['--map debit=COLUMN --map credit=COLUMN', 'to compare these'] : undefined;
+    if (STATUS_TITLE.test(name) || cells.some((cell) => statusOf(cell) === 'failed')) return this.asStatus(column, cells);
     const areCodes = cells.every((cell) => CURRENCIES.has(cell));
     if (areCodes || name === 'currency') {
-      const field = kind === 'accounts' || (areCodes && !isStatement) ? 'ledger' : 'currency';
+      const field = kind === 'accounts' || (areCodes && kind !== 'statement') ? 'ledger' : 'currency';
       const isProven = name === 'currency' && CURRENCIES.has(ledger ?? 'USD') && !header.isDecided('currency');
-      return [mapOption(field, title), isProven ? '' : 'if the amounts are in that currency'];
+      return [map(field), !isProven && 'if the amounts are in that currency'];
     }
     if (/^(?:description|memo)$/.test(name) && !header.isDecided('metadata_text') && !header.has('metadata'))
-      return [mapOption('metadata_text', title), ''];
-    if (kind === 'accounts') return undefined;
-    const dates = header.columns.filter((each) => DATE_TITLE.test(each.name));
-    const zone = isStatement
-      ? undefined
-      : header.columns.find((each) => ZONE_TITLE.test(each.name) && this.cellsOf.get(each)?.size);
-    const zoned = (date: string): string => `--set ${quoted(`effective_time={${date}} {${zone!.title}}`)}`;
-    const date = header.columnOfField('effective_time');
-    if (ZONE_TITLE.test(name) && isStatement) return [mapOption('time_zone', title), 'if the times are in that zone'];
-    if (title === zone?.title && date) return [zoned(date.title), 'instead of a --map for that field'];
-    if (title === zone?.title && dates.length === 1) return [zoned(dates[0]!.title), ''];
-    if (
-      !header.isDecided('effective_time') &&
-      (isCalendarDate(cells[0]!) || /^date|date$/.test(name) || DATE_TITLE.test(name))
-    ) {
-      const isProven = DATE_TITLE.test(name) && dates.length === 1 && isCalendarDate(cells[0]!);
-      return [
-        zone ? zoned(title) : mapOption('effective_time', title),
-        isProven ? '' : 'if the rows count on that date',
-      ];
-    }
-    if (kind === 'entries' && name === 'amount')
-      return [mapOption('amount', title), 'instead of the debits and credits'];
-    if (header.isCandidate('transaction', name)) return [mapOption('transaction', title), 'if it has their ids'];
-    if (!isStatement) return undefined;
+      return [map('metadata_text')];
+    if (kind === 'entries' && name === 'amount') return [map('amount'), 'instead of the debits and credits'];
+    if (header.isCandidate('transaction', name)) return [map('transaction'), 'if it has their ids'];
+    const time = kind === 'accounts' ? undefined : this.asTime(column, cells[0]!);
+    if (time || kind !== 'statement') return time;
     if (/^(?:fees?|gebühr(?:en)?|frais)$/.test(name))
-      return [`${mapOption('fee', title)} --set fee_account=NAME`, 'if it comes on top of the amount'];
-    if (/^net(?:to|_amount)?$/.test(name)) return [mapOption('net', title), 'if it is the amount after all fees'];
+      return [`${map('fee')} --set fee_account=NAME`, 'if it comes on top of the amount'];
+    if (/^net(?:to|_amount)?$/.test(name)) return [map('net'), 'if it is the amount after all fees'];
     const side = ['debit', 'credit'].find((field) => !header.isDecided(field) && !header.has('amount'));
-    if (side && /^\D{0,4}\d[\d.,' ]*$/.test(cells[0]!)) return [mapOption(side, title), `if it has the ${side}s`];
+    if (side && /^\D{0,4}\d[\d.,' ]*$/.test(cells[0]!)) return [map(side), `if it has the ${side}s`];
     const hasDirections = header.has('amount') && cells.some((cell) => DIRECTION_WORDS.has(foldText(cell)));
-    return hasDirections ? [mapOption('direction', title), 'if it says whether money came in'] : undefined;
+    return hasDirections ? [map('direction'), 'if it says whether money came in'] : undefined;
   }
 
-  private statusChoices(
-    column: Column,
-    cells: readonly string[],
-    unused?: Need['choices'],
-  ): Need['choices'] | undefined {
-    if (this.kind === 'statement' && unused && STATUS_TITLE.test(column.name))
-      return { [mapOption('status', column.title)]: 'if it says whether a row counts', ...unused };
-    const options = (flag: string, words: readonly string[]): string =>
-      words.map((word) => `${flag} ${quoted(`${column.reference}=${word}`)}`).join(' ');
-    // Whoever skips some statuses has looked at those that we do not know.
-    const isUnbooked = (status: Status | undefined): boolean => (status ? status !== 'booked' : unused !== undefined);
-    const isStatus = STATUS_TITLE.test(column.name);
-    const words = cells.filter((cell) =>
-      isStatus ? isUnbooked(this.statusOf(cell)) : this.statusOf(cell) === 'failed',
-    );
+  private asTime({ name, title }: Column, cell: string): Reading | undefined {
+    const { columns } = this.header;
+    const isZone = ZONE_TITLE.test(name);
+    if (isZone && this.kind === 'statement') return [mapOption('time_zone', title), 'if the times are in that zone'];
+    const [mapped, dates] = [this.header.columnOfField('effective_time'), columns.filter((c) => DATE_TITLE.test(c.name))];
+    const isDate = !this.header.isDecided('effective_time') && (isCalendarDate(cell) || /^date|date$/.test(name) || DATE_TITLE.test(name));
+    const date = isZone ? (mapped ?? dates[0])?.title : isDate && title;
+    if (!date) return undefined;
+    const zone = columns.find((each) => this.kind !== 'statement' && ZONE_TITLE.test(each.name));
+    const option = zone ? `--set ${quoted(`effective_time={${date}} {${zone.title}}`)}` : mapOption('effective_time', date);
+    if (mapped) return [option, 'instead of a --map for that field'];
+    const isProven = dates.length === 1 && dates[0]!.title === date && (isZone || isCalendarDate(cell));
+    return [option, !isProven && 'if the rows count on that date'];
+  }
+
+  private asStatus(column: Column, cells: readonly string[]): Reading {
+    const isTitled = STATUS_TITLE.test(column.name);
+    if (isTitled && this.kind === 'statement') return [mapOption('status', column.title), 'if it says which rows count'];
+    const words = cells.filter((cell) => this.isUnbooked(cell) || (isTitled && statusOf(cell) === undefined));
+    const isProven = isTitled && words.every((word) => statusOf(word) === 'failed');
     // With `--skip`, a later file stops at another kind of failure, which it would not with `--unused`.
-    if (words.length === 0) return unused && { [options('--skip', ['failed'])]: '' };
-    const skip = options('--skip', words.slice(0, MAX_NAMED_CELLS));
-    if (isStatus && words.every((word) => this.statusOf(word) === 'failed')) return { [skip]: '' };
-    return { [skip]: 'to leave such rows out', ...(unused ?? { [options('--only', cells)]: 'if all rows count' }) };
+    return [filterOptions('--skip', column, words.length > 0 ? words : ['failed']), !isProven && 'to leave these out'];
   }
 
   /** In a table of payments, no other row takes a refunded one back. */
-  private statusOf(cell: string): Status | undefined {
-    const word = foldText(cell);
-    return this.kind === 'transfers' && /refunded|rever[st]ed|storniert/.test(word)
-      ? 'pending'
-      : JOURNAL_STATUS_WORDS.get(word);
+  private isUnbooked(cell: string): boolean {
+    const isUndone = this.kind === 'transfers' && /refunded|rever[st]ed|storniert/i.test(cell);
+    return isUndone || statusOf(cell) === 'failed' || statusOf(cell) === 'pending';
   }
+}
+
+function statusOf(cell: string): Status | undefined {
+  return JOURNAL_STATUS_WORDS.get(foldText(cell));
+}
+
+function filterOptions(flag: string, { reference }: Column, words: readonly string[]): string {
+  return words.map((word) => `${flag} ${quoted(`${reference}=${word}`)}`).join(' ');
 }
 
 function unusedOption({ reference }: Column): string {

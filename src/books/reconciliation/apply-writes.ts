@@ -6,7 +6,7 @@ import { type OutcomeRow } from '../../ledger/records/outcome-row';
 import { ResultCode } from '../../ledger/commands/result-codes';
 import { type LedgerReader } from '../../ledger/reader';
 import { type Transfer, TransferKind } from '../../proto/generated/ledger-v1';
-import { scopedId } from '../import-files/statement/statement-ids';
+import { scopedId } from '../import-files/ids/derived-ids';
 import { RefusedError } from '../../security/refused';
 import { endingOfResult } from '../../errors/endings';
 import { partialWriteError } from '../../errors/node-error';

@@ -4,7 +4,7 @@ import { isMatchLabel, labelSuffix } from '../../security/permissions/reconciled
 import { parseMinorUnits } from '../../projection/history/number-parsing';
 import { isDerivedId, provenSide } from '../import-files/statement/money-in';
 import { PARTY_LABEL, REFERENCE_LABEL } from '../import-files/statement/statement-fields';
-import { openingId } from '../import-files/statement/statement-ids';
+import { openingId } from '../import-files/ids/derived-ids';
 import { type Calendar } from '../../text/calendar';
 import { mentionsCharge } from './bank-charges';
 import { mentionsFollowUp, returnKindOf, stripeIdsIn } from './events';

@@ -4,7 +4,7 @@ import { type PastTransfer } from '../../partitions/history';
 import { type Ledger } from '../../partitions/ledger';
 import { ZERO } from '../import-files/statement/exact';
 import { chartSide, isDerivedId, provenSide } from '../import-files/statement/money-in';
-import { openingId } from '../import-files/statement/statement-ids';
+import { openingId } from '../import-files/ids/derived-ids';
 import { scanTransfers } from '../jobs/history-pages';
 import { type JobContext } from '../jobs/job';
 import { KeptPages } from './kept-pages';

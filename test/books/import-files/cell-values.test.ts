@@ -1,6 +1,6 @@
 /** A value is read back from each way of writing it, also at the ends of its range. */
 import { DateFormat, type DateOrder, isCalendarDate } from '../../../src/books/import-files/formats/date-format';
-import { formOf, numberText } from '../../../src/books/import-files/sources/workbook/number-text';
+import { formOf, numberText } from '../../../src/books/import-files/sources/workbook/sheet-as-csv';
 
 const DAYS = ['1970-03-03', '1999-12-31', '2000-02-29', '2024-12-12', '2025-01-13', '2031-11-12', '2069-10-01'];
 const CLOCKS = {

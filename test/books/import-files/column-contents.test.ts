@@ -4,7 +4,7 @@ import { type StatementRow } from '../../../src/cli/ledger/import/statement/stat
 import { type TransferView } from '../../../src/client';
 import { RowError } from '../../../src/books/import-files/row-values';
 import { JSON_COLUMNS } from '../../../src/books/import-files/row-columns';
-import { contentId } from '../../../src/books/import-files/statement/statement-ids';
+import { contentId } from '../../../src/books/import-files/ids/derived-ids';
 
 const pairsOf = <T>(values: readonly T[]): T[][] => values.flatMap((first) => values.map((second) => [first, second]));
 

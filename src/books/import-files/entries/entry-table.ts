@@ -12,18 +12,16 @@ import { type TableOptions } from '../formats/table-options';
 import { hasTotalLabel } from '../formats/table-totals';
 import { zoneOfTitle } from '../formats/time-zone';
 import { type InputRecord } from '../input-records';
-import { MissingOptions, quoted } from '../needs';
+import { MissingOptions, type ValidationErrors } from '../needs';
 import { columnName, describeUnused, HeaderMapping, isBlank } from '../profiles/column-mapping';
 import { type ImportProfile } from '../profiles/import-profile';
 import { CELL_ERROR_PATTERN } from '../row-columns';
 import { type RowFate } from '../row-fates';
 import { type Columns, ledgerOf, RowError } from '../row-values';
 import { parseExact, ZERO } from '../statement/exact';
-import { requireUnitOfTitles } from '../statement/minor-units';
+import { requireUnitOfTitles } from '../statement/row-amounts';
 import { type FieldTexts } from '../statement/statement-fields';
-import { labelOf, mayHaveLabel } from '../statement/summary-labels';
-import { type Direction, DIRECTION_WORDS, Vocabulary } from '../statement/words';
-import { type ValidationErrors } from '../validation-errors';
+import { type Direction, DIRECTION_WORDS, directionChoices, labelOf, mayHaveLabel, Vocabulary } from '../statement/words';
 
 /** The line below the header and the last line of what `psql` prints. */
 const PSQL_DECORATION_PATTERN = /^(?:-+(?:\+-+)+|\(\d+ \p{L}+\))$/u;
@@ -221,9 +219,7 @@ export class EntryTable {
     const word = texts.get('direction') ?? '';
     const direction = this.directions.meaningOf(word);
     if (direction) return direction === 'out';
-    const option = (meaning: Direction): string => `--direction ${quoted(`${word}=${meaning}`)}`;
-    const choices = { [option('in')]: 'for a credit', [option('out')]: 'for a debit' };
-    throw new RowError({ problem: `the direction "${word}" is unknown`, choices });
+    throw new RowError({ problem: `the direction "${word}" is unknown`, choices: directionChoices(word, 'for a credit', 'for a debit') });
   }
 
   private inWholeUnits(given: Decimal, ledger: string | undefined): Decimal {

@@ -5,7 +5,7 @@ import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
 import { type FilePasses } from '../file-passes';
 import { SeenTexts } from '../ids/seen-texts';
 import { type NamedTransfer } from '../import-row';
-import { mapOption, type Need, quoted, throwIfNeeded } from '../needs';
+import { mapOption, type Need, quoted, throwIfNeeded, ValidationErrors } from '../needs';
 import { type Column, type ColumnUse } from '../profiles/column-mapping';
 import { type ImportProfile } from '../profiles/import-profile';
 import { readValues } from '../row-columns';
@@ -13,14 +13,16 @@ import { type RowFate, RowFates } from '../row-fates';
 import { RowError } from '../row-values';
 import { ZERO } from '../statement/exact';
 import { undatedNeed, UndeclaredColumns } from '../undeclared-columns';
-import { ValidationErrors } from '../validation-errors';
-import { type PlacedEntry, withoutCopies } from './entry-pairs';
+import { CLEARING_CHOICES, type DatedEntry, type DatedPair, EntryDays, type MovedEntries, type PlacedEntry, withoutCopies } from './entry-pairs';
 import { ACCOUNT_CLASS_TITLES, AMOUNT_COLUMNS, ENTRY_COLUMNS, meaningOfColumn } from './entry-columns';
-import { CLEARING_CHOICES, type DatedEntry, type DatedPair, EntryDays, type MovedEntries } from './entry-days';
 import { EntryStatus, type JournalRow, JournalRows, JournalTotals } from './journal-rows';
 import { type AccountAmount, EntryTable } from './entry-table';
-import { PairedTransactions } from './paired-transactions';
-import { transactionIdsOf } from './transaction-ids';
+import { transactionIdsOf } from '../ids/derived-ids';
+import { appendFileSync, createReadStream, statSync } from 'node:fs';
+import { type Calendar } from '../../../text/calendar';
+import { grownFor } from '../grown-array';
+import { type ImportFile } from '../import-input';
+import { encodeNumberedRecord, NumberedRecords, splitRecords } from '../input-records';
 
 /** How many entries may wait in memory for the rest of their transactions. */
 const MAX_WAITING_ENTRIES = 200_000;
@@ -104,7 +106,7 @@ class EntryTransfers {
     const header = table.header!;
     const describesAccount = ({ name, index }: Column): boolean =>
       header.isFree(index) && (header.isCandidate('account', name) || ACCOUNT_CLASS_TITLES.includes(name));
-    const details = header.isOptional('account') ? header.columns.filter(describesAccount) : [];
+    const details = header.rules.optional.has('account') ? header.columns.filter(describesAccount) : [];
     this.accountDetails = details.map((column) => [column, new Map()]);
     this.areSignsOpen = table.hasSignedAmounts && profile.credits === undefined;
     this.days = new EntryDays(passes.calendar, profile['clearing-account']);
@@ -169,7 +171,7 @@ class EntryTransfers {
     const choices = table.header!.has('effective_time')
       ? {}
       : { '--map effective_time=COLUMN': '', '--set effective_time=DATE': 'if all rows have one date' };
-    if (undated && !table.header!.isSet('effective_time')) return [undatedNeed(undated.count, undated.line, choices)];
+    if (undated && !table.header!.rules.set.has('effective_time')) return [undatedNeed(undated.count, undated.line, choices)];
     if (!this.days.postingDates) return [];
     const { first, count } = this.days.postingDates;
     const subject = count === 1 ? `transaction ${first} has` : `transaction ${first} and ${count - 1} more have`;
@@ -369,4 +371,74 @@ function transferJson(id: string, transaction: string, pair: DatedPair<Entry>): 
     code: credit.code ?? debit.code,
     user_data: (credit.userData ?? debit.userData)?.toString(),
   });
+}
+
+const RECORDS_PER_WRITE = 1000;
+
+/** A transaction that moves no money, because it was voided or its entries cancel out. */
+export interface EmptyTransaction {
+  readonly line: number;
+  readonly id: string;
+}
+
+/** The transactions of a journal, in temporary files. Each is known by the line of its first row. */
+class PairedTransactions {
+  /** The transfers, as rows of JSON. */
+  readonly file: ImportFile;
+  /** See `ImportFile`. */
+  readonly dateNeeds: Need[] = [];
+  private readonly emptyPath: string;
+  private transfers: Buffer[] = [];
+  private emptyIds: Buffer[] = [];
+  private entryCounts = new Uint16Array(1024);
+  private otherTimes = new Float64Array(0);
+
+  constructor(
+    private readonly path: string,
+    zone: Calendar | undefined,
+  ) {
+    const open: ImportFile['open'] = () => ({ stream: createReadStream(path), bytes: statSync(path).size });
+    const { dateNeeds } = this;
+    this.file = { format: 'ndjson', records: 'numbered', table: undefined, zone, hasExactIds: true, dateNeeds, open };
+    this.emptyPath = `${path}.empty`;
+  }
+
+  /** @param entries the number of rows that the transfers stand for */
+  add(line: number, entries: number, transfers: readonly string[]): void {
+    this.entryCounts = grownFor(this.entryCounts, line);
+    this.entryCounts[line] = entries;
+    for (const json of transfers) this.transfers.push(encodeNumberedRecord(line, Buffer.from(json)));
+    if (this.transfers.length >= RECORDS_PER_WRITE) this.flush();
+  }
+
+  /** @param time when the transaction would begin with the other choice of `--clearing-account` */
+  setOtherTime(line: number, time: number): void {
+    this.otherTimes = grownFor(this.otherTimes, line);
+    this.otherTimes[line] = time;
+  }
+
+  otherTimeAt(line: number): number | undefined {
+    return this.otherTimes[line] || undefined;
+  }
+
+  addEmpty(line: number, id: string): void {
+    if (this.emptyIds.push(encodeNumberedRecord(line, Buffer.from(id))) >= RECORDS_PER_WRITE) this.flush();
+  }
+
+  /** Must be called after the last transaction. */
+  flush(): void {
+    appendFileSync(this.path, Buffer.concat(this.transfers));
+    appendFileSync(this.emptyPath, Buffer.concat(this.emptyIds));
+    this.transfers = [];
+    this.emptyIds = [];
+  }
+
+  entriesAt(line: number): number {
+    return this.entryCounts[line] ?? 0;
+  }
+
+  async *emptyTransactions(): AsyncGenerator<readonly EmptyTransaction[]> {
+    for await (const records of splitRecords(createReadStream(this.emptyPath), new NumberedRecords()))
+      yield records.map(({ line, bytes }) => ({ line, id: bytes.toString('utf8') }));
+  }
 }

@@ -3,16 +3,14 @@ import { UsageError } from '../../../errors/command-errors';
 import { FilePasses, type PassControl } from '../file-passes';
 import { tableOptions } from '../formats/table-layout';
 import { openText } from '../import-input';
-import { throwIfNeeded } from '../needs';
+import { throwIfNeeded, ValidationErrors } from '../needs';
 import { type ColumnUse } from '../profiles/column-mapping';
 import { type ImportProfile, mappingOf, withFlags } from '../profiles/import-profile';
 import { type RowFate } from '../row-fates';
 import { RowError } from '../row-values';
 import { UndeclaredColumns } from '../undeclared-columns';
-import { ValidationErrors } from '../validation-errors';
-import { AMOUNT_COLUMNS, BALANCE_TITLES, BALANCES_PROFILE, OTHER_FIGURE_TITLES } from './entry-columns';
+import { AMOUNT_COLUMNS, BALANCE_TITLES, BALANCES_PROFILE, headerOf, OTHER_FIGURE_TITLES, XERO_TRIAL_BALANCE } from './entry-columns';
 import { type AccountAmount, EntryTable } from './entry-table';
-import { headerOf, XERO_TRIAL_BALANCE } from './journal-header';
 
 export const MAX_COMPARED_ACCOUNTS = 1_000_000;
 const MAX_LISTED_LINES = 10;

@@ -4,7 +4,7 @@ import { requireUnstoredDescriptions } from '../descriptions';
 import { GRANT_COLUMNS } from '../grant-values';
 import { missingOption, type Need, throwIfNeeded } from '../needs';
 import { columnName, describeUnused, HeaderMapping, type MappingRules } from '../profiles/column-mapping';
-import { namedColumns } from '../profiles/import-profile';
+import { mappingOf, namedColumns } from '../profiles/import-profile';
 import { ACCOUNT_COLUMNS, type ImportKind, JSON_COLUMNS, TRANSFER_COLUMNS } from '../row-columns';
 import { type Columns, LABEL_PREFIX } from '../row-values';
 import { STATEMENT_COLUMNS, withDefaultColumns } from '../statement/statement-fields';
@@ -26,15 +26,7 @@ const PARTY_FIELDS = new Set(['from', 'to']);
 
 export const OWN_ACCOUNT_CHOICE = { '--own-account NAME': 'for the account that the statement belongs to' };
 
-export const NO_MAPPING: MappingRules = {
-  map: new Map(),
-  optional: new Set(),
-  set: new Map(),
-  only: new Map(),
-  skip: new Map(),
-  ignored: [],
-  unused: [],
-};
+const NO_MAPPING = mappingOf({});
 
 export interface HeaderOptions {
   /** If undefined, the kind is inferred from the columns. */

@@ -1,8 +1,7 @@
 import { type AmountFormat } from './amount-format';
 import { type MappingRules } from '../profiles/column-mapping';
 import { type DateFormat } from './date-format';
-import { type MinorUnits } from '../statement/minor-units';
-import { type StatementAmounts } from '../statement/row-amounts';
+import { type MinorUnits, type StatementAmounts } from '../statement/row-amounts';
 import { type Direction, type Status, type Vocabulary } from '../statement/words';
 
 export interface TableLayout {

@@ -2,9 +2,9 @@
 import { type Decimal } from 'decimal.js';
 import { type TableOptions } from './table-options';
 import { type ImportRow } from '../import-row';
-import { type ValidationErrors } from '../validation-errors';
+import { type ValidationErrors } from '../needs';
 import { parseExact, formatDecimal, ZERO } from '../statement/exact';
-import { labelOf } from '../statement/summary-labels';
+import { labelOf } from '../statement/words';
 
 export interface TotalRow {
   readonly line: number;

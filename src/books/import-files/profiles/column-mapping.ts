@@ -136,7 +136,7 @@ export class HeaderMapping {
   constructor(
     private readonly given: readonly string[],
     private readonly implicitColumns: Columns,
-    private readonly rules: MappingRules,
+    readonly rules: MappingRules,
   ) {
     this.names = given.map(columnName);
     let firstColumn = 0;
@@ -174,20 +174,7 @@ export class HeaderMapping {
 
   /** Returns whether the field is provided, or was deliberately disabled with an empty `--set` value. */
   isDecided(field: string): boolean {
-    return this.has(field) || this.isSet(field);
-  }
-
-  isSet(field: string): boolean {
-    return this.rules.set.has(field);
-  }
-
-  isMapped(field: string): boolean {
-    return this.columnOf(field) !== undefined;
-  }
-
-  /** Returns whether the profile has found the column of this field by its title. */
-  isOptional(field: string): boolean {
-    return this.rules.optional.has(field);
+    return this.has(field) || this.rules.set.has(field);
   }
 
   isCandidate(field: string, name: string): boolean {

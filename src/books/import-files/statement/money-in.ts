@@ -2,7 +2,7 @@
 import { type AccountType, MONEY_IN_LABEL } from '../../../ledger/accounting/chart';
 import { type Labels } from '../../../ledger/labels/labels';
 import { ExactDecimal } from './exact';
-import { contentId, contentKey } from './statement-ids';
+import { contentId, contentKey } from '../ids/derived-ids';
 
 export const SIDES = ['debit', 'credit'] as const;
 export type Side = (typeof SIDES)[number];

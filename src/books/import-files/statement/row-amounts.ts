@@ -2,12 +2,13 @@
 import { type Decimal } from 'decimal.js';
 import { type AmountFormat, currencyCode, splitSign } from '../formats/amount-format';
 import { RowError } from '../row-values';
-import { mapOption, missingOption, type Need, quoted } from '../needs';
-import { type HeaderMapping } from '../profiles/column-mapping';
+import { mapOption, missingOption, type Need } from '../needs';
+import { type ColumnUse, type HeaderMapping } from '../profiles/column-mapping';
 import { formatDecimal, parseExact, ZERO } from './exact';
-import { MinorUnits } from './minor-units';
-import { CELL_SEPARATOR, type FieldTexts, hasComparableGross, MONEY_FIELDS, TYPE_TITLES } from './statement-fields';
-import { type Direction, type Sign, type Vocabulary } from './words';
+import { CELL_SEPARATOR, type FieldTexts, hasComparableGross, MONEY_FIELDS, type MoneyField, TYPE_TITLES } from './statement-fields';
+import { type Direction, directionChoices, labelOf, mayHaveLabel, type Sign, type SummaryKind, type Vocabulary } from './words';
+import { UsageError } from '../../../errors/command-errors';
+import { looksLikeDate } from '../formats/date-format';
 
 export interface RowAmounts {
   /** Amount that the account receives before the fee. Negative if money is paid out. */
@@ -107,7 +108,7 @@ export class StatementAmounts {
     for (const column of [this.debits, this.credits, this.fees]) column.decide();
     const { marked, negative, bare, cardPayment } = this.firstLineByForm;
     // American Express and Discover write purchases without a minus.
-    if (cardPayment !== undefined && header?.isOptional('direction') && !header.has('debit'))
+    if (cardPayment !== undefined && header?.rules.optional.has('direction') && !header.has('debit'))
       throw missingOption('a payment to a card has a minus', signChoices(header), cardPayment);
     if (marked === undefined || bare === undefined || negative !== undefined) return;
     const problem = `the amount is marked as a credit in line ${marked} and has no mark in line ${bare}`;
@@ -120,7 +121,7 @@ export class StatementAmounts {
     const [word, isPositive] = [texts.get('direction') ?? '', signOf(texts.get('amount')) === 'plus'];
     const [meaning, isGiven] = [this.directions.meaningOf(word), this.directions.isUserDefined(word)];
     // A column that was found by its title never overrules the signs of a file.
-    if (header.isOptional('direction') && this.firstLineByForm.negative !== undefined) {
+    if (header.rules.optional.has('direction') && this.firstLineByForm.negative !== undefined) {
       if (!isPositive || meaning !== 'out' || word === '-')
         return new Map([...texts].filter(([field]) => field !== 'direction'));
       const { title } = header.columnOfField('direction')!;
@@ -129,7 +130,7 @@ export class StatementAmounts {
     }
     if (isGiven) return new Map([...texts, ['direction', word]]);
     // By itself, the type D may stand for a deposit, and S for a sale.
-    const isType = header.isOptional('direction') && TYPE_TITLES.includes(header.columnOfField('direction')!.name);
+    const isType = header.rules.optional.has('direction') && TYPE_TITLES.includes(header.columnOfField('direction')!.name);
     const isLoneLetter = isType && word.length === 1 && !this.hasIncomingWord;
     if (!isPositive || splitMarker(texts.get('amount')!).marker || (meaning && !isLoneLetter)) return texts;
     const problem = word === '' ? 'the direction is empty' : `the direction ${JSON.stringify(word)} is unknown`;
@@ -221,12 +222,8 @@ export class StatementAmounts {
     }
     if (word === undefined || marker !== undefined || value.isZero()) return value;
     const direction = this.directions.meaningOf(word);
-    if (direction === undefined) {
-      throw new RowError({
-        problem: `the direction ${JSON.stringify(word)} is unknown`,
-        choices: directionChoices(word),
-      });
-    }
+    if (direction === undefined)
+      throw new RowError({ problem: `the direction ${JSON.stringify(word)} is unknown`, choices: directionChoices(word) });
     if (direction === 'in' && value.isNegative() && this.creditSign !== 'minus')
       throw new RowError('amount is negative, but the direction is in');
     return direction === 'in' ? value.abs() : value.abs().negated();
@@ -243,11 +240,6 @@ export class StatementAmounts {
       `net is ${formatDecimal(net)}, but the amount is ${formatDecimal(gross)} and the fee ${formatDecimal(fee)}`,
     );
   }
-}
-
-function directionChoices(word: string): Need['choices'] {
-  const option = (direction: Direction): string => `--direction ${quoted(`${word}=${direction}`)}`;
-  return { [option('in')]: 'if that money came in', [option('out')]: 'if it went out' };
 }
 
 function signChoices(header: HeaderMapping): Need['choices'] {
@@ -311,4 +303,161 @@ class ColumnSign {
   isRefund(isNegative: boolean): boolean {
     return isNegative !== (this.sign === 'minus');
   }
+}
+
+/** A program that converts whole cents to floating point writes 4200.0, which does not show the unit either. */
+const DECIMALS_PATTERN = /[.,](?:[1-9]|\d\d)(?!\d)|^-?0[.,]\d*[1-9]|\.\d{3}$/;
+const CHOICES = { '--minor-units 2': 'if 150 means 1.50', '--minor-units 0': 'if it means 150' };
+/** Stripe's API has these in whole units. It has hundredths of some other currencies without coins, such as ISK. */
+const WHOLE_CURRENCIES = /^(?:BIF|CLP|DJF|GNF|JPY|KMF|KRW|MGA|PYG|RWF|VND|VUV|XAF|XOF|XPF)$/i;
+
+/** The unit of the amounts of a statement or a table of transfers. Stripe's reports have dollars, but its API has cents under the same titles. */
+export class MinorUnits {
+  private readonly places: number;
+  private hasDecimals = false;
+  private firstStripeLine: number | undefined;
+
+  /** @param option the value of `--minor-units` */
+  constructor(private readonly option: string | undefined) {
+    if (option === 'ledger')
+      throw new UsageError('import: except in a journal, --minor-units must be a number of decimal places, such as 2');
+    this.places = Number(option ?? 0);
+  }
+
+  /** The value of an amount of 1, as a decimal. */
+  get size(): string {
+    return `1e-${this.places}`;
+  }
+
+  learn(texts: FieldTexts, line: number): void {
+    this.hasDecimals ||= MONEY_FIELDS.some((field) => DECIMALS_PATTERN.test(texts.get(field) ?? ''));
+    if (this.hasDecimals || !texts.get('id')?.startsWith('txn_')) return;
+    if (!WHOLE_CURRENCIES.test(texts.get('currency') ?? '')) this.firstStripeLine ??= line;
+  }
+
+  /** Throws a UsageError if the amounts may be in minor units, and no option says whether they are. */
+  decide(uses: readonly ColumnUse[]): void {
+    if (this.option !== undefined || this.hasDecimals) return;
+    if (this.firstStripeLine !== undefined)
+      throw missingOption(
+        "no amount has decimals, and Stripe's API gives amounts in cents",
+        CHOICES,
+        this.firstStripeLine,
+      );
+    requireUnitOfTitles(uses);
+  }
+
+  /** Converts a plain decimal. Any other text stays as it is, and the ledger refuses it. */
+  amountIn(ledger: string | undefined, text: string): string {
+    const figure = this.places === 0 ? undefined : parseExact(text);
+    if (!figure) return text;
+    if (WHOLE_CURRENCIES.test(ledger ?? ''))
+      throw new RowError(`${ledger} has no minor unit; import these rows separately, with --minor-units 0`);
+    return this.toMajor(figure).toFixed();
+  }
+
+  /** Throws RowError if one option cannot be right for all currencies of the file. */
+  checkCurrency(currency = ''): void {
+    if (this.places === 0 || !WHOLE_CURRENCIES.test(currency)) return;
+    const advice = `import these rows separately, with --only currency=${currency} --minor-units 0`;
+    throw new RowError(`${currency} has no minor unit; ${advice}`);
+  }
+
+  toMajor(figure: Decimal): Decimal {
+    if (this.places === 0) return figure;
+    if (!figure.isInteger()) throw new RowError(`${figure.toFixed()} is no whole number of minor units`);
+    return figure.times(this.size);
+  }
+}
+
+/** Throws a UsageError if a title of the amounts speaks of minor units. Call this if no option gives them. */
+export function requireUnitOfTitles(uses: readonly ColumnUse[]): void {
+  const inCents = uses.find(
+    ({ column, usedAs }) =>
+      /(?<!per)cents?(?![a-z])|minor|pence/i.test(column) && MONEY_FIELDS.some((field) => usedAs.includes(field)),
+  );
+  if (inCents) throw missingOption(`column ${inCents.column} seems to have minor units`, CHOICES);
+}
+
+// Distinguishes the balances, totals and remarks in a statement from its payments, and parses their figures.
+
+export interface SummaryRow {
+  readonly line: number;
+  readonly kind: SummaryKind;
+  /** The key of the account, if the row names one. */
+  readonly account: string | undefined;
+  /** The balance, if this is a balance row. */
+  readonly balance: Decimal | undefined;
+  /** The figure in each column, if this is a total row. */
+  readonly totals: Readonly<Partial<Record<MoneyField, Decimal>>>;
+  /** Whether the row has a date and an amount, like a payment. */
+  readonly looksLikePayment: boolean;
+  /** The row's fields, unless it is above the header or the options exclude it. */
+  readonly texts?: FieldTexts | undefined;
+}
+
+export interface TableRow {
+  readonly cells: readonly string[];
+  readonly texts: FieldTexts;
+  /** Whether the row has all columns of the header. */
+  readonly isFull: boolean;
+}
+
+/**
+ * Returns the kind of summary row, or undefined if the row is a payment.
+ * @param hasDates whether the statement has a date column
+ */
+export function summaryKindOf({ cells, texts, isFull }: TableRow, hasDates: boolean): SummaryKind | undefined {
+  const type = texts.get('row_type');
+  if (type !== undefined) return type === 'opening' || type === 'closing' ? type : undefined;
+  const moneyTexts = MONEY_FIELDS.flatMap((field) => texts.get(field) ?? []);
+  const labels = cells.some(mayHaveLabel) ? cells.flatMap((cell) => labelOf(cell) ?? []) : [];
+  const hasBalance = texts.has('balance') || texts.has('owed');
+  if (labels.length === 0 && moneyTexts.length > 0 && /^\d/.test(texts.get('effective_time') ?? '')) return undefined;
+  const id = texts.get('id');
+  const hasId = id !== undefined && labelOf(id) === undefined;
+  const [label] = labels;
+  if (hasDates && !looksLikeDate(texts.get('effective_time') ?? '')) {
+    // "Total Energies" with an unreadable date is still a payment.
+    const hasLabelInDateColumn = labelOf(texts.get('effective_time') ?? '') !== undefined;
+    const isPayment = !hasLabelInDateColumn && label?.isWholeCell === false && (hasId || texts.has('effective_time'));
+    if (label && !isPayment) return label.kind;
+    if (moneyTexts.length === 0 || (!isFull && !moneyTexts.some((text) => /\d/.test(text)))) return 'other';
+    const hasOnlyNumbers = !texts.has('effective_time') && cells.every((cell) => !/\p{L}{4}/u.test(cell));
+    return hasOnlyNumbers && !hasId && !hasBalance && !texts.has('metadata_text') ? 'total' : undefined;
+  }
+  const wholeCellKind = labels.find(({ isWholeCell }) => isWholeCell)?.kind;
+  if (moneyTexts.length === 0 && isFull && hasBalance) return wholeCellKind ?? 'balance';
+  if (hasId || wholeCellKind === undefined) return undefined;
+  return !hasDates || wholeCellKind === 'opening' || wholeCellKind === 'closing' ? wholeCellKind : undefined;
+}
+
+/**
+ * Returns the only number in the cells. The number may follow a label and a colon. Returns undefined unless there is
+ * exactly one number.
+ */
+export function soleFigure(cells: readonly string[]): string | undefined {
+  const texts = cells.map((cell) => cell.slice(cell.lastIndexOf(':') + 1).trim());
+  const figures = texts.filter((text) => /^\D{0,5}\d[\d.,'’\s]*\D{0,5}$/.test(text) && !/\.\d\d?\./.test(text));
+  return figures.length === 1 ? figures[0] : undefined;
+}
+
+export function balanceOfRow(
+  { cells, texts, isFull }: TableRow,
+  amounts: StatementAmounts,
+  directions: Vocabulary<Direction>,
+): Decimal | undefined {
+  const statedBalance = amounts.number(texts.get('balance')) ?? amounts.number(texts.get('owed'))?.negated();
+  if (statedBalance) return statedBalance;
+  if (!isFull) return amounts.number(soleFigure(cells));
+  const amount = amounts.number(texts.get('amount'));
+  if (amount) return directions.meaningOf(texts.get('direction') ?? '') === 'out' ? amount.abs().negated() : amount;
+  const credit = amounts.number(texts.get('credit'));
+  if (credit && !credit.isZero()) return credit;
+  return amounts.number(texts.get('debit'))?.abs().negated() ?? credit ?? amounts.number(soleFigure(cells));
+}
+
+export function totalsOfRow({ texts }: TableRow, amounts: StatementAmounts): SummaryRow['totals'] {
+  const figures = MONEY_FIELDS.map((field) => [field, amounts.number(texts.get(field))] as const);
+  return Object.fromEntries(figures.filter(([, figure]) => figure !== undefined));
 }

@@ -1,14 +1,13 @@
 /** Checks that a statement is internally consistent, and adds up the money that the statement moves. */
 import { type Decimal } from 'decimal.js';
 import { UsageError } from '../../../errors/command-errors';
-import { missingOption, quoted } from '../needs';
+import { missingOption, quoted, type ValidationErrors } from '../needs';
 import { type HeaderMapping } from '../profiles/column-mapping';
-import { type ValidationErrors } from '../validation-errors';
 import { formatDecimal, ZERO } from './exact';
 import { type FieldTexts, hasComparableGross, type MoneyField } from './statement-fields';
 import { type StatementEntry, type StatementObserver } from './statement-reader';
-import { labelOf, type SummaryKind } from './summary-labels';
-import { type SummaryRow } from './summary-rows';
+import { labelOf, type SummaryKind } from './words';
+import { type SummaryRow } from './row-amounts';
 
 const MAX_ACCOUNTS = 200_000;
 const MAX_NAMED_LINES = 5;

@@ -1,7 +1,7 @@
 /** Converts the rows of a statement, whose amounts are relative to the statement's own account, into transfers. */
 import { type Decimal } from 'decimal.js';
 import { type Column, type ColumnUse, type HeaderMapping, SUMMED_FIELDS } from '../profiles/column-mapping';
-import { lineId } from '../ids/derived-ids';
+import { ContentIds, lineId } from '../ids/derived-ids';
 import { isLocalTime } from '../formats/time-zone';
 import { MAPPED_COLUMNS } from '../formats/file-header';
 import { type ImportRow, type NamedTransfer } from '../import-row';
@@ -12,7 +12,7 @@ import { ledgerOf, RowError } from '../row-values';
 import { entryReferenceOf } from '../sources/bank/bank-table';
 import { type RowFate } from '../row-fates';
 import { type StatementRules, type TableOptions } from '../formats/table-options';
-import { type RowAmounts } from './row-amounts';
+import { balanceOfRow, type RowAmounts, soleFigure, summaryKindOf, type SummaryRow, type TableRow, totalsOfRow } from './row-amounts';
 import {
   CELL_SEPARATOR,
   type FieldTexts,
@@ -26,9 +26,8 @@ import {
   partyName,
   REFERENCE_LABEL,
 } from './statement-fields';
-import { ContentIds } from './statement-ids';
-import { labelOf, type SummaryKind } from './summary-labels';
-import { balanceOfRow, soleFigure, summaryKindOf, type SummaryRow, type TableRow, totalsOfRow } from './summary-rows';
+import { labelOf, type SummaryKind } from './words';
+import { definedFields } from '../../../platform/values';
 import { derivedId } from '../../../ledger/commands/derived-id';
 import { formatId, normaliseId } from '../../../ledger/commands/identifiers';
 
@@ -198,23 +197,9 @@ export class StatementReader {
       : booked !== false;
     const balanceAfter = balance ?? (isCounted ? before?.plus(amounts.net) : before);
     if (balanceAfter) this.setBalance(account, balanceAfter);
-    const reason = omission ?? (isCounted ? undefined : 'unbooked');
-    // Copy the amounts field by field, because object spread would make a large import several times slower.
-    const { gross, fee, net, currency, identifying } = amounts;
-    const entry: StatementEntry = {
-      gross,
-      fee,
-      net,
-      currency,
-      identifying,
-      line,
-      account,
-      ownAccount,
-      texts,
-      balance,
-      isCounted,
-      omission: reason,
-    };
+    const reason = omission ?? (isCounted ? undefined : ('unbooked' as const));
+    // Object spread would make a large import several times slower.
+    const entry: StatementEntry = Object.assign(amounts, { line, account, ownAccount, texts, balance, isCounted, omission: reason });
     observer?.entry(entry);
     if (booked !== undefined || omission) return entry;
     const option = (choice: string): string => `--status ${quoted(`${word}=${choice}`)}`;
@@ -243,11 +228,7 @@ export class StatementReader {
     const fee = movement(entry.fee.negated(), ownAccount, texts, 'fee_account');
     if (values['metadata'] && texts.has('metadata_text'))
       values['metadata'] = truncateMetadata(values['metadata'] as Buffer);
-    const transfer = Object.assign(
-      values,
-      payment ?? fee,
-      ledger === undefined ? {} : { ledger },
-    ) as unknown as NamedTransfer;
+    const transfer = Object.assign(values, payment ?? fee, definedFields({ ledger })) as unknown as NamedTransfer;
     const hasBankId = values['id'] !== undefined;
     const { id, occurrence, key, hasContentId = false } = this.idOf(transfer, entry, cells, line);
     values['id'] = id;
@@ -370,13 +351,7 @@ export function feeOf(payment: NamedTransfer, fee: Omit<NamedTransfer, 'id'>): N
   const { id, ledger, effectiveTime, importedTime } = payment;
   // The fee is the second transfer of the row's transaction. An invalid id is refused when the row is sent.
   const feeId = formatId(derivedId(normaliseId(id) ?? { kind: 'text', text: id }, 1));
-  return {
-    ...fee,
-    id: feeId,
-    ...(ledger === undefined ? {} : { ledger }),
-    ...(effectiveTime === undefined ? {} : { effectiveTime }),
-    ...(importedTime === undefined ? {} : { importedTime }),
-  };
+  return { ...fee, id: feeId, ...definedFields({ ledger, effectiveTime, importedTime }) };
 }
 
 /** Truncates UTF-8 text to the metadata limit, at a character boundary. */

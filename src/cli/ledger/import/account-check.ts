@@ -1,8 +1,7 @@
 import { type LedgerClient, uuidV7 } from '../../../client';
 import { type FileCheck } from '../../../books/import-files/file-check';
 import { otherReadings } from '../../../books/import-files/formats/text-encoding';
-import { missingOption } from '../../../books/import-files/needs';
-import { type ValidationErrors } from '../../../books/import-files/validation-errors';
+import { missingOption, type ValidationErrors } from '../../../books/import-files/needs';
 import { normaliseName } from '../../../ledger/commands/identifiers';
 import { existingNames, inParts, unlessDenied } from './account-lookup';
 import { scalesOfLedgers } from './ledger-scales';

@@ -1,10 +1,9 @@
 /** The checks and notes of an import that copies another ledger's export. */
 import { type InputText } from '../../../books/import-files/import-input';
-import { MissingOptions, type Need } from '../../../books/import-files/needs';
-import { type ScannedFile } from '../../../books/import-files/scanned-file';
+import { MissingOptions, type Need, ValidationErrors } from '../../../books/import-files/needs';
+import { type ScannedFile } from '../../../books/import-files/first-pass';
 import { type ExportOmissions } from '../../../books/import-files/sources/export-reader';
 import { momentOf } from '../../../books/import-files/sources/used-ids';
-import { ValidationErrors } from '../../../books/import-files/validation-errors';
 import { calendarMicros } from '../../../text/time-text';
 import { checkAccounts } from './account-check';
 import { type CheckContext, type CheckedFile } from './checked-file';

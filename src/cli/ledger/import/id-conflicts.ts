@@ -7,7 +7,7 @@ import { lineId } from '../../../books/import-files/ids/derived-ids';
 import { type NamedTransfer } from '../../../books/import-files/import-row';
 import { parseExact } from '../../../books/import-files/statement/exact';
 import { isDerivedId } from '../../../books/import-files/statement/money-in';
-import { ValidationErrors } from '../../../books/import-files/validation-errors';
+import { ValidationErrors } from '../../../books/import-files/needs';
 import { type LedgerClient, whyUnsendable } from '../../../client';
 import { CommandRefusedError, UsageError } from '../terminal';
 import { checkWithDryRun, LIMIT_RESULT } from './dry-run';

@@ -1,6 +1,6 @@
 /** Reads the statements of bank accounts and credit cards in OFX 1 and 2, and in QFX. */
 import { type Readable } from 'node:stream';
-import { labelOf } from '../../statement/summary-labels';
+import { labelOf } from '../../statement/words';
 import { BankFileError, type BankOptions, type BankRow, dayOf, lastDayOf } from './bank-row';
 import { type Decimal } from 'decimal.js';
 import { ExactDecimal, ZERO } from '../../statement/exact';

@@ -1,6 +1,6 @@
 /** Reads the workbook-level parts that sheets depend on: sheet names and files, shared strings and number formats. */
 import { posix } from 'node:path';
-import { formOf, type NumberForm } from './number-text';
+import { formOf, type NumberForm } from './sheet-as-csv';
 import { readXml } from './xml';
 import { type Readable } from 'node:stream';
 import { type Entry, openPromise, type ZipFile } from 'yauzl';

@@ -3,9 +3,10 @@ import { createWriteStream } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import { csvCell } from '../../../../text/csv-cell';
 import { UsageError } from '../../../../errors/command-errors';
-import { Archive, MAX_UNPACKED_BYTES, readParts, type SheetEntry, WorkbookError } from './parts';
-import { SheetRows } from './sheet-rows';
-import { visitXml } from './xml';
+import { Archive, CellText, isTrue, MAX_UNPACKED_BYTES, readParts, type SheetEntry, unescapeCellText, WorkbookError, type WorkbookParts } from './parts';
+import { visitXml, type XmlVisitor } from './xml';
+import { Decimal } from 'decimal.js';
+import { CURRENCIES } from '../../profiles/column-mapping';
 
 export interface WrittenSheet {
   readonly name: string;
@@ -84,4 +85,219 @@ async function* linesOf(
       throw new WorkbookError(`its rows are too wide or too many for the limit of ${maxBytes} bytes`);
     if (text !== '') yield text;
   }
+}
+
+/** Limits of the .xlsx format. */
+const MAX_ROWS = 1_048_576;
+const MAX_COLUMNS = 16_384;
+const MAX_FORMULA_LENGTH = 8192;
+const MAX_NAMED_ROWS = 20;
+
+const NUMBER_FORMULA_PATTERN = /^-?\d{1,30}(?:\.\d{1,30})?$/;
+
+/** Collects the rows of a sheet. Empty rows are included, so that row numbers match those of the sheet. */
+class SheetRows implements XmlVisitor {
+  private rows: string[][] = [];
+  private rowNumber = 0;
+  private cells: string[] = [];
+  private column = 0;
+  private cell: { readonly type: string; readonly style: number } = { type: 'n', style: 0 };
+  private value: string | undefined;
+  private isInValueElement = false;
+  private formula: string | undefined;
+  private isInFormulaElement = false;
+  private readonly inlineText = new CellText();
+  private isHidden = false;
+  /** The number of hidden rows that are not empty, and the row numbers of the first few. */
+  readonly hidden = { count: 0, first: [] as number[] };
+
+  constructor(private readonly parts: WorkbookParts) {}
+
+  /** Removes and returns the rows completed so far. */
+  take(): readonly (readonly string[])[] {
+    const { rows } = this;
+    this.rows = [];
+    return rows;
+  }
+
+  open(name: string, attributes: Readonly<Record<string, string>>): void {
+    if (name === 'row') this.openRow(attributes);
+    else if (name === 'c') this.openCell(attributes);
+    else if (name === 'v') this.isInValueElement = true;
+    else if (name === 'f') this.openFormula();
+    else this.inlineText.open(name);
+  }
+
+  text(text: string): void {
+    if (this.isInValueElement) this.value = (this.value ?? '') + text;
+    else if (this.isInFormulaElement) this.formula = `${this.formula}${text}`.slice(0, MAX_FORMULA_LENGTH);
+    else this.inlineText.add(text);
+  }
+
+  close(name: string): void {
+    if (name === 'v') this.isInValueElement = false;
+    else if (name === 'f') this.isInFormulaElement = false;
+    else if (name === 'c') this.cells[this.column - 1] = this.cellText();
+    else if (name === 'row') this.closeRow();
+    else this.inlineText.close(name);
+  }
+
+  private openFormula(): void {
+    this.formula = '';
+    this.isInFormulaElement = true;
+  }
+
+  private closeRow(): void {
+    this.rows.push(Array.from(this.cells, (cell) => cell ?? ''));
+    if (!this.isHidden || !this.cells.some((cell) => cell !== '')) return;
+    if (this.hidden.count++ < MAX_NAMED_ROWS) this.hidden.first.push(this.rowNumber);
+  }
+
+  /** Starts a row. A row without an explicit position follows the previous row. The same applies to cells. */
+  private openRow({ r: reference, hidden, ht: height }: Readonly<Record<string, string>>): void {
+    this.isHidden = isTrue(hidden) || Number(height) === 0;
+    const number = reference === undefined ? this.rowNumber + 1 : Number(reference);
+    if (!(number > this.rowNumber && number <= MAX_ROWS)) throw new WorkbookError(`row ${reference} is out of place`);
+    while (++this.rowNumber < number) this.rows.push([]);
+    this.cells = [];
+    this.column = 0;
+  }
+
+  private openCell({ r, t = 'n', s = '0' }: Readonly<Record<string, string>>): void {
+    this.column = r === undefined ? this.column + 1 : columnOf(r);
+    if (!(this.column >= 1 && this.column <= MAX_COLUMNS)) throw new WorkbookError(`cell ${r} is out of place`);
+    this.cell = { type: t, style: Number(s) };
+    this.value = this.formula = undefined;
+    this.isInValueElement = this.isInFormulaElement = false;
+    this.inlineText.begin();
+  }
+
+  private cellText(): string {
+    const { type, style } = this.cell;
+    const { forms, dateSystem, texts } = this.parts;
+    const { value } = this;
+    if (type === 'inlineStr') return this.inlineText.end();
+    // QuickBooks writes each amount as a formula that consists of a number, with a result of zero.
+    if (NUMBER_FORMULA_PATTERN.test(this.formula ?? ''))
+      return numberText(this.formula!, forms[style] ?? 'number', dateSystem);
+    if (this.formula !== undefined && this.isPlaceholder()) {
+      const advice = 'open the workbook in a spreadsheet, recalculate it and save it';
+      throw new WorkbookError(`the formula in row ${this.rowNumber} has not been calculated: ${advice}`);
+    }
+    if (value === undefined || value === '') return '';
+    if (type === 's') return texts[Number(value)] ?? this.throwInvalidValue(value);
+    if (type === 'b') return isTrue(value) ? 'TRUE' : 'FALSE';
+    if (type !== 'n') return unescapeCellText(value);
+    if (!/^[+-]?(?:\d+\.?\d*|\.\d+)(?:E[+-]?\d{1,3})?$/i.test(value)) return this.throwInvalidValue(value);
+    return numberText(value, forms[style] ?? 'number', dateSystem);
+  }
+
+  /**
+   * Detects a formula that was never calculated. Libraries that write workbooks don't evaluate formulas: they omit the
+   * result or write 0.
+   */
+  private isPlaceholder(): boolean {
+    const { value } = this;
+    if (this.parts.needsCalculation) return value === undefined || /^0?(?:\.0+)?$/.test(value);
+    return value === undefined && this.cell.type !== 'str';
+  }
+
+  private throwInvalidValue(value: string): never {
+    throw new WorkbookError(`row ${this.rowNumber} has the value ${JSON.stringify(value.slice(0, 50))}`);
+  }
+}
+
+/** Returns the 1-based column number of a cell reference. For example, `C12` gives 3. */
+function columnOf(reference: string): number {
+  let column = 0;
+  for (const letter of /^[A-Z]{1,3}(?=\d+$)/.exec(reference)?.[0] ?? '')
+    column = column * 26 + letter.charCodeAt(0) - 64;
+  return column;
+}
+
+// Converts a numeric cell to text: the date or the digits that a spreadsheet would display.
+
+/**
+ * The meaning of a number according to its cell format. `digits` pads the number with zeros to that many digits, as in
+ * 00042. `currency` is the symbol or code that the cell shows.
+ */
+export type NumberForm = 'number' | 'date' | 'time' | { readonly digits: number } | { readonly currency: string };
+
+/** Significant digits that spreadsheets calculate and display. Any further digits are floating-point artefacts. */
+const SIGNIFICANT_DIGITS = 15;
+const ExactDecimal = Decimal.clone({ precision: 400, toExpPos: 400, toExpNeg: -400 });
+const MS_PER_DAY = 86_400_000;
+/** Days from the start of each workbook date system to 1970. */
+const UNIX_EPOCH_DAY = { 1900: 25_569, 1904: 24_107 } as const;
+/** Serial number of 29 February 1900. That day did not exist, but spreadsheets treat 1900 as a leap year. */
+const FAKE_LEAP_DAY = 60;
+/** Serial number of 9999-12-31. */
+const LAST_DAY = 2_958_465;
+
+const BUILT_IN_TIME_FORMATS: ReadonlySet<number> = new Set([18, 19, 20, 21, 45, 46, 47]);
+const isBuiltInDate = (id: number): boolean =>
+  (id >= 14 && id <= 22) || (id >= 27 && id <= 36) || (id >= 50 && id <= 58);
+
+/**
+ * Returns how a cell with this number format is displayed.
+ * @param code the format code, for custom formats that the workbook defines
+ */
+export function formOf(id: number, code: string | undefined): NumberForm {
+  if (code === undefined) {
+    if (BUILT_IN_TIME_FORMATS.has(id)) return 'time';
+    return isBuiltInDate(id) ? 'date' : 'number';
+  }
+  // Strip literal text, escaped characters, padding, colours and locales, so that any remaining letters are date or
+  // time codes.
+  const [bare = ''] = code.replace(/"[^"]*"|\\.|_.|\*.|\[(?!h+\]|m+\]|s+\])[^\]]*\]/gi, '').split(';');
+  if (/^0{2,}$/.test(bare)) return { digits: bare.length };
+  if (/general/i.test(bare) || !/[ymdhs]/i.test(bare)) return currencyFormOf(code) ?? 'number';
+  return /[yd]/i.test(bare) ? 'date' : /[hs]/i.test(bare) ? 'time' : 'date';
+}
+
+/** Finds a currency as in `[$€-407]`, `[$CHF]` or `"$"`. `[$-409]` is only a locale, and `_€` is only a space. */
+function currencyFormOf(code: string): NumberForm | undefined {
+  const shown = code.replace(/_./g, '').replace(/\[\$([^\]-]*)[^\]]*\]/g, ' $1 ');
+  const currency = /(?<![A-Za-z])(?:[$€£¥]|[A-Z]{3}(?![A-Za-z$]))/.exec(shown.replace(/\[[^\]]*\]/g, ''))?.[0];
+  return currency !== undefined && (currency.length === 1 || CURRENCIES.has(currency)) ? { currency } : undefined;
+}
+
+/**
+ * Returns the text of a numeric cell.
+ * @param value the raw value in the file, such as `0.30000000000000004`
+ */
+export function numberText(value: string, form: NumberForm, dateSystem: keyof typeof UNIX_EPOCH_DAY): string {
+  const exactValue = new ExactDecimal(value);
+  if (form === 'date' || form === 'time')
+    return dateText(exactValue.toNumber(), form, dateSystem) ?? digitsOf(value, exactValue);
+  const digits = digitsOf(value, exactValue);
+  if (form === 'number') return digits;
+  if ('currency' in form) return `${digits} ${form.currency}`;
+  return /^\d+$/.test(digits) ? digits.padStart(form.digits, '0') : digits;
+}
+
+function digitsOf(value: string, exactValue: Decimal): string {
+  const rounded = exactValue.toSignificantDigits(SIGNIFICANT_DIGITS);
+  if (/^-?\d+$/.test(value) && !exactValue.eq(rounded)) return value;
+  // The spreadsheet has already lost digits of such a large number. Use scientific notation, so that a damaged id is
+  // noticed.
+  if (exactValue.abs().gte(10 ** SIGNIFICANT_DIGITS)) return rounded.toExponential().toUpperCase();
+  const text = rounded.toFixed();
+  // Append a zero, because 1.234 could be misread as 1234 with a thousands separator.
+  return /^-?[1-9]\d{0,2}\.\d{3}$/.test(text) ? `${text}0` : text;
+}
+
+/**
+ * Formats a spreadsheet's serial date as ISO 8601. The result has no time zone, because spreadsheets do not store one.
+ * Returns undefined if `value` is outside the range of spreadsheet dates.
+ */
+function dateText(value: number, form: 'date' | 'time', dateSystem: keyof typeof UNIX_EPOCH_DAY): string | undefined {
+  if (value < 0 || value >= LAST_DAY + 1) return undefined;
+  const isTimeOnly = form === 'time' && value < 1;
+  const day = dateSystem === 1900 && value < FAKE_LEAP_DAY ? value + 1 : value;
+  const ms = Math.round((isTimeOnly ? value : day - UNIX_EPOCH_DAY[dateSystem]) * MS_PER_DAY);
+  const [date = '', clock = ''] = new Date(ms).toISOString().replace('Z', '').split('T');
+  const time = clock.replace(/\.000$/, '');
+  if (isTimeOnly) return time;
+  return time === '00:00:00' ? date : `${date} ${time}`;
 }

@@ -1,10 +1,10 @@
 /** An import of journal entries reads the file and the ledger, compares them, decides, and only then sends. */
-import { type MovedEntries } from '../../../../books/import-files/entries/entry-days';
+import { type MovedEntries } from '../../../../books/import-files/entries/entry-pairs';
 import { type PairedEntries, pairJournal } from '../../../../books/import-files/entries/entry-transfers';
 import { type FilePasses } from '../../../../books/import-files/file-passes';
 import { type ImportProfile } from '../../../../books/import-files/profiles/import-profile';
 import { fateOfResult, type RowFate } from '../../../../books/import-files/row-fates';
-import { ValidationErrors } from '../../../../books/import-files/validation-errors';
+import { ValidationErrors } from '../../../../books/import-files/needs';
 import { type LedgerClient } from '../../../../client';
 import { CommandRefusedError } from '../../terminal';
 import { checkFile } from '../check-file';

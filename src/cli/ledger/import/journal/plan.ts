@@ -1,5 +1,5 @@
 /** Decides what the import does about each finding of the comparison. */
-import { transactionIdsOf } from '../../../../books/import-files/entries/transaction-ids';
+import { transactionIdsOf } from '../../../../books/import-files/ids/derived-ids';
 import { type RowUnit } from '../input-chunks';
 import { canonicalId } from '../known-ids';
 import { answerAt, type OverlapAnswers } from '../overlap-answers';

@@ -3,10 +3,9 @@
  * account, and the rest of the world. The closing balance is its trial balance. Nothing here writes.
  */
 import { type Decimal } from 'decimal.js';
-import { hashedId } from '../../../../books/import-files/ids/derived-ids';
+import { contentId, hashedId } from '../../../../books/import-files/ids/derived-ids';
 import { type ImportRow } from '../../../../books/import-files/import-row';
 import { formatDecimal, ZERO } from '../../../../books/import-files/statement/exact';
-import { contentId } from '../../../../books/import-files/statement/statement-ids';
 import { type LedgerClient, type TransferView } from '../../../../client';
 import { DAY_MICROS, midnightOf } from '../../../../text/calendar';
 import { type ImportOptions } from '../import-options';

@@ -12,7 +12,7 @@ import {
   type Side,
 } from '../../../../books/import-files/statement/money-in';
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
-import { openingId } from '../../../../books/import-files/statement/statement-ids';
+import { openingId } from '../../../../books/import-files/ids/derived-ids';
 import { CommandRefusedError, UsageError } from '../../terminal';
 import { balancesOf, ifReadable, inGroups, readChart, type TypeLookup } from '../account-lookup';
 import { lookUp } from '../known-ids';

@@ -1,11 +1,10 @@
 /** Transfers the opening balance of a statement to an account without earlier transfers, or replaces a later one. */
 import { type Decimal } from 'decimal.js';
-import { hashedId } from '../../../../books/import-files/ids/derived-ids';
+import { hashedId, openingId } from '../../../../books/import-files/ids/derived-ids';
 import { type ImportRow, type NamedTransfer } from '../../../../books/import-files/import-row';
 import { missingOption } from '../../../../books/import-files/needs';
 import { formatDecimal } from '../../../../books/import-files/statement/exact';
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
-import { openingId } from '../../../../books/import-files/statement/statement-ids';
 import { type BalanceView, type LedgerClient, type TransferView } from '../../../../client';
 import { dateText } from '../../../../text/time-text';
 import { ifReadable } from '../account-lookup';

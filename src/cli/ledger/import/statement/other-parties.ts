@@ -1,7 +1,7 @@
 /** Finds the rows of a statement that seem paid, but may be further payments that look the same. */
 import { type Decimal } from 'decimal.js';
 import { PARTY_LABEL, REFERENCE_LABEL } from '../../../../books/import-files/statement/statement-fields';
-import { comparableText, contentId, isAmbiguousKey } from '../../../../books/import-files/statement/statement-ids';
+import { comparableText, contentId, isAmbiguousKey } from '../../../../books/import-files/ids/derived-ids';
 import { type TransferView } from '../../../../client';
 import { midnightOf } from '../../../../text/calendar';
 import { type ImportOptions } from '../import-options';

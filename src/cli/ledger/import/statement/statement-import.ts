@@ -2,10 +2,10 @@
 import { type Decimal } from 'decimal.js';
 import { type FilePasses } from '../../../../books/import-files/file-passes';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../../../../books/import-files/import-row';
-import { type ScannedFile } from '../../../../books/import-files/scanned-file';
+import { type ScannedFile } from '../../../../books/import-files/first-pass';
 import { formatDecimal, ZERO } from '../../../../books/import-files/statement/exact';
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
-import { ValidationErrors } from '../../../../books/import-files/validation-errors';
+import { ValidationErrors } from '../../../../books/import-files/needs';
 import { type LedgerClient } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
 import { dateText } from '../../../../text/time-text';

@@ -7,7 +7,7 @@ import { SeenTexts } from '../../../../books/import-files/ids/seen-texts';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../../../../books/import-files/import-row';
 import { ZERO } from '../../../../books/import-files/statement/exact';
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
-import { scopedId } from '../../../../books/import-files/statement/statement-ids';
+import { scopedId } from '../../../../books/import-files/ids/derived-ids';
 import { feeOf } from '../../../../books/import-files/statement/statement-reader';
 import { type BalanceView, type LedgerClient, type TransferView } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
