@@ -11,7 +11,7 @@ import { RowReader } from './row-reader';
 import { type HeldBalances, settleOrder } from './statement/order-tie';
 import { MinorUnits, requireUnitOfTitles } from './statement/row-amounts';
 import { join } from 'node:path';
-import { describeUnused, type HeaderMapping } from './profiles/column-mapping';
+import { type HeaderMapping } from './profiles/column-mapping';
 import { RowOrder } from './statement/row-order';
 import { type AccountFigures, type IdleAccount, StatementAudit } from './statement/statement-audit';
 import { open } from 'node:fs/promises';
@@ -158,7 +158,6 @@ async function scanStatement(first: FilePasses, context: StatementContext): Prom
     throw missingOption('it is not clear which column has the words of --direction', { '--map direction=COLUMN': '' });
   const rowOrder = new RowOrder(table.dates, table.statement.statuses);
   const { isReversed, passes, errors, check, audit } = await readInOrder(first, rowOrder, context);
-  if (check.columnUses.some(({ usedAs }) => usedAs.length === 0)) errors.hint = describeUnused(check.columnUses);
   const notes = [
     ...(isReversed ? ['the newest row comes first, so the rows are imported from the last to the first'] : []),
     ...audit.notes,

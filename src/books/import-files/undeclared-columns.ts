@@ -90,7 +90,8 @@ export class UndeclaredColumns {
     const map = (field: string): string => mapOption(field, title);
     if (kind === 'balances')
       return WEIGHTY_TITLE.test(name) ? ['--map debit=COLUMN --map credit=COLUMN', 'to compare these'] : undefined;
-    if (STATUS_TITLE.test(name) || cells.some((cell) => statusOf(cell) === 'failed')) return this.asStatus(column, cells);
+    if (STATUS_TITLE.test(name) || cells.some((cell) => statusOf(cell) === 'failed'))
+      return this.asStatus(column, cells);
     const areCodes = cells.every((cell) => CURRENCIES.has(cell));
     if (areCodes || name === 'currency') {
       const field = kind === 'accounts' || (areCodes && kind !== 'statement') ? 'ledger' : 'currency';
@@ -116,12 +117,19 @@ export class UndeclaredColumns {
     const { columns } = this.header;
     const isZone = ZONE_TITLE.test(name);
     if (isZone && this.kind === 'statement') return [mapOption('time_zone', title), 'if the times are in that zone'];
-    const [mapped, dates] = [this.header.columnOfField('effective_time'), columns.filter((c) => DATE_TITLE.test(c.name))];
-    const isDate = !this.header.isDecided('effective_time') && (isCalendarDate(cell) || /^date|date$/.test(name) || DATE_TITLE.test(name));
+    const [mapped, dates] = [
+      this.header.columnOfField('effective_time'),
+      columns.filter((c) => DATE_TITLE.test(c.name)),
+    ];
+    const isDate =
+      !this.header.isDecided('effective_time') &&
+      (isCalendarDate(cell) || /^date|date$/.test(name) || DATE_TITLE.test(name));
     const date = isZone ? (mapped ?? dates[0])?.title : isDate && title;
     if (!date) return undefined;
     const zone = columns.find((each) => this.kind !== 'statement' && ZONE_TITLE.test(each.name));
-    const option = zone ? `--set ${quoted(`effective_time={${date}} {${zone.title}}`)}` : mapOption('effective_time', date);
+    const option = zone
+      ? `--set ${quoted(`effective_time={${date}} {${zone.title}}`)}`
+      : mapOption('effective_time', date);
     if (mapped) return [option, 'instead of a --map for that field'];
     const isProven = dates.length === 1 && dates[0]!.title === date && (isZone || isCalendarDate(cell));
     return [option, !isProven && 'if the rows count on that date'];
@@ -129,7 +137,8 @@ export class UndeclaredColumns {
 
   private asStatus(column: Column, cells: readonly string[]): Reading {
     const isTitled = STATUS_TITLE.test(column.name);
-    if (isTitled && this.kind === 'statement') return [mapOption('status', column.title), 'if it says which rows count'];
+    if (isTitled && this.kind === 'statement')
+      return [mapOption('status', column.title), 'if it says which rows count'];
     const words = cells.filter((cell) => this.isUnbooked(cell) || (isTitled && statusOf(cell) === undefined));
     const isProven = isTitled && words.every((word) => statusOf(word) === 'failed');
     // With `--skip`, a later file stops at another kind of failure, which it would not with `--unused`.

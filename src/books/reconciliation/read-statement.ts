@@ -18,6 +18,7 @@ import {
   type DetectOptions,
   openText,
   type ProfileAndFlags,
+  tableOf,
   withDefaultZone,
 } from '../import-files/import-input';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../import-files/import-row';
@@ -26,7 +27,6 @@ import { BUILT_IN_PROFILES } from '../import-files/profiles/built-in-profiles';
 import { type ImportProfile, parseProfile, withFlags } from '../import-files/profiles/import-profile';
 import { statedDaysOf } from '../import-files/sources/bank/bank-table';
 import { type StatedPeriods } from '../import-files/sources/bank/bank-row';
-import { tableOf } from '../import-files/sources/opened-input';
 import { type IdleAccount } from '../import-files/statement/statement-audit';
 import { type Calendar, DAY_MICROS } from '../../text/calendar';
 import { eventOf } from './events';

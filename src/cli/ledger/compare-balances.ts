@@ -5,7 +5,7 @@ import {
   MAX_COMPARED_ACCOUNTS,
   readExpectedBalances,
 } from '../../books/import-files/entries/expected-balances';
-import { withInput } from '../../books/import-files/sources/opened-input';
+import { withInput } from '../../books/import-files/import-input';
 import { ExactDecimal, ZERO } from '../../books/import-files/statement/exact';
 import { type BalanceOptions, type BalanceView, type LedgerClient, LedgerError } from '../../client';
 import { profileFromOptions } from './import/given-profile';

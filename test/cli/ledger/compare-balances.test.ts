@@ -26,10 +26,12 @@ describe.each(['Balance', 'Closing Balance', 'ENDING BALANCE (USD)'])('a trial b
   test.each([
     ['debits are positive', '300', '-300'],
     ['nothing has a sign', '300', '300'],
-  ])('takes the signs from debits and credits that add up to the balances, if %s', async (_, bank, sales) => {
-    const result = await compare([header, `bank,0,300,0,${bank}`, `sales,0,0,300,${sales}`]);
-    expect(result).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('Debit (sign), Credit (sign)') });
-    expect(await compare([header, `bank,0,0,300,${sales}`, `sales,0,300,0,${bank}`])).toMatchObject({ exitCode: 1 });
+  ])('differs if %s, until the debits and credits are chosen', async (_, bank, sales) => {
+    const rows = [header, `bank,0,300,0,${bank}`, `sales,0,0,300,${sales}`];
+    expect(await compare(rows)).toMatchObject({ exitCode: 1, stdout: expect.stringContaining('see --credits') });
+    expect(await compare(rows, '--map', 'debit=Debit')).toMatchObject({ exitCode: 0 });
+    const swapped = [header, `bank,0,0,300,${sales}`, `sales,0,300,0,${bank}`];
+    expect(await compare(swapped, '--map', 'debit=Debit')).toMatchObject({ exitCode: 1 });
   });
 
   test('needs --credits for other signs', async () => {

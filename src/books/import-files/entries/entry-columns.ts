@@ -46,12 +46,6 @@ export const ENTRY_TITLES = {
 
 export const ENTRY_ID_TITLES = ['id', 'entry_id', 'entryid'];
 export const STATUS_TITLES = titles('status state transaction_status journal_status');
-/** The titles of columns that mark a transaction as void, such as `Voided`, `is_deleted` and `cancelled_at`. */
-export const VOID_MARKS: ReadonlyMap<string, string> = new Map(
-  ['void', 'voided', 'deleted', 'cancelled', 'canceled', 'draft'].flatMap((word) =>
-    titles(`${word} is_${word} ${word}_at`).map((title) => [title, word] as const),
-  ),
-);
 /** An account is in only one of these, but two accounts in different ones can share a name. */
 export const ACCOUNT_CLASS_TITLES = titles('account_group account_type account_class');
 

@@ -21,7 +21,14 @@ import { type Columns, ledgerOf, RowError } from '../row-values';
 import { parseExact, ZERO } from '../statement/exact';
 import { requireUnitOfTitles } from '../statement/row-amounts';
 import { type FieldTexts } from '../statement/statement-fields';
-import { type Direction, DIRECTION_WORDS, directionChoices, labelOf, mayHaveLabel, Vocabulary } from '../statement/words';
+import {
+  type Direction,
+  DIRECTION_WORDS,
+  directionChoices,
+  labelOf,
+  mayHaveLabel,
+  Vocabulary,
+} from '../statement/words';
 
 /** The line below the header and the last line of what `psql` prints. */
 const PSQL_DECORATION_PATTERN = /^(?:-+(?:\+-+)+|\(\d+ \p{L}+\))$/u;
@@ -219,7 +226,10 @@ export class EntryTable {
     const word = texts.get('direction') ?? '';
     const direction = this.directions.meaningOf(word);
     if (direction) return direction === 'out';
-    throw new RowError({ problem: `the direction "${word}" is unknown`, choices: directionChoices(word, 'for a credit', 'for a debit') });
+    throw new RowError({
+      problem: `the direction "${word}" is unknown`,
+      choices: directionChoices(word, 'for a credit', 'for a debit'),
+    });
   }
 
   private inWholeUnits(given: Decimal, ledger: string | undefined): Decimal {

@@ -13,7 +13,15 @@ import { type RowFate, RowFates } from '../row-fates';
 import { RowError } from '../row-values';
 import { ZERO } from '../statement/exact';
 import { undatedNeed, UndeclaredColumns } from '../undeclared-columns';
-import { CLEARING_CHOICES, type DatedEntry, type DatedPair, EntryDays, type MovedEntries, type PlacedEntry, withoutCopies } from './entry-pairs';
+import {
+  CLEARING_CHOICES,
+  type DatedEntry,
+  type DatedPair,
+  EntryDays,
+  type MovedEntries,
+  type PlacedEntry,
+  withoutCopies,
+} from './entry-pairs';
 import { ACCOUNT_CLASS_TITLES, AMOUNT_COLUMNS, ENTRY_COLUMNS, meaningOfColumn } from './entry-columns';
 import { EntryStatus, type JournalRow, JournalRows, JournalTotals } from './journal-rows';
 import { type AccountAmount, EntryTable } from './entry-table';
@@ -171,7 +179,8 @@ class EntryTransfers {
     const choices = table.header!.has('effective_time')
       ? {}
       : { '--map effective_time=COLUMN': '', '--set effective_time=DATE': 'if all rows have one date' };
-    if (undated && !table.header!.rules.set.has('effective_time')) return [undatedNeed(undated.count, undated.line, choices)];
+    if (undated && !table.header!.rules.set.has('effective_time'))
+      return [undatedNeed(undated.count, undated.line, choices)];
     if (!this.days.postingDates) return [];
     const { first, count } = this.days.postingDates;
     const subject = count === 1 ? `transaction ${first} has` : `transaction ${first} and ${count - 1} more have`;

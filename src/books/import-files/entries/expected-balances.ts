@@ -9,7 +9,14 @@ import { type ImportProfile, mappingOf, withFlags } from '../profiles/import-pro
 import { type RowFate } from '../row-fates';
 import { RowError } from '../row-values';
 import { UndeclaredColumns } from '../undeclared-columns';
-import { AMOUNT_COLUMNS, BALANCE_TITLES, BALANCES_PROFILE, headerOf, OTHER_FIGURE_TITLES, XERO_TRIAL_BALANCE } from './entry-columns';
+import {
+  AMOUNT_COLUMNS,
+  BALANCE_TITLES,
+  BALANCES_PROFILE,
+  headerOf,
+  OTHER_FIGURE_TITLES,
+  XERO_TRIAL_BALANCE,
+} from './entry-columns';
 import { type AccountAmount, EntryTable } from './entry-table';
 
 export const MAX_COMPARED_ACCOUNTS = 1_000_000;
@@ -39,47 +46,15 @@ export async function readExpectedBalances(
   control: PassControl,
 ): Promise<ExpectedBalances> {
   const { text, open } = await openText(path, flags.encoding, isSheet);
-  const tableOf = (profile: ImportProfile): EntryTable => {
-    const passes = new FilePasses(
-      control,
-      { format: 'csv', records: isSheet ? 'sheet' : 'lines', table: tableOptions(text, profile, false), open },
-      { kind: undefined, ledger: undefined, namespace: undefined },
-    );
-    return new EntryTable(passes, AMOUNT_COLUMNS, profile, scales);
-  };
-  const profiles = profilesOf(text, flags);
-  const { mistakes, ...expected } = await readTable(tableOf(profiles.balances));
-  if (mistakes !== '') throw new UsageError(`nothing was compared, because the file has mistakes:${mistakes}`);
-  const movements = profiles.movements && (await readTable(tableOf(profiles.movements)));
-  if (movements?.mistakes !== '' || !differOnlyInSigns(expected.balances, movements.balances)) return expected;
-  const columns = expected.columns.map(({ column, usedAs }, i) => ({
-    column,
-    usedAs: usedAs.length === 0 && movements.columns[i]?.usedAs.length ? ['sign'] : usedAs,
-  }));
-  return { ...expected, columns, balances: movements.balances };
-}
-
-/**
- * A trial balance also has the movements of its period. Beside a column of balances, they are read only to learn what
- * its signs mean.
- */
-function profilesOf(head: string, flags: ImportProfile): { balances: ImportProfile; movements?: ImportProfile } {
-  const given = mappingOf(flags);
-  const { names, has } = headerOf(flags.columns ?? head, given);
-  const chosen = (layout: ImportProfile): ImportProfile => withFlags(withFlags(BALANCES_PROFILE, layout), flags);
-  const otherFigures = { 'ignore-columns': [...OTHER_FIGURE_TITLES, ...BALANCE_TITLES] };
-  if (['amount', 'debit', 'credit'].some((field) => given.map.has(field))) return { balances: chosen(otherFigures) };
-  if (names.includes('debit_year_to_date') && !names.includes('debit')) return { balances: chosen(XERO_TRIAL_BALANCE) };
-  const amount = BALANCE_TITLES.filter((title) => names.includes(title) && !given.unused.includes(title));
-  if (amount.length === 0) return { balances: chosen({}) };
-  const balances = chosen({ ...otherFigures, map: { amount } });
-  // The column `closing` of the ledger's own report is credits minus debits.
-  const hasKnownSigns = flags.credits !== undefined || has('direction') || amount.includes('closing');
-  const hasMovements = has('debit') && has('credit') && !hasKnownSigns;
-  return { balances, ...(hasMovements && { movements: chosen({ 'ignore-columns': ['*'] }) }) };
-}
-
-async function readTable(table: EntryTable): Promise<ExpectedBalances & { readonly mistakes: string }> {
+  const profile = profileOf(text, flags);
+  const file = {
+    format: 'csv',
+    records: isSheet ? 'sheet' : 'lines',
+    table: tableOptions(text, profile, false),
+    open,
+  } as const;
+  const passes = new FilePasses(control, file, { kind: undefined, ledger: undefined, namespace: undefined });
+  const table = new EntryTable(passes, AMOUNT_COLUMNS, profile, scales);
   let undeclared: UndeclaredColumns | undefined;
   // The second pass reports the same errors.
   await table.read(new ValidationErrors(), (texts, line, cells) => {
@@ -106,20 +81,20 @@ async function readTable(table: EntryTable): Promise<ExpectedBalances & { readon
       throw new UsageError(`the file has more than ${MAX_COMPARED_ACCOUNTS} accounts; split it, and add --only-listed`);
   };
   await table.read(errors, visit, skip);
-  return { balances, columns: table.header?.columnUses() ?? [], skipped, mistakes: errors.list(20) };
+  const mistakes = errors.list(20);
+  if (mistakes !== '') throw new UsageError(`nothing was compared, because the file has mistakes:${mistakes}`);
+  return { balances, columns: table.header?.columnUses() ?? [], skipped };
 }
 
-/**
- * Accounting programs print a debit balance as positive, or print every balance without a sign. If the debits and
- * credits of every account add up to its balance in one of these ways, they say what the signs mean.
- */
-function differOnlyInSigns(balances: Balances, movements: Balances): boolean {
-  const holdsForAll = (convert: (moved: AccountAmount['amount']) => AccountAmount['amount']): boolean =>
-    [...balances.values()].every(({ account, amount }) => {
-      const moved = movements.get(account)?.amount;
-      return moved !== undefined && convert(moved).equals(amount);
-    });
-  return (
-    balances.size === movements.size && (holdsForAll((moved) => moved.negated()) || holdsForAll((moved) => moved.abs()))
-  );
+/** A trial balance also has the movements of its period, which count only if no column has the balances. */
+function profileOf(head: string, flags: ImportProfile): ImportProfile {
+  const given = mappingOf(flags);
+  const { names } = headerOf(flags.columns ?? head, given);
+  const chosen = (layout: ImportProfile): ImportProfile => withFlags(withFlags(BALANCES_PROFILE, layout), flags);
+  const otherFigures = { 'ignore-columns': [...OTHER_FIGURE_TITLES, ...BALANCE_TITLES] };
+  const titles = BALANCE_TITLES.filter((title) => names.includes(title));
+  const amount = titles.filter((title) => !given.unused.includes(title));
+  if (['amount', 'debit', 'credit'].some((field) => given.map.has(field))) return chosen(otherFigures);
+  if (names.includes('debit_year_to_date') && !names.includes('debit')) return chosen(XERO_TRIAL_BALANCE);
+  return chosen({ ...(titles.length > 0 && otherFigures), ...(amount.length > 0 && { map: { amount } }) });
 }

@@ -15,7 +15,7 @@ import { type EntryTable, type SkipObserver } from './entry-table';
 import { nameAt } from '../ids/derived-ids';
 import { SeenTexts } from '../ids/seen-texts';
 import { foldText, JOURNAL_STATUS_WORDS, type Status, Vocabulary } from '../statement/words';
-import { STATUS_TITLES, VOID_MARKS } from './entry-columns';
+import { STATUS_TITLES } from './entry-columns';
 
 const NO_IDS: Need = {
   problem: 'the transactions have no ids',
@@ -253,7 +253,6 @@ export class JournalTotals {
   }
 }
 
-const UNMARKED_PATTERN = /^(?:|0|f|false|n|no|null|-)$/i;
 const MAX_REPORTED_WORDS = 20;
 
 /** Decides whether an entry counts, because exports keep the amounts of voided transactions and of drafts. */
@@ -262,7 +261,6 @@ export class EntryStatus {
   private readonly statusColumn: number;
   private readonly voidReasonColumn: number;
   private readonly reconcileColumn: number;
-  private readonly markColumns: readonly number[];
   private readonly reported = new Set<string>();
 
   constructor(private readonly table: EntryTable) {
@@ -275,32 +273,29 @@ export class EntryStatus {
     this.statusColumn = names.findIndex(
       (name, i) => STATUS_TITLES.includes(name) && (profile.status !== undefined || isUndecided(name, i)),
     );
-    this.markColumns = names.flatMap((name, i) => (VOID_MARKS.has(name) && isUndecided(name, i) ? [i] : []));
     this.voidReasonColumn = names.findIndex((name, i) => name === 'void_reason' && isUndecided(name, i));
     this.reconcileColumn = this.voidReasonColumn < 0 ? -1 : names.indexOf('reconcile');
   }
 
   /** The columns that decide. */
   get columns(): number[] {
-    return [this.statusColumn, ...this.markColumns, this.voidReasonColumn, this.reconcileColumn].filter(
-      (column) => column >= 0,
-    );
+    return [this.statusColumn, this.voidReasonColumn, this.reconcileColumn].filter((column) => column >= 0);
   }
 
   get hasStatusColumn(): boolean {
-    return this.statusColumn >= 0 || this.markColumns.length > 0;
+    return this.statusColumn >= 0;
   }
 
   isVoided(row: JournalRow): boolean {
     if (this.voidReasonColumn >= 0 && (cellOf(row, this.voidReasonColumn) || cellOf(row, this.reconcileColumn) === 'v'))
       return true;
-    return this.hasStatusColumn && this.words.meaningOf(this.wordOf(row)) === 'skip';
+    return this.hasStatusColumn && this.words.meaningOf(cellOf(row, this.statusColumn)) === 'skip';
   }
 
   /** Throws RowError, once for each word, if the status of an entry that moves money may mean that it does not count. */
   check(row: JournalRow): void {
     if (!this.hasStatusColumn || this.reported.size >= MAX_REPORTED_WORDS) return;
-    const word = this.wordOf(row);
+    const word = cellOf(row, this.statusColumn);
     const meaning = this.words.meaningOf(word);
     // hledger's marks, `*` and `!`, have no letters.
     const isDoubtful = meaning === undefined ? /[\p{L}\d]/u.test(word) : meaning === 'failed' || meaning === 'pending';
@@ -313,12 +308,6 @@ export class EntryStatus {
     const choices =
       meaning === 'failed' ? { [skip]: '' } : { [skip]: 'to leave such entries out', [take]: 'if they count' };
     throw new RowError({ problem: `the status is ${word}`, choices });
-  }
-
-  /** A mark such as `is_deleted` counts as the status `deleted`. */
-  private wordOf(row: JournalRow): string {
-    const marked = this.markColumns.find((column) => !UNMARKED_PATTERN.test(cellOf(row, column)));
-    return marked === undefined ? cellOf(row, this.statusColumn) : VOID_MARKS.get(this.table.names[marked]!)!;
   }
 }
 

@@ -5,8 +5,23 @@ import { RowError } from '../row-values';
 import { mapOption, missingOption, type Need } from '../needs';
 import { type ColumnUse, type HeaderMapping } from '../profiles/column-mapping';
 import { formatDecimal, parseExact, ZERO } from './exact';
-import { CELL_SEPARATOR, type FieldTexts, hasComparableGross, MONEY_FIELDS, type MoneyField, TYPE_TITLES } from './statement-fields';
-import { type Direction, directionChoices, labelOf, mayHaveLabel, type Sign, type SummaryKind, type Vocabulary } from './words';
+import {
+  CELL_SEPARATOR,
+  type FieldTexts,
+  hasComparableGross,
+  MONEY_FIELDS,
+  type MoneyField,
+  TYPE_TITLES,
+} from './statement-fields';
+import {
+  type Direction,
+  directionChoices,
+  labelOf,
+  mayHaveLabel,
+  type Sign,
+  type SummaryKind,
+  type Vocabulary,
+} from './words';
 import { UsageError } from '../../../errors/command-errors';
 import { looksLikeDate } from '../formats/date-format';
 
@@ -130,7 +145,8 @@ export class StatementAmounts {
     }
     if (isGiven) return new Map([...texts, ['direction', word]]);
     // By itself, the type D may stand for a deposit, and S for a sale.
-    const isType = header.rules.optional.has('direction') && TYPE_TITLES.includes(header.columnOfField('direction')!.name);
+    const isType =
+      header.rules.optional.has('direction') && TYPE_TITLES.includes(header.columnOfField('direction')!.name);
     const isLoneLetter = isType && word.length === 1 && !this.hasIncomingWord;
     if (!isPositive || splitMarker(texts.get('amount')!).marker || (meaning && !isLoneLetter)) return texts;
     const problem = word === '' ? 'the direction is empty' : `the direction ${JSON.stringify(word)} is unknown`;
@@ -223,7 +239,10 @@ export class StatementAmounts {
     if (word === undefined || marker !== undefined || value.isZero()) return value;
     const direction = this.directions.meaningOf(word);
     if (direction === undefined)
-      throw new RowError({ problem: `the direction ${JSON.stringify(word)} is unknown`, choices: directionChoices(word) });
+      throw new RowError({
+        problem: `the direction ${JSON.stringify(word)} is unknown`,
+        choices: directionChoices(word),
+      });
     if (direction === 'in' && value.isNegative() && this.creditSign !== 'minus')
       throw new RowError('amount is negative, but the direction is in');
     return direction === 'in' ? value.abs() : value.abs().negated();

@@ -12,7 +12,15 @@ import { ledgerOf, RowError } from '../row-values';
 import { entryReferenceOf } from '../sources/bank/bank-table';
 import { type RowFate } from '../row-fates';
 import { type StatementRules, type TableOptions } from '../formats/table-options';
-import { balanceOfRow, type RowAmounts, soleFigure, summaryKindOf, type SummaryRow, type TableRow, totalsOfRow } from './row-amounts';
+import {
+  balanceOfRow,
+  type RowAmounts,
+  soleFigure,
+  summaryKindOf,
+  type SummaryRow,
+  type TableRow,
+  totalsOfRow,
+} from './row-amounts';
 import {
   CELL_SEPARATOR,
   type FieldTexts,
@@ -199,7 +207,15 @@ export class StatementReader {
     if (balanceAfter) this.setBalance(account, balanceAfter);
     const reason = omission ?? (isCounted ? undefined : ('unbooked' as const));
     // Object spread would make a large import several times slower.
-    const entry: StatementEntry = Object.assign(amounts, { line, account, ownAccount, texts, balance, isCounted, omission: reason });
+    const entry: StatementEntry = Object.assign(amounts, {
+      line,
+      account,
+      ownAccount,
+      texts,
+      balance,
+      isCounted,
+      omission: reason,
+    });
     observer?.entry(entry);
     if (booked !== undefined || omission) return entry;
     const option = (choice: string): string => `--status ${quoted(`${word}=${choice}`)}`;

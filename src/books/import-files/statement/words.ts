@@ -44,7 +44,11 @@ export const DIRECTION_WORDS = wordsOf<Direction>({
     kiadás, terhelés, çıkış, para çıkışı, расход, списание, снятие, 支出, 出金, 출금`,
 });
 
-export function directionChoices(word: string, ifIn = 'if that money came in', ifOut = 'if it went out'): Need['choices'] {
+export function directionChoices(
+  word: string,
+  ifIn = 'if that money came in',
+  ifOut = 'if it went out',
+): Need['choices'] {
   return { [`--direction ${quoted(`${word}=in`)}`]: ifIn, [`--direction ${quoted(`${word}=out`)}`]: ifOut };
 }
 

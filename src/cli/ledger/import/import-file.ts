@@ -14,7 +14,13 @@ import { FilePasses } from '../../../books/import-files/file-passes';
 import { checkFile, rejectBookLate } from './check-file';
 import { profileFromOptions, withEnvironmentZone } from './given-profile';
 import { ShownDryRun } from './dry-run';
-import { detectFileFormat, type InputText, openText, takesDefaultZone } from '../../../books/import-files/import-input';
+import {
+  detectFileFormat,
+  type InputText,
+  openText,
+  takesDefaultZone,
+  withInput,
+} from '../../../books/import-files/import-input';
 import { type ImportOptions } from './import-options';
 import { type ImportProfile, withFlags } from '../../../books/import-files/profiles/import-profile';
 import { ImportProgressLine } from './import-progress';
@@ -27,7 +33,6 @@ import { saveProfile } from './profile-files';
 import { RefusedRows } from './refused-rows';
 import { type ReaderOptions } from '../../../books/import-files/row-reader';
 import { changingRows, RowSender } from './row-sender';
-import { withInput } from '../../../books/import-files/sources/opened-input';
 import { type WrittenSheet } from '../../../books/import-files/sources/workbook/sheet-as-csv';
 import { isUsedIdList } from '../../../books/import-files/sources/used-ids';
 import { withUnchartedAccounts } from './uncharted-accounts';

@@ -162,16 +162,16 @@ describe('first message', () => {
 
     test.each([
       ['status', 'voided'],
-      ['is_deleted', 'true'],
+      ['is_deleted', 'true', '--skip is_deleted=true'],
       ['approval_status', 'rejected'],
-    ])('the column %s of a journal with %s', async (title, word) => {
+    ])('the column %s of a journal with %s', async (title, word, ...answers) => {
       const entries = (id: number, mark: string) =>
         `@${id},2025-06-01,a,${id},,${mark}|@${id},2025-06-01,@,,${id},${mark}`;
       const { follow, posted } = await attempt(
         `txn,date,account,debit,credit,${title}|${entries(5, '')}|${entries(300, word)}`,
         IGNORING,
       );
-      await follow();
+      await follow(...answers);
       expect(posted('@')).toEqual(['5.00']);
     });
 

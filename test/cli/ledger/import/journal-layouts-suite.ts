@@ -153,14 +153,14 @@ describe('the columns that the titles choose are checked against the file', () =
   });
 
   test.each([
-    ['Voided', 'TRUE', 'FALSE', 'voided'],
-    ['deleted_at', '2025-04-01', '', 'deleted'],
-    ['Status', 'Inactive', 'Reversed', 'Inactive'],
-  ])('a row whose %s is %s needs a decision', async (title, marked, unmarked, word) => {
+    ['Voided', 'TRUE', 'FALSE', '--skip', 'Voided=TRUE'],
+    ['deleted_at', '2025-04-01', '', '--only', 'deleted_at='],
+    ['Status', 'Inactive', 'Reversed', '--status', 'Inactive=skip'],
+  ])('a row whose %s is %s needs a decision', async (title, marked, unmarked, ...option) => {
     const { run, refuses, posted } = newBooks();
     const text = `txn,account,amount,${title}\n1,@a,1,${marked}\n1,@b,-1,${marked}\n2,@a,2,${unmarked}\n2,@b,-2,${unmarked}`;
-    await refuses(text, `line 2: .*--status ${word}=skip`);
-    expect(await run(text, '--status', `${word}=skip`)).toMatchObject({ exitCode: 0 });
+    await refuses(text, marked);
+    expect(await run(text, ...option)).toMatchObject({ exitCode: 0 });
     expect(posted('a')).toEqual(['2.00']);
   });
 

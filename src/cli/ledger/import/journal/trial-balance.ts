@@ -2,7 +2,7 @@
 import { type Decimal } from 'decimal.js';
 import { readExpectedBalances } from '../../../../books/import-files/entries/expected-balances';
 import { type NamedTransfer } from '../../../../books/import-files/import-row';
-import { withInput } from '../../../../books/import-files/sources/opened-input';
+import { withInput } from '../../../../books/import-files/import-input';
 import { formatDecimal, ZERO } from '../../../../books/import-files/statement/exact';
 import { type LedgerClient, type TransferView } from '../../../../client';
 import { definedFields } from '../../../../platform/values';
@@ -41,8 +41,8 @@ export class TrialBalance {
   ): Promise<TrialBalance> {
     const { terminal } = session;
     if (path === '-') throw new UsageError('import --trial-balance: name a file, because it cannot be read from stdin');
-    const { encoding, decimal } = profile;
-    const flags = definedFields({ encoding, decimal, 'minor-units': profile['minor-units'] });
+    const { encoding, decimal, unused } = profile;
+    const flags = definedFields({ encoding, decimal, unused, 'minor-units': profile['minor-units'] });
     const scales = await scalesOfLedgers(client);
     try {
       const { balances } = await withInput(terminal, path, undefined, (opened, sheet) =>
