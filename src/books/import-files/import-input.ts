@@ -228,7 +228,7 @@ export async function withInput<T>(
   return await use(table.path, table.sheet, folder);
 }
 
-interface TableOptions {
+interface SheetOptions {
   readonly sheetName: string | undefined;
   readonly folder: string;
   readonly signal: AbortSignal;
@@ -243,7 +243,7 @@ interface TableOptions {
 export async function tableOf(
   path: string,
   name: string,
-  { sheetName, folder, signal, maxBytes }: TableOptions,
+  { sheetName, folder, signal, maxBytes }: SheetOptions,
 ): Promise<{ path: string; sheet: WrittenSheet | undefined }> {
   if (await isZip(path)) {
     const csv = join(folder, 'sheet.csv');

@@ -263,7 +263,7 @@ export class EntryStatus {
   private readonly reconcileColumn: number;
   private readonly reported = new Set<string>();
 
-  constructor(private readonly table: EntryTable) {
+  constructor(table: EntryTable) {
     const { names, header, options, profile } = table;
     const uses = header?.columnUses() ?? [];
     // An option that names the column has decided what it means, unless it only copies the column into a label.
