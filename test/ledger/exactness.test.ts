@@ -2,7 +2,7 @@
  * Checks amounts of up to 38 digits and scales of up to 18 against bigint arithmetic, from text to balance and back.
  */
 import fc from 'fast-check';
-import { toMinorUnits } from '../../src/cli/ledger/import/packable-rows';
+import { toMinorUnits } from '../../src/cli/ledger/import/row-sender';
 import { formatMinor, MAX_MINOR, minorFromText } from '../../src/ledger/commands/amounts';
 import { resultName } from '../../src/ledger/commands/result-codes';
 import { createLedger, LedgerUnderTest, openAccount, packed, transfer, uuid } from './ledger-under-test';

@@ -9,7 +9,7 @@ import { withInput } from '../../books/import-files/import-input';
 import { ExactDecimal, ZERO } from '../../books/import-files/statement/exact';
 import { type BalanceOptions, type BalanceView, type LedgerClient, LedgerError } from '../../client';
 import { profileFromOptions } from './import/given-profile';
-import { scalesOfLedgers } from './import/ledger-scales';
+import { scalesOfLedgers } from './import/lookups';
 import { chosenLedger } from './ledger-choice';
 import { type Session } from './session';
 import { CommandRefusedError, throwIfInterrupted, UsageError } from './terminal';

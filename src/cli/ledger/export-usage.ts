@@ -3,7 +3,7 @@ import { type LedgerClient, type ListedTransfer, type SpendingLimitView } from '
 import { type SpendingUsage } from '../../books/import-files/sources/export-spending';
 import { ExactDecimal } from '../../books/import-files/statement/exact';
 import { DAY_MICROS } from '../../text/calendar';
-import { lookUpAccounts } from './import/account-lookup';
+import { lookUpAccounts } from './import/lookups';
 import { timeText } from './output';
 
 /** No older debit counts in a current month, in any zone. */

@@ -1,6 +1,6 @@
 /** Names the transactions of an export that a copy may treat differently from the source. */
 import { type LedgerClient, type ListedTransfer } from '../../client';
-import { lookUp } from './import/known-ids';
+import { lookUp } from './import/lookups';
 import { printable } from '../../text/printable';
 import { type Session } from './session';
 

@@ -1,5 +1,5 @@
 /** What the readers make of the cells of one column, for generated values and in any order. */
-import { rowsOfOtherParties } from '../../../src/cli/ledger/import/statement/other-parties';
+import { rowsOfOtherParties } from '../../../src/cli/ledger/import/statement/account-books';
 import { type StatementRow } from '../../../src/cli/ledger/import/statement/statement-rows';
 import { type TransferView } from '../../../src/client';
 import { RowError } from '../../../src/books/import-files/row-values';

@@ -1,20 +1,20 @@
 import { type FilePasses } from '../../../books/import-files/file-passes';
 import { scanFile } from '../../../books/import-files/first-pass';
+import { type ImportRow, type NamedTransfer } from '../../../books/import-files/import-row';
 import { columnName } from '../../../books/import-files/profiles/column-mapping';
+import { type LedgerClient } from '../../../client';
+import { UsageError } from '../terminal';
 import { checkAccounts, requireLedger } from './account-check';
 import { type CheckContext, type CheckedFile } from './checked-file';
 import { checkedExport } from './export-import';
-import { type ImportOptions } from './import-options';
-import { LateBookings } from './journal/late-entries';
-import { haveThreeDecimals } from './ledger-scales';
 import { requireNoConflicts } from './id-conflicts';
-import { withClosingBalances } from './statement/closing-balances';
+import { type ImportOptions, withClosingBalances } from './import-options';
+import { type RowUnit } from './input-chunks';
+import { LateBookings } from './journal/late-entries';
+import { haveThreeDecimals, knownIds, lookUp, withTransfers } from './lookups';
+import { changingRows, type RowResult, type RowSink, withRows } from './row-sender';
 import { heldBalances } from './statement/opening-balance';
 import { CheckedStatement } from './statement/statement-import';
-import { VerbatimRows } from './verbatim-rows';
-import { UsageError } from '../terminal';
-import { changingRows } from './row-sender';
-import { type ImportRow } from '../../../books/import-files/import-row';
 
 /** The options that were applied when the entries of a journal were paired. */
 const JOURNAL_OPTIONS = ['credits', 'direction', 'status', 'unused', 'minor-units', 'copies', 'clearing-account'];
@@ -77,4 +77,52 @@ function forced(row: ImportRow): ImportRow {
   const { transfer } = row;
   if (!transfer || transfer.kind === 'post' || transfer.kind === 'void' || transfer.balancing) return row;
   return { ...row, transfer: { force: true, ...transfer } };
+}
+
+/**
+ * The import removes whitespace and a spreadsheet's leading quote from ids, but earlier releases sent ids exactly as
+ * written. If the ledger already knows an id as it was written, this sink sends the id unchanged, so that the row is
+ * not paid again.
+ */
+class VerbatimRows implements RowSink {
+  constructor(
+    private readonly client: LedgerClient<'return'>,
+    private readonly nextSink: RowSink,
+  ) {}
+
+  async submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
+    const rows = units.flatMap((unit) => unit.rows.filter(({ verbatim, transfer }) => verbatim && transfer));
+    if (rows.length === 0) return this.nextSink.submit(units, isWholeInput);
+    const probes = rows.flatMap(({ transfer, verbatim }) =>
+      transfer && verbatim?.id !== undefined ? [{ ...transfer, id: verbatim.id }] : [],
+    );
+    const existingIds = await knownIds(this.client, probes);
+    const references = [...new Set(rows.flatMap(({ verbatim }) => verbatim?.pendingId ?? verbatim?.reverses ?? []))];
+    for (const [i, view] of (await lookUp(this.client, references)).entries())
+      if (view) existingIds.add(references[i] ?? '');
+    const unitsWithKnownIds = withRows(units, (row) => withKnownIds(row, existingIds));
+    return this.nextSink.submit(await this.withKnownTransactionIds(unitsWithKnownIds), isWholeInput);
+  }
+
+  /** Looks up the first transfer of each transaction to find out which spelling of the transaction id was used. */
+  private async withKnownTransactionIds(units: readonly RowUnit[]): Promise<RowUnit[]> {
+    const candidates = units.filter(
+      ({ rows: [first] }) => first?.transfer && first.verbatim?.transaction !== undefined,
+    );
+    const firsts = await withTransfers(this.client, candidates, ({ rows }) => rows[0]?.transfer?.id);
+    const verbatim = new Set(
+      firsts.flatMap(([unit, view]) => (view?.transaction === unit.rows[0]?.verbatim?.transaction ? unit : [])),
+    );
+    return units.map((unit) =>
+      verbatim.has(unit) ? { ...unit, transaction: unit.rows[0]?.verbatim?.transaction ?? '' } : unit,
+    );
+  }
+}
+
+function withKnownIds(row: ImportRow, existingIds: ReadonlySet<string>): ImportRow {
+  if (!row.transfer || !row.verbatim) return row;
+  const knownVerbatimIds = Object.entries(row.verbatim).filter(
+    ([field, id]) => field !== 'transaction' && existingIds.has(id),
+  );
+  return { ...row, transfer: { ...row.transfer, ...(Object.fromEntries(knownVerbatimIds) as Partial<NamedTransfer>) } };
 }

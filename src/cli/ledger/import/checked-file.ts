@@ -1,11 +1,13 @@
-import { type LedgerClient } from '../../../client';
 import { type FilePasses } from '../../../books/import-files/file-passes';
+import { type ColumnUse } from '../../../books/import-files/profiles/column-mapping';
 import { type ImportProfile } from '../../../books/import-files/profiles/import-profile';
+import { type RowCounts } from '../../../books/import-files/row-fates';
+import { type LedgerClient } from '../../../client';
 import { type Session } from '../session';
 import { type ImportOptions } from './import-options';
 import { type Decisions } from './import-state';
+import { type PlanEntry } from './journal/plan-text';
 import { type RowSink } from './row-sender';
-import { type ImportReport } from './statement/statement-report';
 
 export interface CheckContext {
   readonly session: Session;
@@ -24,6 +26,26 @@ export interface TurnScope {
   /** Undefined if there are too many to list, so that the turn has to cover all accounts. */
   readonly accounts: readonly string[] | undefined;
   readonly isJournal: boolean;
+}
+
+interface AccountReport {
+  readonly account: string;
+  readonly moneyIn: string;
+  readonly moneyOut: string;
+  /** The opening and closing balances according to the file. */
+  readonly opening: string | null;
+  readonly closing: string | null;
+  /** The balance in the ledger after the import, with the sign of the statement. */
+  readonly balance: string | null;
+  readonly checks: readonly string[];
+}
+
+export interface ImportReport {
+  readonly statements?: readonly AccountReport[];
+  readonly columns?: readonly ColumnUse[];
+  readonly fileRows?: RowCounts;
+  readonly plan?: readonly PlanEntry[];
+  readonly notes: readonly string[];
 }
 
 /** A file that has passed the first scan and whose rows are ready to be read. */

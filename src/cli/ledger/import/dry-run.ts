@@ -15,8 +15,8 @@ import { type Calendar } from '../../../text/calendar';
 import { balanceJson } from '../balance-output';
 import { printBalances } from '../dry-run';
 import { type Output } from '../output';
-import { chunksOf, type RowUnit, withReadAhead } from './input-chunks';
-import { isDryRunUnavailable } from './known-ids';
+import { chunksOfFile, type RowUnit } from './input-chunks';
+import { isDryRunUnavailable } from './lookups';
 import { countItems, malformedResults, partsOf, resultsByRow, type RowResult, type RowSink } from './row-sender';
 
 /** Results that use up an id, although the transfer succeeded in the source. */
@@ -31,7 +31,7 @@ const MAX_TABLE_ROWS = 100;
  * The counterpart of RowSender, with the same results. Input that fits in one request runs against a node's live state.
  * Larger input is sent in parts and runs against a copy of the state, so that each part sees the effects of the earlier ones.
  */
-export class DryRun implements RowSink {
+class DryRun implements RowSink {
   private stream: DryRunStream | undefined;
   private wholeInputOutcome: DryRunOutcome | undefined;
   private isDivided = false;
@@ -129,9 +129,8 @@ export async function checkWithDryRun(
 ): Promise<string | undefined> {
   using dryRun = new DryRun(client, true);
   const sink = wrap(dryRun);
-  const { stream } = passes.file.open();
   try {
-    for await (const { units, isWholeInput } of withReadAhead(chunksOf(stream, passes.reader))) {
+    for await (const { units, isWholeInput } of chunksOfFile(passes)) {
       if (signal.aborted) throw interruptedError();
       for (const result of await sink.submit(units, isWholeInput)) check(result);
     }
@@ -139,8 +138,6 @@ export async function checkWithDryRun(
   } catch (error) {
     if (!isDryRunUnavailable(error)) throw error;
     return `the rows could not be checked with a dry run first: ${error.message}`;
-  } finally {
-    stream.destroy();
   }
 }
 

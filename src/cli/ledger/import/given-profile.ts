@@ -1,9 +1,12 @@
+import { isUtf8 } from 'node:buffer';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { stringify } from 'yaml';
 import { type ProfileAndFlags, withDefaultZone } from '../../../books/import-files/import-input';
-import { type ImportOptions } from './import-options';
-import { type ImportProfile, PROFILE_SCHEMA } from '../../../books/import-files/profiles/import-profile';
-import { loadProfile } from './profile-files';
-import { type Terminal } from '../terminal';
+import { BUILT_IN_PROFILES } from '../../../books/import-files/profiles/built-in-profiles';
+import { type ImportProfile, parseProfile, PROFILE_SCHEMA } from '../../../books/import-files/profiles/import-profile';
+import { type Terminal, UsageError } from '../terminal';
 import { zoneOfEnvironment } from '../zoned-times';
+import { type ImportOptions } from './import-options';
 
 /**
  * Returns the settings given as flags, and the profile named by `--profile`. Every profile key has a flag of the same
@@ -23,4 +26,26 @@ export function profileFromOptions(options: Pick<ImportOptions, 'profile' | 'she
 
 export function withEnvironmentZone(given: ProfileAndFlags, terminal: Terminal): ProfileAndFlags {
   return withDefaultZone(given, () => zoneOfEnvironment(terminal));
+}
+
+/**
+ * Loads an import profile.
+ * @param name the name of a built-in profile, or the path of a profile file
+ */
+function loadProfile(name: string): ImportProfile {
+  const builtInProfile = BUILT_IN_PROFILES.get(name);
+  if (builtInProfile) return builtInProfile;
+  if (!existsSync(name)) {
+    const builtInNames = [...BUILT_IN_PROFILES.keys()].join(', ');
+    throw new UsageError(`--profile: there is no file ${name}, and the built-in profiles are ${builtInNames}`);
+  }
+  const bytes = readFileSync(name);
+  if (!isUtf8(bytes)) throw new UsageError(`--profile: ${name} is not UTF-8; save it as UTF-8`);
+  return parseProfile(bytes.toString(), `--profile: ${name}`);
+}
+
+export function saveProfile(file: string, profile: ImportProfile): void {
+  if (existsSync(file)) throw new UsageError(`--save-profile: ${file} already exists`);
+  const { description, ...rest } = profile;
+  writeFileSync(file, stringify({ ...(description === undefined ? {} : { description }), ...rest }));
 }

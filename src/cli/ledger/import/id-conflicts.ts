@@ -5,15 +5,14 @@
 import { type FilePasses } from '../../../books/import-files/file-passes';
 import { lineId } from '../../../books/import-files/ids/derived-ids';
 import { type NamedTransfer } from '../../../books/import-files/import-row';
+import { ValidationErrors } from '../../../books/import-files/needs';
 import { parseExact } from '../../../books/import-files/statement/exact';
 import { isDerivedId } from '../../../books/import-files/statement/money-in';
-import { ValidationErrors } from '../../../books/import-files/needs';
 import { type LedgerClient, whyUnsendable } from '../../../client';
 import { CommandRefusedError, UsageError } from '../terminal';
 import { checkWithDryRun, LIMIT_RESULT } from './dry-run';
-import { isDryRunUnavailable, knownIds, lookUp, MAX_TRIED_ITEMS } from './known-ids';
-import { type ImportOptions } from './import-options';
-import { answerAt } from './overlap-answers';
+import { answerAt, type ImportOptions } from './import-options';
+import { isDryRunUnavailable, knownIds, lookUp, MAX_TRIED_ITEMS } from './lookups';
 import { type RowResult, type RowSink } from './row-sender';
 
 /** The earlier file may have been longer. */
@@ -59,7 +58,7 @@ export class ReusedNamespace {
   }
 }
 
-export interface CheckedTransfers {
+interface CheckedTransfers {
   readonly passes: FilePasses;
   readonly lastLine: number;
   readonly options: Pick<ImportOptions, 'overlap' | 'rowByRow' | 'resume'>;

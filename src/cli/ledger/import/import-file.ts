@@ -1,19 +1,11 @@
 /** Runs `ledger import` on one file: validates the file, then sends its rows. */
+import { createHash } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { type Command } from 'commander';
-import { type LedgerClient, LedgerError } from '../../../client';
-import { Session } from '../session';
-import { CommandRefusedError, UsageError } from '../terminal';
-import { BUILT_IN_PROFILES, providerNeed } from '../../../books/import-files/profiles/built-in-profiles';
-import { type CheckedFile } from './checked-file';
 import { withoutDescription, withoutDescriptionUses } from '../../../books/import-files/descriptions';
-import { describeNeed, missingOption, MissingOptions, quoted } from '../../../books/import-files/needs';
 import { FilePasses } from '../../../books/import-files/file-passes';
-import { checkFile, rejectBookLate } from './check-file';
-import { profileFromOptions, withEnvironmentZone } from './given-profile';
-import { ShownDryRun } from './dry-run';
 import {
   detectFileFormat,
   type InputText,
@@ -21,24 +13,33 @@ import {
   takesDefaultZone,
   withInput,
 } from '../../../books/import-files/import-input';
-import { type ImportOptions } from './import-options';
+import { type ImportRow } from '../../../books/import-files/import-row';
+import { describeNeed, missingOption, MissingOptions, quoted } from '../../../books/import-files/needs';
+import { BUILT_IN_PROFILES, providerNeed } from '../../../books/import-files/profiles/built-in-profiles';
+import { type ColumnUse } from '../../../books/import-files/profiles/column-mapping';
 import { type ImportProfile, withFlags } from '../../../books/import-files/profiles/import-profile';
-import { ImportProgressLine } from './import-progress';
-import { ImportRun, type ImportTally } from './import-run';
+import { describeRows, type RowCounts } from '../../../books/import-files/row-fates';
+import { type ReaderOptions } from '../../../books/import-files/row-reader';
+import { isUsedIdList } from '../../../books/import-files/sources/used-ids';
+import { type WrittenSheet } from '../../../books/import-files/sources/workbook/sheet-as-csv';
+import { type LedgerClient, LedgerError } from '../../../client';
+import { NEW_WRITE, subjectOfAccount, subjectOfTransfer, type ZoneSubject } from '../../../client/ledger-zones';
+import { type Output } from '../output';
+import { Session } from '../session';
+import { CommandRefusedError, UsageError } from '../terminal';
+import { withUnchartedAccounts } from './account-check';
+import { checkFile, rejectBookLate } from './check-file';
+import { type CheckedFile, type ImportReport } from './checked-file';
+import { ShownDryRun } from './dry-run';
+import { profileFromOptions, saveProfile, withEnvironmentZone } from './given-profile';
+import { type ImportOptions } from './import-options';
+import { ImportProgressLine, ImportRun, type ImportTally, RefusedRows } from './import-run';
 import { type ImportProgress, ImportState } from './import-state';
 import { inTurn, TurnLost } from './import-turn';
 import { checkJournal } from './journal/journal-import';
 import { rejectGaps, withAllNeeds } from './needed-options';
-import { saveProfile } from './profile-files';
-import { RefusedRows } from './refused-rows';
-import { type ReaderOptions } from '../../../books/import-files/row-reader';
 import { changingRows, RowSender } from './row-sender';
-import { type WrittenSheet } from '../../../books/import-files/sources/workbook/sheet-as-csv';
-import { isUsedIdList } from '../../../books/import-files/sources/used-ids';
-import { withUnchartedAccounts } from './uncharted-accounts';
 import { importUsedIds } from './used-id-import';
-import { printReport } from './statement/statement-report';
-import { inLedgerZone } from './file-zone';
 
 const BULK_OPTIONS = { isBulk: true };
 
@@ -73,7 +74,8 @@ function listProfiles({ output }: Session): void {
 }
 
 async function importFile(session: Session, program: Command, file: string, options: ImportOptions): Promise<void> {
-  if (options.dryRun) rejectResumeOptions(options);
+  if (options.dryRun && (options.resume || options.state !== undefined))
+    throw new UsageError('import --dry-run: a dry run changes nothing, so --resume and --state cannot be used with it');
   if (options.dryRun && options.controls)
     throw new UsageError('import --dry-run: a dry run cannot change accounts, so --controls cannot be used with it');
   const { terminal } = session;
@@ -233,7 +235,6 @@ async function send(session: Session, file: string, options: ImportOptions, prep
   const isJson = options.json || session.output.json;
   const state = stateOf(file, options);
   const savedProgress = options.resume ? stateToResume(state, reading) : requireNoSavedState(state);
-  const { terminal } = session;
   const checkAndSend = async (client: LedgerClient<'return'>): Promise<void> => {
     const { clusterId } = client;
     if (savedProgress && savedProgress.clusterId !== clusterId)
@@ -242,8 +243,7 @@ async function send(session: Session, file: string, options: ImportOptions, prep
     else refused?.begin();
     await session.waiting('checking the accounts', () => checked.prepare(client, savedProgress?.decisions));
     const { stream, bytes } = checked.passes.file.open();
-    const lines = isJson ? terminal.stdout : terminal.stderr;
-    const progressLine = new ImportProgressLine(terminal.stderr, lines, { isJson, isQuiet: session.isQuiet }, bytes);
+    const progressLine = new ImportProgressLine(session, isJson, bytes);
     using dryRun = options.dryRun ? new ShownDryRun(client) : undefined;
     const run = new ImportRun({
       sink: checked.wrapSink(client, withUnchartedAccounts(client, dryRun ?? new RowSender(client, options.controls))),
@@ -253,7 +253,7 @@ async function send(session: Session, file: string, options: ImportOptions, prep
       refused,
       state,
       from: savedProgress,
-      signal: terminal.signal,
+      signal: session.terminal.signal,
       progress: { clusterId, reading, decisions: checked.decisions },
       onProgress: (done, tally) => progressLine.show(done, tally),
     });
@@ -285,7 +285,6 @@ async function send(session: Session, file: string, options: ImportOptions, prep
       throw error instanceof LedgerError && state?.exists === true ? withResumeAdvice(error, run.tally) : error;
     } finally {
       progressLine.end();
-      refused?.close();
     }
   };
   const { turn } = checked;
@@ -315,15 +314,34 @@ function printTally({ output }: Session, { results, repeats, rows, skipped }: Im
   if (skipped > 0) output.note(`${skipped} more rows were skipped or move no money`);
 }
 
+function printReport(output: Output, report: ImportReport, isDryRun: boolean): void {
+  const { statements = [], columns = [], fileRows, notes } = report;
+  const rows = statements.map(({ account, moneyIn, moneyOut, closing, balance, checks }) => {
+    return [account, moneyIn, moneyOut, closing ?? undefined, balance ?? undefined, checks.join(', ') || 'nothing'];
+  });
+  if (rows.length > 0) {
+    output.line('');
+    output.list({}, ['statement of', 'money in', 'money out', 'closes at', 'balance now', 'checked by'], rows);
+  }
+  const uses = columns.map(({ column, usedAs, reason }) => {
+    const unused = reason === undefined ? 'not used' : `not used: ${reason}`;
+    return `${column} (${usedAs.join(', ') || unused})`;
+  });
+  if (uses.length > 0) output.printError(`columns: ${uses.join(', ')}`);
+  if (fileRows && needsExplanation(fileRows, columns)) output.printError(describeRows(fileRows, isDryRun));
+  for (const note of notes) output.printError(note);
+}
+
+/** A file in the ledger's own format that has nothing but a header and its rows is fully described by the tally. */
+function needsExplanation(counts: RowCounts, columns: readonly ColumnUse[]): boolean {
+  const { all, booked = 0, alreadyThere = 0, refused = 0, notSent = 0, header = 0, empty = 0 } = counts;
+  return columns.length > 0 || all > booked + alreadyThere + refused + notSent + header + empty;
+}
+
 function checkJournalOptions({ trialBalance, accept }: ImportOptions, isJournal: boolean): void {
   if (accept !== undefined && !isJournal) throw new UsageError('import --accept: the file must have journal entries');
   if (trialBalance !== undefined && !isJournal)
     throw new UsageError('import --trial-balance: the file must have journal entries');
-}
-
-function rejectResumeOptions({ resume, state }: ImportOptions): void {
-  if (!resume && state === undefined) return;
-  throw new UsageError('import --dry-run: a dry run changes nothing, so --resume and --state cannot be used with it');
 }
 
 /** Returns the state file of the import. An import from stdin saves its progress only if `--state` is given. */
@@ -347,4 +365,74 @@ function stateToResume(state: ImportState | undefined, reading: string): ImportP
   const savedProgress = state.read();
   if (savedProgress.reading === reading) return savedProgress;
   throw new UsageError(`import --resume: use the same parsing options as before (${savedProgress.reading})`);
+}
+
+/** The rows at each end of a file that show whether it was imported before the zone was set. */
+const SAMPLED_ROWS = 500;
+const MAX_REMEMBERED_SUBJECTS = 100_000;
+
+/**
+ * Reads the file again in the zone of its ledgers, unless that is UTC. Only the rows show which ledgers these are.
+ * @param inUtc the file as it was read without a zone
+ */
+async function inLedgerZone(
+  session: Session,
+  inUtc: CheckedFile,
+  checkIn: (zone: string) => Promise<CheckedFile>,
+): Promise<CheckedFile> {
+  const zones = await session.connected((client) => zonesOfFile(client, inUtc.passes, session.timeoutMs));
+  const zone = zones.find((name) => name !== 'UTC');
+  if (zone === undefined) return inUtc;
+  const zoned = await checkIn(zone);
+  if (zones.length === 1) return zoned;
+  if ((await digestOfTimes(zoned.passes)) === (await digestOfTimes(inUtc.passes))) return inUtc;
+  const problem = `the file has dates without a zone, and its ledgers have the zones ${zones.join(' and ')}`;
+  throw missingOption(problem, {
+    '--time-zone ZONE': 'with the zone of the dates, or import one file for each ledger',
+  });
+}
+
+async function zonesOfFile(
+  { zones }: LedgerClient<'return'>,
+  passes: FilePasses,
+  timeoutMs: number,
+): Promise<string[]> {
+  const ask = async (subjects: readonly ZoneSubject[]): Promise<string[]> =>
+    // The accounts of a row without an answer are opened by another row, or else the row is refused.
+    [...new Set(await zones.ask(subjects, { timeoutMs }))].filter((zone) => zone !== '');
+  if ((await ask([{}]))[0] === 'UTC') return [];
+  const [current, asked] = [new Set<string>(), new Set<string>()];
+  let sample: ZoneSubject[] = [];
+  for await (const rows of passes.rows()) {
+    const subjects = rows.flatMap(subjectsOf);
+    sample = [...sample, ...subjects];
+    sample.splice(SAMPLED_ROWS, sample.length - 2 * SAMPLED_ROWS);
+    if (asked.size > MAX_REMEMBERED_SUBJECTS) asked.clear();
+    const fresh = subjects.filter((subject) => !asked.has(keyOf(subject)) && asked.add(keyOf(subject)));
+    for (const zone of await ask(fresh.map((subject) => ({ ...subject, id: NEW_WRITE, opens: '' })))) current.add(zone);
+  }
+  // A file whose rows were all booked in an earlier zone is a retry, and must give the same times again.
+  const ofFirstAttempt = await ask(sample);
+  return ofFirstAttempt.length === 1 && !current.has(ofFirstAttempt[0]!) && current.size === 1
+    ? ofFirstAttempt
+    : [...current];
+}
+
+function subjectsOf({ transfer, account }: ImportRow): ZoneSubject[] {
+  if (transfer) return [subjectOfTransfer(transfer)];
+  return account ? [subjectOfAccount(account)] : [];
+}
+
+function keyOf({ ledgers = [], accounts = [], refers_to: refersTo = '' }: ZoneSubject): string {
+  return ledgers[0] ? `ledger ${ledgers[0]}` : accounts[0] ? `account ${accounts[0]}` : `transfer ${refersTo}`;
+}
+
+async function digestOfTimes(passes: FilePasses): Promise<string> {
+  const digest = createHash('sha256');
+  for await (const rows of passes.rows())
+    for (const { transfer, account } of rows)
+      digest.update(
+        JSON.stringify([transfer?.effectiveTime, transfer?.importedTime, account?.importedTime, account?.grant]),
+      );
+  return digest.digest('hex');
 }

@@ -1,17 +1,17 @@
 /** The options of `ledger import`. */
 import { Command } from 'commander';
+import { type Decimal } from 'decimal.js';
+import { DATE_ORDERS } from '../../../books/import-files/formats/date-format';
+import { BUILT_IN_PROFILES } from '../../../books/import-files/profiles/built-in-profiles';
+import { COPIES_CHOICES, MINOR_UNITS_PATTERN, ROW_ORDERS } from '../../../books/import-files/profiles/import-profile';
+import { formatDecimal, parseExact } from '../../../books/import-files/statement/exact';
+import { type Side, SIDES } from '../../../books/import-files/statement/money-in';
+import { type AccountFigures } from '../../../books/import-files/statement/statement-audit';
+import { DIRECTIONS, SIGNS, STATUS_CHOICES } from '../../../books/import-files/statement/words';
 import { normaliseName } from '../../../ledger/commands/identifiers';
 import { oneOf } from '../session';
 import { UsageError } from '../terminal';
 import { TIME_ZONE_OPTION } from '../zoned-times';
-import { BUILT_IN_PROFILES } from '../../../books/import-files/profiles/built-in-profiles';
-import { DATE_ORDERS } from '../../../books/import-files/formats/date-format';
-import { collectLastPairs, collectWordMeanings, collectPairs } from './repeated-pairs';
-import { DIRECTIONS, SIGNS, STATUS_CHOICES } from '../../../books/import-files/statement/words';
-import { type Side, SIDES } from '../../../books/import-files/statement/money-in';
-import { type ClosingBalances, collectClosingBalance } from './statement/closing-balances';
-import { collectOverlap, type OverlapAnswers } from './overlap-answers';
-import { COPIES_CHOICES, MINOR_UNITS_PATTERN, ROW_ORDERS } from '../../../books/import-files/profiles/import-profile';
 
 export interface ImportOptions {
   readonly format?: string;
@@ -238,4 +238,115 @@ function addStatementFlags(command: Command): Command {
       (column: string, earlier: readonly string[] = []) => [...earlier, column],
     )
     .option('--ignore-balances', 'import the file even if its balances or totals do not add up');
+}
+
+type ValuesByName<T> = Readonly<Record<string, T>>;
+/** Parsers for repeatable flags of the form `NAME=TEXT`. */
+type PairParser<T> = (pair: string, earlierPairs?: ValuesByName<T>) => ValuesByName<T>;
+
+function split(option: string, example: string, pair: string): readonly [name: string, text: string] {
+  const at = pair.indexOf('=');
+  if (at < 1) throw new UsageError(`${option}: "${pair}" is not ${example}`);
+  return [pair.slice(0, at), pair.slice(at + 1)];
+}
+
+/** Returns a parser that collects all values of a repeated name. */
+function collectPairs(option: string, example: string): PairParser<string | string[]> {
+  return (pair, earlierPairs = {}) => {
+    const [name, text] = split(option, example, pair);
+    const earlierValue = Object.hasOwn(earlierPairs, name) ? earlierPairs[name] : undefined;
+    return { ...earlierPairs, [name]: earlierValue === undefined ? text : [earlierValue, text].flat() };
+  };
+}
+
+/**
+ * Returns a parser that keeps only the last value of a repeated name, so that a later flag can override a script's
+ * default.
+ */
+function collectLastPairs(option: string, example: string): PairParser<string> {
+  return (pair, earlierPairs = {}) => {
+    const [name, text] = split(option, example, pair);
+    return { ...earlierPairs, [name]: text };
+  };
+}
+
+/** Returns a parser for `WORD=MEANING`, where the meaning is one of `choices` and the word may be empty. */
+function collectWordMeanings(option: string, choices: readonly string[]): PairParser<string> {
+  return (pair, earlierPairs = {}) => {
+    const at = pair.lastIndexOf('=');
+    const meaning = pair.slice(at + 1);
+    if (at >= 0 && choices.includes(meaning)) return { ...earlierPairs, [pair.slice(0, at)]: meaning };
+    throw new UsageError(
+      `${option}: "${pair}" is not ${choices.map((meaningName) => `WORD=${meaningName}`).join(' or ')}`,
+    );
+  };
+}
+
+type OverlapChoice = 'skip' | 'take';
+
+/** The values of `--overlap`, which say what to do with the rows that the import has named as doubtful. */
+export interface OverlapAnswers {
+  /** The answer for the rows that have none of their own. */
+  readonly rest?: OverlapChoice;
+  readonly lines?: ReadonlyMap<number, OverlapChoice>;
+}
+
+function collectOverlap(value: string, earlier: OverlapAnswers = {}): OverlapAnswers {
+  const [, word, list] = /^(skip|take)(?:=(\d+(?:,\d+)*))?$/.exec(value) ?? [];
+  if (word === undefined)
+    throw new UsageError(`--overlap: "${value}" must be skip or take, or name lines as in skip=4,9`);
+  const choice = word as OverlapChoice;
+  if (list === undefined) return { ...earlier, rest: choice };
+  const lines = new Map(earlier.lines);
+  for (const line of list.split(',').map(Number)) {
+    if ((lines.get(line) ?? choice) !== choice) throw new UsageError(`--overlap: line ${line} has two answers`);
+    lines.set(line, choice);
+  }
+  return { ...earlier, lines };
+}
+
+export function answerAt(answers: OverlapAnswers | undefined, line: number): OverlapChoice | undefined {
+  return answers?.lines?.get(line) ?? answers?.rest;
+}
+
+/** The name is empty for the only account of a statement. An empty name with `none` applies to all accounts. */
+type ClosingBalances = ReadonlyMap<string, Decimal | 'none'>;
+
+function collectClosingBalance(value: string, earlier: ClosingBalances = new Map()): ClosingBalances {
+  if (value === 'none') return new Map(earlier).set('', value);
+  const at = value.lastIndexOf('=');
+  const [account, amount] = [value.slice(0, Math.max(at, 0)).normalize('NFC'), parseExact(value.slice(at + 1))];
+  if (amount) return new Map(earlier).set(account, amount);
+  const example = 'such as 1250.00, or -80.50 for a debt, without thousands separators';
+  throw new UsageError(`--closing-balance: ${JSON.stringify(value)} must be an amount ${example}`);
+}
+
+/**
+ * Implements `--closing-balance`, which supplies the balance that a statement does not state.
+ * Throws a UsageError if a balance belongs to none of the accounts, or contradicts the file.
+ */
+export function withClosingBalances(
+  figures: readonly AccountFigures[],
+  {
+    closingBalance: given = new Map(),
+    openingBalance = 'none',
+  }: { readonly closingBalance?: ClosingBalances | undefined; readonly openingBalance?: string | undefined },
+): AccountFigures[] {
+  const result: AccountFigures[] = figures.map((each) => ({ ...each, isAppendOnly: given.get('') === 'none' }));
+  for (const [name, closing] of given) {
+    if (closing === 'none') continue;
+    const at =
+      name === '' && figures.length === 1 ? 0 : figures.findIndex(({ account }) => account.normalize('NFC') === name);
+    const stated = result[at];
+    if (!stated)
+      throw new UsageError(
+        `--closing-balance: name an account of the statement, as in ${figures[0]?.account ?? 'bank'}=1250.00`,
+      );
+    if (stated.closing?.equals(closing) === false)
+      throw new UsageError(`--closing-balance: ${stated.account} already closes at ${formatDecimal(stated.closing)}`);
+    // An implied opening balance fits any closing balance, so it is used only if the user asks to book it.
+    const implied = openingBalance === 'none' ? undefined : closing.minus(stated.moneyIn).plus(stated.moneyOut);
+    result[at] = { ...stated, opening: stated.opening ?? implied, closing, isClosingGiven: true };
+  }
+  return result;
 }

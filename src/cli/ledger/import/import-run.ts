@@ -1,12 +1,22 @@
+import { addAbortListener } from 'node:events';
+import { createReadStream, existsSync, statSync, truncateSync, writeFileSync } from 'node:fs';
 import { type Readable } from 'node:stream';
-import { LedgerError } from '../../../client';
-import { UsageError } from '../terminal';
-import { type Chunk, chunksOf, type InputPosition, withReadAhead } from './input-chunks';
-import { type ImportProgress, type ImportState } from './import-state';
-import { type RefusedRows } from './refused-rows';
+import { crc32 } from 'node:zlib';
+import { csvFields } from '../../../books/import-files/formats/csv-fields';
+import { describeInferredFormats } from '../../../books/import-files/formats/table-layout';
+import { type TableOptions } from '../../../books/import-files/formats/table-options';
 import { type ImportFile } from '../../../books/import-files/import-input';
+import { columnName, REFUSED_ROW_COLUMNS, withOccurrence } from '../../../books/import-files/profiles/column-mapping';
 import { fateOfResult, type RowCounts } from '../../../books/import-files/row-fates';
-import { RowReader, type ReaderOptions } from '../../../books/import-files/row-reader';
+import { type ImportFormat, type ReaderOptions, RowReader } from '../../../books/import-files/row-reader';
+import { LedgerError } from '../../../client';
+import { csvCell } from '../../../text/csv-cell';
+import { escapeUnlessNumber, unescapeCellStart, unescapeFormula } from '../../../text/spreadsheet-text';
+import { ProgressBar } from '../../offline/progress-bar';
+import { type Session } from '../session';
+import { UsageError } from '../terminal';
+import { type ImportProgress, type ImportState } from './import-state';
+import { type Chunk, chunksOf, type InputPosition, withReadAhead } from './input-chunks';
 import { type RowResult, type RowSink } from './row-sender';
 
 /** Row counts of an import, by result. */
@@ -20,7 +30,7 @@ export interface ImportTally {
   readonly skipped: number;
 }
 
-export interface ImportRunOptions {
+interface ImportRunOptions {
   readonly sink: RowSink;
   readonly reader: ReaderOptions;
   /** Number of rows in the whole file that produce no transfer. */
@@ -43,13 +53,13 @@ const START_POSITION: InputPosition = { bytes: 0, line: 1, sha256: '' };
 /** One run of an import. For each chunk in turn, it reads the rows, sends them and saves the progress. */
 export class ImportRun {
   private readonly reader: RowReader;
-  private readonly results = new Map<string, number>();
-  private repeats = 0;
+  private readonly results: Map<string, number>;
+  private repeats: number;
   private hasSaved = false;
 
   constructor(private readonly options: ImportRunOptions) {
     this.reader = new RowReader(options.reader);
-    for (const [result, count] of Object.entries(options.from?.results ?? {})) this.results.set(result, count);
+    this.results = new Map(Object.entries(options.from?.results ?? {}));
     this.repeats = options.from?.repeats ?? 0;
   }
 
@@ -59,15 +69,13 @@ export class ImportRun {
    */
   async run(input: Readable): Promise<boolean> {
     const { signal } = this.options;
-    const stop = (): void => void input.destroy();
-    signal.addEventListener('abort', stop, { once: true });
+    using _stop = addAbortListener(signal, () => input.destroy());
     try {
       await this.processAll(input);
     } catch (error) {
       // An interrupt destroys the input stream, so the resulting stream error is expected.
       if (!signal.aborted || error instanceof LedgerError) throw error;
     } finally {
-      signal.removeEventListener('abort', stop);
       input.destroy();
     }
     if (signal.aborted) return false;
@@ -80,7 +88,9 @@ export class ImportRun {
     let isInputVerified = from === undefined || from.place.bytes === 0;
     for await (const chunk of withReadAhead(chunksOf(input, this.options.reader, this.reader))) {
       if (!isInputVerified && from && chunk.place.bytes <= from.place.bytes) {
-        isInputVerified = chunk.place.bytes === from.place.bytes && this.verifySameInput(chunk.place, from);
+        // Chunk boundaries depend only on the content, so the same input gives the same chunks.
+        isInputVerified = chunk.place.bytes === from.place.bytes;
+        if (isInputVerified && chunk.place.sha256 !== from.place.sha256) throw inputChangedError();
         continue;
       }
       if (!isInputVerified) throw inputChangedError();
@@ -124,15 +134,6 @@ export class ImportRun {
     onProgress(chunk.place.bytes, this.tally);
   }
 
-  /**
-   * Checks that the input matches the earlier run. Chunk boundaries depend only on the content, so the same input gives
-   * the same chunks.
-   */
-  private verifySameInput(place: InputPosition, from: ImportProgress): boolean {
-    if (place.sha256 === from.place.sha256) return true;
-    throw inputChangedError();
-  }
-
   private save(place: InputPosition): void {
     const { progress, refused, state } = this.options;
     const { results, repeats } = this.tally;
@@ -145,4 +146,152 @@ function inputChangedError(): UsageError {
   return new UsageError(
     'import: the input is not the one that the earlier import read; run without --resume to start over',
   );
+}
+
+/** Interval between machine-readable progress lines. */
+const LINE_INTERVAL_MS = 1000;
+
+/** Reports the progress of an import: a progress bar on a terminal, otherwise one JSON line per second. */
+export class ImportProgressLine {
+  private readonly bar: ProgressBar | undefined;
+  private lastLineAt = performance.now();
+
+  constructor(
+    private readonly session: Session,
+    private readonly isJson: boolean,
+    private readonly totalBytes: number,
+  ) {
+    const { stderr } = session.terminal;
+    this.bar = 'isTTY' in stderr && stderr.isTTY === true && !isJson ? new ProgressBar(stderr) : undefined;
+  }
+
+  show(bytes: number, { rows, refused }: ImportTally): void {
+    const { session, totalBytes } = this;
+    if (session.isQuiet) return;
+    if (this.bar) return this.bar.show(bytes, totalBytes, `${rows} rows, ${refused} refused`);
+    if (performance.now() - this.lastLineAt < LINE_INTERVAL_MS) return;
+    this.lastLineAt = performance.now();
+    const lines = this.isJson ? session.terminal.stdout : session.terminal.stderr;
+    lines.write(`${JSON.stringify({ progress: { bytes, totalBytes, rows, refused } })}\n`);
+  }
+
+  end(): void {
+    this.bar?.clear();
+  }
+}
+
+/**
+ * The file of refused rows. Each entry has the row's line number in the input, the reason for the refusal, and the row
+ * itself. The file is created when the first row is refused.
+ */
+export class RefusedRows {
+  private length = 0;
+  private crc = 0;
+  /** Whether the input is itself a file of refused rows, whose cells are fully escaped already. */
+  private isInputEscaped = false;
+
+  private readonly separator: string;
+  private readonly hasQuotes: boolean;
+
+  /**
+   * @param table the format of the input, if it is CSV
+   * @param hasByteOrderMark whether to start the file with a byte-order mark. On re-import, the mark overrides
+   * `--encoding`, which describes the original input.
+   */
+  constructor(
+    readonly path: string,
+    private readonly format: ImportFormat,
+    private readonly table: TableOptions | undefined,
+    private readonly hasByteOrderMark: boolean,
+  ) {
+    this.separator = table?.layout.separator ?? ',';
+    this.hasQuotes = table?.hasQuotes !== false;
+  }
+
+  get progress(): Pick<ImportProgress, 'refusedBytes' | 'refusedCrc'> {
+    return { refusedBytes: this.length, refusedCrc: this.crc };
+  }
+
+  /** Starts the file for a new import. Throws a UsageError if the file exists, so that it is not overwritten. */
+  begin(): void {
+    if (!existsSync(this.path)) return;
+    throw new UsageError(
+      `import: ${this.path} is left from an earlier import: move it away, or choose another file with --refused`,
+    );
+  }
+
+  /**
+   * Continues the file when an import is resumed. Rows that were added after the state was saved are cut off, so the file
+   * must be the import's own, and not one that the user has corrected or named by mistake.
+   */
+  async resume({ refusedBytes: bytes, refusedCrc }: ImportProgress): Promise<void> {
+    if (bytes === 0) return this.begin();
+    if (!existsSync(this.path) || statSync(this.path).size < bytes)
+      throw new UsageError(`import: ${this.path} is shorter than it was; the complete file is needed to resume`);
+    for await (const piece of createReadStream(this.path, { end: bytes - 1 }))
+      this.crc = crc32(piece as Buffer, this.crc);
+    if (refusedCrc !== undefined && refusedCrc !== this.crc) {
+      throw new UsageError(
+        `import: ${this.path} is not the file of refused rows as the earlier import left it. ` +
+          'Name that file with --refused, or remove the state file and run the import again without --resume',
+      );
+    }
+    truncateSync(this.path, bytes);
+    this.length = bytes;
+  }
+
+  /**
+   * Appends refused rows to the file.
+   * @param header the header of the input, if it has one
+   */
+  add(refused: readonly RowResult[], header: Buffer | undefined): void {
+    if (refused.length === 0) return;
+    const titles = header?.toString('utf8').replaceAll('"', '').split(this.separator) ?? [];
+    this.isInputEscaped = REFUSED_ROW_COLUMNS.every((name, i) => columnName(titles[i]?.trim() ?? '') === name);
+    const leadingText = this.length === 0 ? this.preamble(header) : '';
+    const bytes = Buffer.from(leadingText + refused.map((refusedRow) => this.lineOf(refusedRow)).join(''), 'utf8');
+    writeFileSync(this.path, bytes, { flag: this.length === 0 ? 'w' : 'a' });
+    this.length += bytes.length;
+    this.crc = crc32(bytes, this.crc);
+  }
+
+  private preamble(header: Buffer | undefined): string {
+    const byteOrderMark = this.hasByteOrderMark ? '\ufeff' : '';
+    if (!header || !this.table) return byteOrderMark;
+    const refusalColumnsHeader = [...REFUSED_ROW_COLUMNS, ''].join(this.separator);
+    return `${byteOrderMark}${describeInferredFormats(this.table)}${refusalColumnsHeader}${this.escapeFormulas(header.toString('utf8'))}\n`;
+  }
+
+  /**
+   * Escapes cells that look like formulas, because users open this file in a spreadsheet to correct it. The import
+   * unescapes these cells again.
+   */
+  private escapeFormulas(row: string): string {
+    const { separator, hasQuotes } = this;
+    // Most rows contain nothing that could start a formula, and are kept byte for byte.
+    if (!/[=+\-@\t\r]/.test(row)) return row;
+    const parsed = hasQuotes ? csvFields(row, separator) : row.split(separator);
+    const isParsed = typeof parsed !== 'string';
+    const cells = isParsed ? parsed : row.split(separator);
+    const unescape = this.isInputEscaped ? unescapeFormula : unescapeCellStart;
+    const escapedCells = cells.map((cell) => escapeUnlessNumber(unescape(cell)));
+    if (escapedCells.every((cell, i) => cell === cells[i])) return row;
+    return escapedCells.map((cell) => (isParsed ? this.cell(cell) : cell)).join(separator);
+  }
+
+  private cell(text: string): string {
+    return this.hasQuotes ? csvCell(text, this.separator) : text.replaceAll(this.separator, ' ');
+  }
+
+  private lineOf({ row, result, message: reason }: RowResult): string {
+    const message = withOccurrence(reason, row.origin?.occurrence);
+    const { line } = row;
+    const { bytes } = row.record;
+    const text = bytes.toString('utf8');
+    if (this.format === 'csv') {
+      const messageCell = this.hasQuotes ? `"${message.replaceAll('"', '""')}"` : this.cell(message);
+      return `${[line, result, messageCell, this.escapeFormulas(text)].join(this.separator)}\n`;
+    }
+    return `${JSON.stringify({ line, result, message, row: text })}\n`;
+  }
 }

@@ -1,10 +1,11 @@
 import { createHash } from 'node:crypto';
 import { type Readable } from 'node:stream';
+import { type FilePasses } from '../../../books/import-files/file-passes';
+import { type ImportRow } from '../../../books/import-files/import-row';
+import { type InputRecord } from '../../../books/import-files/input-records';
+import { type ReaderOptions, recordsOf, RowReader } from '../../../books/import-files/row-reader';
 import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
 import { UsageError } from '../terminal';
-import { type InputRecord } from '../../../books/import-files/input-records';
-import { type ImportRow } from '../../../books/import-files/import-row';
-import { type ReaderOptions, recordsOf, RowReader } from '../../../books/import-files/row-reader';
 
 /**
  * Limits of one chunk. The server accepts 8,190 items per batch. The limit on input text is chosen so that a chunk fits
@@ -37,7 +38,7 @@ export interface InputPosition {
 }
 
 /** Groups rows into chunks without splitting a transaction. Holds at most one chunk and one transaction in memory. */
-export class ChunkBuilder {
+class ChunkBuilder {
   private readonly hash = createHash('sha256');
   private units: RowUnit[] = [];
   private rows = 0;
@@ -135,6 +136,16 @@ export async function* chunksOf(
     }
   }
   yield builder.finish();
+}
+
+/** Makes one pass over a checked file, and closes it however the pass ends. */
+export async function* chunksOfFile({ file, reader }: FilePasses): AsyncGenerator<Chunk> {
+  const { stream } = file.open();
+  try {
+    yield* withReadAhead(chunksOf(stream, reader));
+  } finally {
+    stream.destroy();
+  }
 }
 
 /** Reads the next chunk while the current one is being sent. At most two chunks are in memory. */

@@ -1,22 +1,26 @@
+import { type ImportRow, type NamedTransfer, transfersOf } from '../../../books/import-files/import-row';
 import {
   type AccountChange,
+  type AccountHandle,
   type AccountView,
   type BatchTransfer,
   ClientReason,
   type LedgerClient,
   LedgerError,
+  type PackableTransfer,
   packTransfers,
   type RowsOutcome,
+  type TransferInput,
 } from '../../../client';
+import { MAX_MINOR } from '../../../ledger/commands/amounts';
+import { NAME_MAX_BYTES, normaliseId } from '../../../ledger/commands/identifiers';
 import { resultInfo } from '../../../ledger/commands/result-codes';
+import { TRANSFER_ATTRIBUTES } from '../../../ledger/commands/transfer-attributes';
 import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
 import { UsageError } from '../terminal';
-import { lookUpAccounts } from './account-lookup';
 import { type RowUnit } from './input-chunks';
-import { PackableRows } from './packable-rows';
+import { canonicalId, inParts, lookUpAccounts, NAMES_PER_CALL } from './lookups';
 import { type Call, PartitionOrder } from './partition-order';
-import { type ImportRow, type NamedTransfer, transfersOf } from '../../../books/import-files/import-row';
-import { canonicalId } from './known-ids';
 
 /** The outcome of one row. */
 export interface RowResult {
@@ -194,7 +198,7 @@ export function resultsByRow(rows: readonly ImportRow[], outcomes: readonly Omit
 }
 
 /** Estimates the size of a row in a call from its text. */
-export function rowBytes(row: ImportRow): number {
+function rowBytes(row: ImportRow): number {
   // For a bank statement, the account names come from options and not from the row. The row's text would therefore
   // understate the size of its transfers.
   if (row.origin) return transfersOf(row).reduce((sum, transfer) => sum + transferBytes(transfer), 0);
@@ -257,6 +261,10 @@ function withTimeLeft(row: ImportRow): ImportRow {
   return transfer && expiresAt ? { ...row, transfer: { ...transfer, timeoutMs: timeoutUntil(expiresAt) } } : row;
 }
 
+export function repeatOf(row: ImportRow): RowResult {
+  return { ...okResult(row), replayed: true };
+}
+
 function okResult(row: ImportRow): RowResult {
   return { row, result: 'ok', message: '', replayed: false };
 }
@@ -278,4 +286,83 @@ export function malformedResults(rows: readonly ImportRow[], reason?: string): R
     const result = message === undefined ? 'linked_transfer_failed' : 'malformed_row';
     return { row, result, message: message ?? 'A row of its transaction cannot be read.', replayed: false };
   });
+}
+
+/** Maximum number of cached account handles. */
+const MAX_NAMES = 200_000;
+const PLAIN_AMOUNT_PATTERN = /^(\d{1,38})(?:\.(\d{1,18}))?$/;
+
+/**
+ * Converts transfers to packed rows where possible. Account handles never change, so they can be cached indefinitely.
+ */
+class PackableRows {
+  private readonly handles = new Map<string, AccountHandle>();
+
+  constructor(private readonly client: Pick<LedgerClient<'return'>, 'accountHandles'>) {}
+
+  /**
+   * Returns all transfers as packed rows, or undefined if any transfer cannot be packed. In that case every transfer is
+   * sent as a message, so that the transfers stay in order.
+   */
+  async pack(transfers: readonly (TransferInput & { readonly id: string })[]): Promise<PackableTransfer[] | undefined> {
+    if (!transfers.every(fitsPackedRow)) return undefined;
+    await this.fetchHandles(transfers);
+    const rows = transfers.map((transfer) => this.rowOf(transfer));
+    return rows.every((row) => row !== undefined) ? rows : undefined;
+  }
+
+  private async fetchHandles(transfers: readonly TransferInput[]): Promise<void> {
+    const { client, handles } = this;
+    const names = new Set<string>();
+    for (const { debitAccount = '', creditAccount = '' } of transfers) names.add(debitAccount).add(creditAccount);
+    if (handles.size + names.difference(handles).size > MAX_NAMES) handles.clear();
+    // A recently opened account may not be visible yet. Transfers with such an account are sent as messages.
+    const fetch = (part: string[]) => client.accountHandles(part, { consistency: 'at-least' });
+    for (const one of await inParts([...names.difference(handles)], NAMES_PER_CALL, fetch)) handles.set(one.name, one);
+  }
+
+  private rowOf(transfer: TransferInput & { readonly id: string }): PackableTransfer | undefined {
+    const debit = this.handles.get(transfer.debitAccount ?? '');
+    const credit = this.handles.get(transfer.creditAccount ?? '');
+    if (!debit || !credit || debit.handle === credit.handle) return undefined;
+    const { ledger = debit.ledger, code, userData, kind, balancing } = transfer;
+    if (ledger !== debit.ledger || ledger !== credit.ledger) return undefined;
+    const amountMinor = toMinorUnits(transfer.amount ?? '', debit.scale);
+    if (amountMinor === undefined || normaliseId(transfer.id)?.kind !== 'uuid') return undefined;
+    return {
+      id: transfer.id,
+      debitHandle: debit.handle,
+      creditHandle: credit.handle,
+      amountMinor,
+      ...(code === undefined ? {} : { code }),
+      ...(userData === undefined ? {} : { userData: BigInt(userData) }),
+      ...(kind === 'pending' ? { pending: true } : {}),
+      ...(balancing === true ? { balancing } : {}),
+    };
+  }
+}
+
+/** Returns whether the transfer uses only fields that a packed row can hold. */
+function fitsPackedRow(transfer: TransferInput): boolean {
+  const { kind = 'plain', pendingId, timeoutMs, reverses, metadata, labels, keepRest, force } = transfer;
+  const unsupportedField =
+    pendingId ?? timeoutMs ?? reverses ?? metadata ?? labels ?? keepRest ?? force ?? transfer.wholeTransaction;
+  if (TRANSFER_ATTRIBUTES.some(({ key }) => transfer[key] !== undefined)) return false;
+  // Looking up an oversized account name would fail the whole import. Such a transfer is sent as a message instead, so
+  // that only that transfer's row is refused.
+  const hasShortNames = [transfer.debitAccount, transfer.creditAccount].every(
+    (name = '') => name.length <= NAME_MAX_BYTES,
+  );
+  return unsupportedField === undefined && hasShortNames && (kind === 'plain' || kind === 'pending');
+}
+
+/**
+ * Converts an amount that needs no rounding to minor units. Returns undefined for anything that the ledger must decide
+ * itself: zero, too many digits before or after the decimal point, or text that is not an amount.
+ */
+export function toMinorUnits(amount: string, scale: number): bigint | undefined {
+  const [, whole, fraction = ''] = PLAIN_AMOUNT_PATTERN.exec(amount) ?? [];
+  if (whole === undefined || fraction.length > scale) return undefined;
+  const minor = BigInt(whole + fraction.padEnd(scale, '0'));
+  return minor > 0n && minor <= MAX_MINOR ? minor : undefined;
 }

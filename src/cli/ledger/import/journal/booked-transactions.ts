@@ -1,7 +1,7 @@
 /** Reads what the ledger has on and around the days of a journal, and under its ids. */
 import { type Decimal } from 'decimal.js';
-import { transactionIdsOf } from '../../../../books/import-files/ids/derived-ids';
 import { interruptedError } from '../../../../books/import-files/file-passes';
+import { transactionIdsOf } from '../../../../books/import-files/ids/derived-ids';
 import { ZERO } from '../../../../books/import-files/statement/exact';
 import { isDerivedId } from '../../../../books/import-files/statement/money-in';
 import {
@@ -12,11 +12,16 @@ import {
   type TransferView,
 } from '../../../../client';
 import { DAY_MICROS } from '../../../../text/calendar';
-import { ifReadable, inGroups } from '../account-lookup';
-import { lookUp, reversalsInForce } from '../known-ids';
+import { ifReadable, inGroups, lookUp, reversalsInForce } from '../lookups';
 import { type Booked, type BookedTransaction } from './compare';
-import { type FileTransactions, prefixOf, seriesOf } from './file-transactions';
-import { type Effect, type Fingerprints, NO_EFFECT } from './fingerprints';
+import {
+  type Effect,
+  type FileTransactions,
+  type Fingerprints,
+  NO_EFFECT,
+  prefixOf,
+  seriesOf,
+} from './file-transactions';
 import { sourceTimeOf } from './late-entries';
 
 /** The number of transfers that are read on the days of the file, in addition to twice as many as it has. */
@@ -28,7 +33,7 @@ const MAX_KEPT = 1_000_000;
 const PAGE_SIZE = 1000;
 const POSITION_PATTERN = /\d{4}-\d\d-\d\d\/\d+(?:~\d+)?$/;
 
-export interface BookedScope {
+interface BookedScope {
   readonly file: FileTransactions;
   readonly fingerprints: Fingerprints;
   readonly namespace: string | undefined;

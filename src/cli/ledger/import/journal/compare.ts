@@ -1,8 +1,7 @@
 /** Compares the transactions of a journal, or the rows of a statement, with the ledger. It reads and writes nothing. */
 import { DAY_MICROS, midnightOf } from '../../../../text/calendar';
 import { dateText } from '../../../../text/time-text';
-import { type FileTransactions, prefixOf } from './file-transactions';
-import { type Effect, mirrored } from './fingerprints';
+import { type Effect, type FileTransactions, mirrored, prefixOf } from './file-transactions';
 
 /** With more transactions beyond one of its ends, a file is clearly an export of only some days. */
 const MAX_OUTSIDE = 20;
@@ -93,7 +92,7 @@ export interface Comparison {
   readonly differences: readonly Difference[];
 }
 
-export interface CompareOptions {
+interface CompareOptions {
   readonly hasNamespace: boolean;
   /** Whether the transactions that the ledger has may be those of an interrupted run, and not of an earlier export. */
   readonly isResumed?: boolean;

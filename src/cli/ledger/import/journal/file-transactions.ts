@@ -1,12 +1,12 @@
 /** Reads what the comparison needs of a journal's transactions. It takes about 100 bytes for each. */
+import { hash } from 'node:crypto';
 import { type PairedEntries } from '../../../../books/import-files/entries/entry-transfers';
 import { type FilePasses, interruptedError } from '../../../../books/import-files/file-passes';
 import { hashedId } from '../../../../books/import-files/ids/derived-ids';
 import { SeenTexts } from '../../../../books/import-files/ids/seen-texts';
-import { DAY_MICROS } from '../../../../text/calendar';
-import { chunksOf } from '../input-chunks';
-import { canonicalId } from '../known-ids';
-import { type Effect, Fingerprints, NO_EFFECT } from './fingerprints';
+import { type Calendar, DAY_MICROS } from '../../../../text/calendar';
+import { chunksOfFile } from '../input-chunks';
+import { canonicalId } from '../lookups';
 
 /** A longer id leaves no room for the suffix of an edition. */
 const MAX_STEM_BYTES = 58;
@@ -14,7 +14,7 @@ const COLUMNS = ['line', 'day', 'otherDay', 'sums', 'daily', 'total'] as const;
 const MAX_NAMES = 1000;
 const UUID_PATTERN = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
 
-export interface FileTransaction extends Readonly<Effect> {
+interface FileTransaction extends Readonly<Effect> {
   readonly line: number;
   /** The day of its first entry. */
   readonly day: number;
@@ -116,7 +116,7 @@ export async function readFileTransactions(
   const file = new FileTransactions(!paired?.numberedDays.size);
   const fingerprints = new Fingerprints(passes.calendar);
   const now = Date.now() * 1000;
-  for await (const { units } of chunksOf(passes.file.open().stream, passes.reader)) {
+  for await (const { units } of chunksOfFile(passes)) {
     if (signal.aborted) throw interruptedError();
     for (const { transaction, rows } of units.filter((unit) => unit.transaction !== '')) {
       const effect = { ...NO_EFFECT };
@@ -140,4 +140,67 @@ export async function readFileTransactions(
     for (const { id, line } of empty) file.add(canonicalId(id), { line, day: NaN, otherDay: NaN, ...NO_EFFECT });
   for (const date of paired?.numberedDays.keys() ?? []) file.cover((Date.parse(date) * 1000) / DAY_MICROS);
   return file;
+}
+
+/** The largest prime that a JavaScript number holds exactly. */
+const PRIME = 2n ** 53n - 111n;
+const MAX_SCALE = 18;
+const MAX_CACHED_HASHES = 100_000;
+
+/** The first two numbers are zero for a transaction that moves nothing. */
+export interface Effect {
+  /** Equal for transactions that change each account by the same amount. */
+  sums: number;
+  /** Equal for those that also do so on the same days. */
+  daily: number;
+  /** Equal for those whose transfers add up to the same amount, whatever their accounts. */
+  total: number;
+}
+
+export const NO_EFFECT: Readonly<Effect> = { sums: 0, daily: 0, total: 0 };
+
+interface Movement {
+  readonly debitAccount?: string;
+  readonly creditAccount?: string;
+}
+
+/**
+ * Reduces the effect of a transaction to a number: the sum of each account's hash times its change, modulo a prime.
+ * The number is therefore the same however the entries were paired, and an account that only passes money on drops out.
+ */
+export class Fingerprints {
+  private readonly hashes = new Map<string | number, bigint>();
+
+  constructor(readonly calendar: Calendar) {}
+
+  /** Returns the number of a local day, counted from 1970. */
+  dayOf(time: number): number {
+    return Math.floor(this.calendar.localTime(time) / DAY_MICROS);
+  }
+
+  /** @param time the effective time, or zero if the transfer has none */
+  add(effect: Effect, { debitAccount = '', creditAccount = '' }: Movement, amount: string, time: number): void {
+    const [, whole, fraction = ''] = /^(\d+)(?:\.(\d+))?$/.exec(amount) ?? [];
+    // The ledger refuses such an amount, so it moves nothing.
+    if (whole === undefined) return;
+    const units = BigInt(whole + fraction.padEnd(MAX_SCALE, '0').slice(0, MAX_SCALE));
+    const change = ((this.hashOf(creditAccount) + PRIME - this.hashOf(debitAccount)) * units) % PRIME;
+    effect.sums = Number((BigInt(effect.sums) + change) % PRIME);
+    effect.total = Number((BigInt(effect.total) + units) % PRIME);
+    effect.daily = Number((BigInt(effect.daily) + change * this.hashOf(time ? this.dayOf(time) : NaN)) % PRIME);
+  }
+
+  private hashOf(accountOrDay: string | number): bigint {
+    let value = this.hashes.get(accountOrDay);
+    if (value !== undefined) return value;
+    if (this.hashes.size >= MAX_CACHED_HASHES) this.hashes.clear();
+    const text = typeof accountOrDay === 'string' ? accountOrDay.normalize('NFC') : `\n${accountOrDay}`;
+    this.hashes.set(accountOrDay, (value = hash('sha256', text, 'buffer').readBigUInt64LE() % PRIME));
+    return value;
+  }
+}
+
+/** Returns the `sums` of the same transaction with debits and credits exchanged. */
+export function mirrored(sums: number): number {
+  return sums === 0 ? 0 : Number(PRIME) - sums;
 }

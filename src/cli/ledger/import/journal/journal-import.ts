@@ -2,29 +2,32 @@
 import { type MovedEntries } from '../../../../books/import-files/entries/entry-pairs';
 import { type PairedEntries, pairJournal } from '../../../../books/import-files/entries/entry-transfers';
 import { type FilePasses } from '../../../../books/import-files/file-passes';
+import { ValidationErrors } from '../../../../books/import-files/needs';
 import { type ImportProfile } from '../../../../books/import-files/profiles/import-profile';
 import { fateOfResult, type RowFate } from '../../../../books/import-files/row-fates';
-import { ValidationErrors } from '../../../../books/import-files/needs';
 import { type LedgerClient } from '../../../../client';
+import { MAX_SCALE } from '../../../../ledger/commands/amounts';
+import { parseMinorUnits } from '../../../../projection/history/number-parsing';
+import { CLOSE_CAUSES } from '../../../../proto/close-causes';
+import {
+  closingEntriesAmong,
+  type EquityFlow,
+  type ProfitSums,
+  type ProfitType,
+} from '../../../../service/accounting/closing-rule';
 import { CommandRefusedError } from '../../terminal';
 import { checkFile } from '../check-file';
-import { type CheckContext, type CheckedFile, type TurnScope } from '../checked-file';
+import { type CheckContext, type CheckedFile, type ImportReport, type TurnScope } from '../checked-file';
 import { checkWithDryRun, LIMIT_RESULT } from '../dry-run';
+import { type Decisions, FinalTurnover } from '../import-state';
 import { type RowUnit } from '../input-chunks';
-import { inGroups } from '../account-lookup';
-import { canonicalId } from '../known-ids';
-import { scalesOfLedgers } from '../ledger-scales';
-import { type Decisions } from '../import-state';
+import { balancesOf, canonicalId, ifReadable, inGroups, readChart, scalesOfLedgers } from '../lookups';
 import { DoubtfulRows } from '../needed-options';
-import { FinalTurnover } from '../own-turnover';
-import { type RowResult, type RowSink } from '../row-sender';
-import { type ImportReport } from '../statement/statement-report';
+import { repeatOf, type RowResult, type RowSink } from '../row-sender';
 import { transfersWithId } from './booked-transactions';
-import { ClosingEntries } from './closing-entries';
 import { BOOK_LATE_HINT } from './late-entries';
-import { type Plan, type Step } from './plan';
+import { type Plan, Planner, type Step } from './plan';
 import { describeEntry, describeStops, type PlanEntry, summaryOf } from './plan-text';
-import { Planner } from './planner';
 import { describeDifferences, type Differences, isSurplus, TrialBalance } from './trial-balance';
 
 /** A dry run can find used ids that the history has not shown, and the plan for those can meet further ones. */
@@ -148,7 +151,7 @@ class CheckedJournal implements CheckedFile {
         const { step, unit } = this.plan?.apply(original) ?? { unit: original };
         if (!step || step.action === 'send') sent.push(unit);
         else if (step.finding !== 'same' && step.finding !== 'late') onFate?.(unit.rows[0]!.line, 'overlap');
-        else if (onFate) for (const row of unit.rows) repeats.push({ row, result: 'ok', message: '', replayed: true });
+        else if (onFate) repeats.push(...unit.rows.map(repeatOf));
       }
       const results = repeats.concat(await next.submit(sent, isWholeInput));
       for (const [i, one] of onFate ? results.entries() : [])
@@ -229,4 +232,95 @@ function midnightNote({ first, count }: MovedEntries): string {
 function refusalText({ row: { transaction, transfer }, result, message }: RowResult): string {
   const payment = transfer ? `: ${transfer.amount} from ${transfer.debitAccount} to ${transfer.creditAccount}` : '';
   return `${result}: ${message} (transaction ${transaction}${payment})`;
+}
+
+interface PlannedProfit {
+  readonly typeOf: (account: string) => string | undefined;
+  /** The debits and credits of each type, by effective time. */
+  readonly postings: Record<ProfitType, Map<number, { debits: bigint; credits: bigint }>>;
+  readonly flows: Map<number, { -readonly [Key in keyof EquityFlow]: EquityFlow[Key] }>;
+}
+
+const minor = (amount: string | undefined): bigint => parseMinorUnits(amount || '0', MAX_SCALE);
+
+/** Stops a journal at a closing entry of the old program, which would make the profit of its year zero. */
+class ClosingEntries {
+  private readonly ledgers = new Map<string, PlannedProfit>();
+
+  constructor(private readonly client: LedgerClient<'return'>) {}
+
+  /** Notes the new transfers of a dry run. */
+  watch(next: RowSink): RowSink {
+    const submit: RowSink['submit'] = async (units, isWholeInput) => {
+      const results = await next.submit(units, isWholeInput);
+      const rows = results.filter(({ result, replayed }) => result === 'ok' && !replayed).map(({ row }) => row);
+      const payers = rows.flatMap(({ transfer }) =>
+        transfer && !transfer.ledger ? (transfer.debitAccount ?? []) : [],
+      );
+      const balances = await ifReadable(balancesOf(this.client, [...new Set(payers)]));
+      for (const row of rows) {
+        const code = row.transfer?.ledger || balances?.get(row.transfer?.debitAccount ?? '')?.ledger;
+        if (code) add(this.ledgers.get(code) ?? (await this.load(code)), row);
+      }
+      return results;
+    };
+    return { submit };
+  }
+
+  /** A caller that may not read the chart or the reports is stopped only later, by the close. */
+  async throwIfAny(): Promise<void> {
+    for (const [code, planned] of this.ledgers) {
+      if (planned.flows.size === 0) continue;
+      const zone = (await ifReadable(this.client.accounting.ledgers()))?.find((one) => one.code === code)?.timeZone;
+      const flows = [...planned.flows.values()];
+      const found = closingEntriesAmong(flows, zone ?? 'UTC', (from, to) => this.sums(code, planned, from, to));
+      const ids = (await ifReadable(found))?.map(({ id }) => id) ?? [];
+      if (ids.length === 0) continue;
+      throw new CommandRefusedError(
+        'file_has_mistakes',
+        `import: the closing entry ${ids.join(', ')} empties the income accounts into equity, so the year's profit would be zero. ` +
+          'Nothing was done. Reports compute retained earnings themselves, so leave it out with --skip COLUMN=ID, or import it ' +
+          'with --accept closing_entries',
+      );
+    }
+  }
+
+  private async load(code: string): Promise<PlannedProfit> {
+    const typeOf = (await readChart(this.client, code)) ?? (() => undefined);
+    const planned: PlannedProfit = { typeOf, postings: { income: new Map(), expense: new Map() }, flows: new Map() };
+    this.ledgers.set(code, planned);
+    return planned;
+  }
+
+  /** Adds what the file brings to what the ledger has. */
+  private async sums(code: string, { postings }: PlannedProfit, from: number, to: number): Promise<ProfitSums> {
+    const { types } = await this.client.accounting.incomeStatement(code, { from, to, depth: 1, accept: CLOSE_CAUSES });
+    const sumOf = (type: ProfitType): ProfitSums[ProfitType] => {
+      const booked = types.find((row) => row.type === type);
+      const sum = { opening: minor(booked?.opening), debits: minor(booked?.debits), credits: minor(booked?.credits) };
+      for (const [time, { debits, credits }] of postings[type]) {
+        if (time < from) sum.opening += credits - debits;
+        else if (time < to) [sum.debits, sum.credits] = [sum.debits + debits, sum.credits + credits];
+      }
+      return sum;
+    };
+    return { income: sumOf('income'), expense: sumOf('expense') };
+  }
+}
+
+function add({ typeOf, postings, flows }: PlannedProfit, { transfer, transaction: id = '' }: RowResult['row']): void {
+  const time = transfer?.effectiveTime;
+  if (!time) return;
+  const [payer, payee] = [typeOf(transfer.debitAccount ?? ''), typeOf(transfer.creditAccount ?? '')];
+  for (const [side, type, other] of [
+    ['debits', payer, payee],
+    ['credits', payee, payer],
+  ] as const) {
+    if (type !== 'income' && type !== 'expense') continue;
+    const amount = minor(transfer.amount);
+    postings[type].getOrInsert(time, { debits: 0n, credits: 0n })[side] += amount;
+    if (other !== 'equity') continue;
+    const isTaken = (type === 'income') === (side === 'debits');
+    flows.getOrInsert(time, { time, id, income: 0n, expense: 0n })[type] += isTaken ? amount : -amount;
+  }
 }

@@ -2,8 +2,7 @@
 import { type ImportRow, type NamedTransfer } from '../../../../books/import-files/import-row';
 import { type LedgerClient, type LedgerInfo, type TransferFilter, type TransferView } from '../../../../client';
 import { type RowUnit } from '../input-chunks';
-import { ifReadable, inGroups } from '../account-lookup';
-import { lookUp } from '../known-ids';
+import { ifReadable, inGroups, withTransfers } from '../lookups';
 import { type RowResult, type RowSink } from '../row-sender';
 
 export const BOOK_LATE_HINT = '--book-late books them at the start of the open period';
@@ -11,7 +10,7 @@ export const BOOK_LATE_HINT = '--book-late books them at the start of the open p
 const ORIGINAL_TIME_LABEL = 'original-time';
 const MAX_TRANSFERS_AT_CLOSE = 100_000;
 
-export interface LateTransfer {
+interface LateTransfer {
   readonly view: TransferView;
   /** The time at which it counts in the source. */
   readonly time: number;
@@ -54,12 +53,8 @@ export async function lateTransfers(
   for (const { before } of periods.filter((period) => period.before >= fromTime)) {
     const atClose = { ...filter, fromTime: before, toTime: before + 1 };
     const views = (await listHistory(client, atClose, MAX_TRANSFERS_AT_CLOSE)) ?? [];
-    const undone = await lookUp(
-      client,
-      views.map(({ reverses }) => reverses),
-    );
-    for (const [i, view] of views.entries()) {
-      const time = sourceTimeOf(undone[i] ?? view);
+    for (const [view, undone] of await withTransfers(client, views, ({ reverses }) => reverses)) {
+      const time = sourceTimeOf(undone ?? view);
       if (time > 0 && time < before) late.push({ view, time });
     }
   }

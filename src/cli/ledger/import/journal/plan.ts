@@ -1,10 +1,15 @@
 /** Decides what the import does about each finding of the comparison. */
+import { type PairedEntries } from '../../../../books/import-files/entries/entry-transfers';
+import { type FilePasses } from '../../../../books/import-files/file-passes';
 import { transactionIdsOf } from '../../../../books/import-files/ids/derived-ids';
+import { SeenTexts } from '../../../../books/import-files/ids/seen-texts';
+import { type LedgerClient } from '../../../../client';
+import { answerAt, type OverlapAnswers } from '../import-options';
 import { type RowUnit } from '../input-chunks';
-import { canonicalId } from '../known-ids';
-import { answerAt, type OverlapAnswers } from '../overlap-answers';
-import { type Comparison, type Difference, type Finding } from './compare';
-import { editionId, type FileTransactions } from './file-transactions';
+import { balancesOf, canonicalId, hasTransfers, ifReadable } from '../lookups';
+import { BookedTransactions } from './booked-transactions';
+import { compare, type Comparison, type Difference, type Finding } from './compare';
+import { editionId, type FileTransactions, Fingerprints, readFileTransactions } from './file-transactions';
 
 export type Action = 'send' | 'skip' | 'stop';
 
@@ -133,4 +138,80 @@ function withId({ rows }: RowUnit, id: string): RowUnit {
       ...(row.transfer && { transfer: { ...row.transfer, id: rows.length === 1 ? transaction : transferAt(i) } }),
     })),
   };
+}
+
+interface PlannerScope {
+  readonly passes: FilePasses;
+  /** Undefined if the file is read as a statement, which books each entry against a clearing account. */
+  readonly paired: PairedEntries | undefined;
+  /** The accounts of the file, or undefined if there are too many to list. */
+  readonly accounts: readonly string[] | undefined;
+  readonly answers: Answers;
+  readonly signal: AbortSignal;
+}
+
+/** Reads a journal and the ledger once, and makes a plan from their comparison. */
+export class Planner {
+  /** The timestamp of the latest transaction that the file was compared with. */
+  comparedUpTo = 0;
+  /** Why the last comparison did not know the history of the file's days. */
+  gap: string | undefined;
+  private read: { readonly file: FileTransactions; readonly ledger: BookedTransactions } | undefined;
+  private readonly lookedUp = new SeenTexts();
+
+  constructor(
+    private readonly client: LedgerClient<'return'>,
+    private readonly scope: PlannerScope,
+  ) {}
+
+  /** The accounts that earlier imports of these books have used. */
+  get accounts(): Iterable<string> {
+    return this.read?.ledger.accounts ?? [];
+  }
+
+  /** The time of the file's last entry, if the file has been compared. */
+  get lastTime(): number {
+    return this.read?.file.lastTime ?? -Infinity;
+  }
+
+  hasLookedUp(id: string): boolean {
+    return this.lookedUp.get(id) !== undefined;
+  }
+
+  /**
+   * Returns undefined if the ledger has neither an id of the file nor a transfer of its accounts.
+   * @param usedIds ids of the file that the ledger is known to have used
+   */
+  async plan(usedIds: readonly string[]): Promise<Plan | undefined> {
+    const { passes, answers } = this.scope;
+    this.read ??= await this.readBoth(usedIds.length > 0);
+    if (!this.read) return undefined;
+    const { file, ledger } = this.read;
+    for (const id of usedIds) this.lookedUp.add(id, 1);
+    await ledger.lookUp(usedIds);
+    const { booked } = ledger;
+    this.gap = booked.gap;
+    this.comparedUpTo = booked.transactions.reduce((latest, { timestamp = 0 }) => Math.max(latest, timestamp), 0);
+    const isAnother = (line: number): boolean => answerAt(answers.overlap, line) === 'take';
+    const hasNamespace = passes.reader.namespace !== undefined;
+    const comparison = compare(file, booked, { hasNamespace, isAnother, isResumed: answers.isResumed === true });
+    return new Plan(file, comparison, ledger.editions, answers);
+  }
+
+  private async readBoth(hasUsedIds: boolean): Promise<Planner['read']> {
+    const { client } = this;
+    const { passes, paired, accounts, signal } = this.scope;
+    const balances = accounts && (await ifReadable(balancesOf(client, accounts)));
+    if (!hasUsedIds && balances && ![...balances.values()].some(hasTransfers)) return undefined;
+    const file = await readFileTransactions(passes, paired, signal);
+    const { namespace } = passes.reader;
+    const scope = { file, fingerprints: new Fingerprints(passes.calendar), namespace, balances, signal };
+    const ledger = new BookedTransactions(client, {
+      ...scope,
+      mayReadAll: !accounts || !!balances,
+      isMirrored: !paired,
+    });
+    await ledger.readHistory();
+    return { file, ledger };
+  }
 }

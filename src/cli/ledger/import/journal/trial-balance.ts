@@ -1,18 +1,16 @@
 /** Implements `--trial-balance`: checks that the accounts would end with the balances that they have in the source. */
 import { type Decimal } from 'decimal.js';
 import { readExpectedBalances } from '../../../../books/import-files/entries/expected-balances';
-import { type NamedTransfer } from '../../../../books/import-files/import-row';
 import { withInput } from '../../../../books/import-files/import-input';
+import { type NamedTransfer } from '../../../../books/import-files/import-row';
 import { formatDecimal, ZERO } from '../../../../books/import-files/statement/exact';
-import { type LedgerClient, type TransferView } from '../../../../client';
+import { type BalanceView, type LedgerClient, type TransferView } from '../../../../client';
 import { definedFields } from '../../../../platform/values';
 import { type Calendar } from '../../../../text/calendar';
 import { UsageError } from '../../terminal';
-import { balancesOf } from '../account-lookup';
 import { type CheckContext } from '../checked-file';
-import { scalesOfLedgers } from '../ledger-scales';
-import { addToMonth, fiscalYearReadings, type MonthlyChanges, monthOf, sumBefore } from './fiscal-year';
-import { sourceTimeOf } from './late-entries';
+import { balancesOf, ifReadable, inGroups, readChart, scalesOfLedgers } from '../lookups';
+import { lateTransfers, sourceTimeOf } from './late-entries';
 
 const MAX_LISTED = 20;
 
@@ -82,7 +80,7 @@ export class TrialBalance {
     accounts: Iterable<string>,
     lastTime: number,
   ): Promise<Differences> {
-    const { changes, expected, calendar } = this;
+    const { changes, expected } = this;
     const names = [...new Set([...expected.keys(), ...changes.keys(), ...accounts])];
     const balances = await balancesOf(client, names);
     const planned = new Map(
@@ -90,15 +88,73 @@ export class TrialBalance {
     );
     let best = this.differencesOf(planned);
     if (best.size === 0) return best;
-    const ledgers = new Set([...balances.values()].map(({ ledger }) => ledger).filter(Boolean));
-    if (ledgers.size === 0 && this.ledger !== undefined) ledgers.add(this.ledger);
-    const books = { ledgers, planned, balances, changes, calendar, lastTime: Math.max(lastTime, this.lastTime) };
-    for await (const reading of fiscalYearReadings(client, books, [...best.keys()])) {
+    this.lastTime = Math.max(lastTime, this.lastTime);
+    for await (const reading of this.fiscalYearReadings(client, balances, planned, [...best.keys()])) {
       const differences = this.differencesOf(reading);
       if (differences.size < best.size) best = differences;
       if (best.size === 0) break;
     }
     return best;
+  }
+
+  /**
+   * Accounting programs begin each fiscal year with zero in the accounts of income and expenses, and show the profit of
+   * earlier years as retained earnings. Their journals have no entry for that, so the ledger keeps the whole sums.
+   *
+   * Yields the planned balances as such a program would show them, for each month in which its year may have begun.
+   * @param differing the accounts that differ from the trial balance, of which one must be that of retained earnings
+   */
+  private async *fiscalYearReadings(
+    client: LedgerClient<'return'>,
+    balances: ReadonlyMap<string, BalanceView>,
+    planned: ReadonlyMap<string, Decimal>,
+    differing: readonly string[],
+  ): AsyncGenerator<ReadonlyMap<string, Decimal>> {
+    const { changes, calendar, lastTime } = this;
+    const [ledger = this.ledger, otherLedger] = new Set(
+      balances.values().flatMap((view) => (view.ledger ? [view.ledger] : [])),
+    );
+    if (ledger === undefined || otherLedger !== undefined || !Number.isFinite(lastTime)) return;
+    const typeOf = await readChart(client, ledger);
+    if (!typeOf) return;
+    const retained =
+      differing.find((name) => RETAINED_PATTERN.test(name)) ?? differing.find((name) => typeOf(name) === 'equity');
+    const names = [...planned.keys()].filter(
+      (name) => name !== retained && ['income', 'expense'].includes(typeOf(name) ?? ''),
+    );
+    if (retained === undefined || names.length === 0 || names.length > MAX_PROFIT_ACCOUNTS) return;
+    const startOf = (month: number): number => calendar.timeAt(Date.UTC(Math.floor(month / 12), month % 12) * 1000);
+    const lastMonth = monthOf(calendar, lastTime);
+    const firstMonth = Math.max(lastMonth - 11, 1970 * 12 + 3);
+    // A late transfer moves its amount from the month in which the ledger has it to that of the source.
+    const moved: MonthlyChanges = new Map();
+    for (const { view, time } of await lateTransfers(client, ledger, startOf(firstMonth)))
+      for (const [account, sign] of [
+        [view.debitAccount, -1],
+        [view.creditAccount, 1],
+      ] as const) {
+        const amount = ZERO.plus(view.amountMoved || 0).times(sign);
+        addToMonth(moved, account, monthOf(calendar, time), amount);
+        addToMonth(moved, account, monthOf(calendar, view.effectiveTime), amount.negated());
+      }
+    for (let month = lastMonth; month >= firstMonth; month--) {
+      const before = { time: startOf(month), by: 'effective' } as const;
+      const posted = await ifReadable(
+        inGroups(names, async (name) =>
+          balances.get(name)?.ledger ? (await client.balance(name, { before })).posted : '0',
+        ),
+      );
+      if (!posted) return;
+      const reading = new Map(planned);
+      for (const [i, name] of names.entries()) {
+        const earlier = sumBefore(changes, name, month)
+          .plus(sumBefore(moved, name, month))
+          .plus(posted[i] || 0);
+        reading.set(name, planned.get(name)!.minus(earlier));
+        reading.set(retained, reading.get(retained)!.plus(earlier));
+      }
+      yield reading;
+    }
   }
 
   /** Programs disagree on the sign of a balance. No mistake in the books changes the signs of all accounts. */
@@ -139,4 +195,25 @@ export function isSurplus(transfers: readonly TransferView[], differences: Diffe
     const surplus = planned.minus(expected);
     return part.isZero() || (part.isNegative() ? surplus.lte(part) : surplus.gte(part));
   });
+}
+
+/** Each of these accounts takes a query of the history for each month that is tried. */
+const MAX_PROFIT_ACCOUNTS = 2000;
+const RETAINED_PATTERN = /retained/i;
+
+/** The change of each account in each month, as `monthOf` numbers them. */
+type MonthlyChanges = Map<string, Map<number, Decimal>>;
+
+function monthOf(calendar: Calendar, time: number): number {
+  const date = new Date(calendar.localTime(time) / 1000);
+  return date.getUTCFullYear() * 12 + date.getUTCMonth();
+}
+
+function addToMonth(changes: MonthlyChanges, account: string, month: number, amount: Decimal): void {
+  const months = changes.getOrInsertComputed(account, () => new Map<number, Decimal>());
+  months.set(month, amount.plus(months.get(month) ?? ZERO));
+}
+
+function sumBefore(changes: MonthlyChanges, account: string, end: number): Decimal {
+  return [...(changes.get(account) ?? [])].reduce((sum, [month, part]) => (month < end ? sum.plus(part) : sum), ZERO);
 }

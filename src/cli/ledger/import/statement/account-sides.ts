@@ -1,6 +1,5 @@
 /** Decides on which side each account of a statement books money that comes in, and converts rows and balances. */
-import { type BalanceView, type LedgerClient, type TransferView } from '../../../../client';
-import { type AccountType, MONEY_IN_LABEL } from '../../../../ledger/accounting/chart';
+import { openingId } from '../../../../books/import-files/ids/derived-ids';
 import { type ImportRow, type NamedTransfer } from '../../../../books/import-files/import-row';
 import { missingOption } from '../../../../books/import-files/needs';
 import { ExactDecimal } from '../../../../books/import-files/statement/exact';
@@ -12,10 +11,10 @@ import {
   type Side,
 } from '../../../../books/import-files/statement/money-in';
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
-import { openingId } from '../../../../books/import-files/ids/derived-ids';
+import { type BalanceView, type LedgerClient, type TransferView } from '../../../../client';
+import { type AccountType, MONEY_IN_LABEL } from '../../../../ledger/accounting/chart';
 import { CommandRefusedError, UsageError } from '../../terminal';
-import { balancesOf, ifReadable, inGroups, readChart, type TypeLookup } from '../account-lookup';
-import { lookUp } from '../known-ids';
+import { balancesOf, hasTransfers, ifReadable, inGroups, lookUp, readChart, type TypeLookup } from '../lookups';
 
 interface UnrecordedSide {
   readonly name: string;
@@ -24,10 +23,6 @@ interface UnrecordedSide {
   readonly exists: boolean;
   /** Whether it is what an account without a label uses. The label then keeps a later chart from making it an asset. */
   readonly isDefault: boolean;
-}
-
-export function hasTransfers(balance: BalanceView | undefined): balance is BalanceView {
-  return balance !== undefined && /[1-9]/.test(balance.debitsPosted + balance.creditsPosted);
 }
 
 export function otherAccount(
@@ -111,23 +106,19 @@ export class AccountSides {
     return { ...row, transfer: swapped(transfer), ...(fee && { fee: swapped(fee) }) };
   }
 
-  /** Returns the posted amounts as the bank would state them. */
-  stated(account: string, view: BalanceView): BalanceView {
-    if (!this.debitAccounts.has(account)) return view;
-    const posted = /^-|^[0.]*$/.test(view.posted) ? view.posted.replace('-', '') : `-${view.posted}`;
-    return { ...view, posted, debitsPosted: view.creditsPosted, creditsPosted: view.debitsPosted };
-  }
-
   /** Returns the balances of those accounts that exist, as the bank would state them. */
   async balances(
     client: LedgerClient<'return'>,
     figures: readonly AccountFigures[],
   ): Promise<Map<string, BalanceView>> {
-    const balances = await balancesOf(
-      client,
-      figures.map(({ account }) => account),
-    );
-    return new Map([...balances].flatMap(([name, view]) => (view.ledger ? [[name, this.stated(name, view)]] : [])));
+    const stated = new Map<string, BalanceView>();
+    const names = figures.map(({ account }) => account);
+    for (const [name, view] of await balancesOf(client, names)) {
+      const posted = /^-|^[0.]*$/.test(view.posted) ? view.posted.replace('-', '') : `-${view.posted}`;
+      const opposite = { ...view, posted, debitsPosted: view.creditsPosted, creditsPosted: view.debitsPosted };
+      if (view.ledger) stated.set(name, this.debitAccounts.has(name) ? opposite : view);
+    }
+    return stated;
   }
 
   /** @param isNew whether the account has no transfers yet, so that this import decides its side for good */

@@ -7,11 +7,9 @@ import { formatDecimal } from '../../../../books/import-files/statement/exact';
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
 import { type BalanceView, type LedgerClient, type TransferView } from '../../../../client';
 import { dateText } from '../../../../text/time-text';
-import { ifReadable } from '../account-lookup';
-import { type ImportOptions } from '../import-options';
-import { lookUp, reversalsInForce } from '../known-ids';
-import { answerAt } from '../overlap-answers';
-import { type AccountSides, hasTransfers, otherAccount, provenSideOf } from './account-sides';
+import { answerAt, type ImportOptions } from '../import-options';
+import { hasTransfers, ifReadable, lookUp, reversalsInForce } from '../lookups';
+import { type AccountSides, otherAccount, provenSideOf } from './account-sides';
 import { type Account, netOf } from './statement-rows';
 
 /** An amount with the sign of the statement, at a local time. */

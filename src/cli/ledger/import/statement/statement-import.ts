@@ -1,37 +1,37 @@
 /** The steps of a statement import that come after the first pass over the file and before the rows are sent. */
 import { type Decimal } from 'decimal.js';
 import { type FilePasses } from '../../../../books/import-files/file-passes';
-import { type ImportRow, type NamedTransfer, transfersOf } from '../../../../books/import-files/import-row';
 import { type ScannedFile } from '../../../../books/import-files/first-pass';
+import { type ImportRow, type NamedTransfer, transfersOf } from '../../../../books/import-files/import-row';
+import { ValidationErrors } from '../../../../books/import-files/needs';
 import { formatDecimal, ZERO } from '../../../../books/import-files/statement/exact';
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
-import { ValidationErrors } from '../../../../books/import-files/needs';
-import { type LedgerClient } from '../../../../client';
+import { type LedgerClient, LedgerError } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
 import { dateText } from '../../../../text/time-text';
 import { CommandRefusedError, UsageError } from '../../terminal';
 import { checkAccounts } from '../account-check';
-import { ifReadable, inGroups } from '../account-lookup';
-import { type CheckContext, type CheckedFile, type TurnScope } from '../checked-file';
+import { type CheckContext, type CheckedFile, type ImportReport, type TurnScope } from '../checked-file';
 import { checkWithDryRun } from '../dry-run';
 import { ReusedNamespace, SHIFTED_ADVICE } from '../id-conflicts';
-import { type Decisions } from '../import-state';
+import { type Decisions, FinalTurnover } from '../import-state';
 import { type Finding } from '../journal/compare';
 import { BOOK_LATE_HINT, LateBookings } from '../journal/late-entries';
-import { describeEntry, describeStops, summaryOf } from '../journal/plan-text';
-import { Planner } from '../journal/planner';
+import { Planner } from '../journal/plan';
+import { describeEntry, describeStops, summaryOf, UndoCommands } from '../journal/plan-text';
+import { hasTransfers, ifReadable, inGroups } from '../lookups';
 import { DoubtfulRows } from '../needed-options';
-import { FinalTurnover } from '../own-turnover';
 import { type RowResult, type RowSink } from '../row-sender';
-import { UndoCommands } from '../undo-command';
 import { AccountBooks, type BookedPayment } from './account-books';
-import { AccountSides, hasTransfers } from './account-sides';
+import { AccountSides } from './account-sides';
 import { openingRows } from './opening-balance';
-import { type ImportReport, statementReport } from './statement-report';
 import { StatementRows } from './statement-rows';
 
 /** Maximum number of accounts that are compared with their history, which takes several queries for each. */
 const MAX_COMPARED_ACCOUNTS = 100;
+/** Maximum number of accounts in the report. A journal can have many more accounts than a user would want to read. */
+const MAX_REPORTED_ACCOUNTS = 100;
+const NOT_COMPARED = "the rows could not be compared with the account's history, so only their ids were checked";
 const MAX_SHOWN_PROBLEMS = 20;
 const OVERLAP_ADVICE =
   '. --overlap take=LINES pays those that are new, and --overlap skip=LINES leaves out those that the account has. ' +
@@ -140,9 +140,55 @@ export class CheckedStatement implements CheckedFile {
     return this.rows.sink(client, this.context.options.bookLate ? new LateBookings(client, sink) : sink);
   }
 
+  /** Says how much money was moved, how the statement was checked, and whether the account ends at its closing balance. */
   async report(client: LedgerClient<'return'>, isDone: boolean): Promise<ImportReport> {
-    const report = await statementReport(isDone ? client : undefined, this.sides, this.books, this.figures, this.notes);
-    return { ...report, columns: this.scanned.check.columnUses };
+    const figures = this.figures.slice(0, MAX_REPORTED_ACCOUNTS);
+    const notes = [...this.notes];
+    const balances = await (isDone ? this.sides.balances(client, figures) : undefined)?.catch((error: unknown) => {
+      if (!(error instanceof LedgerError)) throw error;
+      // Don't fail here: the rows have been applied, and their results must still be reported.
+      notes.push(`the resulting balance could not be read: ${error.message}`);
+      return undefined;
+    });
+    const checksOf = ({ account, checks }: AccountFigures): readonly string[] =>
+      checks.length === 0 && this.books.get(account)?.difference?.isZero() ? ['closing balance'] : checks;
+    const uncheckedFigures = figures.filter((each) => checksOf(each).length === 0);
+    if (uncheckedFigures.some(({ closing }) => closing === undefined)) {
+      notes.push(
+        'the file offers no check (no balance or total was used), so it is not checked; compare the result with your bank',
+      );
+    } else if (uncheckedFigures.length > 0) {
+      notes.push(
+        'the file has only one balance, so it offers no check of its own; that balance is compared with the account',
+      );
+    }
+    const statements = figures.map((each) => {
+      const { account, moneyIn, moneyOut, opening, closing } = each;
+      const balance = balances?.get(account)?.posted;
+      const plan = this.books.get(account);
+      const isUncompared = this.books.has(account) && !plan?.history;
+      if (closing && balance !== undefined && !closing.equals(balance)) {
+        const facts = `${account} holds ${balance}, but the statement closes at ${formatDecimal(closing)}`;
+        const cause = isUncompared
+          ? NOT_COMPARED
+          : 'an earlier statement or the opening balance (--opening-balance) is missing, or the account has transfers that the bank lacks';
+        notes.push(
+          plan?.difference?.isZero()
+            ? `${facts}; later transfers explain the difference`
+            : `warning: ${facts}; ${cause}`,
+        );
+      } else if (!closing && isUncompared) notes.push(`${account}: ${NOT_COMPARED}`);
+      return {
+        account,
+        moneyIn: formatDecimal(moneyIn),
+        moneyOut: formatDecimal(moneyOut),
+        opening: opening ? formatDecimal(opening) : null,
+        closing: closing ? formatDecimal(closing) : null,
+        balance: balance ?? null,
+        checks: checksOf(each),
+      };
+    });
+    return { statements, notes, columns: this.scanned.check.columnUses };
   }
 
   private async requireNoDuplicates(client: LedgerClient<'return'>): Promise<void> {

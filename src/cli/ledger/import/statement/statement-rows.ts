@@ -3,11 +3,11 @@
  * without those that the ledger has. The answers of a dry run show which these are, so the file needs no pass of its own.
  */
 import { type Decimal } from 'decimal.js';
+import { scopedId } from '../../../../books/import-files/ids/derived-ids';
 import { SeenTexts } from '../../../../books/import-files/ids/seen-texts';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../../../../books/import-files/import-row';
 import { ZERO } from '../../../../books/import-files/statement/exact';
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
-import { scopedId } from '../../../../books/import-files/ids/derived-ids';
 import { feeOf } from '../../../../books/import-files/statement/statement-reader';
 import { type BalanceView, type LedgerClient, type TransferView } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
@@ -15,9 +15,8 @@ import { type Calendar } from '../../../../text/calendar';
 import { type RowUnit } from '../input-chunks';
 import { sourceTimeOf } from '../journal/late-entries';
 import { type Plan } from '../journal/plan';
-import { inGroups } from '../account-lookup';
-import { canonicalId, lookUp, reversalsInForce } from '../known-ids';
-import { type RowResult, type RowSink } from '../row-sender';
+import { canonicalId, inGroups, reversalsInForce, withTransfers } from '../lookups';
+import { repeatOf, type RowSink } from '../row-sender';
 import { type AccountSides, otherAccount } from './account-sides';
 
 /** Maximum number of rows, and of transfers of one account, that are compared. They are kept in memory. */
@@ -159,16 +158,12 @@ export class StatementRows {
 }
 
 const unitOf = (row: ImportRow): RowUnit => ({ transaction: row.transaction ?? '', rows: [row] });
-const repeatOf = (row: ImportRow): RowResult => ({ row, result: 'ok', message: '', replayed: true });
 const keyOf = ({ origin, transfer }: ImportRow): string => `${origin?.ownAccount} ${transfer?.amount} ${transfer?.id}`;
 
 /** Looks at the transfer that has the id of a row. Banks edit descriptions, so a row with another text counts as paid. */
 async function stateOfConflict(client: LedgerClient<'return'>, row: ImportRow): Promise<number | undefined> {
   const [transfers, { origin }] = [transfersOf(row), row];
-  const views = await lookUp(
-    client,
-    transfers.map(({ id }) => id),
-  );
+  const stored = await withTransfers(client, transfers, ({ id }) => id);
   const isAlike = (view: TransferView, { amount = '0', effectiveTime = 0 }: NamedTransfer, anyTime = false): boolean =>
     ZERO.plus(view.amount || 0).equals(amount) &&
     // A row that was booked late has its own time in a label, in milliseconds.
@@ -182,8 +177,8 @@ async function stateOfConflict(client: LedgerClient<'return'>, row: ImportRow): 
     view.creditAccount === normaliseName(one.creditAccount ?? '') &&
     // A provider's event has several times, and its id alone identifies it.
     isAlike(view, one, origin?.eventId !== undefined);
-  if (transfers.every((one, i) => isSame(one, views[i]))) return PAID;
-  const [view, transfer] = [views[0], transfers[0]!];
+  if (stored.every(([one, view]) => isSame(one, view))) return PAID;
+  const [transfer, view] = stored[0]!;
   if (!origin?.hasBankId) return undefined;
   // A transfer that the caller may not read must belong to another account.
   if (!view || (await reversalsInForce(client, view)).length > 0) return TAKEN;
