@@ -4,15 +4,14 @@ import { type ImportRow, type NamedTransfer } from '../../../books/import-files/
 import { columnName } from '../../../books/import-files/profiles/column-mapping';
 import { type LedgerClient } from '../../../client';
 import { UsageError } from '../terminal';
-import { checkAccounts, requireLedger } from './account-check';
 import { type CheckContext, type CheckedFile } from './checked-file';
 import { checkedExport } from './export-import';
-import { requireNoConflicts } from './id-conflicts';
 import { type ImportOptions, withClosingBalances } from './import-options';
 import { type RowUnit } from './input-chunks';
-import { LateBookings } from './journal/late-entries';
-import { haveThreeDecimals, knownIds, lookUp, withTransfers } from './lookups';
-import { changingRows, type RowResult, type RowSink, withRows } from './row-sender';
+import { bookingLate } from './journal/late-entries';
+import { checkAccounts, requireLedger, requireNoConflicts } from './ledger-checks';
+import { haveThreeDecimals, inGroups, knownIds, lookUp } from './lookups';
+import { changing, withRows } from './row-sender';
 import { heldBalances } from './statement/opening-balance';
 import { CheckedStatement } from './statement/statement-import';
 
@@ -60,8 +59,9 @@ export async function checkFile(initialPasses: FilePasses, context: CheckContext
       await requireNoConflicts(client, file, session.terminal.signal);
     },
     wrapSink: (client, sink) => {
-      const verbatim = new VerbatimRows(client, options.force ? changingRows(sink, forced) : sink);
-      return options.bookLate ? new LateBookings(client, verbatim) : verbatim;
+      const next = options.force ? changing(sink, (units) => withRows(units, forced)) : sink;
+      const verbatim = changing(next, (units) => withVerbatimIds(client, units));
+      return options.bookLate ? bookingLate(client, verbatim) : verbatim;
     },
     report: () => Promise.resolve({ notes, ...(isMapped && { columns: check.columnUses }) }),
   };
@@ -81,42 +81,25 @@ function forced(row: ImportRow): ImportRow {
 
 /**
  * The import removes whitespace and a spreadsheet's leading quote from ids, but earlier releases sent ids exactly as
- * written. If the ledger already knows an id as it was written, this sink sends the id unchanged, so that the row is
+ * written. If the ledger already knows an id as it was written, the id is sent unchanged, so that the row is
  * not paid again.
  */
-class VerbatimRows implements RowSink {
-  constructor(
-    private readonly client: LedgerClient<'return'>,
-    private readonly nextSink: RowSink,
-  ) {}
-
-  async submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
-    const rows = units.flatMap((unit) => unit.rows.filter(({ verbatim, transfer }) => verbatim && transfer));
-    if (rows.length === 0) return this.nextSink.submit(units, isWholeInput);
-    const probes = rows.flatMap(({ transfer, verbatim }) =>
-      transfer && verbatim?.id !== undefined ? [{ ...transfer, id: verbatim.id }] : [],
-    );
-    const existingIds = await knownIds(this.client, probes);
-    const references = [...new Set(rows.flatMap(({ verbatim }) => verbatim?.pendingId ?? verbatim?.reverses ?? []))];
-    for (const [i, view] of (await lookUp(this.client, references)).entries())
-      if (view) existingIds.add(references[i] ?? '');
-    const unitsWithKnownIds = withRows(units, (row) => withKnownIds(row, existingIds));
-    return this.nextSink.submit(await this.withKnownTransactionIds(unitsWithKnownIds), isWholeInput);
-  }
-
-  /** Looks up the first transfer of each transaction to find out which spelling of the transaction id was used. */
-  private async withKnownTransactionIds(units: readonly RowUnit[]): Promise<RowUnit[]> {
-    const candidates = units.filter(
-      ({ rows: [first] }) => first?.transfer && first.verbatim?.transaction !== undefined,
-    );
-    const firsts = await withTransfers(this.client, candidates, ({ rows }) => rows[0]?.transfer?.id);
-    const verbatim = new Set(
-      firsts.flatMap(([unit, view]) => (view?.transaction === unit.rows[0]?.verbatim?.transaction ? unit : [])),
-    );
-    return units.map((unit) =>
-      verbatim.has(unit) ? { ...unit, transaction: unit.rows[0]?.verbatim?.transaction ?? '' } : unit,
-    );
-  }
+async function withVerbatimIds(client: LedgerClient<'return'>, units: readonly RowUnit[]): Promise<readonly RowUnit[]> {
+  const rows = units.flatMap((unit) => unit.rows.filter(({ verbatim, transfer }) => verbatim && transfer));
+  if (rows.length === 0) return units;
+  const probes = rows.flatMap(({ transfer, verbatim }) =>
+    transfer && verbatim?.id !== undefined ? [{ ...transfer, id: verbatim.id }] : [],
+  );
+  const existingIds = await knownIds(client, probes);
+  const references = [...new Set(rows.flatMap(({ verbatim }) => verbatim?.pendingId ?? verbatim?.reverses ?? []))];
+  for (const [i, view] of (await lookUp(client, references)).entries()) if (view) existingIds.add(references[i]!);
+  const known = withRows(units, (row) => withKnownIds(row, existingIds));
+  // The first transfer of a transaction shows which spelling of the transaction's id was used.
+  return inGroups(known, async (unit) => {
+    const { transfer, verbatim: { transaction } = {} } = unit.rows[0]!;
+    const [view] = transfer && transaction !== undefined ? await lookUp(client, [transfer.id]) : [];
+    return view && view.transaction === transaction ? { ...unit, transaction } : unit;
+  });
 }
 
 function withKnownIds(row: ImportRow, existingIds: ReadonlySet<string>): ImportRow {

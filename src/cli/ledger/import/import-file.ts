@@ -27,19 +27,19 @@ import { NEW_WRITE, subjectOfAccount, subjectOfTransfer, type ZoneSubject } from
 import { type Output } from '../output';
 import { Session } from '../session';
 import { CommandRefusedError, UsageError } from '../terminal';
-import { withUnchartedAccounts } from './account-check';
 import { checkFile, rejectBookLate } from './check-file';
 import { type CheckedFile, type ImportReport } from './checked-file';
 import { ShownDryRun } from './dry-run';
+import { importUsedIds } from './export-import';
 import { profileFromOptions, saveProfile, withEnvironmentZone } from './given-profile';
 import { type ImportOptions } from './import-options';
-import { ImportProgressLine, ImportRun, type ImportTally, RefusedRows } from './import-run';
+import { ImportRun, type ImportTally, RefusedRows } from './import-run';
 import { type ImportProgress, ImportState } from './import-state';
 import { inTurn, TurnLost } from './import-turn';
 import { checkJournal } from './journal/journal-import';
+import { withUnchartedAccounts } from './ledger-checks';
 import { rejectGaps, withAllNeeds } from './needed-options';
-import { changingRows, RowSender } from './row-sender';
-import { importUsedIds } from './used-id-import';
+import { changing, RowSender, withRows } from './row-sender';
 
 const BULK_OPTIONS = { isBulk: true };
 
@@ -156,19 +156,25 @@ async function importInput(
   });
 }
 
-/** Like `checkInput`, but a file without a zone is read in that of its ledgers. */
+/** Like `checkInput`, but a file without a zone is read again in that of its ledgers. Only its rows show which these are. */
 async function checkInZone(
   session: Session,
   input: Input,
   text: InputText,
   options: ImportOptions,
 ): Promise<CheckedFile> {
-  const checked = await checkInput(session, input, text, options);
-  const isExport = checked.passes.file.omissions !== undefined;
-  if (isExport || !takesDefaultZone(withEnvironmentZone(profileFromOptions(options), session.terminal))) return checked;
-  return inLedgerZone(session, checked, async (timeZone) => {
-    const folder = await mkdtemp(join(input.folder, 'zone-'));
-    return checkInput(session, { ...input, folder }, text, { ...options, timeZone });
+  const inUtc = await checkInput(session, input, text, options);
+  const isExport = inUtc.passes.file.omissions !== undefined;
+  if (isExport || !takesDefaultZone(withEnvironmentZone(profileFromOptions(options), session.terminal))) return inUtc;
+  const zones = await session.connected((client) => zonesOfFile(client, inUtc.passes, session.timeoutMs));
+  const timeZone = zones.find((name) => name !== 'UTC');
+  if (timeZone === undefined) return inUtc;
+  const folder = await mkdtemp(join(input.folder, 'zone-'));
+  const zoned = await checkInput(session, { ...input, folder }, text, { ...options, timeZone });
+  if (zones.length === 1) return zoned;
+  if ((await digestOfTimes(zoned.passes)) === (await digestOfTimes(inUtc.passes))) return inUtc;
+  throw missingOption(`the file has dates without a zone, and its ledgers have the zones ${zones.join(' and ')}`, {
+    '--time-zone ZONE': 'with the zone of the dates, or import one file for each ledger',
   });
 }
 
@@ -201,7 +207,11 @@ async function checkInput(
 function omittingDescriptions(checked: CheckedFile): CheckedFile {
   const [wrapSink, report] = [checked.wrapSink.bind(checked), checked.report.bind(checked)];
   return Object.assign(checked, {
-    wrapSink: (client, next) => wrapSink(client, changingRows(next, withoutDescription)),
+    wrapSink: (client, next) =>
+      wrapSink(
+        client,
+        changing(next, (units) => withRows(units, withoutDescription)),
+      ),
     report: async (client, isDone) => {
       const { columns, ...rest } = await report(client, isDone);
       return { ...rest, ...(columns && { columns: columns.map(withoutDescriptionUses) }) };
@@ -234,7 +244,11 @@ async function send(session: Session, file: string, options: ImportOptions, prep
   const { checked, refused, reading } = prepared;
   const isJson = options.json || session.output.json;
   const state = stateOf(file, options);
-  const savedProgress = options.resume ? stateToResume(state, reading) : requireNoSavedState(state);
+  if (!options.resume && state?.exists)
+    throw new UsageError(
+      `import: ${state.path} says that an import stopped: go on with --resume, or remove the file to start over`,
+    );
+  const savedProgress = options.resume ? stateToResume(state, reading) : undefined;
   const checkAndSend = async (client: LedgerClient<'return'>): Promise<void> => {
     const { clusterId } = client;
     if (savedProgress && savedProgress.clusterId !== clusterId)
@@ -242,24 +256,21 @@ async function send(session: Session, file: string, options: ImportOptions, prep
     if (savedProgress) await refused?.resume(savedProgress);
     else refused?.begin();
     await session.waiting('checking the accounts', () => checked.prepare(client, savedProgress?.decisions));
-    const { stream, bytes } = checked.passes.file.open();
-    const progressLine = new ImportProgressLine(session, isJson, bytes);
     using dryRun = options.dryRun ? new ShownDryRun(client) : undefined;
+    const sink = withUnchartedAccounts(client, dryRun ?? new RowSender(client, options.controls));
     const run = new ImportRun({
-      sink: checked.wrapSink(client, withUnchartedAccounts(client, dryRun ?? new RowSender(client, options.controls))),
+      session,
+      isJson,
+      checked,
+      sink: checked.wrapSink(client, sink),
       onResult: (result) => dryRun?.add(result),
-      reader: checked.passes.reader,
-      skipped: checked.skipped,
       refused,
       state,
       from: savedProgress,
-      signal: session.terminal.signal,
       progress: { clusterId, reading, decisions: checked.decisions },
-      onProgress: (done, tally) => progressLine.show(done, tally),
     });
     try {
-      const isDone = await run.run(stream);
-      progressLine.end();
+      const isDone = await run.run();
       const fileRows = isDone && run.fileRowsOf(checked.passes.file);
       const report = { ...fileRows, ...(await checked.report(client, isDone && !dryRun)) };
       const { tally } = run;
@@ -283,8 +294,6 @@ async function send(session: Session, file: string, options: ImportOptions, prep
         throw new CommandRefusedError('rows_refused', `${tally.refused} of ${tally.rows} rows${fate}`);
     } catch (error) {
       throw error instanceof LedgerError && state?.exists === true ? withResumeAdvice(error, run.tally) : error;
-    } finally {
-      progressLine.end();
     }
   };
   const { turn } = checked;
@@ -353,13 +362,6 @@ function stateOf(file: string, { state, resume, dryRun }: ImportOptions): Import
   return undefined;
 }
 
-function requireNoSavedState(state: ImportState | undefined): undefined {
-  if (!state?.exists) return;
-  throw new UsageError(
-    `import: ${state.path} says that an import stopped: go on with --resume, or remove the file to start over`,
-  );
-}
-
 function stateToResume(state: ImportState | undefined, reading: string): ImportProgress {
   if (!state?.exists) throw new UsageError(`import --resume: there is no ${state?.path ?? 'state'} to resume from`);
   const savedProgress = state.read();
@@ -370,27 +372,6 @@ function stateToResume(state: ImportState | undefined, reading: string): ImportP
 /** The rows at each end of a file that show whether it was imported before the zone was set. */
 const SAMPLED_ROWS = 500;
 const MAX_REMEMBERED_SUBJECTS = 100_000;
-
-/**
- * Reads the file again in the zone of its ledgers, unless that is UTC. Only the rows show which ledgers these are.
- * @param inUtc the file as it was read without a zone
- */
-async function inLedgerZone(
-  session: Session,
-  inUtc: CheckedFile,
-  checkIn: (zone: string) => Promise<CheckedFile>,
-): Promise<CheckedFile> {
-  const zones = await session.connected((client) => zonesOfFile(client, inUtc.passes, session.timeoutMs));
-  const zone = zones.find((name) => name !== 'UTC');
-  if (zone === undefined) return inUtc;
-  const zoned = await checkIn(zone);
-  if (zones.length === 1) return zoned;
-  if ((await digestOfTimes(zoned.passes)) === (await digestOfTimes(inUtc.passes))) return inUtc;
-  const problem = `the file has dates without a zone, and its ledgers have the zones ${zones.join(' and ')}`;
-  throw missingOption(problem, {
-    '--time-zone ZONE': 'with the zone of the dates, or import one file for each ledger',
-  });
-}
 
 async function zonesOfFile(
   { zones }: LedgerClient<'return'>,

@@ -8,13 +8,14 @@ import { type TableOptions } from '../../../books/import-files/formats/table-opt
 import { type ImportFile } from '../../../books/import-files/import-input';
 import { columnName, REFUSED_ROW_COLUMNS, withOccurrence } from '../../../books/import-files/profiles/column-mapping';
 import { fateOfResult, type RowCounts } from '../../../books/import-files/row-fates';
-import { type ImportFormat, type ReaderOptions, RowReader } from '../../../books/import-files/row-reader';
+import { type ImportFormat, RowReader } from '../../../books/import-files/row-reader';
 import { LedgerError } from '../../../client';
 import { csvCell } from '../../../text/csv-cell';
 import { escapeUnlessNumber, unescapeCellStart, unescapeFormula } from '../../../text/spreadsheet-text';
 import { ProgressBar } from '../../offline/progress-bar';
 import { type Session } from '../session';
 import { UsageError } from '../terminal';
+import { type CheckedFile } from './checked-file';
 import { type ImportProgress, type ImportState } from './import-state';
 import { type Chunk, chunksOf, type InputPosition, withReadAhead } from './input-chunks';
 import { type RowResult, type RowSink } from './row-sender';
@@ -31,10 +32,11 @@ export interface ImportTally {
 }
 
 interface ImportRunOptions {
+  /** When its signal is aborted, the run stops after the chunk that is in flight. */
+  readonly session: Session;
+  readonly isJson: boolean;
+  readonly checked: CheckedFile;
   readonly sink: RowSink;
-  readonly reader: ReaderOptions;
-  /** Number of rows in the whole file that produce no transfer. */
-  readonly skipped: number;
   readonly refused: RefusedRows | undefined;
   readonly onResult: (result: RowResult) => void;
   /** Where progress is saved. If undefined, an interrupted run cannot be resumed. */
@@ -42,12 +44,10 @@ interface ImportRunOptions {
   readonly progress: Omit<ImportProgress, 'place' | 'results' | 'repeats' | 'refusedBytes'>;
   /** Progress saved by an earlier run, if this run resumes it. */
   readonly from: ImportProgress | undefined;
-  /** Called after each chunk with the number of input bytes processed so far. */
-  readonly onProgress: (bytes: number, tally: ImportTally) => void;
-  /** When aborted, the run stops after the chunk that is in flight. */
-  readonly signal: AbortSignal;
 }
 
+/** Interval between machine-readable progress lines. */
+const LINE_INTERVAL_MS = 1000;
 const START_POSITION: InputPosition = { bytes: 0, line: 1, sha256: '' };
 
 /** One run of an import. For each chunk in turn, it reads the rows, sends them and saves the progress. */
@@ -55,10 +55,14 @@ export class ImportRun {
   private readonly reader: RowReader;
   private readonly results: Map<string, number>;
   private repeats: number;
+  private readonly bar: ProgressBar | undefined;
+  private lastLineAt = performance.now();
   private hasSaved = false;
 
   constructor(private readonly options: ImportRunOptions) {
-    this.reader = new RowReader(options.reader);
+    const { stderr } = options.session.terminal;
+    this.bar = 'isTTY' in stderr && stderr.isTTY === true && !options.isJson ? new ProgressBar(stderr) : undefined;
+    this.reader = new RowReader(options.checked.passes.reader);
     this.results = new Map(Object.entries(options.from?.results ?? {}));
     this.repeats = options.from?.repeats ?? 0;
   }
@@ -67,26 +71,28 @@ export class ImportRun {
    * Runs the import.
    * @returns false if the run was interrupted and can be resumed
    */
-  async run(input: Readable): Promise<boolean> {
-    const { signal } = this.options;
+  async run(): Promise<boolean> {
+    const { signal } = this.options.session.terminal;
+    const { stream: input, bytes } = this.options.checked.passes.file.open();
     using _stop = addAbortListener(signal, () => input.destroy());
     try {
-      await this.processAll(input);
+      await this.processAll(input, bytes, signal);
     } catch (error) {
       // An interrupt destroys the input stream, so the resulting stream error is expected.
       if (!signal.aborted || error instanceof LedgerError) throw error;
     } finally {
       input.destroy();
+      this.bar?.clear();
     }
     if (signal.aborted) return false;
     this.options.state?.remove();
     return true;
   }
 
-  private async processAll(input: Readable): Promise<void> {
-    const { from, signal } = this.options;
+  private async processAll(input: Readable, totalBytes: number, signal: AbortSignal): Promise<void> {
+    const { from, checked } = this.options;
     let isInputVerified = from === undefined || from.place.bytes === 0;
-    for await (const chunk of withReadAhead(chunksOf(input, this.options.reader, this.reader))) {
+    for await (const chunk of withReadAhead(chunksOf(input, checked.passes.reader, this.reader))) {
       if (!isInputVerified && from && chunk.place.bytes <= from.place.bytes) {
         // Chunk boundaries depend only on the content, so the same input gives the same chunks.
         isInputVerified = chunk.place.bytes === from.place.bytes;
@@ -96,6 +102,7 @@ export class ImportRun {
       if (!isInputVerified) throw inputChangedError();
       if (signal.aborted) return;
       await this.processChunk(chunk);
+      this.showProgress(chunk.place.bytes, totalBytes);
     }
     if (!isInputVerified) throw inputChangedError();
   }
@@ -104,7 +111,7 @@ export class ImportRun {
     const results = Object.fromEntries([...this.results].sort(([, a], [, b]) => b - a));
     const rows = [...this.results.values()].reduce((sum, count) => sum + count, 0);
     const refused = rows - (this.results.get('ok') ?? 0);
-    return { results, repeats: this.repeats, rows, refused, skipped: this.options.skipped };
+    return { results, repeats: this.repeats, rows, refused, skipped: this.options.checked.skipped };
   }
 
   /** Returns what became of each row of a file that was read to its end, unless it was converted from another format. */
@@ -114,7 +121,7 @@ export class ImportRun {
   }
 
   private async processChunk(chunk: Chunk): Promise<void> {
-    const { sink, from, refused, onResult, onProgress } = this.options;
+    const { sink, from, refused, onResult } = this.options;
     // Save this run's decisions before any row can be applied, but only after the first chunk was read successfully.
     if (!this.hasSaved) this.save(from?.place ?? START_POSITION);
     const outcomes = await sink.submit(chunk.units, chunk.isWholeInput);
@@ -131,7 +138,17 @@ export class ImportRun {
       this.reader.headerBytes,
     );
     this.save(chunk.place);
-    onProgress(chunk.place.bytes, this.tally);
+  }
+
+  /** Shows a progress bar on a terminal, and otherwise one JSON line per second. */
+  private showProgress(bytes: number, totalBytes: number): void {
+    const [{ session, isJson }, { rows, refused }] = [this.options, this.tally];
+    if (session.isQuiet) return;
+    if (this.bar) return this.bar.show(bytes, totalBytes, `${rows} rows, ${refused} refused`);
+    if (performance.now() - this.lastLineAt < LINE_INTERVAL_MS) return;
+    this.lastLineAt = performance.now();
+    const lines = isJson ? session.terminal.stdout : session.terminal.stderr;
+    lines.write(`${JSON.stringify({ progress: { bytes, totalBytes, rows, refused } })}\n`);
   }
 
   private save(place: InputPosition): void {
@@ -146,38 +163,6 @@ function inputChangedError(): UsageError {
   return new UsageError(
     'import: the input is not the one that the earlier import read; run without --resume to start over',
   );
-}
-
-/** Interval between machine-readable progress lines. */
-const LINE_INTERVAL_MS = 1000;
-
-/** Reports the progress of an import: a progress bar on a terminal, otherwise one JSON line per second. */
-export class ImportProgressLine {
-  private readonly bar: ProgressBar | undefined;
-  private lastLineAt = performance.now();
-
-  constructor(
-    private readonly session: Session,
-    private readonly isJson: boolean,
-    private readonly totalBytes: number,
-  ) {
-    const { stderr } = session.terminal;
-    this.bar = 'isTTY' in stderr && stderr.isTTY === true && !isJson ? new ProgressBar(stderr) : undefined;
-  }
-
-  show(bytes: number, { rows, refused }: ImportTally): void {
-    const { session, totalBytes } = this;
-    if (session.isQuiet) return;
-    if (this.bar) return this.bar.show(bytes, totalBytes, `${rows} rows, ${refused} refused`);
-    if (performance.now() - this.lastLineAt < LINE_INTERVAL_MS) return;
-    this.lastLineAt = performance.now();
-    const lines = this.isJson ? session.terminal.stdout : session.terminal.stderr;
-    lines.write(`${JSON.stringify({ progress: { bytes, totalBytes, rows, refused } })}\n`);
-  }
-
-  end(): void {
-    this.bar?.clear();
-  }
 }
 
 /**

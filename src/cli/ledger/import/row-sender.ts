@@ -37,6 +37,8 @@ const ROW_OVERHEAD_BYTES = 80;
 /** The server adds the offsets of its time zone to each spending limit. Few zones need this much. */
 const ZONE_BYTES = 1536;
 
+type Units = readonly RowUnit[];
+
 /** Receives the rows of an import, and either applies them or dry-runs them. */
 export interface RowSink {
   /** Returns the results in row order. `isWholeInput` is true if these are all the rows of the import. */
@@ -47,9 +49,9 @@ export function withRows(units: readonly RowUnit[], change: (row: ImportRow) => 
   return units.map((unit) => ({ ...unit, rows: unit.rows.map(change) }));
 }
 
-/** Returns a sink that changes each row on its way to `next`. */
-export function changingRows(next: RowSink, change: (row: ImportRow) => ImportRow): RowSink {
-  return { submit: (units, isWholeInput) => next.submit(withRows(units, change), isWholeInput) };
+/** Returns a sink that changes the rows on their way to `next`. */
+export function changing(next: RowSink, change: (units: Units) => Units | Promise<Units>): RowSink {
+  return { submit: async (units, isWholeInput) => next.submit(await change(units), isWholeInput) };
 }
 
 /** Sends rows in order: a call is not sent until the previous one has a response. */

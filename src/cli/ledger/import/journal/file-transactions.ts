@@ -4,6 +4,7 @@ import { type PairedEntries } from '../../../../books/import-files/entries/entry
 import { type FilePasses, interruptedError } from '../../../../books/import-files/file-passes';
 import { hashedId } from '../../../../books/import-files/ids/derived-ids';
 import { SeenTexts } from '../../../../books/import-files/ids/seen-texts';
+import { type NamedTransfer } from '../../../../books/import-files/import-row';
 import { type Calendar, DAY_MICROS } from '../../../../text/calendar';
 import { chunksOfFile } from '../input-chunks';
 import { canonicalId } from '../lookups';
@@ -159,10 +160,7 @@ export interface Effect {
 
 export const NO_EFFECT: Readonly<Effect> = { sums: 0, daily: 0, total: 0 };
 
-interface Movement {
-  readonly debitAccount?: string;
-  readonly creditAccount?: string;
-}
+type Movement = Pick<NamedTransfer, 'debitAccount' | 'creditAccount'>;
 
 /**
  * Reduces the effect of a transaction to a number: the sum of each account's hash times its change, modulo a prime.

@@ -2,6 +2,7 @@
 import { type MovedEntries } from '../../../../books/import-files/entries/entry-pairs';
 import { type PairedEntries, pairJournal } from '../../../../books/import-files/entries/entry-transfers';
 import { type FilePasses } from '../../../../books/import-files/file-passes';
+import { type ImportRow } from '../../../../books/import-files/import-row';
 import { ValidationErrors } from '../../../../books/import-files/needs';
 import { type ImportProfile } from '../../../../books/import-files/profiles/import-profile';
 import { fateOfResult, type RowFate } from '../../../../books/import-files/row-fates';
@@ -260,7 +261,11 @@ class ClosingEntries {
       const balances = await ifReadable(balancesOf(this.client, [...new Set(payers)]));
       for (const row of rows) {
         const code = row.transfer?.ledger || balances?.get(row.transfer?.debitAccount ?? '')?.ledger;
-        if (code) add(this.ledgers.get(code) ?? (await this.load(code)), row);
+        if (code && !this.ledgers.has(code)) {
+          const typeOf = (await readChart(this.client, code)) ?? (() => undefined);
+          this.ledgers.set(code, { typeOf, postings: { income: new Map(), expense: new Map() }, flows: new Map() });
+        }
+        if (code) addPosting(this.ledgers.get(code)!, row);
       }
       return results;
     };
@@ -285,13 +290,6 @@ class ClosingEntries {
     }
   }
 
-  private async load(code: string): Promise<PlannedProfit> {
-    const typeOf = (await readChart(this.client, code)) ?? (() => undefined);
-    const planned: PlannedProfit = { typeOf, postings: { income: new Map(), expense: new Map() }, flows: new Map() };
-    this.ledgers.set(code, planned);
-    return planned;
-  }
-
   /** Adds what the file brings to what the ledger has. */
   private async sums(code: string, { postings }: PlannedProfit, from: number, to: number): Promise<ProfitSums> {
     const { types } = await this.client.accounting.incomeStatement(code, { from, to, depth: 1, accept: CLOSE_CAUSES });
@@ -308,7 +306,7 @@ class ClosingEntries {
   }
 }
 
-function add({ typeOf, postings, flows }: PlannedProfit, { transfer, transaction: id = '' }: RowResult['row']): void {
+function addPosting({ typeOf, postings, flows }: PlannedProfit, { transfer, transaction: id = '' }: ImportRow): void {
   const time = transfer?.effectiveTime;
   if (!time) return;
   const [payer, payee] = [typeOf(transfer.debitAccount ?? ''), typeOf(transfer.creditAccount ?? '')];

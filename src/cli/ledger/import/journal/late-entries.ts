@@ -3,18 +3,12 @@ import { type ImportRow, type NamedTransfer } from '../../../../books/import-fil
 import { type LedgerClient, type LedgerInfo, type TransferFilter, type TransferView } from '../../../../client';
 import { type RowUnit } from '../input-chunks';
 import { ifReadable, inGroups, withTransfers } from '../lookups';
-import { type RowResult, type RowSink } from '../row-sender';
+import { changing, type RowSink } from '../row-sender';
 
 export const BOOK_LATE_HINT = '--book-late books them at the start of the open period';
 
 const ORIGINAL_TIME_LABEL = 'original-time';
 const MAX_TRANSFERS_AT_CLOSE = 100_000;
-
-interface LateTransfer {
-  readonly view: TransferView;
-  /** The time at which it counts in the source. */
-  readonly time: number;
-}
 
 /** Returns the time that a transfer has in the books from which it was imported, or zero if it has none. */
 export function sourceTimeOf({ labels, effectiveTime = 0 }: Pick<NamedTransfer, 'labels' | 'effectiveTime'>): number {
@@ -38,8 +32,8 @@ export async function listHistory(
 }
 
 /**
- * Returns the transfers that were booked at the end of a closed period in place of an earlier time. A reversal there
- * counts at the time of the transfer that it undoes.
+ * Returns the transfers that were booked at the end of a closed period in place of an earlier `time`, at which they count
+ * in the source. A reversal there counts at the time of the transfer that it undoes.
  * @param fromTime the earliest end of a period to read
  */
 export async function lateTransfers(
@@ -47,9 +41,9 @@ export async function lateTransfers(
   ledger: string,
   fromTime: number,
   filter: TransferFilter = { ledger },
-): Promise<LateTransfer[]> {
+): Promise<{ readonly view: TransferView; readonly time: number }[]> {
   const periods = (await ifReadable(client.accounting.closedPeriods(ledger))) ?? [];
-  const late: LateTransfer[] = [];
+  const late = [];
   for (const { before } of periods.filter((period) => period.before >= fromTime)) {
     const atClose = { ...filter, fromTime: before, toTime: before + 1 };
     const views = (await listHistory(client, atClose, MAX_TRANSFERS_AT_CLOSE)) ?? [];
@@ -62,34 +56,22 @@ export async function lateTransfers(
 }
 
 /** Implements `--book-late`. The ids stay, so a transaction cannot be booked both on its own day and late. */
-export class LateBookings implements RowSink {
-  private ledgers: Promise<LedgerInfo[] | undefined> | undefined;
-
-  constructor(
-    private readonly client: LedgerClient<'return'>,
-    private readonly next: RowSink,
-  ) {}
-
-  async submit(units: readonly RowUnit[], isWholeInput: boolean): Promise<RowResult[]> {
-    const moved: RowUnit[] = [];
-    for (const unit of units) moved.push({ ...unit, rows: await inGroups(unit.rows, (row) => this.movedRow(row)) });
-    return this.next.submit(moved, isWholeInput);
-  }
-
-  private async movedRow(row: ImportRow): Promise<ImportRow> {
-    const { transfer, fee } = row;
-    if (!transfer) return row;
-    return { ...row, transfer: await this.moved(transfer), ...(fee && { fee: await this.moved(fee) }) };
-  }
-
-  private async moved(transfer: NamedTransfer): Promise<NamedTransfer> {
-    const { client } = this;
-    const ledgers = await (this.ledgers ??= ifReadable(client.accounting.ledgers()));
+export function bookingLate(client: LedgerClient<'return'>, next: RowSink): RowSink {
+  let ledgers: Promise<LedgerInfo[] | undefined> | undefined;
+  const moved = async (transfer: NamedTransfer): Promise<NamedTransfer> => {
+    const all = await (ledgers ??= ifReadable(client.accounting.ledgers()));
     if (!transfer.effectiveTime) return transfer;
     const ledger = transfer.ledger ?? (await ifReadable(client.balance(transfer.debitAccount ?? '')))?.ledger;
-    const effectiveTime = ledgers?.find(({ code }) => code === ledger)?.closedBefore ?? 0;
+    const effectiveTime = all?.find(({ code }) => code === ledger)?.closedBefore ?? 0;
     if (transfer.effectiveTime >= effectiveTime) return transfer;
     const labels = { ...transfer.labels, [ORIGINAL_TIME_LABEL]: new Date(transfer.effectiveTime / 1000).toISOString() };
     return { ...transfer, effectiveTime, labels };
-  }
+  };
+  const movedRow = async (row: ImportRow): Promise<ImportRow> =>
+    row.transfer ? { ...row, transfer: await moved(row.transfer), ...(row.fee && { fee: await moved(row.fee) }) } : row;
+  return changing(next, async (units) => {
+    const result: RowUnit[] = [];
+    for (const unit of units) result.push({ ...unit, rows: await inGroups(unit.rows, movedRow) });
+    return result;
+  });
 }

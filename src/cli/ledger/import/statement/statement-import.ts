@@ -10,15 +10,14 @@ import { type LedgerClient, LedgerError } from '../../../../client';
 import { normaliseName } from '../../../../ledger/commands/identifiers';
 import { dateText } from '../../../../text/time-text';
 import { CommandRefusedError, UsageError } from '../../terminal';
-import { checkAccounts } from '../account-check';
 import { type CheckContext, type CheckedFile, type ImportReport, type TurnScope } from '../checked-file';
 import { checkWithDryRun } from '../dry-run';
-import { ReusedNamespace, SHIFTED_ADVICE } from '../id-conflicts';
 import { type Decisions, FinalTurnover } from '../import-state';
 import { type Finding } from '../journal/compare';
-import { BOOK_LATE_HINT, LateBookings } from '../journal/late-entries';
+import { BOOK_LATE_HINT, bookingLate } from '../journal/late-entries';
 import { Planner } from '../journal/plan';
 import { describeEntry, describeStops, summaryOf, UndoCommands } from '../journal/plan-text';
+import { checkAccounts, ReusedNamespace, SHIFTED_ADVICE } from '../ledger-checks';
 import { hasTransfers, ifReadable, inGroups } from '../lookups';
 import { DoubtfulRows } from '../needed-options';
 import { type RowResult, type RowSink } from '../row-sender';
@@ -137,7 +136,7 @@ export class CheckedStatement implements CheckedFile {
   }
 
   wrapSink(client: LedgerClient<'return'>, sink: RowSink): RowSink {
-    return this.rows.sink(client, this.context.options.bookLate ? new LateBookings(client, sink) : sink);
+    return this.rows.sink(client, this.context.options.bookLate ? bookingLate(client, sink) : sink);
   }
 
   /** Says how much money was moved, how the statement was checked, and whether the account ends at its closing balance. */
@@ -194,13 +193,9 @@ export class CheckedStatement implements CheckedFile {
   private async requireNoDuplicates(client: LedgerClient<'return'>): Promise<void> {
     const { passes } = this;
     const { session, options } = this.context;
-    const scope = {
-      passes,
-      paired: undefined,
-      accounts: this.scanned.check.allAccounts,
-      signal: session.terminal.signal,
-    };
-    const planner = new Planner(client, { ...scope, answers: { overlap: options.overlap, isVouchedFor: false } });
+    const [accounts, { signal }] = [this.scanned.check.allAccounts, session.terminal];
+    const answers = { overlap: options.overlap, isVouchedFor: false };
+    const planner = new Planner(client, { passes, paired: undefined, accounts, answers, signal });
     const steps = (await planner.plan([]))?.steps ?? [];
     const duplicates = steps.filter(({ finding, action }) => finding === 'duplicate' && action !== 'send');
     if (duplicates.length === 0) return;
