@@ -81,8 +81,8 @@ function forced(row: ImportRow): ImportRow {
 
 /**
  * The import removes whitespace and a spreadsheet's leading quote from ids, but earlier releases sent ids exactly as
- * written. If the ledger already knows an id as it was written, the id is sent unchanged, so that the row is
- * not paid again.
+ * written. If the ledger already knows an id as it was written, the id is sent unchanged, so that the row is not paid
+ * again.
  */
 async function withVerbatimIds(client: LedgerClient<'return'>, units: readonly RowUnit[]): Promise<readonly RowUnit[]> {
   const rows = units.flatMap((unit) => unit.rows.filter(({ verbatim, transfer }) => verbatim && transfer));

@@ -6,7 +6,7 @@ import { type LedgerClient } from '../../../client';
 import { type Session } from '../session';
 import { type ImportOptions } from './import-options';
 import { type Decisions } from './import-state';
-import { type PlanEntry } from './journal/plan-text';
+import { type PlanEntry } from './journal/plan';
 import { type RowSink } from './row-sender';
 
 export interface CheckContext {

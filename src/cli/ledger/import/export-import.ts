@@ -163,9 +163,9 @@ async function isBesideTransfers(file: string): Promise<boolean> {
 }
 
 /**
- * Sets the freezes, spending limits, locks and closings of an export's accounts. They would refuse the old transfers, so
- * the import of the transfers sets them last, from the file `accounts.csv` in its folder.
- * Returns the controls in the folder of an export. Throws a UsageError if a row is invalid.
+ * Returns the freezes, spending limits, locks and closings of an export's accounts. They would refuse the old transfers,
+ * so the import of the transfers sets them last, from the file `accounts.csv` in its folder. Throws a UsageError if a
+ * row is invalid.
  */
 async function controlsBeside({ file, folder, session }: CheckContext): Promise<FilePasses | undefined> {
   const path = join(dirname(file), ACCOUNTS_FILE);

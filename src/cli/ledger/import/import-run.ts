@@ -61,7 +61,8 @@ export class ImportRun {
 
   constructor(private readonly options: ImportRunOptions) {
     const { stderr } = options.session.terminal;
-    this.bar = 'isTTY' in stderr && stderr.isTTY === true && !options.isJson ? new ProgressBar(stderr) : undefined;
+    const isTerminal = (stderr as { readonly isTTY?: boolean }).isTTY === true;
+    this.bar = isTerminal && !options.isJson ? new ProgressBar(stderr) : undefined;
     this.reader = new RowReader(options.checked.passes.reader);
     this.results = new Map(Object.entries(options.from?.results ?? {}));
     this.repeats = options.from?.repeats ?? 0;

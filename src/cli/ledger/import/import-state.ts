@@ -78,9 +78,9 @@ export class ImportState {
 }
 
 /**
- * Shows without a history that nothing but an interrupted import has used its accounts.
  * The sum of the debits and credits that the accounts will have after the import. Sending its rows does not change
- * that, but every other transfer raises it.
+ * that, but every other transfer raises it. So it shows without a history that nothing but an interrupted import has
+ * used its accounts.
  */
 export class FinalTurnover {
   /** Undefined if the rows could not be tried. */

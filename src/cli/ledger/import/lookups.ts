@@ -5,6 +5,7 @@ import { ZERO } from '../../../books/import-files/statement/exact';
 import {
   type AccountView,
   type BalanceView,
+  type DryRunOutcome,
   type LedgerClient,
   LedgerError,
   type TransferView,
@@ -109,7 +110,10 @@ export function canonicalId(text: string): string {
   return id === undefined ? text : formatId(id);
 }
 
-export function tryTransfers(client: LedgerClient<'return'>, probes: readonly NamedTransfer[]) {
+export function tryTransfers(
+  client: LedgerClient<'return'>,
+  probes: readonly NamedTransfer[],
+): Promise<DryRunOutcome['transfers']> {
   return inParts(probes, MAX_TRIED_ITEMS, async (transfers) => (await client.dryRun({ transfers })).transfers);
 }
 

@@ -1,6 +1,6 @@
 /** Which rows of an import share a call. partition-order.test.ts checks random files against real partitions. */
 import { type ImportRow, type NamedTransfer } from '../../../../src/books/import-files/import-row';
-import { PartitionOrder } from '../../../../src/cli/ledger/import/partition-order';
+import { PartitionOrder } from '../../../../src/cli/ledger/import/row-sender';
 import { type LedgerClient, LedgerError } from '../../../../src/client';
 import { SINGLE_PARTITION } from '../../../../src/placement/account-placement';
 

@@ -27,8 +27,7 @@ import { DoubtfulRows } from '../needed-options';
 import { repeatOf, type RowResult, type RowSink } from '../row-sender';
 import { transfersWithId } from './booked-transactions';
 import { BOOK_LATE_HINT } from './late-entries';
-import { type Plan, Planner, type Step } from './plan';
-import { describeEntry, describeStops, type PlanEntry, summaryOf } from './plan-text';
+import { describeEntry, describeStops, type Plan, type PlanEntry, Planner, type Step, summaryOf } from './plan';
 import { describeDifferences, type Differences, isSurplus, TrialBalance } from './trial-balance';
 
 /** A dry run can find used ids that the history has not shown, and the plan for those can meet further ones. */
@@ -115,8 +114,8 @@ class CheckedJournal implements CheckedFile {
     await closing?.throwIfAny();
     const differences = await trialBalance?.differences(
       client,
-      [...(accounts ?? []), ...planner.accounts],
-      planner.lastTime,
+      [...(accounts ?? []), ...(planner.read?.ledger.accounts ?? [])],
+      planner.read?.file.lastTime ?? -Infinity,
     );
     if (!differences?.size) return;
     const suspects = await suspectsOf(client, steps, differences);
