@@ -131,13 +131,7 @@ async function computeTotals(
 // The passes over a statement after the first pass. They determine the order of its rows, and check its
 // sums.
 
-interface StatementContext {
-  readonly profile: ImportProfile;
-  /** Directory for temporary files. */
-  readonly folder: string;
-  readonly header: HeaderMapping | undefined;
-  readonly heldBalances?: HeldBalances;
-}
+type StatementContext = ScanContext & { readonly header: HeaderMapping | undefined };
 
 /** The statement, read and checked in one of the two orders. */
 interface Reading {

@@ -111,11 +111,8 @@ export class ValidationErrors {
 
   /** The rows that the same options settle count as one need. */
   private needs(): Need[] {
-    const groups = new Map<string, Mistake[]>();
-    for (const mistake of this.keptErrors) {
-      const key = mistake.need && Object.keys(mistake.need.choices).join('\n');
-      if (key !== undefined) groups.getOrInsert(key, []).push(mistake);
-    }
+    const settled = this.keptErrors.filter(({ need }) => need);
+    const groups = Map.groupBy(settled, ({ need }) => Object.keys(need!.choices).join('\n'));
     return [...groups.values()].slice(0, MAX_SHOWN_ERRORS).map(([first, ...rest]) => {
       const lines = rest.slice(0, MAX_FURTHER_LINES).map(({ line }) => line);
       const further = `see also line${rest.length > 1 ? 's' : ''} ${lines.join(', ')}${rest.length > lines.length ? ' and more' : ''}`;

@@ -23,7 +23,7 @@ import {
   SPENDING_PERIODS,
   type SpendingPeriod,
 } from '../../ledger/spending/spending-limits';
-import { definedFields } from '../../platform/values';
+import { definedFields, isObject } from '../../platform/values';
 
 // Parses the columns `frozen`, `locked` and `spending_limits`.
 
@@ -149,8 +149,7 @@ function readLimit(value: unknown): string | null {
 function readLabels(value: unknown): unknown {
   const rule = 'must be a JSON object of at most 32 texts and 2 KiB';
   const object = readJsonValue(value, rule);
-  const isObject = typeof object === 'object' && object !== null && !Array.isArray(object);
-  if (!isObject || !Object.values(object).every((text) => typeof text === 'string')) throw new RowError(rule);
+  if (!isObject(object) || !Object.values(object).every((text) => typeof text === 'string')) throw new RowError(rule);
   if (!areWithinLimits(object as Labels)) throw new RowError(rule);
   return object;
 }

@@ -11,15 +11,14 @@ import {
   JsonDocuments,
   NumberedRecords,
   type RecordForm,
-  type RecordSource,
   RecordSplitter,
   splitRecords,
 } from './input-records';
 import { type Calendar } from '../../text/calendar';
-import { definedFields } from '../../platform/values';
+import { definedFields, isObject } from '../../platform/values';
 import { ALL_AMOUNT, type ImportKind, JSON_COLUMNS, readValues } from './row-columns';
 import { type RowFate, RowFates } from './row-fates';
-import { ledgerOf, RowError } from './row-values';
+import { ledgerOf, readJsonValue, RowError } from './row-values';
 import { exportColumnsOf } from './sources/export-reader';
 import { type StatementObserver, StatementReader } from './statement/statement-reader';
 import { type TableOptions } from './formats/table-options';
@@ -31,6 +30,7 @@ import { type Readable } from 'node:stream';
 export type ImportFormat = 'csv' | 'ndjson';
 
 export const EMPTY_AMOUNT = 'the amount is empty; write the amount, or all for everything that remains';
+const NOT_JSON = 'the row is not JSON';
 
 export interface ReaderOptions {
   readonly format: ImportFormat;
@@ -116,7 +116,7 @@ export class RowReader {
     const text = bytes.toString('utf8');
     try {
       if (this.options.format === 'csv') return this.readCsv(record, text);
-      return this.readJson(record, parseJson(text));
+      return this.readJson(record, readJsonValue(text, NOT_JSON));
     } catch (error) {
       if (!(error instanceof RowError)) throw error;
       return { record, line, parseError: error.message, mistake: error.mistake, transaction: undefined };
@@ -128,13 +128,11 @@ export class RowReader {
    * @param line the row's original line number, if it comes from a file of refused rows
    */
   private readJson(record: InputRecord, value: unknown, line = record.line): ImportRow | undefined {
-    if (typeof value !== 'object' || value === null || Array.isArray(value)) {
-      throw new RowError('the row is not a JSON object');
-    }
-    const { line: rawValue, row } = value as Readonly<Record<string, unknown>>;
+    if (!isObject(value)) throw new RowError('the row is not a JSON object');
+    const { line: rawValue, row } = value;
     const isRefused =
       typeof rawValue === 'number' && row !== undefined && REFUSED_ROW_COLUMNS.every((name) => name in value);
-    if (isRefused) return this.readJson(record, typeof row === 'string' ? parseJson(row) : row, rawValue);
+    if (isRefused) return this.readJson(record, readJsonValue(row, NOT_JSON), rawValue);
     const entries = Object.entries(value);
     return this.rowOf(record, line, entries, extractVerbatimIds(entries));
   }
@@ -286,14 +284,6 @@ function ownerOf(values: Readonly<Record<string, unknown>>, ledger: string | und
   };
 }
 
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    throw new RowError('the row is not JSON');
-  }
-}
-
 /** Without this check, the error would name whichever field of the entry comes first, and not the cause. */
 function rejectJournalEntry(entries: readonly (readonly [string, unknown])[]): void {
   const [name] = entries.find(([field, value]) => /^account(?:_|$)/.test(field) && (value ?? '') !== '') ?? [];
@@ -325,14 +315,10 @@ function extractVerbatimIds(entries: Iterable<readonly [string, unknown]>, isTab
   return verbatimIds;
 }
 
-function recordSource({ format, records = 'lines', table }: ReaderOptions): RecordSource {
-  if (records === 'documents') return new JsonDocuments();
-  if (records === 'numbered') return new NumberedRecords();
-  const hasQuotes = format === 'csv' && table?.hasQuotes !== false;
-  return new RecordSplitter(hasQuotes, table?.layout.separator, records === 'sheet');
-}
-
 /** Yields the records of an input, one array for each read from the stream. */
-export function recordsOf(input: Readable, options: ReaderOptions): AsyncGenerator<InputRecord[]> {
-  return splitRecords(input, recordSource(options));
+export function recordsOf(input: Readable, { format, records, table }: ReaderOptions): AsyncGenerator<InputRecord[]> {
+  if (records === 'documents') return splitRecords(input, new JsonDocuments());
+  if (records === 'numbered') return splitRecords(input, new NumberedRecords());
+  const hasQuotes = format === 'csv' && table?.hasQuotes !== false;
+  return splitRecords(input, new RecordSplitter(hasQuotes, table?.layout.separator, records === 'sheet'));
 }

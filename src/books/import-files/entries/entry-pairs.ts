@@ -105,7 +105,7 @@ export function withoutCopies<Entry extends PlacedEntry>(
 function withoutRepeatedRuns<Entry extends PlacedEntry>(entries: readonly Entry[]): readonly Entry[] {
   if (entries[0]?.run === entries.at(-1)?.run) return entries;
   const seen = new Set<string>();
-  return groupsOf(entries, ({ run }) => run).flatMap((run) => {
+  return [...Map.groupBy(entries, ({ run }) => run).values()].flatMap((run) => {
     if (!run.reduce((sum, { amount }) => sum.plus(amount), ZERO).isZero()) return run;
     const content = run.map(contentOf).sort().join('\n');
     if (seen.has(content)) return [];
@@ -117,19 +117,9 @@ function withoutRepeatedRuns<Entry extends PlacedEntry>(entries: readonly Entry[
 /** Removes adjacent copies. They show in that every row of the transaction is repeated, down to its last cell. */
 function withoutRepeatedRows<Entry extends PlacedEntry>(entries: readonly Entry[]): readonly Entry[] {
   if (new Set(entries.map(({ checksum }) => checksum)).size * 2 > entries.length) return entries;
-  const groups = groupsOf(entries, (entry) => `${entry.checksum} ${contentOf(entry)}`);
+  const groups = [...Map.groupBy(entries, (entry) => `${entry.checksum} ${contentOf(entry)}`).values()];
   const copies = groups.map(({ length }) => length).reduce(greatestCommonDivisor);
   return copies === 1 ? entries : groups.flatMap((group) => group.slice(0, group.length / copies));
-}
-
-function groupsOf<Entry>(entries: readonly Entry[], keyOf: (entry: Entry) => string | number): Entry[][] {
-  const groups = new Map<string | number, Entry[]>();
-  for (const entry of entries) {
-    const key = keyOf(entry);
-    if (!groups.has(key)) groups.set(key, []);
-    groups.get(key)!.push(entry);
-  }
-  return [...groups.values()];
 }
 
 function greatestCommonDivisor(a: number, b: number): number {

@@ -21,14 +21,7 @@ import { type Columns, ledgerOf, RowError } from '../row-values';
 import { parseExact, ZERO } from '../statement/exact';
 import { requireUnitOfTitles } from '../statement/row-amounts';
 import { type FieldTexts } from '../statement/statement-fields';
-import {
-  type Direction,
-  DIRECTION_WORDS,
-  directionChoices,
-  labelOf,
-  mayHaveLabel,
-  Vocabulary,
-} from '../statement/words';
+import { type Direction, DIRECTION_WORDS, directionChoices, labelOf, Vocabulary } from '../statement/words';
 
 /** The line below the header and the last line of what `psql` prints. */
 const PSQL_DECORATION_PATTERN = /^(?:-+(?:\+-+)+|\(\d+ \p{L}+\))$/u;
@@ -146,10 +139,11 @@ export class EntryTable {
     const first = cells.find((cell) => cell.trim() !== '')!.trim();
     // "Total" in the description of an entry is the name of a company.
     if (account !== undefined && first === texts.get('metadata_text') && first !== account) return false;
-    if (!mayHaveLabel(first)) return false;
+    if (labelOf(withoutFormula(first)) === undefined) return false;
     if (hasTotalLabel(cells.map(withoutFormula))) return true;
     // A label that goes on, as in "Total for 25", could also begin the name of an account or a description.
-    return account === undefined && this.hasMoney(texts) && labelOf(first)?.kind === 'total' && !hasDate(texts);
+    const isLabelled = account === undefined && this.hasMoney(texts) && labelOf(first)?.kind === 'total';
+    return isLabelled && !looksLikeDate(texts.get('effective_time') ?? '');
   }
 
   /** Returns the only cell of a row that has nothing but a heading or a remark. */
@@ -324,8 +318,4 @@ function isEmptyAmount(text: string | undefined): boolean {
 
 function withoutFormula(text: string): string {
   return text.startsWith('=') ? text.replace(NUMBER_FORMULA_PATTERN, '$1$2') : text;
-}
-
-function hasDate(texts: FieldTexts): boolean {
-  return looksLikeDate(texts.get('effective_time') ?? '');
 }

@@ -355,9 +355,7 @@ class EntryTransfers {
     // after the move would pay again unless the import uses the id as both.
     const idOf = (i: number): string => (pairs.length === 1 ? transaction : transferAt(i));
     const transfers = pairs.map((pair, i) => transferJson(idOf(i), transaction, pair));
-    output.add(line, entries.length, transfers);
-    const otherTime = this.days.otherTimeOf(rows, entries);
-    if (otherTime !== undefined) output.setOtherTime(line, otherTime);
+    output.add(line, entries.length, transfers, this.days.otherTimeOf(rows, entries));
   }
 }
 
@@ -412,18 +410,16 @@ class PairedTransactions {
     this.emptyPath = `${path}.empty`;
   }
 
-  /** @param entries the number of rows that the transfers stand for */
-  add(line: number, entries: number, transfers: readonly string[]): void {
+  /**
+   * @param entries the number of rows that the transfers stand for
+   * @param otherTime when the transaction would begin with the other choice of `--clearing-account`
+   */
+  add(line: number, entries: number, transfers: readonly string[], otherTime: number | undefined): void {
+    if (otherTime !== undefined) (this.otherTimes = grownFor(this.otherTimes, line))[line] = otherTime;
     this.entryCounts = grownFor(this.entryCounts, line);
     this.entryCounts[line] = entries;
     for (const json of transfers) this.transfers.push(encodeNumberedRecord(line, Buffer.from(json)));
     if (this.transfers.length >= RECORDS_PER_WRITE) this.flush();
-  }
-
-  /** @param time when the transaction would begin with the other choice of `--clearing-account` */
-  setOtherTime(line: number, time: number): void {
-    this.otherTimes = grownFor(this.otherTimes, line);
-    this.otherTimes[line] = time;
   }
 
   otherTimeAt(line: number): number | undefined {

@@ -6,7 +6,7 @@ import { crc32 } from 'node:zlib';
 import { dateText } from '../../../text/time-text';
 import { isCalendarDate } from '../formats/date-format';
 import { type InputRecord } from '../input-records';
-import { MissingOptions, type Need, quoted, ValidationErrors } from '../needs';
+import { MissingOptions, type Need, ValidationErrors } from '../needs';
 import { columnName } from '../profiles/column-mapping';
 import { LABEL_PREFIX, RowError } from '../row-values';
 import { ZERO } from '../statement/exact';
@@ -14,7 +14,7 @@ import { type FieldTexts } from '../statement/statement-fields';
 import { type EntryTable, type SkipObserver } from './entry-table';
 import { nameAt } from '../ids/derived-ids';
 import { SeenTexts } from '../ids/seen-texts';
-import { foldText, JOURNAL_STATUS_WORDS, type Status, Vocabulary } from '../statement/words';
+import { foldText, JOURNAL_STATUS_WORDS, type Status, statusOption, Vocabulary } from '../statement/words';
 import { STATUS_TITLES } from './entry-columns';
 
 const NO_IDS: Need = {
@@ -301,10 +301,7 @@ export class EntryStatus {
     const isDoubtful = meaning === undefined ? /[\p{L}\d]/u.test(word) : meaning === 'failed' || meaning === 'pending';
     if (!isDoubtful || this.reported.has(foldText(word))) return;
     this.reported.add(foldText(word));
-    const [skip, take] = ['skip', 'take'].map((choice) => `--status ${quoted(`${word}=${choice}`)}`) as [
-      string,
-      string,
-    ];
+    const [skip, take] = [statusOption(word, 'skip'), statusOption(word, 'take')];
     const choices =
       meaning === 'failed' ? { [skip]: '' } : { [skip]: 'to leave such entries out', [take]: 'if they count' };
     throw new RowError({ problem: `the status is ${word}`, choices });

@@ -4,7 +4,7 @@ import { missingOption } from '../needs';
 
 export type DecimalMark = 'point' | 'comma';
 
-interface Example {
+export interface Example {
   readonly line: number;
   readonly text: string;
 }

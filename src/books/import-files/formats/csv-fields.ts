@@ -3,6 +3,7 @@ import { columnName } from '../profiles/column-mapping';
 export const SEPARATORS = [',', ';', '\t', '|'];
 /** Number of lines searched for the header. */
 export const MAX_TITLE_ROWS = 50;
+const QUOTED_FIELD = / *"([^"]*(?:""[^"]*)*)"(?!") */y;
 
 /** A line that could be the header, if the file has this separator. */
 export interface LeadingRow {
@@ -33,40 +34,20 @@ export function csvFields(text: string, separator = ','): string[] | string {
   if (!text.includes('"')) return text.split(separator);
   const fields: string[] = [];
   for (let at = 0; ;) {
-    const field = /^ *"/.test(text.slice(at, at + 8))
-      ? readQuotedField(text, at, separator)
-      : readUnquotedField(text, at, separator);
-    if (typeof field === 'string') return field;
-    fields.push(field.value);
-    if (field.end === text.length) return fields;
-    at = field.end + 1;
-  }
-}
-
-interface Field {
-  readonly value: string;
-  /** Index of the separator after the field, or the length of the text for the last field. */
-  readonly end: number;
-}
-
-function readUnquotedField(text: string, at: number, separator: string): Field {
-  const next = text.indexOf(separator, at);
-  const end = next < 0 ? text.length : next;
-  return { value: text.slice(at, end), end };
-}
-
-function readQuotedField(text: string, at: number, separator: string): Field | string {
-  const start = text.indexOf('"', at) + 1;
-  let from = start;
-  for (;;) {
-    const quote = text.indexOf('"', from);
-    if (quote < 0) return 'a quote that is not closed';
-    if (text[quote + 1] !== '"') {
-      let end = quote + 1;
-      while (text[end] === ' ') end++;
+    let end: number;
+    if (/^ *"/.test(text.slice(at, at + 8))) {
+      QUOTED_FIELD.lastIndex = at;
+      const value = QUOTED_FIELD.exec(text)?.[1];
+      if (value === undefined) return 'a quote that is not closed';
+      end = QUOTED_FIELD.lastIndex;
       if (end < text.length && text[end] !== separator) return 'text after a closing quote';
-      return { value: text.slice(start, quote).replaceAll('""', '"'), end };
+      fields.push(value.replaceAll('""', '"'));
+    } else {
+      const next = text.indexOf(separator, at);
+      end = next < 0 ? text.length : next;
+      fields.push(text.slice(at, end));
     }
-    from = quote + 2;
+    if (end === text.length) return fields;
+    at = end + 1;
   }
 }

@@ -5,6 +5,7 @@ import { missingOption } from '../needs';
 import { type Calendar } from '../../../text/calendar';
 import { isLocalTime, splitZone, type TitleZone } from './time-zone';
 import { foldText } from '../statement/words';
+import { type Example } from './amount-format';
 
 const LANGUAGES = ['en', 'de', 'de-AT', 'fr', 'es', 'it', 'nl', 'pt', 'sv', 'da', 'pl'];
 
@@ -61,11 +62,6 @@ export function isCalendarDate(text: string): boolean {
   return (
     looksLikeDate(text) && !/^(?!\d{8}$)\d+$/.test(text) && EITHER_ORDER.some((format) => format.localTime(text) > 0)
   );
-}
-
-interface Example {
-  readonly line: number;
-  readonly text: string;
 }
 
 /** Uses all dates in a file to detect whether the day or the month comes first, then parses the dates. */
@@ -207,7 +203,7 @@ export class DateFormat {
 const EITHER_ORDER = (['dmy', 'mdy'] as const).map((order) => new DateFormat(order, undefined, true));
 
 /** Expands a two-digit year: `24` is 2024 and `85` is 1985, because the ledger stores no times before 1970. */
-function fullYear(digits: string): string {
+export function fullYear(digits: string): string {
   if (digits.length > 2) return digits;
   return Number(digits) < 70 ? `20${digits.padStart(2, '0')}` : `19${digits}`;
 }

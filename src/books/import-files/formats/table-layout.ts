@@ -10,7 +10,7 @@ import { DateFormat, type DateOrder } from './date-format';
 import { type ImportProfile, mappingOf, namedColumns } from '../profiles/import-profile';
 import { ACCOUNT_COLUMNS, TRANSFER_COLUMNS } from '../row-columns';
 import { StatementAmounts } from '../statement/row-amounts';
-import { type StatementRules, type TableLayout, type TableOptions } from './table-options';
+import { type TableLayout, type TableOptions } from './table-options';
 import { Calendar } from '../../../text/calendar';
 
 const KNOWN_COLUMNS = new Set([...TRANSFER_COLUMNS.keys(), ...ACCOUNT_COLUMNS.keys()]);
@@ -38,6 +38,8 @@ export function tableOptions(head: string, profile: ImportProfile, isBankFile: b
   const isStatement = mapping.map.has('own_account') || mapping.set.has('own_account');
   const layout = layoutOf(head, namedColumns(mapping), profile.columns, isStatement);
   const amounts = new AmountFormat(profile.decimal ?? (decimal as DecimalMark | undefined));
+  const directions = new Vocabulary(DIRECTION_WORDS, profile.direction);
+  const statuses = new Vocabulary(STATUS_WORDS, profile.status);
   return {
     layout,
     amounts,
@@ -48,16 +50,11 @@ export function tableOptions(head: string, profile: ImportProfile, isBankFile: b
     ),
     hasQuotes: profile.quotes !== 'none',
     mapping,
-    ...(isStatement ? { statement: statementRules(amounts, profile, isBankFile) } : {}),
+    ...(isStatement && {
+      statement: { amounts: new StatementAmounts(amounts, directions, profile), directions, statuses, isBankFile },
+    }),
     isLearning: false,
   };
-}
-
-function statementRules(format: AmountFormat, profile: ImportProfile, isBankFile: boolean): StatementRules {
-  const directions = new Vocabulary(DIRECTION_WORDS, profile.direction);
-  const statuses = new Vocabulary(STATUS_WORDS, profile.status);
-  const amounts = new StatementAmounts(format, directions, profile);
-  return { amounts, directions, statuses, isBankFile };
 }
 
 /**

@@ -1,6 +1,5 @@
 /** Derives ids for rows that have none. */
 import { hash } from 'node:crypto';
-import { SeenTexts } from './seen-texts';
 import { DAY_MICROS } from '../../../text/calendar';
 import { formatId, normaliseId } from '../../../ledger/commands/identifiers';
 
@@ -34,27 +33,6 @@ export interface RowContent {
 /** Normalizes a description for comparison, because different exports wrap and pad the same text differently. */
 export function comparableText(text: string): string {
   return text.normalize('NFKC').toLowerCase().replace(/\s+/g, '');
-}
-
-/**
- * Derives ids from row content. Identical rows are numbered, so that two equal purchases on one day get different ids.
- * Use a new instance for each pass.
- */
-export class ContentIds {
-  private readonly seenContents = new SeenTexts();
-
-  /**
-   * Returns the id of the next row.
-   * @param known the occurrence number given in a file of refused rows
-   */
-  next(
-    content: RowContent,
-    known: number | undefined,
-  ): { readonly id: string; readonly occurrence: number; readonly key: string } {
-    const key = contentKey(content);
-    const occurrence = known ?? this.seenContents.count(key);
-    return { id: contentId(key, occurrence), occurrence, key };
-  }
 }
 
 /** Returns a text that is equal for identical rows. */

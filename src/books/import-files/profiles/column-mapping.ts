@@ -109,9 +109,6 @@ interface Condition {
 /** A template is a list of literal strings and column indexes. Each index is replaced by the value of that column. */
 type Template = readonly (string | number)[];
 
-/** Returns the text of a cell without the quotes that protect it in a spreadsheet. */
-type CellReader = (cells: readonly string[], column: number) => string;
-
 /**
  * The mapping rules applied to the header of one file. The constructor throws a UsageError if the rules don't match the
  * header.
@@ -120,7 +117,8 @@ export class HeaderMapping {
   private readonly names: readonly string[];
   /** Index of the file's first original column, after any columns prepended to refused rows. */
   private readonly firstColumn: number;
-  private readonly textOf: CellReader;
+  /** Returns the text of a cell without the quotes that protect it in a spreadsheet. */
+  private readonly textOf: (cells: readonly string[], column: number) => string;
   private readonly sources: { readonly field: string; readonly column: number }[] = [];
   private readonly templates: { readonly field: string; readonly column: number; readonly parts: Template }[] = [];
   private readonly conditions: readonly Condition[];
@@ -206,7 +204,7 @@ export class HeaderMapping {
   /** Returns whether a filter on the column of this field excludes the row. */
   isExcludedBy(field: string, cells: readonly string[]): boolean {
     return this.conditions.some(
-      (condition) => condition.column === this.columnOf(field) && !meetsCondition(condition, cells, this.textOf),
+      (condition) => condition.column === this.columnOf(field) && !this.meets(condition, cells),
     );
   }
 
@@ -241,7 +239,7 @@ export class HeaderMapping {
    * so that the row is reported as an error.
    */
   accepts(cells: readonly string[]): boolean {
-    return this.conditions.every((condition) => meetsCondition(condition, cells, this.textOf));
+    return this.conditions.every((condition) => this.meets(condition, cells));
   }
 
   /** Returns the cells of the given fields exactly as they appear in the file. */
@@ -256,7 +254,7 @@ export class HeaderMapping {
     const entries: [string, string][] = [];
     for (const { field, column } of this.sources) entries.push([field, this.textOf(cells, column)]);
     for (const { field, column, parts } of this.templates) {
-      if ((cells[column] ?? '').trim() === '') entries.push([field, fillTemplate(parts, cells, this.textOf)]);
+      if ((cells[column] ?? '').trim() === '') entries.push([field, this.fill(parts, cells)]);
     }
     return entries;
   }
@@ -266,6 +264,19 @@ export class HeaderMapping {
     if (cells.length < this.minWidth || !isBlank(cells.slice(this.width))) {
       throw new RowError(`the row has ${cells.length} fields, the header ${this.width}`);
     }
+  }
+
+  private meets({ column, texts, isIncluded }: Condition, cells: readonly string[]): boolean {
+    if (column >= cells.length) return true;
+    const text = this.textOf(cells, column).trim();
+    return texts.some((pattern) => pattern.test(text)) === isIncluded;
+  }
+
+  /** Fills in a template. Returns an empty string if every column in the template is empty. */
+  private fill(parts: Template, cells: readonly string[]): string {
+    const texts = parts.map((part) => (typeof part === 'string' ? part : this.textOf(cells, part).trim()));
+    const isEmpty = parts.length > 1 && parts.every((part, i) => typeof part === 'string' || texts[i] === '');
+    return isEmpty ? '' : texts.join('').trim();
   }
 
   private columnAt(index: number, ignored: readonly RegExp[]): Column {
@@ -407,27 +418,6 @@ export function splitCurrency(name: string): { readonly name: string; readonly c
   return bare !== undefined && (currency.length === 1 || CURRENCIES.has(currency))
     ? { name: bare, currency }
     : undefined;
-}
-
-function meetsCondition(
-  { column, texts, isIncluded }: Condition,
-  cells: readonly string[],
-  textOf: CellReader,
-): boolean {
-  if (column >= cells.length) return true;
-  const text = textOf(cells, column).trim();
-  return texts.some((pattern) => pattern.test(text)) === isIncluded;
-}
-
-/** Fills in a template. Returns an empty string if every column in the template is empty. */
-function fillTemplate(parts: Template, cells: readonly string[], textOf: CellReader): string {
-  const isEmpty =
-    parts.length > 1 && parts.every((part) => typeof part === 'string' || textOf(cells, part).trim() === '');
-  if (isEmpty) return '';
-  return parts
-    .map((part) => (typeof part === 'string' ? part : textOf(cells, part).trim()))
-    .join('')
-    .trim();
 }
 
 /** Returns a case-insensitive pattern that matches the whole text, with `*` as a wildcard. */

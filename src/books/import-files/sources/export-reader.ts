@@ -17,7 +17,7 @@ import { type InputRecord, RecordSplitter, splitRecords } from '../input-records
 import { UsageError } from '../../../errors/command-errors';
 import { EXPORT_HEADERS, TRANSFER_EXPORT_COLUMNS, ZONE_COLUMN } from './export-columns';
 import { type CountedPeriod, ExportSpending } from './export-spending';
-import { type ExportRow as Row, ExportTransactions } from './export-transactions';
+import { ExportTransactions, type ExportRow as Row } from './export-transactions';
 
 const ACCOUNT_FIELDS = [
   'ledger',
@@ -137,10 +137,8 @@ class ExportConverter {
   }
 
   private noteDeadline({ id = '', pending_id: hold = id, timeout_ms: timeout }: Row, time: string): void {
-    const {
-      line,
-      omissions: { deadlines },
-    } = this;
+    const { line } = this;
+    const { deadlines } = this.omissions;
     const [start, earlier] = [Number(timeout) > 0 ? calendarMicros(time) : undefined, deadlines.get(hold)];
     if (start !== undefined) deadlines.set(hold, { expiresAt: start + Number(timeout) * 1000, line, lastLine: line });
     else if (earlier) earlier.lastLine = line;

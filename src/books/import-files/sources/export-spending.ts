@@ -12,6 +12,7 @@ import { timeZoneOf } from '../../../text/time-zones';
 import { storedZoneName, zoneProblem } from '../../../text/zone-names';
 import { ExactDecimal, parseExact, ZERO } from '../statement/exact';
 import { type ExportRow } from './export-transactions';
+import { tryParseJson } from '../../../platform/values';
 
 const MAX_TRACKED_ROWS = 5_000_000;
 
@@ -126,13 +127,8 @@ function countedPeriod(usage: SpendingUsage, debits: readonly Debit[]): CountedP
 
 function usagesOf(cell: string, line: number): SpendingUsage[] {
   const problem = `import: spending_used in line ${line} of the export`;
-  let usages: SpendingUsage[];
-  try {
-    usages = z.array(USAGE_SCHEMA).max(MAX_SPENDING_LIMITS).parse(JSON.parse(cell));
-  } catch (error) {
-    if (!(error instanceof SyntaxError || error instanceof z.ZodError)) throw error;
-    throw new UsageError(`${problem} cannot be read; export the transfers again`);
-  }
+  const { data: usages } = z.array(USAGE_SCHEMA).max(MAX_SPENDING_LIMITS).safeParse(tryParseJson(cell));
+  if (!usages) throw new UsageError(`${problem} cannot be read; export the transfers again`);
   for (const { time_zone: zone } of usages)
     if (!timeZoneOf(storedZoneName(zone), Date.now()))
       throw new UsageError(`${problem}: "${zone}" ${zoneProblem(zone)}`);

@@ -24,6 +24,7 @@ import {
 } from './words';
 import { UsageError } from '../../../errors/command-errors';
 import { looksLikeDate } from '../formats/date-format';
+import { type ImportProfile } from '../profiles/import-profile';
 
 export interface RowAmounts {
   /** Amount that the account receives before the fee. Negative if money is paid out. */
@@ -35,12 +36,6 @@ export interface RowAmounts {
   readonly currency: string | undefined;
   /** The amount from which the row's id is derived. It lacks `total_fee` and `other_fee`, as stored ids do. */
   readonly identifying: Decimal;
-}
-
-export interface AmountOptions {
-  readonly 'minor-units'?: string | undefined;
-  readonly charges?: Sign | undefined;
-  readonly credits?: Sign | undefined;
 }
 
 /** Matches a credit/debit marker after an amount, as in `80.00 DR` and `80,00 H`. OD means overdrawn. */
@@ -85,7 +80,7 @@ export class StatementAmounts {
   constructor(
     private readonly format: AmountFormat,
     private readonly directions: Vocabulary<Direction>,
-    { charges, credits, 'minor-units': minorUnits }: AmountOptions,
+    { charges, credits, 'minor-units': minorUnits }: ImportProfile,
   ) {
     this.creditSign = credits;
     this.unit = new MinorUnits(minorUnits);
@@ -177,7 +172,7 @@ export class StatementAmounts {
 
   private sumOf(texts: FieldTexts, ...fields: string[]): Decimal {
     const figures = fields.flatMap((field) => cellsOf(texts, field).map((text) => this.figure(field, text)));
-    return figures.reduce((sum, figure) => sum.plus(normalizeSign(figure?.value, this.fees)), ZERO);
+    return figures.reduce((sum, figure) => sum.plus(this.fees.normalize(figure?.value)), ZERO);
   }
 
   /** Parses the running balance of a row. Throws RowError. */
@@ -215,10 +210,8 @@ export class StatementAmounts {
     if (debit?.value.isZero() === false && credit?.value.isZero() === false) {
       throw new RowError('debit and credit both have an amount');
     }
-    const receivedAmount = credit?.marker ? credit.value : normalizeSign(credit?.value, this.credits);
-    return debit?.marker
-      ? receivedAmount.plus(debit.value)
-      : receivedAmount.minus(normalizeSign(debit?.value, this.debits));
+    const receivedAmount = credit?.marker ? credit.value : this.credits.normalize(credit?.value);
+    return debit?.marker ? receivedAmount.plus(debit.value) : receivedAmount.minus(this.debits.normalize(debit?.value));
   }
 
   private grossOf(
@@ -252,7 +245,7 @@ export class StatementAmounts {
    * Returns the fee. If the row has a net amount, the net amount determines whether the fee was charged or refunded.
    */
   private feeOf(gross: Decimal, fee: Decimal | undefined, net: Decimal | undefined): Decimal {
-    if (net === undefined) return normalizeSign(fee, this.fees);
+    if (net === undefined) return this.fees.normalize(fee);
     const difference = gross.minus(net);
     if (fee === undefined || fee.abs().equals(difference.abs())) return difference;
     throw new RowError(
@@ -271,12 +264,6 @@ function signChoices(header: HeaderMapping): Need['choices'] {
 
 function cellsOf(texts: FieldTexts, field: string): readonly string[] {
   return texts.get(field)?.split(CELL_SEPARATOR) ?? [];
-}
-
-/** Normalizes the sign: the result is positive if the money moved in the direction that the column's name indicates. */
-function normalizeSign(amount: Decimal | undefined, column: ColumnSign): Decimal {
-  if (amount === undefined) return ZERO;
-  return column.isRefund(amount.isNegative()) ? amount.abs().negated() : amount.abs();
 }
 
 /** Detects whether a debit, credit or fee column writes its normal amounts as 5.00 or as -5.00. */
@@ -315,12 +302,10 @@ class ColumnSign {
     this.sign = minusLine === undefined ? 'plus' : 'minus';
   }
 
-  /**
-   * Returns whether an amount with this sign is a refund. A refund moves money the opposite way: in a debit column, for
-   * example, a refund is a credit.
-   */
-  isRefund(isNegative: boolean): boolean {
-    return isNegative !== (this.sign === 'minus');
+  /** The result is positive if the money moved as the column's name says, and negative for a refund. */
+  normalize(amount: Decimal | undefined): Decimal {
+    if (amount === undefined) return ZERO;
+    return amount.isNegative() === (this.sign === 'minus') ? amount.abs() : amount.abs().negated();
   }
 }
 

@@ -76,7 +76,7 @@ export class StatementAudit implements StatementObserver {
   private readonly unbookedLines = new LineList();
   private readonly filteredLines = new LineList();
   private hasNet = false;
-  private isConsistent = true;
+  addsUp = true;
 
   /** @param checksSums whether to report mismatches. False with `--ignore-balances` and for a file of refused rows. */
   constructor(
@@ -123,17 +123,13 @@ export class StatementAudit implements StatementObserver {
     this.totals.finish(accountAudits.map(({ sums }) => sums));
   }
 
-  get addsUp(): boolean {
-    return this.isConsistent;
-  }
-
   /** Whether each account's rows were compared with an opening or closing balance. */
   get hasStatedBalances(): boolean {
     return this.figures.every(({ checks }) => checks.includes('opening and closing balance'));
   }
 
   get figures(): AccountFigures[] {
-    const isChecked = this.checksSums && this.isConsistent;
+    const isChecked = this.checksSums && this.addsUp;
     const fileChecks = [...(this.totals.isUsed ? ['totals'] : [])];
     return [...this.accountAudits.values()].flatMap(({ first, moneyIn, moneyOut, balances, isPartial, openingRow }) => {
       if (!first) return [];
@@ -141,14 +137,14 @@ export class StatementAudit implements StatementObserver {
         ...(isChecked ? [...balances.checks, ...fileChecks] : []),
         ...(this.hasNet ? ['net amounts'] : []),
       ];
-      const opening = isChecked ? balances.opening : undefined;
+      const opening = isChecked ? balances.impliedOpening : undefined;
       const closing = isChecked && !isPartial ? balances.closing : undefined;
       return { account: first.ownAccount, moneyIn, moneyOut, opening, closing, checks, openingRow };
     });
   }
 
   get idleAccounts(): IdleAccount[] {
-    const isChecked = this.checksSums && this.isConsistent;
+    const isChecked = this.checksSums && this.addsUp;
     return [...this.accountAudits.values()].flatMap(({ first, isPartial, balanceTexts: texts, balances }) =>
       first || isPartial || !texts ? [] : { texts, closing: isChecked ? balances.closing : undefined },
     );
@@ -163,7 +159,7 @@ export class StatementAudit implements StatementObserver {
   }
 
   private reportMismatch(line: number, message: string): void {
-    this.isConsistent = false;
+    this.addsUp = false;
     if (this.checksSums) this.errors.addMismatch(line, message);
   }
 
@@ -181,7 +177,7 @@ export class StatementAudit implements StatementObserver {
     }
     audit.first ??= entry;
     this.requireSameAccount(this.firstRows.getOrInsert(ownAccount, entry), entry);
-    const { sums } = this.totals;
+    const sums = this.totals.fileTotals.counted;
     const label = labelOf(texts.get('metadata_text') ?? '');
     if (label?.isWholeCell && sums.rows > 0 && !gross.isZero() && gross.equals(sums.gross) && !entry.balance) {
       const advice = `add --skip ${quoted(`metadata_text=${texts.get('metadata_text')}`)} if it is not a payment`;
@@ -240,7 +236,7 @@ class BalanceCheck {
   /** The sum of the rows so far. */
   private sum = ZERO;
   private rowCount = 0;
-  private impliedOpening: Decimal | undefined;
+  impliedOpening: Decimal | undefined;
   /** Line of the most recent stated balance, and the sum of the rows at that point. */
   private anchor = { line: 0, sum: ZERO };
   private hasOpening = false;
@@ -249,10 +245,6 @@ class BalanceCheck {
   readonly checks = new Set<string>();
 
   constructor(private readonly report: (line: number, message: string) => void) {}
-
-  get opening(): Decimal | undefined {
-    return this.impliedOpening;
-  }
 
   get closing(): Decimal | undefined {
     return this.impliedOpening?.plus(this.sum);
@@ -364,7 +356,7 @@ class ScopeSums {
 }
 
 class TotalCheck {
-  private readonly fileTotals = new ScopeSums();
+  readonly fileTotals = new ScopeSums();
   private section = new ScopeSums();
   private isSectionClosed = false;
   private unmatchedTotals: SummaryRow[] = [];
@@ -372,11 +364,6 @@ class TotalCheck {
   isUsed = false;
 
   constructor(private readonly report: (line: number, message: string) => void) {}
-
-  /** The sum of the rows so far. */
-  get sums(): Sums {
-    return this.fileTotals.counted;
-  }
 
   entry(entry: StatementEntry): void {
     if (this.isSectionClosed) this.section = new ScopeSums();

@@ -1,12 +1,11 @@
 /** Converts the rows of a statement, whose amounts are relative to the statement's own account, into transfers. */
 import { type Decimal } from 'decimal.js';
 import { type Column, type ColumnUse, type HeaderMapping, SUMMED_FIELDS } from '../profiles/column-mapping';
-import { ContentIds, lineId } from '../ids/derived-ids';
+import { contentId, contentKey, lineId } from '../ids/derived-ids';
 import { isLocalTime } from '../formats/time-zone';
 import { MAPPED_COLUMNS } from '../formats/file-header';
 import { type ImportRow, type NamedTransfer } from '../import-row';
 import { type InputRecord } from '../input-records';
-import { quoted } from '../needs';
 import { readValues } from '../row-columns';
 import { ledgerOf, RowError } from '../row-values';
 import { entryReferenceOf } from '../sources/bank/bank-table';
@@ -34,10 +33,11 @@ import {
   partyName,
   REFERENCE_LABEL,
 } from './statement-fields';
-import { labelOf, type SummaryKind } from './words';
+import { labelOf, statusOption, type SummaryKind } from './words';
 import { definedFields } from '../../../platform/values';
 import { derivedId } from '../../../ledger/commands/derived-id';
 import { formatId, normaliseId } from '../../../ledger/commands/identifiers';
+import { SeenTexts } from '../ids/seen-texts';
 
 const MAX_METADATA_BYTES = 1024;
 /**
@@ -80,7 +80,8 @@ export interface StatementReaderOptions {
 }
 
 export class StatementReader {
-  private readonly ids = new ContentIds();
+  /** Identical rows are numbered, so that two equal purchases on one day get different ids. */
+  private readonly seenContents = new SeenTexts();
   private readonly balances = new Map<string, Decimal>();
   private readonly hasBalances: boolean;
   private readonly hasEventIds: boolean;
@@ -218,8 +219,7 @@ export class StatementReader {
     });
     observer?.entry(entry);
     if (booked !== undefined || omission) return entry;
-    const option = (choice: string): string => `--status ${quoted(`${word}=${choice}`)}`;
-    const choices = { [option('take')]: 'if it does', [option('skip')]: 'if not' };
+    const choices = { [statusOption(word, 'take')]: 'if it does', [statusOption(word, 'skip')]: 'if not' };
     throw new RowError({ problem: `the status is ${word}, and no balance shows whether such a row counts`, choices });
   }
 
@@ -246,7 +246,8 @@ export class StatementReader {
       values['metadata'] = truncateMetadata(values['metadata'] as Buffer);
     const transfer = Object.assign(values, payment ?? fee, definedFields({ ledger })) as unknown as NamedTransfer;
     const hasBankId = values['id'] !== undefined;
-    const { id, occurrence, key, hasContentId = false } = this.idOf(transfer, entry, cells, line);
+    const { id, occurrence, key } = this.idOf(transfer, entry, cells, line);
+    const hasContentId = key !== undefined;
     values['id'] = id;
     const party = hasContentId && this.partyColumn ? partyName(cells[this.partyColumn.index]) : '';
     if (party !== '') values['labels'] = { ...transfer.labels, [PARTY_LABEL]: party };
@@ -264,7 +265,7 @@ export class StatementReader {
       occurrence,
       hasContentId,
       hasBankId,
-      contentKey: hasContentId ? key : undefined,
+      contentKey: key,
     };
     const transaction = texts.get('transaction') ?? '';
     if (!payment || !fee) return { record, line, transfer, transaction, origin };
@@ -289,7 +290,7 @@ export class StatementReader {
     { texts, ownAccount, identifying, balance }: StatementEntry,
     cells: readonly string[],
     line: number,
-  ): { readonly id: string; readonly occurrence?: number; readonly key?: string; readonly hasContentId?: boolean } {
+  ): { readonly id: string; readonly occurrence?: number; readonly key?: string } {
     const { table, rules, namespace } = this.options;
     const date = texts.get('effective_time');
     if (date === undefined && balance === undefined && this.header.has('effective_time') && table.dates.hasDates) {
@@ -306,13 +307,10 @@ export class StatementReader {
     }
     if (date !== undefined) this.lastLocalTime = table.dates.localTime(date);
     const text = texts.get('reference') ?? texts.get('metadata_text') ?? '';
-    const content = {
-      account: ownAccount.normalize('NFC'),
-      localTime: this.lastLocalTime,
-      amount: identifying.toFixed(),
-      text,
-    };
-    return { ...this.ids.next(content, this.header.occurrenceIn(cells)), hasContentId: true };
+    const account = ownAccount.normalize('NFC');
+    const key = contentKey({ account, localTime: this.lastLocalTime, amount: identifying.toFixed(), text });
+    const occurrence = this.header.occurrenceIn(cells) ?? this.seenContents.count(key);
+    return { id: contentId(key, occurrence), occurrence, key };
   }
 }
 

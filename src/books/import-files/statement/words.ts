@@ -52,6 +52,8 @@ export function directionChoices(
   return { [`--direction ${quoted(`${word}=in`)}`]: ifIn, [`--direction ${quoted(`${word}=out`)}`]: ifOut };
 }
 
+export const statusOption = (word: string, choice: Status): string => `--status ${quoted(`${word}=${choice}`)}`;
+
 export const STATUS_WORDS = wordsOf<Status>({
   booked: `completed, complete, cleared, posted, booked, book, settled, processed, executed, reconciled, paid, done, ok,
     approved, confirmed, success, successful, succeeded, available, refunded, partially refunded, abgeschlossen, gebucht, umsatz gebucht,

@@ -10,6 +10,7 @@ import {
   MAX_TEXT_LENGTH,
   type StatedPeriods,
 } from './bank-row';
+import { fullYear } from '../../formats/date-format';
 
 const TAG_PATTERN = /^:(13D?|2[01]|25P?|28[CD]?|34F|6[02][FM]?|6[145]|86|90[CD]|NS):/;
 /**
@@ -109,7 +110,7 @@ class Mt940Reader {
         `the closing balance is in ${currency}, the opening in ${this.openingBalanceRow.currency}`,
       );
     }
-    const date = dateOf(fullYear(year), month, day);
+    const date = dateOf(Number(fullYear(year)), month, day);
     if (type === 'opening') this.periods.add(this.account, dayAfter(date));
     else this.periods.add(this.account, undefined, dayOf(date));
     return { line, type, account: this.account, currency, amount: decimalOf(amount, mark === 'D') };
@@ -118,10 +119,6 @@ class Mt940Reader {
 
 function unclosedStatementError({ line }: BankRow): BankFileError {
   return new BankFileError(line, 'the statement that opens here has no closing balance (:62F:), so it is not complete');
-}
-
-function fullYear(year: string): number {
-  return Number(year) + (Number(year) < 70 ? 2000 : 1900);
 }
 
 function firstLine(text: string): string {
@@ -143,7 +140,7 @@ function paymentOf({ line, text }: Field, details: string, { account, currency }
   }
   // The booking date has no year. Around New Year, the booking date and the value date may be in different years.
   const yearShift = Math.round((Number(month) - Number(bookingMonth)) / 12.1);
-  const bookingYear = fullYear(year) + yearShift;
+  const bookingYear = Number(fullYear(year)) + yearShift;
   const date = dateOf(bookingYear, bookingMonth, bookingDay);
   const parts = parseDetails(details);
   // RC is the reversal of a credit, so money leaves the account.

@@ -34,7 +34,7 @@ export interface WorkbookParts {
 
 async function readParts(archive: Archive): Promise<WorkbookParts> {
   const [main] = [...(await relationsOf(archive, '')).values()].filter(({ type }) => type === 'officeDocument');
-  if (!main?.file.endsWith('.xml')) throw new WorkbookError('it is not .xlsx: save it as .xlsx, or unpack the archive');
+  if (!main?.file.endsWith('.xml')) throw new Error('it is not .xlsx: save it as .xlsx, or unpack the archive');
   const relations = await relationsOf(archive, main.file);
   const fileOf = (type: string): string | undefined =>
     [...relations.values()].find((relation) => relation.type === type && archive.has(relation.file))?.file;
@@ -100,10 +100,7 @@ async function readSharedStrings(archive: Archive, file: string | undefined): Pr
   if (file === undefined) return texts;
   const text = new CellText();
   await readXml(await archive.read(file), {
-    open: (name) => {
-      if (name === 'si') text.begin();
-      else text.open(name);
-    },
+    open: (name) => text.open(name),
     text: (piece) => text.add(piece),
     close: (name) => {
       if (name === 'si') texts.push(text.end());
@@ -146,6 +143,7 @@ class CellText {
   open(name: string): void {
     // Skip phonetic guides for Japanese text, which are not part of the cell's value.
     if (name === 'rPh') this.isInPhoneticGuide = true;
+    else if (name === 'si') this.begin();
     else if (name === 't') this.isInTextElement = !this.isInPhoneticGuide;
   }
 
@@ -177,11 +175,6 @@ function isTrue(value: string | undefined): boolean {
 const MAX_UNPACKED_BYTES = 512 * 1024 * 1024;
 const MAX_ENTRIES = 10_000;
 
-/** Thrown when a file cannot be read as a workbook. The message says why. */
-class WorkbookError extends Error {
-  override readonly name = 'WorkbookError';
-}
-
 /** The zip archive of a workbook. */
 class Archive {
   private constructor(
@@ -192,7 +185,7 @@ class Archive {
   static async open(path: string): Promise<Archive> {
     const zip = await openPromise(path, { autoClose: false });
     try {
-      if (zip.entryCount > MAX_ENTRIES) throw new WorkbookError(`it has more than ${MAX_ENTRIES} files`);
+      if (zip.entryCount > MAX_ENTRIES) throw new Error(`it has more than ${MAX_ENTRIES} files`);
       const entries = new Map<string, Entry>();
       for await (const entry of zip.eachEntry()) entries.set(entry.fileName, entry);
       return new Archive(zip, entries);
@@ -209,10 +202,10 @@ class Archive {
   /** Opens a file in the archive. The stream never returns more bytes than the size that the archive declares. */
   async read(name: string): Promise<Readable> {
     const entry = this.entries.get(name);
-    if (!entry) throw new WorkbookError(`${name} is missing from it`);
+    if (!entry) throw new Error(`${name} is missing from it`);
     if (entry.uncompressedSize > MAX_UNPACKED_BYTES) {
       const size = Math.ceil(entry.uncompressedSize / 2 ** 20);
-      throw new WorkbookError(`${name} unpacks to ${size} MiB, at most ${MAX_UNPACKED_BYTES / 2 ** 20} are read`);
+      throw new Error(`${name} unpacks to ${size} MiB, at most ${MAX_UNPACKED_BYTES / 2 ** 20} are read`);
     }
     return this.zip.openReadStreamPromise(entry);
   }
@@ -274,7 +267,7 @@ function sheetNamed(sheets: readonly SheetEntry[], sheetName: string | undefined
   const selectedSheet =
     sheetName === undefined ? first : sheets.find(({ name }) => normalize(name) === normalize(sheetName));
   if (selectedSheet) return selectedSheet;
-  if (first === undefined) throw new WorkbookError('it has no sheets');
+  if (first === undefined) throw new Error('it has no sheets');
   const names = sheets.map(({ name }) => JSON.stringify(name)).join(', ');
   throw new UsageError(`--sheet: there is no ${JSON.stringify(sheetName)}; the workbook has ${names}`);
 }
@@ -293,10 +286,9 @@ async function* linesOf(
     return `${cells.map((cell) => csvCell(cell)).join(',')}${','.repeat(width - Math.max(cells.length, 1))}\n`;
   };
   for await (const _ of visitXml(await archive.read(sheet.file), rows)) {
-    const text = rows.take().map(csvOf).join('');
+    const text = rows.completed.splice(0).map(csvOf).join('');
     length += Buffer.byteLength(text);
-    if (length > maxBytes)
-      throw new WorkbookError(`its rows are too wide or too many for the limit of ${maxBytes} bytes`);
+    if (length > maxBytes) throw new Error(`its rows are too wide or too many for the limit of ${maxBytes} bytes`);
     if (text !== '') yield text;
   }
 }
@@ -311,7 +303,7 @@ const NUMBER_FORMULA_PATTERN = /^-?\d{1,30}(?:\.\d{1,30})?$/;
 
 /** Collects the rows of a sheet. Empty rows are included, so that row numbers match those of the sheet. */
 class SheetRows implements XmlVisitor {
-  private rows: string[][] = [];
+  readonly completed: string[][] = [];
   private rowNumber = 0;
   private cells: string[] = [];
   private column = 0;
@@ -326,13 +318,6 @@ class SheetRows implements XmlVisitor {
   readonly hidden = { count: 0, first: [] as number[] };
 
   constructor(private readonly parts: WorkbookParts) {}
-
-  /** Removes and returns the rows completed so far. */
-  take(): readonly (readonly string[])[] {
-    const { rows } = this;
-    this.rows = [];
-    return rows;
-  }
 
   open(name: string, attributes: Readonly<Record<string, string>>): void {
     if (name === 'row') this.openRow(attributes);
@@ -362,7 +347,7 @@ class SheetRows implements XmlVisitor {
   }
 
   private closeRow(): void {
-    this.rows.push(Array.from(this.cells, (cell) => cell ?? ''));
+    this.completed.push(Array.from(this.cells, (cell) => cell ?? ''));
     if (!this.isHidden || !this.cells.some((cell) => cell !== '')) return;
     if (this.hidden.count++ < MAX_NAMED_ROWS) this.hidden.first.push(this.rowNumber);
   }
@@ -371,15 +356,15 @@ class SheetRows implements XmlVisitor {
   private openRow({ r: reference, hidden, ht: height }: Readonly<Record<string, string>>): void {
     this.isHidden = isTrue(hidden) || Number(height) === 0;
     const number = reference === undefined ? this.rowNumber + 1 : Number(reference);
-    if (!(number > this.rowNumber && number <= MAX_ROWS)) throw new WorkbookError(`row ${reference} is out of place`);
-    while (++this.rowNumber < number) this.rows.push([]);
+    if (!(number > this.rowNumber && number <= MAX_ROWS)) throw new Error(`row ${reference} is out of place`);
+    while (++this.rowNumber < number) this.completed.push([]);
     this.cells = [];
     this.column = 0;
   }
 
   private openCell({ r, t = 'n', s = '0' }: Readonly<Record<string, string>>): void {
     this.column = r === undefined ? this.column + 1 : columnOf(r);
-    if (!(this.column >= 1 && this.column <= MAX_COLUMNS)) throw new WorkbookError(`cell ${r} is out of place`);
+    if (!(this.column >= 1 && this.column <= MAX_COLUMNS)) throw new Error(`cell ${r} is out of place`);
     this.cell = { type: t, style: Number(s) };
     this.value = this.formula = undefined;
     this.isInValueElement = this.isInFormulaElement = false;
@@ -396,7 +381,7 @@ class SheetRows implements XmlVisitor {
       return numberText(this.formula!, forms[style] ?? 'number', dateSystem);
     if (this.formula !== undefined && this.isPlaceholder()) {
       const advice = 'open the workbook in a spreadsheet, recalculate it and save it';
-      throw new WorkbookError(`the formula in row ${this.rowNumber} has not been calculated: ${advice}`);
+      throw new Error(`the formula in row ${this.rowNumber} has not been calculated: ${advice}`);
     }
     if (value === undefined || value === '') return '';
     if (type === 's') return texts[Number(value)] ?? this.throwInvalidValue(value);
@@ -417,7 +402,7 @@ class SheetRows implements XmlVisitor {
   }
 
   private throwInvalidValue(value: string): never {
-    throw new WorkbookError(`row ${this.rowNumber} has the value ${JSON.stringify(value.slice(0, 50))}`);
+    throw new Error(`row ${this.rowNumber} has the value ${JSON.stringify(value.slice(0, 50))}`);
   }
 }
 
