@@ -1,10 +1,10 @@
 /** Compares a file of expected balances with the posted balances of the ledger. */
-import { type AccountAmount } from '../../books/import-files/entries/entry-table';
 import {
+  type AccountAmount,
   type ExpectedBalances,
   MAX_COMPARED_ACCOUNTS,
   readExpectedBalances,
-} from '../../books/import-files/entries/expected-balances';
+} from '../../books/import-files/entries/entry-table';
 import { withInput } from '../../books/import-files/import-input';
 import { ExactDecimal, ZERO } from '../../books/import-files/statement/exact';
 import { type BalanceOptions, type BalanceView, type LedgerClient, LedgerError } from '../../client';

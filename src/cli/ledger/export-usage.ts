@@ -1,6 +1,6 @@
 /** Fills the column `spending_used` of an export, without which a copied account could spend its limits again. */
 import { type LedgerClient, type ListedTransfer, type SpendingLimitView } from '../../client';
-import { type SpendingUsage } from '../../books/import-files/sources/export-spending';
+import { type SpendingUsage } from '../../books/import-files/sources/export-reader';
 import { ExactDecimal } from '../../books/import-files/statement/exact';
 import { DAY_MICROS } from '../../text/calendar';
 import { lookUpAccounts } from './import/lookups';

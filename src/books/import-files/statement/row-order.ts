@@ -3,8 +3,7 @@ import { type Decimal } from 'decimal.js';
 import { type DateFormat } from '../formats/date-format';
 import { ZERO } from './exact';
 import { isBooked } from './statement-fields';
-import { type StatementEntry, type StatementObserver } from './statement-reader';
-import { type SummaryRow } from './row-amounts';
+import { type StatementEntry, type StatementObserver, type SummaryRow } from './statement-reader';
 import { type Status, type Vocabulary } from './words';
 
 /** An account's last row that had a running balance, and the sum of the account's later rows. */

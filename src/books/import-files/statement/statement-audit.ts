@@ -5,9 +5,8 @@ import { missingOption, quoted, type ValidationErrors } from '../needs';
 import { type HeaderMapping } from '../profiles/column-mapping';
 import { formatDecimal, ZERO } from './exact';
 import { type FieldTexts, hasComparableGross, type MoneyField } from './statement-fields';
-import { type StatementEntry, type StatementObserver } from './statement-reader';
+import { type StatementEntry, type StatementObserver, type SummaryRow } from './statement-reader';
 import { labelOf, type SummaryKind } from './words';
-import { type SummaryRow } from './row-amounts';
 
 const MAX_ACCOUNTS = 200_000;
 const MAX_NAMED_LINES = 5;

@@ -2,8 +2,7 @@
 import { hash } from 'node:crypto';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type ImportRow, type NamedTransfer } from '../../../books/import-files/import-row';
-import { type HoldDeadline, isExpiry } from '../../../books/import-files/sources/export-reader';
-import { type CountedPeriod } from '../../../books/import-files/sources/export-spending';
+import { type CountedPeriod, type HoldDeadline, isExpiry } from '../../../books/import-files/sources/export-reader';
 import { parseExact } from '../../../books/import-files/statement/exact';
 import {
   type AccountChange,

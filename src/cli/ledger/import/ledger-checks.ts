@@ -1,5 +1,5 @@
 /** Checks the accounts and the ids of a file against the ledger, before any row is sent. */
-import { type FileCheck } from '../../../books/import-files/file-check';
+import { type FileCheck } from '../../../books/import-files/first-pass';
 import { type FilePasses } from '../../../books/import-files/file-passes';
 import { otherReadings } from '../../../books/import-files/formats/text-encoding';
 import { lineId } from '../../../books/import-files/ids/derived-ids';

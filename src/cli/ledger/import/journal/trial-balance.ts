@@ -1,6 +1,6 @@
 /** Implements `--trial-balance`: checks that the accounts would end with the balances that they have in the source. */
 import { type Decimal } from 'decimal.js';
-import { readExpectedBalances } from '../../../../books/import-files/entries/expected-balances';
+import { readExpectedBalances } from '../../../../books/import-files/entries/entry-table';
 import { withInput } from '../../../../books/import-files/import-input';
 import { type NamedTransfer } from '../../../../books/import-files/import-row';
 import { formatDecimal, ZERO } from '../../../../books/import-files/statement/exact';
