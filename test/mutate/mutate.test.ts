@@ -93,7 +93,7 @@ test.each<[Verdict, JestResult[]]>([
 });
 
 // A mutant that does not compile would fail every test.
-test.each(['src/text/calendar.ts', 'src/books/import-files/statement/row-order.ts'])(
+test.each(['src/text/calendar.ts', 'src/books/import-files/statement/statement-audit.ts'])(
   'every mutant of %s compiles',
   (file) => {
     const text = readFileSync(join(ROOT, file), 'utf8');

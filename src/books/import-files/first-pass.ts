@@ -1,6 +1,6 @@
 /** The first pass over a file: detects its formats and runs the checks that don't need the cluster. */
 import { UsageError } from '../../errors/command-errors';
-import { type FilePasses } from './file-passes';
+import { type FilePasses, type ImportFile } from './import-input';
 import { type AmountOwner } from './formats/amount-format';
 import { type TableOptions } from './formats/table-options';
 import { EMPTY_AMOUNT, type ReaderOptions, RowReader, TableTotals } from './row-reader';
@@ -9,17 +9,15 @@ import { type ImportProfile } from './profiles/import-profile';
 import { MinorUnits, requireUnitOfTitles } from './statement/row-amounts';
 import { join } from 'node:path';
 import { type ColumnUse, type HeaderMapping } from './profiles/column-mapping';
-import { RowOrder } from './statement/row-order';
-import { type AccountFigures, type IdleAccount, StatementAudit } from './statement/statement-audit';
+import { type AccountFigures, type IdleAccount, RowOrder, StatementAudit } from './statement/statement-audit';
 import { open } from 'node:fs/promises';
 import { Readable } from 'node:stream';
-import { type ImportFile } from './import-input';
 import { encodeNumberedRecord, type InputRecord } from './input-records';
 import { crc32 } from 'node:zlib';
 import { csvFields } from './formats/csv-fields';
 import { grownFor } from './grown-array';
 import { type ImportRow, type NamedTransfer } from './import-row';
-import { SeenTexts } from './ids/seen-texts';
+import { SeenTexts } from './ids/derived-ids';
 import { type StatementObserver } from './statement/statement-reader';
 import { undatedNeed, UndeclaredColumns } from './undeclared-columns';
 import { type Decimal } from 'decimal.js';
@@ -134,8 +132,7 @@ async function computeTotals(
   return totals;
 }
 
-// The passes over a statement after the first pass. They determine the order of its rows, and check its
-// sums.
+// The passes over a statement after the first pass. They determine the order of its rows, and check its sums.
 
 type StatementContext = ScanContext & { readonly header: HeaderMapping | undefined };
 
@@ -271,7 +268,7 @@ const MAX_CHECKSUMS = 16_000_000;
 /** Matches scientific notation, which Excel uses to shorten long numbers. */
 const SCIENTIFIC_NOTATION = /^\d(?:[.,]\d+)?E\+\d+$/;
 
-export interface TransferAtLine {
+interface TransferAtLine {
   readonly line: number;
   readonly transfer: NamedTransfer;
 }

@@ -21,12 +21,6 @@ export interface InputRecord {
   readonly raw: Buffer;
 }
 
-/**
- * How an input is split into records: by lines, into the objects of a JSON document, into sheet rows, or by length
- * prefixes.
- */
-export type RecordForm = 'lines' | 'documents' | 'sheet' | 'numbered';
-
 /** Splits an input into records. Buffers at most one incomplete record. */
 export interface RecordSource {
   /** Adds a part of the input and returns the records that it completes. */

@@ -1,15 +1,7 @@
 /** Defines the columns of an import and how their values are parsed. Column names match the fields of the HTTP API. */
 import { type Calendar } from '../../text/calendar';
 import { readTime } from '../../text/time-text';
-import {
-  type Columns,
-  LABEL_PREFIX,
-  readJsonValue,
-  readText,
-  readTrimmedText,
-  RowError,
-  type ValueReader,
-} from './row-values';
+import { type Columns, LABEL_PREFIX, readText, readTrimmedText, RowError, type ValueReader } from './row-values';
 import { type TableOptions } from './formats/table-options';
 import { TRANSFER_ATTRIBUTES } from '../../ledger/commands/transfer-attributes';
 import { MAX_GRANT_PRIORITY } from '../../ledger/grants/grant-terms';
@@ -77,6 +69,15 @@ const MAX_U64 = 2n ** 64n - 1n;
 
 /** The amount of a post, a void or a reversal that takes everything. */
 export const ALL_AMOUNT = 'all';
+
+/** Parses a value that may be given as JSON text. `rule` is the message for text that is not JSON. */
+export function readJsonValue(value: unknown, rule: string): unknown {
+  try {
+    return typeof value === 'string' ? JSON.parse(value) : value;
+  } catch {
+    throw new RowError(rule);
+  }
+}
 
 function readAmount(value: unknown): string {
   if (typeof value === 'number') throw new RowError('must be a string, such as "0.50"');

@@ -6,19 +6,12 @@ import { grantOf, type GrantValues, withGrantColumns } from './grant-values';
 import { lineId } from './ids/derived-ids';
 import { headerOf, MAPPED_ACCOUNT_COLUMNS, MAPPED_COLUMNS } from './formats/file-header';
 import { type ImportedAccountFields, type ImportRow, type NamedTransfer, type VerbatimIds } from './import-row';
-import {
-  type InputRecord,
-  JsonDocuments,
-  NumberedRecords,
-  type RecordForm,
-  RecordSplitter,
-  splitRecords,
-} from './input-records';
+import { type InputRecord, JsonDocuments, NumberedRecords, RecordSplitter, splitRecords } from './input-records';
 import { type Calendar } from '../../text/calendar';
 import { definedFields, isObject } from '../../platform/values';
-import { ALL_AMOUNT, type ImportKind, JSON_COLUMNS, readValues } from './row-columns';
+import { ALL_AMOUNT, type ImportKind, JSON_COLUMNS, readJsonValue, readValues } from './row-columns';
 import { type RowFate, RowFates } from './row-fates';
-import { ledgerOf, readJsonValue, RowError } from './row-values';
+import { ledgerOf, RowError } from './row-values';
 import { exportColumnsOf } from './sources/export-reader';
 import { type StatementObserver, StatementReader } from './statement/statement-reader';
 import { type TableOptions } from './formats/table-options';
@@ -31,6 +24,12 @@ import { formatDecimal, parseExact, ZERO } from './statement/exact';
 import { labelOf } from './statement/words';
 
 export type ImportFormat = 'csv' | 'ndjson';
+
+/**
+ * How an input is split into records: by lines, into the objects of a JSON document, into sheet rows, or by length
+ * prefixes.
+ */
+export type RecordForm = 'lines' | 'documents' | 'sheet' | 'numbered';
 
 export const EMPTY_AMOUNT = 'the amount is empty; write the amount, or all for everything that remains';
 const NOT_JSON = 'the row is not JSON';

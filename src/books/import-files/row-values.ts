@@ -32,15 +32,6 @@ export function readText(value: unknown): string {
   throw new RowError('must be a string');
 }
 
-/** Parses a value that may be given as JSON text. `rule` is the message for text that is not JSON. */
-export function readJsonValue(value: unknown, rule: string): unknown {
-  try {
-    return typeof value === 'string' ? JSON.parse(value) : value;
-  } catch {
-    throw new RowError(rule);
-  }
-}
-
 /** Parses a name or an id. Surrounding whitespace is removed, as the ledger does for names. */
 export function readTrimmedText(value: unknown): string {
   return readText(value).trim();

@@ -11,20 +11,24 @@ import { minorFromText } from '../../ledger/commands/amounts';
 import { normaliseName } from '../../ledger/commands/identifiers';
 import { messageOf } from '../../platform/error-text';
 import { MAX_STATEMENT_BYTES } from '../../proto/field-limits';
-import { FilePasses } from '../import-files/file-passes';
-import { scanFile } from '../import-files/first-pass';
 import {
   detectFileFormat,
   type DetectOptions,
+  FilePasses,
   openText,
   type ProfileAndFlags,
   tableOf,
   withDefaultZone,
 } from '../import-files/import-input';
+import { scanFile } from '../import-files/first-pass';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../import-files/import-row';
 import { describeNeed, MissingOptions, type Need } from '../import-files/needs';
-import { BUILT_IN_PROFILES } from '../import-files/profiles/built-in-profiles';
-import { type ImportProfile, parseProfile, withFlags } from '../import-files/profiles/import-profile';
+import {
+  BUILT_IN_PROFILES,
+  type ImportProfile,
+  parseProfile,
+  withFlags,
+} from '../import-files/profiles/import-profile';
 import { statedDaysOf } from '../import-files/sources/bank/bank-table';
 import { type StatedPeriods } from '../import-files/sources/bank/bank-row';
 import { type IdleAccount } from '../import-files/statement/statement-audit';

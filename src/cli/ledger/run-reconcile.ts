@@ -1,5 +1,5 @@
 /** `ledger reconcile`: sends the statement to a node, and prints the result. */
-import { BUILT_IN_PROFILES } from '../../books/import-files/profiles/built-in-profiles';
+import { BUILT_IN_PROFILES } from '../../books/import-files/profiles/import-profile';
 import { type ReconcileOptions, type Reconciliation } from '../../client';
 import { definedFields } from '../../platform/values';
 import { MAX_STATEMENT_BYTES } from '../../proto/field-limits';

@@ -97,11 +97,10 @@ const MEANING_BY_TITLE: ReadonlyMap<string, string> = new Map(
 export const IGNORED_ENTRY_TITLES = [...MEANING_BY_TITLE.keys()].filter((title) => title !== '');
 
 /** The titles of a column of balances. */
-export const BALANCE_TITLES =
-  titles(`balance closing_balance ending_balance end_balance final_balance current_balance closing
+const BALANCE_TITLES = titles(`balance closing_balance ending_balance end_balance final_balance current_balance closing
   posted sum balance_cents`);
 
-export const BALANCES_PROFILE: ImportProfile = {
+const BALANCES_PROFILE: ImportProfile = {
   map: AMOUNT_TITLES,
   'ignore-columns': [
     ...IGNORED_ENTRY_TITLES,
@@ -110,9 +109,7 @@ export const BALANCES_PROFILE: ImportProfile = {
 };
 
 /** The figures of a trial balance that do not count once it is clear which column has the balances. */
-export const OTHER_FIGURE_TITLES = titles(
-  'opening* beginning* start* initial* previous* closing* ending* ytd* *year_to_date',
-);
+const OTHER_FIGURE_TITLES = titles('opening* beginning* start* initial* previous* closing* ending* ytd* *year_to_date');
 
 /** @param name a title normalized by `columnName`. Xero marks the required columns of its templates with a star. */
 export function meaningOfColumn(name: string): string | undefined {
@@ -136,7 +133,7 @@ const KIND_CHOICES = {
 };
 
 /** Xero's trial balance. Its other columns of figures have the last month, and the balances of earlier dates. */
-export const XERO_TRIAL_BALANCE: ImportProfile = {
+const XERO_TRIAL_BALANCE: ImportProfile = {
   map: { debit: 'debit_year_to_date', credit: 'credit_year_to_date' },
   'ignore-columns': ['code', '*_month', '*_quarter', '*_20*'],
 };
@@ -274,7 +271,7 @@ function hasRule(field: string, { map, set }: MappingRules): boolean {
 }
 
 /** Returns the line with the most known titles. */
-export function headerOf(head: string, mapping: MappingRules): Header {
+function headerOf(head: string, mapping: MappingRules): Header {
   const named = namedColumns(mapping);
   const isKnown = (name: string): boolean =>
     [named, TRANSFER_COLUMNS, ACCOUNT_COLUMNS, FIELD_TITLES].some((known) => known.has(name)) ||
@@ -288,4 +285,17 @@ export function headerOf(head: string, mapping: MappingRules): Header {
     dialect?.map?.[field] !== undefined ||
     names.some((name) => name !== '' && ENTRY_TITLES[field].includes(name));
   return { names, dialect, has };
+}
+
+/** A trial balance also has the movements of its period, which count only if no column has the balances. */
+export function balancesProfileOf(head: string, flags: ImportProfile): ImportProfile {
+  const given = mappingOf(flags);
+  const { names } = headerOf(flags.columns ?? head, given);
+  const chosen = (layout: ImportProfile): ImportProfile => withFlags(withFlags(BALANCES_PROFILE, layout), flags);
+  const otherFigures = { 'ignore-columns': [...OTHER_FIGURE_TITLES, ...BALANCE_TITLES] };
+  const titles = BALANCE_TITLES.filter((title) => names.includes(title));
+  const amount = titles.filter((title) => !given.unused.includes(title));
+  if (['amount', 'debit', 'credit'].some((field) => given.map.has(field))) return chosen(otherFigures);
+  if (names.includes('debit_year_to_date') && !names.includes('debit')) return chosen(XERO_TRIAL_BALANCE);
+  return chosen({ ...(titles.length > 0 && otherFigures), ...(amount.length > 0 && { map: { amount } }) });
 }

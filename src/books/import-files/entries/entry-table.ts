@@ -2,18 +2,17 @@
 import { type Decimal } from 'decimal.js';
 import { isEndRowName } from '../../../text/end-row';
 import { normaliseName } from '../../../ledger/commands/identifiers';
-import { requireUnstoredDescriptions } from '../descriptions';
-import { FilePasses, type PassControl } from '../file-passes';
+import { requireKnownFields, requireUnstoredDescriptions, tableOptions } from '../formats/file-header';
+import { FilePasses, openText, type PassControl } from '../import-input';
 import { currencyCode, isCurrencyOf } from '../formats/amount-format';
 import { csvFields, SEPARATORS } from '../formats/csv-fields';
 import { looksLikeDate, zoneOfTitle } from '../formats/date-format';
-import { requireKnownFields } from '../formats/file-header';
 import { type TableOptions } from '../formats/table-options';
 import { hasTotalLabel } from '../row-reader';
 import { type InputRecord } from '../input-records';
 import { MissingOptions, throwIfNeeded, ValidationErrors } from '../needs';
 import { columnName, type ColumnUse, describeUnused, HeaderMapping, isBlank } from '../profiles/column-mapping';
-import { type ImportProfile, mappingOf, withFlags } from '../profiles/import-profile';
+import { type ImportProfile } from '../profiles/import-profile';
 import { CELL_ERROR_PATTERN } from '../row-columns';
 import { type RowFate } from '../row-fates';
 import { type Columns, ledgerOf, RowError } from '../row-values';
@@ -22,17 +21,8 @@ import { requireUnitOfTitles } from '../statement/row-amounts';
 import { type FieldTexts } from '../statement/statement-fields';
 import { type Direction, DIRECTION_WORDS, directionChoices, labelOf, Vocabulary } from '../statement/words';
 import { UsageError } from '../../../errors/command-errors';
-import { tableOptions } from '../formats/table-layout';
-import { openText } from '../import-input';
 import { UndeclaredColumns } from '../undeclared-columns';
-import {
-  AMOUNT_COLUMNS,
-  BALANCE_TITLES,
-  BALANCES_PROFILE,
-  headerOf,
-  OTHER_FIGURE_TITLES,
-  XERO_TRIAL_BALANCE,
-} from './entry-columns';
+import { AMOUNT_COLUMNS, balancesProfileOf } from './entry-columns';
 
 /** The line below the header and the last line of what `psql` prints. */
 const PSQL_DECORATION_PATTERN = /^(?:-+(?:\+-+)+|\(\d+ \p{L}+\))$/u;
@@ -360,7 +350,7 @@ export async function readExpectedBalances(
   control: PassControl,
 ): Promise<ExpectedBalances> {
   const { text, open } = await openText(path, flags.encoding, isSheet);
-  const profile = profileOf(text, flags);
+  const profile = balancesProfileOf(text, flags);
   const file = {
     format: 'csv',
     records: isSheet ? 'sheet' : 'lines',
@@ -398,17 +388,4 @@ export async function readExpectedBalances(
   const mistakes = errors.list(20);
   if (mistakes !== '') throw new UsageError(`nothing was compared, because the file has mistakes:${mistakes}`);
   return { balances, columns: table.header?.columnUses() ?? [], skipped };
-}
-
-/** A trial balance also has the movements of its period, which count only if no column has the balances. */
-function profileOf(head: string, flags: ImportProfile): ImportProfile {
-  const given = mappingOf(flags);
-  const { names } = headerOf(flags.columns ?? head, given);
-  const chosen = (layout: ImportProfile): ImportProfile => withFlags(withFlags(BALANCES_PROFILE, layout), flags);
-  const otherFigures = { 'ignore-columns': [...OTHER_FIGURE_TITLES, ...BALANCE_TITLES] };
-  const titles = BALANCE_TITLES.filter((title) => names.includes(title));
-  const amount = titles.filter((title) => !given.unused.includes(title));
-  if (['amount', 'debit', 'credit'].some((field) => given.map.has(field))) return chosen(otherFigures);
-  if (names.includes('debit_year_to_date') && !names.includes('debit')) return chosen(XERO_TRIAL_BALANCE);
-  return chosen({ ...(titles.length > 0 && otherFigures), ...(amount.length > 0 && { map: { amount } }) });
 }

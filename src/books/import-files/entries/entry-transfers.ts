@@ -2,8 +2,8 @@
 import { join } from 'node:path';
 import { UsageError } from '../../../errors/command-errors';
 import { MAX_BATCH_ITEMS } from '../../../platform/batch-limit';
-import { type FilePasses } from '../file-passes';
-import { SeenTexts } from '../ids/seen-texts';
+import { type FilePasses, type ImportFile } from '../import-input';
+import { SeenTexts, transactionIdsOf } from '../ids/derived-ids';
 import { type NamedTransfer } from '../import-row';
 import { mapOption, type Need, quoted, throwIfNeeded, ValidationErrors } from '../needs';
 import { type Column, type ColumnUse } from '../profiles/column-mapping';
@@ -25,11 +25,9 @@ import {
 import { ACCOUNT_CLASS_TITLES, AMOUNT_COLUMNS, ENTRY_COLUMNS, meaningOfColumn } from './entry-columns';
 import { EntryStatus, type JournalRow, JournalRows, JournalTotals } from './journal-rows';
 import { type AccountAmount, EntryTable } from './entry-table';
-import { transactionIdsOf } from '../ids/derived-ids';
 import { appendFileSync, createReadStream, statSync } from 'node:fs';
 import { type Calendar } from '../../../text/calendar';
 import { grownFor } from '../grown-array';
-import { type ImportFile } from '../import-input';
 import { encodeNumberedRecord, NumberedRecords, splitRecords } from '../input-records';
 
 /** How many entries may wait in memory for the rest of their transactions. */

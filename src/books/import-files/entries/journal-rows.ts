@@ -12,8 +12,7 @@ import { LABEL_PREFIX, RowError } from '../row-values';
 import { ZERO } from '../statement/exact';
 import { type FieldTexts } from '../statement/statement-fields';
 import { type EntryTable, type SkipObserver } from './entry-table';
-import { nameAt } from '../ids/derived-ids';
-import { SeenTexts } from '../ids/seen-texts';
+import { nameAt, SeenTexts } from '../ids/derived-ids';
 import { foldText, JOURNAL_STATUS_WORDS, type Status, statusOption, Vocabulary } from '../statement/words';
 import { STATUS_TITLES } from './entry-columns';
 
@@ -22,6 +21,7 @@ const NO_IDS: Need = {
   choices: { '--derive-ids NAMESPACE': 'to number them within each day' },
   remark: 'if a column has them, use --map transaction=COLUMN, and for a bank statement --own-account NAME',
 };
+const REPEATED_HEADER = 'the header appears again; import each export by itself, because its transactions have no ids';
 
 export interface JournalRow {
   readonly line: number;
@@ -111,7 +111,16 @@ export class JournalRows {
     const { table } = this;
     const texts = table.textsOf(cells);
     const kind = this.kindOf(cells, texts);
-    if (kind !== 'row') return this.readOtherRow(kind, cells, texts, line, visitor);
+    if (kind === 'header' && !this.hasIds) throw new RowError(REPEATED_HEADER);
+    if (kind !== 'row') {
+      // A note in place of a date may be the heading of the rows below it, which then must not join those above it.
+      if (kind === 'header' || (kind === 'note' && texts.has('effective_time'))) this.heading = undefined;
+      // Without ids, nothing would show that a row below a total belongs to the transaction above it.
+      if (kind === 'total' && !this.hasIds) this.heading = undefined;
+      if (kind === 'section') this.heading = { transaction: cells[0]!.trim(), cells, texts, isSection: true };
+      if (kind === 'total') visitor.total?.(texts, line);
+      return visitor.skip?.(kind === 'total' || kind === 'header' ? kind : 'text', line);
+    }
     const heading = (this.heading = this.headingOf(cells, texts));
     if (!table.header!.accepts(this.withHeading(cells, heading))) return visitor.skip?.('filtered', line);
     table.check(cells, texts);
@@ -125,30 +134,6 @@ export class JournalRows {
     const isEntry = texts.has('account') || table.hasMoney(texts);
     const { run } = this;
     visitor.row({ line, transaction, run, texts, cells, headingCells: heading.cells, isEntry, checksum: crc32(bytes) });
-  }
-
-  private readOtherRow(
-    kind: Exclude<RowKind, 'row'>,
-    cells: readonly string[],
-    texts: FieldTexts,
-    line: number,
-    visitor: JournalVisitor,
-  ): void {
-    if (kind === 'header' && !this.hasIds)
-      throw new RowError(
-        'the header appears again; import each export by itself, because its transactions have no ids',
-      );
-    if (kind === 'section') this.heading = { transaction: cells[0]!.trim(), cells, texts, isSection: true };
-    // A note in place of a date may be the heading of the rows below it, which then must not join those above it.
-    else if (kind === 'header' || (kind === 'note' && texts.has('effective_time')) || this.endsTransaction(kind))
-      this.heading = undefined;
-    if (kind === 'total') visitor.total?.(texts, line);
-    visitor.skip?.(kind === 'total' || kind === 'header' ? kind : 'text', line);
-  }
-
-  /** Without ids, nothing would show that a row below a total belongs to the transaction above it. */
-  private endsTransaction(kind: RowKind): boolean {
-    return kind === 'total' && !this.hasIds;
   }
 
   private kindOf(cells: readonly string[], texts: FieldTexts): RowKind {
@@ -258,6 +243,7 @@ const MAX_REPORTED_WORDS = 20;
 /** Decides whether an entry counts, because exports keep the amounts of voided transactions and of drafts. */
 export class EntryStatus {
   private readonly words: Vocabulary<Status>;
+  readonly hasStatusColumn: boolean;
   private readonly statusColumn: number;
   private readonly voidReasonColumn: number;
   private readonly reconcileColumn: number;
@@ -273,6 +259,7 @@ export class EntryStatus {
     this.statusColumn = names.findIndex(
       (name, i) => STATUS_TITLES.includes(name) && (profile.status !== undefined || isUndecided(name, i)),
     );
+    this.hasStatusColumn = this.statusColumn >= 0;
     this.voidReasonColumn = names.findIndex((name, i) => name === 'void_reason' && isUndecided(name, i));
     this.reconcileColumn = this.voidReasonColumn < 0 ? -1 : names.indexOf('reconcile');
   }
@@ -280,10 +267,6 @@ export class EntryStatus {
   /** The columns that decide. */
   get columns(): number[] {
     return [this.statusColumn, this.voidReasonColumn, this.reconcileColumn].filter((column) => column >= 0);
-  }
-
-  get hasStatusColumn(): boolean {
-    return this.statusColumn >= 0;
   }
 
   isVoided(row: JournalRow): boolean {

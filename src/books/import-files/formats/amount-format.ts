@@ -52,13 +52,10 @@ const EXPONENT_PATTERN = /(\d)([.,])(\d+)E\+?(\d{1,2})$/i;
  * has dropped digits from it.
  */
 function withoutExponent(input: string): string {
-  return input.replace(
-    EXPONENT_PATTERN,
-    (integerPart, first: string, point: string, digits: string, exponent: string) => {
-      const shift = Number(exponent);
-      return digits.length < shift ? integerPart : `${first}${digits.slice(0, shift)}${point}${digits.slice(shift)}`;
-    },
-  );
+  return input.replace(EXPONENT_PATTERN, (whole, first: string, point: string, digits: string, exponent: string) => {
+    const shift = Number(exponent);
+    return digits.length < shift ? whole : `${first}${digits.slice(0, shift)}${point}${digits.slice(shift)}`;
+  });
 }
 
 /** Separates the sign from an amount. Supports `-5`, `5-`, `(5)`, `$-5` and `+5`. */

@@ -1,7 +1,7 @@
 /** Converts the rows of a statement, whose amounts are relative to the statement's own account, into transfers. */
 import { type Decimal } from 'decimal.js';
 import { type Column, type ColumnUse, type HeaderMapping, SUMMED_FIELDS } from '../profiles/column-mapping';
-import { contentId, contentKey, lineId } from '../ids/derived-ids';
+import { contentId, contentKey, lineId, SeenTexts } from '../ids/derived-ids';
 import { isLocalTime, looksLikeDate } from '../formats/date-format';
 import { MAPPED_COLUMNS } from '../formats/file-header';
 import { type ImportRow, type NamedTransfer } from '../import-row';
@@ -30,7 +30,6 @@ import { type Direction, labelOf, mayHaveLabel, statusOption, type SummaryKind, 
 import { definedFields } from '../../../platform/values';
 import { derivedId } from '../../../ledger/commands/derived-id';
 import { formatId, normaliseId } from '../../../ledger/commands/identifiers';
-import { SeenTexts } from '../ids/seen-texts';
 
 const MAX_METADATA_BYTES = 1024;
 /**

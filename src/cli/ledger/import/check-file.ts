@@ -1,4 +1,4 @@
-import { type FilePasses } from '../../../books/import-files/file-passes';
+import { type FilePasses } from '../../../books/import-files/import-input';
 import { scanFile } from '../../../books/import-files/first-pass';
 import { type ImportRow, type NamedTransfer } from '../../../books/import-files/import-row';
 import { columnName } from '../../../books/import-files/profiles/column-mapping';

@@ -1,4 +1,4 @@
-import { type FilePasses } from '../../../books/import-files/file-passes';
+import { type FilePasses } from '../../../books/import-files/import-input';
 import { type ColumnUse } from '../../../books/import-files/profiles/column-mapping';
 import { type ImportProfile } from '../../../books/import-files/profiles/import-profile';
 import { type RowCounts } from '../../../books/import-files/row-fates';

@@ -1,5 +1,5 @@
 /** Tries the rows of an import without applying them, both for the checks that precede it and for `--dry-run`. */
-import { type FilePasses, interruptedError } from '../../../books/import-files/file-passes';
+import { type FilePasses, interruptedError } from '../../../books/import-files/import-input';
 import { transfersOf } from '../../../books/import-files/import-row';
 import {
   type BalanceView,

@@ -2,8 +2,12 @@ import { isUtf8 } from 'node:buffer';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
 import { type ProfileAndFlags, withDefaultZone } from '../../../books/import-files/import-input';
-import { BUILT_IN_PROFILES } from '../../../books/import-files/profiles/built-in-profiles';
-import { type ImportProfile, parseProfile, PROFILE_SCHEMA } from '../../../books/import-files/profiles/import-profile';
+import {
+  BUILT_IN_PROFILES,
+  type ImportProfile,
+  parseProfile,
+  PROFILE_SCHEMA,
+} from '../../../books/import-files/profiles/import-profile';
 import { type Terminal, UsageError } from '../terminal';
 import { zoneOfEnvironment } from '../zoned-times';
 import { type ImportOptions } from './import-options';

@@ -4,10 +4,10 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { type Command } from 'commander';
-import { withoutDescription, withoutDescriptionUses } from '../../../books/import-files/descriptions';
-import { FilePasses } from '../../../books/import-files/file-passes';
+import { withoutDescription, withoutDescriptionUses } from '../../../books/import-files/formats/file-header';
 import {
   detectFileFormat,
+  FilePasses,
   type InputText,
   openText,
   takesDefaultZone,
@@ -15,9 +15,13 @@ import {
 } from '../../../books/import-files/import-input';
 import { type ImportRow } from '../../../books/import-files/import-row';
 import { describeNeed, missingOption, MissingOptions, quoted } from '../../../books/import-files/needs';
-import { BUILT_IN_PROFILES, providerNeed } from '../../../books/import-files/profiles/built-in-profiles';
+import {
+  BUILT_IN_PROFILES,
+  type ImportProfile,
+  providerNeed,
+  withFlags,
+} from '../../../books/import-files/profiles/import-profile';
 import { type ColumnUse } from '../../../books/import-files/profiles/column-mapping';
-import { type ImportProfile, withFlags } from '../../../books/import-files/profiles/import-profile';
 import { describeRows, type RowCounts } from '../../../books/import-files/row-fates';
 import { type ReaderOptions } from '../../../books/import-files/row-reader';
 import { isUsedIdList } from '../../../books/import-files/sources/used-ids';

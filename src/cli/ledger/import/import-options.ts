@@ -2,8 +2,12 @@
 import { Command } from 'commander';
 import { type Decimal } from 'decimal.js';
 import { DATE_ORDERS } from '../../../books/import-files/formats/date-format';
-import { BUILT_IN_PROFILES } from '../../../books/import-files/profiles/built-in-profiles';
-import { COPIES_CHOICES, MINOR_UNITS_PATTERN, ROW_ORDERS } from '../../../books/import-files/profiles/import-profile';
+import {
+  BUILT_IN_PROFILES,
+  COPIES_CHOICES,
+  MINOR_UNITS_PATTERN,
+  ROW_ORDERS,
+} from '../../../books/import-files/profiles/import-profile';
 import { formatDecimal, parseExact } from '../../../books/import-files/statement/exact';
 import { type Side, SIDES } from '../../../books/import-files/statement/money-in';
 import { type AccountFigures } from '../../../books/import-files/statement/statement-audit';

@@ -3,7 +3,7 @@ import { createReadStream, existsSync, statSync, truncateSync, writeFileSync } f
 import { type Readable } from 'node:stream';
 import { crc32 } from 'node:zlib';
 import { csvFields } from '../../../books/import-files/formats/csv-fields';
-import { describeInferredFormats } from '../../../books/import-files/formats/table-layout';
+import { describeInferredFormats } from '../../../books/import-files/formats/file-header';
 import { type TableOptions } from '../../../books/import-files/formats/table-options';
 import { type ImportFile } from '../../../books/import-files/import-input';
 import { columnName, REFUSED_ROW_COLUMNS, withOccurrence } from '../../../books/import-files/profiles/column-mapping';

@@ -1,6 +1,6 @@
 /** An import compares its file with the ledger before it sends, so it cannot see what another one is about to send. */
 import { randomUUID } from 'node:crypto';
-import { interruptedError } from '../../../books/import-files/file-passes';
+import { interruptedError } from '../../../books/import-files/import-input';
 import { type CallOptions, type LedgerClient, LedgerError } from '../../../client';
 import { sleep } from '../../../platform/waiting';
 import { type Session } from '../session';

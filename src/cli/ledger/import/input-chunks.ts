@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { type Readable } from 'node:stream';
-import { type FilePasses } from '../../../books/import-files/file-passes';
+import { type FilePasses } from '../../../books/import-files/import-input';
 import { type ImportRow } from '../../../books/import-files/import-row';
 import { type InputRecord } from '../../../books/import-files/input-records';
 import { type ReaderOptions, recordsOf, RowReader } from '../../../books/import-files/row-reader';

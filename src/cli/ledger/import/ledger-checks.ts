@@ -1,7 +1,6 @@
 /** Checks the accounts and the ids of a file against the ledger, before any row is sent. */
 import { type FileCheck } from '../../../books/import-files/first-pass';
-import { type FilePasses } from '../../../books/import-files/file-passes';
-import { otherReadings } from '../../../books/import-files/formats/text-encoding';
+import { type FilePasses, otherReadings } from '../../../books/import-files/import-input';
 import { lineId } from '../../../books/import-files/ids/derived-ids';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../../../books/import-files/import-row';
 import { missingOption, ValidationErrors } from '../../../books/import-files/needs';

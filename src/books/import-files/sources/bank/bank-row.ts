@@ -1,6 +1,8 @@
 /** Types shared by the CAMT.053, MT940 and OFX readers. */
 import { UsageError } from '../../../../errors/command-errors';
 
+export type BankFormat = 'CAMT.053' | 'MT940' | 'OFX';
+
 /** A payment or a balance. */
 export interface BankRow {
   /** Line on which the row starts in the file. */

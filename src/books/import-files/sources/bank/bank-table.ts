@@ -6,21 +6,20 @@ import { csvCell } from '../../../../text/csv-cell';
 import { printable } from '../../../../text/printable';
 import { escapeCellStart } from '../../../../text/spreadsheet-text';
 import { UsageError } from '../../../../errors/command-errors';
-import { type ImportProfile } from '../../profiles/import-profile';
+import { type ImportProfile, withFlags } from '../../profiles/import-profile';
 import { encodeNumberedRecord } from '../../input-records';
-import { type BankOptions, type BankRow, MAX_TEXT_LENGTH, type StatedPeriods } from './bank-row';
+import { type BankFormat, type BankOptions, type BankRow, MAX_TEXT_LENGTH, type StatedPeriods } from './bank-row';
 import { camtRows } from './camt';
 import { mt940Rows } from './mt940';
 import { ofxRows } from './ofx';
 
 const READERS = { 'CAMT.053': camtRows, MT940: mt940Rows, OFX: ofxRows } as const;
-export type BankFormat = keyof typeof READERS;
 
 export const BANK_TABLE_HEADER =
   'Row Type,Date,Account,Currency,Amount,Reference,Name,Counter Account,Description,Type,Balance Impact,Payer References';
 
 /** The profile for reading the converted table. */
-export const BANK_TABLE_PROFILE: ImportProfile = {
+const BANK_TABLE_PROFILE: ImportProfile = {
   kind: 'transfers',
   'ignore-columns': ['Name', 'Counter Account', 'Type', 'Payer References'],
   decimal: 'point',
@@ -36,6 +35,27 @@ export const BANK_TABLE_PROFILE: ImportProfile = {
   },
   set: { direction: '', status: '', fee: '' },
 };
+
+/**
+ * Builds the profile for a CAMT.053, MT940 or OFX file. A named profile describes the columns of a CSV export, so only
+ * its accounts, ledger, time zone, `ignore-balances` and `omit-descriptions` apply here.
+ */
+export function profileForBankFile(named: ImportProfile, flags: ImportProfile): ImportProfile {
+  const unsupportedFlag = (
+    ['decimal', 'dates', 'quotes', 'columns', 'charges', 'credits', 'minor-units'] as const
+  ).find((key) => flags[key]);
+  if (unsupportedFlag !== undefined)
+    throw new UsageError(`import: --${unsupportedFlag} is for CSV; the format of this file decides that`);
+  const keptOptions = Object.entries(named).filter(([key]) =>
+    ['ledger', 'time-zone', 'own-account', 'ignore-balances', 'omit-descriptions'].includes(key),
+  );
+  const counterAccount = named.set?.['counter_account'];
+  const set = {
+    ...BANK_TABLE_PROFILE.set,
+    ...(counterAccount === undefined ? {} : { counter_account: counterAccount }),
+  };
+  return withFlags({ ...BANK_TABLE_PROFILE, ...Object.fromEntries(keptOptions), set }, flags);
+}
 
 /**
  * Detects the bank file format, if any.

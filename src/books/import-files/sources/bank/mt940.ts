@@ -1,15 +1,7 @@
 /** Reads SWIFT MT940 customer statements, with the envelopes and deviations that banks add. */
 import { type Readable } from 'node:stream';
 import { RecordSplitter, splitRecords } from '../../input-records';
-import {
-  BankFileError,
-  type BankOptions,
-  type BankRow,
-  dayAfter,
-  dayOf,
-  MAX_TEXT_LENGTH,
-  type StatedPeriods,
-} from './bank-row';
+import { BankFileError, type BankOptions, type BankRow, dayAfter, dayOf, MAX_TEXT_LENGTH } from './bank-row';
 import { fullYear } from '../../formats/date-format';
 
 const TAG_PATTERN = /^:(13D?|2[01]|25P?|28[CD]?|34F|6[02][FM]?|6[145]|86|90[CD]|NS):/;
@@ -32,8 +24,8 @@ interface Field {
   text: string;
 }
 
-export async function* mt940Rows(input: Readable, { periods }: BankOptions): AsyncGenerator<BankRow[]> {
-  const reader = new Mt940Reader(periods);
+export async function* mt940Rows(input: Readable, options: BankOptions): AsyncGenerator<BankRow[]> {
+  const reader = new Mt940Reader(options);
   for await (const lines of splitRecords(input, new RecordSplitter(false))) {
     for (const { line, bytes } of lines) reader.line(bytes.toString('utf8'), line);
     yield reader.rows.splice(0);
@@ -51,7 +43,7 @@ class Mt940Reader {
   private entry: { readonly field: Field; details: string } | undefined;
   private hasStatement = false;
 
-  constructor(private readonly periods: StatedPeriods) {}
+  constructor(private readonly options: BankOptions) {}
 
   line(rawText: string, line: number): void {
     // Messages may be framed by control characters, or by the blocks of the SWIFT network.
@@ -111,8 +103,8 @@ class Mt940Reader {
       );
     }
     const date = dateOf(Number(fullYear(year)), month, day);
-    if (type === 'opening') this.periods.add(this.account, dayAfter(date));
-    else this.periods.add(this.account, undefined, dayOf(date));
+    if (type === 'opening') this.options.periods.add(this.account, dayAfter(date));
+    else this.options.periods.add(this.account, undefined, dayOf(date));
     return { line, type, account: this.account, currency, amount: decimalOf(amount, mark === 'D') };
   }
 }

@@ -182,17 +182,10 @@ class Archive {
     private readonly entries: ReadonlyMap<string, Entry>,
   ) {}
 
-  static async open(path: string): Promise<Archive> {
-    const zip = await openPromise(path, { autoClose: false });
-    try {
-      if (zip.entryCount > MAX_ENTRIES) throw new Error(`it has more than ${MAX_ENTRIES} files`);
-      const entries = new Map<string, Entry>();
-      for await (const entry of zip.eachEntry()) entries.set(entry.fileName, entry);
-      return new Archive(zip, entries);
-    } catch (error) {
-      zip.close();
-      throw error;
-    }
+  static async of(zip: ZipFile): Promise<Archive> {
+    if (zip.entryCount > MAX_ENTRIES) throw new Error(`it has more than ${MAX_ENTRIES} files`);
+    const entries = await Array.fromAsync(zip.eachEntry());
+    return new Archive(zip, new Map(entries.map((entry) => [entry.fileName, entry])));
   }
 
   has(name: string): boolean {
@@ -208,10 +201,6 @@ class Archive {
       throw new Error(`${name} unpacks to ${size} MiB, at most ${MAX_UNPACKED_BYTES / 2 ** 20} are read`);
     }
     return this.zip.openReadStreamPromise(entry);
-  }
-
-  [Symbol.dispose](): void {
-    this.zip.close();
   }
 }
 
@@ -235,7 +224,9 @@ export async function writeSheetAsCsv(
   maxBytes = MAX_UNPACKED_BYTES,
 ): Promise<WrittenSheet> {
   try {
-    using archive = await Archive.open(workbook);
+    using files = new DisposableStack();
+    const zip = files.adopt(await openPromise(workbook, { autoClose: false }), (opened) => opened.close());
+    const archive = await Archive.of(zip);
     const parts = await readParts(archive);
     const sheet = sheetNamed(parts.sheets, sheetName);
     const rows = new SheetRows(parts);

@@ -31,8 +31,7 @@ export async function* visitXml(document: Readable, visitor: XmlVisitor): AsyncG
 
 /** Parses a whole document in one call. Use this only for small documents. */
 export async function readXml(document: Readable, visitor: XmlVisitor): Promise<void> {
-  const pieces = visitXml(document, visitor);
-  while ((await pieces.next()).done !== true);
+  await Array.fromAsync(visitXml(document, visitor));
 }
 
 function withoutPrefix(name: string): string {

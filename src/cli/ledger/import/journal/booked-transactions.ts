@@ -1,6 +1,6 @@
 /** Reads what the ledger has on and around the days of a journal, and under its ids. */
 import { type Decimal } from 'decimal.js';
-import { interruptedError } from '../../../../books/import-files/file-passes';
+import { interruptedError } from '../../../../books/import-files/import-input';
 import { transactionIdsOf } from '../../../../books/import-files/ids/derived-ids';
 import { ZERO } from '../../../../books/import-files/statement/exact';
 import { isDerivedId } from '../../../../books/import-files/statement/money-in';

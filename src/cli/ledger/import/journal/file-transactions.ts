@@ -1,9 +1,8 @@
 /** Reads what the comparison needs of a journal's transactions. It takes about 100 bytes for each. */
 import { hash } from 'node:crypto';
 import { type PairedEntries } from '../../../../books/import-files/entries/entry-transfers';
-import { type FilePasses, interruptedError } from '../../../../books/import-files/file-passes';
-import { hashedId } from '../../../../books/import-files/ids/derived-ids';
-import { SeenTexts } from '../../../../books/import-files/ids/seen-texts';
+import { type FilePasses, interruptedError } from '../../../../books/import-files/import-input';
+import { hashedId, SeenTexts } from '../../../../books/import-files/ids/derived-ids';
 import { type NamedTransfer } from '../../../../books/import-files/import-row';
 import { type Calendar, DAY_MICROS } from '../../../../text/calendar';
 import { chunksOfFile } from '../input-chunks';

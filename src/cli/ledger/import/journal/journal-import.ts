@@ -1,7 +1,7 @@
 /** An import of journal entries reads the file and the ledger, compares them, decides, and only then sends. */
 import { type MovedEntries } from '../../../../books/import-files/entries/entry-pairs';
 import { type PairedEntries, pairJournal } from '../../../../books/import-files/entries/entry-transfers';
-import { type FilePasses } from '../../../../books/import-files/file-passes';
+import { type FilePasses } from '../../../../books/import-files/import-input';
 import { type ImportRow } from '../../../../books/import-files/import-row';
 import { ValidationErrors } from '../../../../books/import-files/needs';
 import { type ImportProfile } from '../../../../books/import-files/profiles/import-profile';

@@ -1,8 +1,7 @@
 /** Decides what the import does about each finding of the comparison, and explains that to the user. */
 import { type PairedEntries } from '../../../../books/import-files/entries/entry-transfers';
-import { type FilePasses } from '../../../../books/import-files/file-passes';
-import { transactionIdsOf } from '../../../../books/import-files/ids/derived-ids';
-import { SeenTexts } from '../../../../books/import-files/ids/seen-texts';
+import { type FilePasses } from '../../../../books/import-files/import-input';
+import { SeenTexts, transactionIdsOf } from '../../../../books/import-files/ids/derived-ids';
 import { quoted } from '../../../../books/import-files/needs';
 import { type LedgerClient, type TransferView } from '../../../../client';
 import { type Calendar } from '../../../../text/calendar';

@@ -1,6 +1,6 @@
 /** The steps of a statement import that come after the first pass over the file and before the rows are sent. */
 import { type Decimal } from 'decimal.js';
-import { type FilePasses } from '../../../../books/import-files/file-passes';
+import { type FilePasses } from '../../../../books/import-files/import-input';
 import { type ScannedFile } from '../../../../books/import-files/first-pass';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../../../../books/import-files/import-row';
 import { ValidationErrors } from '../../../../books/import-files/needs';

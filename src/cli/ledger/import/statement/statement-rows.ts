@@ -3,8 +3,7 @@
  * without those that the ledger has. The answers of a dry run show which these are, so the file needs no pass of its own.
  */
 import { type Decimal } from 'decimal.js';
-import { scopedId } from '../../../../books/import-files/ids/derived-ids';
-import { SeenTexts } from '../../../../books/import-files/ids/seen-texts';
+import { scopedId, SeenTexts } from '../../../../books/import-files/ids/derived-ids';
 import { type ImportRow, type NamedTransfer, transfersOf } from '../../../../books/import-files/import-row';
 import { ZERO } from '../../../../books/import-files/statement/exact';
 import { type AccountFigures } from '../../../../books/import-files/statement/statement-audit';
