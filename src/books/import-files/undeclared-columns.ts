@@ -2,6 +2,7 @@
  * Every column that has a value must be read by a field, or be declared unused by the profile or an option. This file
  * finds the others, each of which stops the import. Titles and cells only choose the advice: the command to copy
  * declares a column unused, unless the column may matter, in which case it has a gap for the user's decision.
+ * A profile cannot know what a bank writes under a title such as `Type`, so a word such as "Declined" stops it there too.
  */
 import { isCalendarDate } from './formats/date-format';
 import { mapOption, type Need, quoted } from './needs';
@@ -21,6 +22,7 @@ const WEIGHTY_TITLE = new RegExp(
     'refund|revers|void|cancel|delet|fail|pending|live_?mode|limit|frozen|locked|closed|force|grant|ytd|_balance|^code$',
 );
 const OTHER_WAYS = 'a column that changes the books needs --map FIELD=COLUMN, --only or --skip instead';
+const SHIFTED_ROW = 'a separator in a cell without quotes, as in 1,200.00, may have shifted the row, so check it first';
 
 /** An option that reads a column, and the case in which it is right. There is none if the title proves it. */
 type Reading = readonly [option: string, condition?: string | false];
@@ -28,6 +30,8 @@ type Reading = readonly [option: string, condition?: string | false];
 export class UndeclaredColumns {
   /** The first different cells of each column. */
   private readonly cellsOf: ReadonlyMap<Column, Set<string>>;
+  /** The columns that only a profile has declared, or that give the direction. Only a status in them matters. */
+  private readonly watched: ReadonlySet<Column>;
 
   /**
    * @param ledger the value of `--ledger`
@@ -46,7 +50,13 @@ export class UndeclaredColumns {
       // `--skip` and a label leave it open what the remaining statuses mean.
       return usedAs.every((use) => STATUS_TITLE.test(name) && /^(?:filter|label:.*)$/.test(use));
     };
-    this.cellsOf = new Map(header.columns.filter(isOpen).map((column) => [column, new Set()]));
+    const mayHaveStatus = ({ index, name, usedAs, isDeclared }: Column): boolean =>
+      (usedAs.includes('direction') || (isDeclared && usedAs.every((use) => use === 'filter'))) &&
+      !(STATUS_TITLE.test(name) || header.isNamedUnused(index) || header.isSelected(index));
+    const hasStatus = readElsewhere.length > 0 || header.has('status') || header.has('balance_impact');
+    const isOfPayments = kind !== 'accounts' && kind !== 'balances';
+    this.watched = new Set(isOfPayments && !hasStatus ? header.columns.filter(mayHaveStatus) : []);
+    this.cellsOf = new Map([...header.columns.filter(isOpen), ...this.watched].map((column) => [column, new Set()]));
   }
 
   /** Call this for each row that the filters accept. */
@@ -64,17 +74,21 @@ export class UndeclaredColumns {
     for (const [column, kept] of this.cellsOf) {
       const { name, title, usedAs } = column;
       // Of a column that an option names, only the statuses that mean no payment are still open.
-      const cells = [...kept].filter((cell) => usedAs.length === 0 || this.isUnbooked(cell));
+      const cells = [...kept].filter((cell) =>
+        this.watched.has(column) ? isUnbookedWord(cell) : usedAs.length === 0 || this.isUnbooked(cell),
+      );
       if (cells.length === 0) continue;
       const samples = cells.slice(0, 2).map((cell) => JSON.stringify(cell.slice(0, MAX_SHOWN_CHARACTERS)));
       const subject = `${title} (${samples.join(', ')})`;
       const problem = `the column ${subject} is not read`;
       const [option, condition] = this.readingOf(column, cells) ?? [];
       const otherwise = usedAs.length === 0 ? unusedOption(column) : filterOptions('--only', column, [...kept]);
-      const unused = { [otherwise]: 'if it does not change the books' };
+      // `--only` would leave out the rows whose cells were not kept.
+      const isComplete = usedAs.length === 0 || kept.size < MAX_KEPT_CELLS;
+      const unused = isComplete ? { [otherwise]: 'if it does not change the books' } : {};
       if (option) needs.push({ problem, choices: condition ? { [option]: condition, ...unused } : { [option]: '' } });
-      // A separator within an unquoted cell pushes the last cell of its row into a column without a title.
-      else if (name === '' || WEIGHTY_TITLE.test(name)) needs.push({ problem, choices: unused, remark: OTHER_WAYS });
+      else if (name === '') needs.push({ problem, choices: unused, remark: SHIFTED_ROW });
+      else if (WEIGHTY_TITLE.test(name)) needs.push({ problem, choices: unused, remark: OTHER_WAYS });
       else others.set(column, subject);
     }
     if (others.size === 0) return needs;
@@ -90,8 +104,7 @@ export class UndeclaredColumns {
     const map = (field: string): string => mapOption(field, title);
     if (kind === 'balances')
       return WEIGHTY_TITLE.test(name) ? ['--map debit=COLUMN --map credit=COLUMN', 'to compare these'] : undefined;
-    if (STATUS_TITLE.test(name) || cells.some((cell) => statusOf(cell) === 'failed'))
-      return this.asStatus(column, cells);
+    if (STATUS_TITLE.test(name) || cells.some(isUnbookedWord)) return this.asStatus(column, cells);
     const areCodes = cells.every((cell) => CURRENCIES.has(cell));
     if (areCodes || name === 'currency') {
       const field = kind === 'accounts' || (areCodes && kind !== 'statement') ? 'ledger' : 'currency';
@@ -148,8 +161,12 @@ export class UndeclaredColumns {
   /** In a table of payments, no other row takes a refunded one back. */
   private isUnbooked(cell: string): boolean {
     const isUndone = this.kind === 'transfers' && /refunded|rever[st]ed|storniert/i.test(cell);
-    return isUndone || statusOf(cell) === 'failed' || statusOf(cell) === 'pending';
+    return isUndone || isUnbookedWord(cell);
   }
+}
+
+function isUnbookedWord(cell: string): boolean {
+  return statusOf(cell) === 'failed' || statusOf(cell) === 'pending';
 }
 
 function statusOf(cell: string): Status | undefined {

@@ -184,6 +184,11 @@ export class HeaderMapping {
     return this.conditions.some(({ column, isIncluded }) => column === index && isIncluded);
   }
 
+  /** Returns whether `--unused` names this column. */
+  isNamedUnused(index: number): boolean {
+    return this.declaredUnused.has(index);
+  }
+
   columnUses(): ColumnUse[] {
     return this.columns.map(({ title, usedAs }) => ({ column: title, usedAs }));
   }

@@ -450,7 +450,9 @@ export function providerNeed(head: string, given: string | undefined): Need | un
  * @param named the value of `--profile`, which may be a saved copy of the provider's
  */
 export function profileOfReport(head: string, named: ImportProfile): ImportProfile {
-  const isPayouts = named.description === STRIPE_PROFILE.description && hasTitles(head, ['payout_id']);
+  // The user chooses the columns of a report, so any of those that only this one has is enough.
+  const marks = splitNames('payout_id, payout_status, effective_at, effective_at_utc, effective_at (UTC)');
+  const isPayouts = named.description === STRIPE_PROFILE.description && marks.some((one) => hasTitles(head, [one]));
   return isPayouts ? withFlags(named, STRIPE_PAYOUTS) : named;
 }
 

@@ -122,6 +122,10 @@ describe('a journal', () => {
     [CLEAN.replace('03-15', '04-01'), 'has entries on 2024-04-01 and 2024-03-15'],
     [CLEAN.replace('date', 'day'), 'the column day ("2024-03-15") is not read'],
     [inCents, '--minor-units 2'],
+    [
+      'txn,date,account,debit,credit,Transaction Type\nj,2024-03-15,cash,7.00,,Voided\nj,2024-03-15,fees,,7.00,Voided\n',
+      'Transaction Type ("Voided")',
+    ],
   ])('with mistake %# sends nothing', async (text, message) => {
     const { offset } = node;
     expect((await importText(text, '--row-by-row')).stderr).toContain(message);

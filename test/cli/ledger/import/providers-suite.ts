@@ -83,6 +83,15 @@ describe("providers' reports", () => {
       expect([await timeOf('txn_2'), ...balances('stripe:usd')]).toEqual([micros('2026-04-03T00:00Z'), '-96.80']);
     });
 
+    test('the report of payouts is known without its column of ids', async () => {
+      const rows = [
+        'effective_at_utc,currency,gross,fee,net,reporting_category,balance_transaction_id',
+        '2026-04-03 00:00:00,usd,96.80,0.00,96.80,payout,txn_2',
+      ];
+      await imported(rows, '--profile', 'stripe');
+      expect(balances('stripe:usd')).toEqual(['-96.80']);
+    });
+
     test('a column that the profile does not know stops the import', async () => {
       const rows = payout('_utc').map((row, i) => `${row},${i === 0 ? 'Zorp' : '1.50'}`);
       expect(await refusal(rows, '--profile', 'stripe')).toContain('Zorp ("1.50")');
