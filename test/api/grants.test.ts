@@ -102,7 +102,7 @@ describe.each(SHAPES)('a send whose list of grants is outdated, with $partitions
   test('fails alone if it was combined with other calls and gives up', async () => {
     credits.openGrantsBeforeCommits(33);
     const [spent, other] = await sendCombined();
-    expect([spent.error.reason, paidBy(other)]).toEqual(['OVERLOADED', ['{c7} 1']]);
+    expect([spent.reason, paidBy(other)]).toEqual(['OVERLOADED', ['{c7} 1']]);
   });
 
   test('gives up after many attempts, and leaves its id unused', async () => {
