@@ -147,7 +147,6 @@ function summaryOf(report: VerifyReport, isComplete: boolean): string {
         `group ${group}: entries ${firstIndex} to ${lastIndex}, ${records} records`,
     ),
     ...(elsewhere ? [`not checked, because they are not in this directory: groups ${elsewhere}`] : []),
-    'not checked: the rows in Postgres, which --projection compares',
     damaged > 0 ? `DAMAGED: ${damaged} faults` : intact,
   ];
   return lines.join('\n');
