@@ -71,7 +71,7 @@ const PAYMENTS = [
     before: SHOW_STATUS,
   }),
   step('bulk-import.md#Exports of other systems', /ok +1\n/, {
-    before: `ledger account open shop:Oslo --ledger USD\n${file('orders.csv', 'Order,CustomerId,City,Status,Amount,Clerk\no-1,u17,Oslo,paid,2.00,7\no-2,u17,Oslo,open,3.00,7')}`,
+    before: `ledger account open shop:Oslo --ledger USD\n${file('orders.csv', 'Order,CustomerId,City,Status,Amount,Coupon\no-1,u17,Oslo,paid,2.00,7\no-2,u17,Oslo,open,3.00,7')}`,
   }),
   step('history.md#Past balances, statements and lists', /order-1/, {
     before: `curl -s -d '{"advance_ms": 259200000}' http://localhost:8000/api/v1/dev/clock`,

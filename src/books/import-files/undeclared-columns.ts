@@ -53,7 +53,9 @@ export class UndeclaredColumns {
     const mayHaveStatus = ({ index, name, usedAs, isDeclared }: Column): boolean =>
       (usedAs.includes('direction') || (isDeclared && usedAs.every((use) => use === 'filter'))) &&
       !(STATUS_TITLE.test(name) || header.isNamedUnused(index) || header.isSelected(index));
-    const hasStatus = readElsewhere.length > 0 || header.has('status') || header.has('balance_impact');
+    const isStatus = ({ name, isDeclared }: Column): boolean => STATUS_TITLE.test(name) && !isDeclared;
+    const isMapped = readElsewhere.length > 0 || header.has('status') || header.has('balance_impact');
+    const hasStatus = isMapped || header.columns.some(isStatus);
     const isOfPayments = kind !== 'accounts' && kind !== 'balances';
     this.watched = new Set(isOfPayments && !hasStatus ? header.columns.filter(mayHaveStatus) : []);
     this.cellsOf = new Map([...header.columns.filter(isOpen), ...this.watched].map((column) => [column, new Set()]));
