@@ -177,7 +177,7 @@ describe('a tenant', () => {
   });
 
   test('reconciles only its own account, even if both banks use the same ids', async () => {
-    const statement = 'id,date,amount\nbank-1,2026-01-05,7.00\nbank-2,2026-01-06,-0.25\n';
+    const statement = 'Transaction ID,date,amount\nbank-1,2026-01-05,7.00\nbank-2,2026-01-06,-0.25\n';
     const call = ({ bank }: typeof a, book: string) =>
       `POST accounts/${bank}/reconcile?apply=true&money_in=credit&book=${book}`;
     expect(await ask('b', `POST accounts/${a.bank}/reconcile`, statement)).toMatchObject({ status: 403 });
@@ -240,7 +240,7 @@ test('a node that is starting asks for a retry or gives the right answer', async
     ask('a', 'POST transactions', order('a-6', a.cash, a.seller, a.fees)),
     ask('a', 'POST transactions/a-5/reverse', { request_id: 'a-refund-5' }),
     ask('a', `PATCH transfers/${SINGLE}`, { labels: { seen: 'yes' } }),
-    ask('a', `POST accounts/${a.bank}/reconcile`, 'id,date,amount\nbank-1,2026-01-05,7.00\n'),
+    ask('a', `POST accounts/${a.bank}/reconcile`, 'Transaction ID,date,amount\nbank-1,2026-01-05,7.00\n'),
     ask('b', 'GET transactions/a-5'),
     ask('root', 'GET totals?ledger=EUR&pattern=e:1'),
     ask('root', 'GET ledgers/EUR/journal?format=beancount'),
