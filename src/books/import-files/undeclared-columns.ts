@@ -75,7 +75,7 @@ export class UndeclaredColumns {
     const [needs, others] = [[] as Need[], new Map<Column, string>()];
     for (const [column, kept] of this.cellsOf) {
       const { name, title, usedAs } = column;
-      // Of a column that an option names, only the statuses that mean no payment are still open.
+      // If an option or the profile names the column, only a status that means no payment needs a decision.
       const cells = [...kept].filter((cell) =>
         this.watched.has(column) ? isUnbookedWord(cell) : usedAs.length === 0 || this.isUnbooked(cell),
       );

@@ -300,7 +300,7 @@ export class AccountBooks {
       const isFrom = (owner: string): boolean =>
         [view, { ...view, effectiveTime: one.time }].some((each) => provenSideOf(owner, each));
       const isNear = one.time >= this.start - MARGIN && one.time < this.end + MARGIN;
-      // A balance covers all transfers of its days, whoever has made them.
+      // A balance includes all transfers of its days, also those that no import has made.
       const isOfBooks =
         view.reverses === '' && (counterAccounts.has(other) || (isNear && figures.closing) || isFrom(this.name));
       const reversals = (await reversalsInForce(this.client, view)).map(({ id }) => id);
